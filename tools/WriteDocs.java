@@ -1,5 +1,5 @@
-import dev.sluice.cli.verbs.ManualPages;
-import dev.sluice.cli.verbs.ProblemDocs;
+import dev.sluice.cli.help.ManualPages;
+import dev.sluice.cli.help.ProblemDocs;
 import dev.sluice.config.KeywordDocs;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,4 +1,7 @@
-/** Networks on one machine, out of namespaces: the demo and the scenario tests. */
+/**
+ * Builds test networks from network namespaces on one computer, for {@code sluice demo} and the
+ * scenario tests.
+ */
 module dev.sluice.lab {
   requires dev.sluice.linux;
   requires static transitive org.jspecify;

@@ -1,4 +1,7 @@
-/** Requests, reports, and the control socket that carries them. */
+/**
+ * The interface between the sluice daemon and its clients: the request and response records with
+ * their JSON encoding, the table of operations, and both sides of the control socket.
+ */
 module dev.sluice.api {
   requires transitive dev.sluice.linux;
   requires static transitive org.jspecify;

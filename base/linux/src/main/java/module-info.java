@@ -1,4 +1,8 @@
-/** The kernel from Java: typed, small, no policy. The only module that names the linker. */
+/**
+ * Typed access to the Linux kernel from Java: system calls, sockets, an event loop, netlink,
+ * nftables, BPF, processes and state files. This module provides mechanisms and makes no
+ * load-balancing decisions. It is the only module that calls native code.
+ */
 module dev.sluice.linux {
   requires static transitive org.jspecify;
 

@@ -1,4 +1,9 @@
-/** The decisions of a director, without clock, threads or I/O. */
+/**
+ * The director, which makes all decisions of one load balancer: which services run, which VIPs the
+ * host serves, and when VIPs move to another host. It turns inputs into effects, and uses no clock,
+ * threads or I/O, so the daemon and the simulator run the same code. Start with the class {@code
+ * Director}.
+ */
 module dev.sluice.director {
   requires transitive dev.sluice.announce;
   requires transitive dev.sluice.api;

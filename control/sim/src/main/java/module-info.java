@@ -1,4 +1,7 @@
-/** The simulator: directors on a simulated clock and network, with faults. */
+/**
+ * A deterministic simulator that runs real directors on a simulated clock and network, and injects
+ * faults. It serves {@code sluice simulate} and the invariant tests.
+ */
 module dev.sluice.sim {
   requires transitive dev.sluice.announce;
   requires transitive dev.sluice.api;
@@ -16,6 +19,6 @@ module dev.sluice.sim {
   exports dev.sluice.sim.cluster;
   exports dev.sluice.sim.plane;
   exports dev.sluice.sim.preview;
-  exports dev.sluice.sim.story;
+  exports dev.sluice.sim.scenario;
   exports dev.sluice.sim.world;
 }

@@ -1,4 +1,7 @@
-/** Virtual addresses as routes that BIRD or FRR export. It speaks no BGP itself. */
+/**
+ * Announces VIPs as routes that BIRD or FRR exports, and defines the interface to providers of
+ * floating IPs. The module does not speak BGP or OSPF itself.
+ */
 module dev.sluice.announce {
   requires transitive dev.sluice.config;
   requires transitive dev.sluice.linux;

@@ -1,4 +1,7 @@
-/** BFD (RFC 5880, 5881, 5883): codec, pure state machine, driver. */
+/**
+ * Implements Bidirectional Forwarding Detection (RFC 5880, 5881, 5883). The module has a packet
+ * codec, a state machine without I/O, and a driver that runs the sessions on UDP sockets.
+ */
 module dev.sluice.bfd {
   requires transitive dev.sluice.linux;
   requires static transitive org.jspecify;

@@ -1,4 +1,7 @@
-/** Health checks of real servers: pure checker states, one event loop. */
+/**
+ * Runs the health checks of real servers and tracked programs on an event loop, and reports whether
+ * each is up or down. {@code CheckEngine} is the entry point.
+ */
 module dev.sluice.check {
   requires transitive dev.sluice.config;
   requires transitive dev.sluice.linux;

@@ -1,4 +1,7 @@
-/** Real servers from DNS and from files, and services from Kubernetes. */
+/**
+ * Discovers real servers from DNS records and files, and derives virtual servers from Kubernetes
+ * Services.
+ */
 module dev.sluice.discovery {
   requires transitive dev.sluice.config;
   requires transitive dev.sluice.linux;

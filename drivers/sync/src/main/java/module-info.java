@@ -1,4 +1,7 @@
-/** Connections on their way between directors: protocols, peers, keys. */
+/**
+ * Connection sync between directors: sluice's own protocol over TLS, the sync protocol of IPVS, and
+ * the cluster's key.
+ */
 module dev.sluice.sync {
   requires transitive dev.sluice.config;
   requires transitive dev.sluice.lvs;

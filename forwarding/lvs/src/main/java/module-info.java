@@ -1,4 +1,8 @@
-/** LVS without a kernel: services, real servers, schedulers, and the contract of a plane. */
+/**
+ * The load balancer's model, independent of how the kernel forwards packets. It has the table of
+ * services and real servers, the rules for which servers get traffic, the schedulers, and the
+ * interface that a data plane implements.
+ */
 module dev.sluice.lvs {
   requires transitive dev.sluice.config;
   requires transitive dev.sluice.linux;

@@ -1,4 +1,7 @@
-/** The kernel's own IPVS as a forwarding plane, and a client of its netlink family. */
+/**
+ * A data plane that forwards with the kernel's IPVS, and a generic netlink client that reads and
+ * changes the IPVS table.
+ */
 module dev.sluice.plane.ipvs {
   requires transitive dev.sluice.lvs;
   requires transitive dev.sluice.linux;

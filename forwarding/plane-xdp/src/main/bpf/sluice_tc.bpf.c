@@ -92,7 +92,7 @@ static __always_inline __u32 ctx_load_bytes(struct __sk_buff *skb, __u32 offset,
 #include "datapath/fnat/fnat_icmp.h"
 #include "datapath/packet/route.h"
 
-#include "hooks/tc_ingress.h"
+#include "hooks/tc_process_once.h"
 #include "hooks/tc_local.h"
 #include "hooks/tc_sync_record.h"
 #include "hooks/tc_virtual_mac.h"

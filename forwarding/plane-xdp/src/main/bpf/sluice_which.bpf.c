@@ -4,7 +4,7 @@
  * why.
  *
  * The daemon builds the packet, and runs sluice_which4() or sluice_which6() on it as a test run (BPF_PROG_TEST_RUN;
- * ServerQuestion.java). The program runs the slow path's own service lookup, connection lookup and scheduler on the
+ * ServerChoiceQuery.java). The program runs the slow path's own service lookup, connection lookup and scheduler on the
  * live tables. include/dry_run.h disables all their writes, so the query changes nothing. Finally the program
  * overwrites the packet with a struct which_result.
  *
@@ -42,7 +42,7 @@ enum which_origin {
 	CHOSEN_BY_TEMPLATE = 2,
 };
 
-/* The result of a query, which replaces the packet's first bytes. ServerQuestion.java reads it. */
+/* The result of a query, which replaces the packet's first bytes. ServerChoiceQuery.java reads it. */
 struct which_result {
 	/* The enum verdict that the packet would get. */
 	__u32 verdict;

@@ -309,7 +309,7 @@ int sluice_xdp4(struct xdp_md *ctx)
 
 /*
  * Records that XDP may pass a frame to the kernel in this jiffy, so that the device's tc program does not process the
- * frame again (hooks/tc_ingress.h).
+ * frame again (hooks/tc_process_once.h).
  */
 static __always_inline void xdp_mark_passed(struct xdp_md *ctx)
 {

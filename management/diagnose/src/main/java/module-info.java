@@ -1,4 +1,8 @@
-/** Finds out why clients are not served: symptoms, firewall, split brain, other daemons. */
+/**
+ * Finds out why clients are not served, and suggests a fix. It watches the data plane's counters,
+ * probes links and servers, inspects the host's settings and firewall, and detects a split brain
+ * and conflicting daemons. The daemon and {@code sluice doctor} use it.
+ */
 module dev.sluice.diagnose {
   requires transitive dev.sluice.api;
   requires transitive dev.sluice.config;
@@ -9,7 +13,7 @@ module dev.sluice.diagnose {
   requires static transitive org.jspecify;
 
   exports dev.sluice.diagnose.firewall;
-  exports dev.sluice.diagnose.machine;
+  exports dev.sluice.diagnose.host;
   exports dev.sluice.diagnose.otherdaemons;
   exports dev.sluice.diagnose.splitbrain;
   exports dev.sluice.diagnose.symptom;

@@ -1,4 +1,7 @@
-/** The daemon's answers by HTTP. */
+/**
+ * The daemon's HTTP server. It offers the JSON API, the Prometheus metrics, the health endpoint and
+ * the dashboard, with TLS and token authentication.
+ */
 module dev.sluice.http {
   requires transitive dev.sluice.api;
   requires dev.sluice.linux;

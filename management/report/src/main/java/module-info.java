@@ -1,4 +1,8 @@
-/** What a daemon tells of itself: status, metrics, the texts of the log, dumps, SNMP and D-Bus. */
+/**
+ * Produces everything that a daemon reports about itself: the status, explanations, Prometheus
+ * metrics, log messages and keepalived's dump files. It also contains the adapters for SNMP and
+ * D-Bus.
+ */
 module dev.sluice.report {
   requires transitive dev.sluice.announce;
   requires transitive dev.sluice.api;

@@ -1,4 +1,7 @@
-/** The daemon's state by SNMP: an AgentX subagent (RFC 2741) with keepalived's MIB. */
+/**
+ * Serves the daemon's state over SNMP, as an AgentX subagent (RFC 2741) that implements
+ * keepalived's MIB and the VRRP MIBs.
+ */
 module dev.sluice.snmp {
   requires transitive dev.sluice.api;
   requires transitive dev.sluice.bfd;

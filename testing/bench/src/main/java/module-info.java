@@ -1,4 +1,7 @@
-/** Measurements: {@code ./dev bench}. */
+/**
+ * The benchmarks and the pairwise test, which {@code ./dev bench} runs. See
+ * docs/development/benchmarks.md.
+ */
 module dev.sluice.bench {
   requires dev.sluice.config;
   requires dev.sluice.lvs;

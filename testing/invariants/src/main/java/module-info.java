@@ -1,4 +1,7 @@
-/** Random stories for the simulator, and their judge: {@code ./dev sim}. */
+/**
+ * Generates random fault scenarios for the simulator, and checks the cluster's invariants while
+ * they run. The command is {@code ./dev sim}. The module is not part of the released package.
+ */
 module dev.sluice.invariants {
   requires dev.sluice.sim;
 }

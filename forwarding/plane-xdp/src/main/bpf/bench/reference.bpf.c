@@ -3,20 +3,20 @@
  * reference: the XDP programs of the benchmarks, which mostly run in the kernel's test run (BPF_PROG_TEST_RUN). No
  * production packet runs through this file.
  *
- * `sender` generates a packet (plan.h) and tail-calls the "candidate", which is the program to be measured. The
+ * `sender` generates a packet (packet_generator.h) and tail-calls the "candidate", which is the program to be measured. The
  * candidate is either a program of the data plane or one of three baselines:
  *
  *   R0  r0_nothing  does nothing, and so shows the cost of the sender itself
  *   R1  r1_swap     swaps the MAC addresses and redirects the frame
- *   R2  r2_lru      is a load balancer that keeps its connections in the kernel's LRU hash map (lru.h)
+ *   R2  r2_lru      is a load balancer that keeps its connections in the kernel's LRU hash map (baselines.h)
  */
 #include <linux/bpf.h>
 #include <bpf/bpf_helpers.h>
 
 #include "../datapath/packet/rewrite.h"
 
-#include "lru.h"
-#include "plan.h"
+#include "baselines.h"
+#include "packet_generator.h"
 
 /* Slot 0 holds the program to be measured. PacketSender.java sets it. */
 struct {

@@ -3,13 +3,13 @@
  * reference_tc: the tc programs of the benchmarks, which mostly run in the kernel's test run (BPF_PROG_TEST_RUN). They
  * are the counterparts of the XDP programs in reference.bpf.c. No production packet runs through this file.
  *
- * `sender` generates a packet (plan.h) and tail-calls the "candidate", which is the program to be measured. The
+ * `sender` generates a packet (packet_generator.h) and tail-calls the "candidate", which is the program to be measured. The
  * candidate is either a program of the data plane or one of these baselines:
  *
  *   R0  r0_nothing  does nothing, and so shows the cost of the sender itself
  *   R1  r1_swap     swaps the MAC addresses and redirects the frame
  *       r1_room     does the same, and also makes room for a tunnel header
- *   R2  r2_lru      is a load balancer that keeps its connections in the kernel's LRU hash map (lru.h)
+ *   R2  r2_lru      is a load balancer that keeps its connections in the kernel's LRU hash map (baselines.h)
  */
 #include <linux/bpf.h>
 #include <linux/pkt_cls.h>
@@ -17,8 +17,8 @@
 
 #include "../datapath/packet/rewrite.h"
 
-#include "lru.h"
-#include "plan.h"
+#include "baselines.h"
+#include "packet_generator.h"
 
 #define PACKET_HOST 0
 

@@ -9,8 +9,14 @@
  *   request  client:40000 -> VIP:80      becomes  local:2000 -> server:8080   fast_fnat_request()
  *   reply    server:8080 -> local:2000   becomes  VIP:80 -> client:40000      fast_fnat_reply()
  *
- * A request finds its local port in a struct conn_lport, which has the same index as its connection entry. A reply
- * finds its client in the struct local_port of its destination port.
+ * The allocation is stored twice, once for each direction:
+ *
+ *   - struct conn_lport (variables `conn_lport`) leads from a connection to its local port, for requests. It is in the
+ *     map `given_ports`, at the same position as the connection's entry in the connection table. A position is a "set",
+ *     which the flow's hash selects, and one of its four "ways". The value may be left over from an earlier connection,
+ *     so it has an "owner tag", which must match the current entry.
+ *   - struct local_port (variables `lport`) leads from a local port back to the client, for replies. It is in the map
+ *     `local_ports`, and also holds the connection's sequence number offsets.
  *
  * This file allocates no port and changes no connection state. For handshakes, FINs, resets, translation between IPv4
  * and IPv6 and other rare cases, the functions return TO_SLOW_PATH before they change the packet. The slow path and
@@ -23,8 +29,9 @@
 #include "../datapath/fast/fast_tcp_adjust.h"
 
 /*
- * Returns whether this plane was created with full-sized tables for full NAT. The result is a load-time constant, so in
- * other planes the verifier removes the code that depends on it.
+ * Returns whether this plane was created with full-sized tables for full NAT. given_mask is the size of the map
+ * `given_ports` minus 1, and without full NAT that map has only its minimum of 16 entries. The result is a load-time
+ * constant, so in other planes the verifier removes the code that depends on it.
  */
 static __always_inline bool fnat_has_tables(void)
 {
@@ -32,9 +39,9 @@ static __always_inline bool fnat_has_tables(void)
 }
 
 /*
- * Returns whether the service with the key `endpoint` probably has full NAT servers. Only the first way of the
- * service's first bucket is checked. The result is only a hint: after a false "no", a packet is still forwarded, at the
- * cost of one more function call.
+ * Returns whether the service with the key `endpoint` probably has full NAT servers. The hash table of services has
+ * eight possible slots for a key, and only the first is checked. The result is only a hint: after a false "no", a
+ * packet is still forwarded, at the cost of one more function call.
  */
 static __always_inline int fast_is_fnat_service(__u64 endpoint)
 {
@@ -77,7 +84,7 @@ static __always_inline struct conn_lport *conn_lport_of(struct conn *conn)
 /*
  * Replaces both addresses and both ports, and updates the checksums. The caller has already updated the TTL, the MAC
  * addresses and the TCP sequence numbers. tcp_csum_diff is the checksum difference that fast_adjust_tcp() returned, or
- * 0.
+ * 0. csum_complete is 0 if the checksum may be unfinished, because a device is going to complete it (offload).
  */
 static __always_inline void fast_fnat_rewrite(struct packet *pkt, const struct address *source,
 					      const struct address *destination, __u16 source_port,
@@ -112,9 +119,10 @@ static __always_inline void fast_fnat_rewrite(struct packet *pkt, const struct a
 }
 
 /*
- * Checks a request whose connection has the flag LPORT_SLOW_PATH. Returns its struct local_port if the segment only
- * needs offsets added to its sequence numbers and timestamps, which the fast path can do. Returns NULL if the segment
- * needs the slow path, or if another client has taken the port.
+ * Checks a request whose connection has the flag LPORT_SLOW_PATH. Despite its name, the flag only says that the packets
+ * need more than new addresses and ports. Returns the struct local_port if the segment only needs offsets added to its
+ * sequence numbers and timestamps, which the fast path can do. Returns NULL if the segment needs the slow path, or if
+ * another client has taken the port.
  */
 static __always_inline struct local_port *fast_fnat_lport_to_adjust(struct packet *pkt,
 								    struct real *real,
@@ -127,8 +135,10 @@ static __always_inline struct local_port *fast_fnat_lport_to_adjust(struct packe
 		TABLE_AT(local_ports,
 			 lport_base_slot(server, addr_key32(local, pkt->family)) + bpf_ntohs(port));
 
+	/* The port must belong to this client, and no CPU may be rewriting it (KEY_LOCK). */
 	if (!lport || (READ_ONCE(lport->key) ^ key) & (CLIENT_MASK | KEY_LOCK))
 		return NULL;
+	/* ADDR_DEP() makes the CPU read the other fields only after the key (include/order.h). */
 	lport = ADDR_DEP(lport, READ_ONCE(lport->key));
 	return lport->port == port && fast_can_adjust_tcp(pkt, lport) &&
 			       fast_can_adjust_request(pkt, lport)
@@ -159,6 +169,10 @@ static __always_inline int fast_fnat_request(CTX_TYPE *ctx, void *data, __u32 fa
 	if (!stored || !real)
 		return TO_SLOW_PATH;
 	conn_lport = conn_lport_read(stored);
+	/*
+	 * The slow path handles a server that was removed or is out of service (REAL_LOST), and one whose service needs
+	 * an extra test for each packet, such as a route lookup (REAL_BY_ROUTE).
+	 */
 	if (config.features & NO_FAST_PATH ||
 	    real->flags & (REAL_REMOVED | REAL_BY_ROUTE | REAL_LOST))
 		return TO_SLOW_PATH;

@@ -19,7 +19,7 @@
 #ifndef SLUICE_SYNPROXY_PROGRAMS_H
 #define SLUICE_SYNPROXY_PROGRAMS_H
 
-#include "../datapath/synproxy/stale_entry.h"
+#include "../datapath/synproxy/replace_stale_conn.h"
 #include "../datapath/synproxy/synproxy.h"
 #include "../datapath/packet/trace.h"
 
@@ -54,9 +54,10 @@ static __always_inline bool synproxy_client_awaits_sync(__u32 event)
 }
 
 /*
- * Handles a client's segment that the slow path has referred to the SYN proxy. A SYN is replaced by a SYN-ACK with a
- * cookie, which goes back to the client. An ACK with a valid cookie is marked as verified and re-enters the slow path,
- * which then opens the connection. Returns the hook's action.
+ * Handles a client's segment that the slow path, the complete pipeline for all uncommon packets, has referred to the
+ * SYN proxy. The slow path has stored the flow's key in synproxy_auth.challenged_key. A SYN is replaced by a SYN-ACK
+ * with a cookie, which goes back to the client. An ACK with a valid cookie is marked as verified and re-enters the slow
+ * path, which then opens the connection. Returns the hook's action.
  */
 static __always_inline int synproxy_handle_client(CTX_TYPE *ctx, __u32 family)
 {
@@ -87,8 +88,9 @@ static __always_inline int synproxy_handle_client(CTX_TYPE *ctx, __u32 family)
 		return CTX_ACT_DROP;
 	}
 	/*
-	 * The segment's connection may be about to arrive from a replaced plane or from a peer. Drop the segment,
-	 * because the kernel would reset the connection.
+	 * The segment has no connection entry, but one may be about to be imported: from the previous set of BPF maps
+	 * during an upgrade or a resize, or from a peer's sync record. Drop the segment in both cases, because the
+	 * kernel would reset the connection. The client retransmits it.
 	 */
 	if (verdict == VERDICT_NO_CONNECTION && migrate_in_progress())
 		verdict = VERDICT_CONTENDED;

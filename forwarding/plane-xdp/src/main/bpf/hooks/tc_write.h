@@ -24,7 +24,7 @@
 #include "../datapath/icmp/tunnel_error.h"
 #include "../datapath/packet/encap.h"
 #include "../datapath/packet/udp_checksum.h"
-#include "tc_offload.h"
+#include "tc_csum_offload.h"
 
 /*
  * The maximum number of bytes of a frame, including its Ethernet header, that are needed to quote it in an ICMP error.

@@ -23,7 +23,10 @@
 
 #include "../datapath/fnat/fnat.h"
 
-/* Updates the TCP checksum after the header or payload has changed by csum_diff. l4 is the offset of the TCP header. */
+/*
+ * Updates the TCP checksum after the header or payload has changed by csum_diff. l4 is the offset of the TCP header,
+ * which is masked only to give the verifier a bound.
+ */
 static __always_inline void xdp_update_tcp_csum(struct xdp_md *ctx, __u32 l4, __u32 csum_diff)
 {
 	struct tcphdr *tcp = (void *)(long)ctx->data + (l4 & 0x1ff);
@@ -49,6 +52,10 @@ __noinline int xdp_xlat(struct xdp_md *ctx)
 	udp = xlat->protocol == IPPROTO_UDP;
 	data = (void *)(long)ctx->data;
 	end = (void *)(long)ctx->data_end;
+	/*
+	 * `ipv6` is the new version, so the packet still has the other version's header: 20 bytes for IPv4, and 40 for
+	 * IPv6. The checksum is at offset 6 of a UDP header, and at offset 16 of a TCP header.
+	 */
 	check = data + sizeof(struct ethhdr) + (ipv6 ? 20 : 40) + (udp ? 6 : 16);
 	if ((void *)(check + 1) > end || (udp && !*check))
 		return 0;
@@ -88,6 +95,7 @@ int ctx_replace_with_xlat_error(struct xdp_md *ctx, __u32 new_macs)
 	__builtin_memcpy(macs, new_macs ? (void *)xlat->macs : data, sizeof(macs));
 	ipv6 = xlat->family == FAMILY_IPV6;
 	OPTIMIZER_HIDE_VAR(excess); /* Keeps clang from subtracting the pointers in 32 bits. */
+	/* An ICMPv4 error has 56 bytes: its IP header (20), the ICMP header (8), and a quote of 20 + 8 bytes. */
 	excess -= sizeof(struct ethhdr) + (ipv6 ? sizeof(xlat->error) : 56);
 	if (excess > 0 ? bpf_xdp_adjust_tail(ctx, -excess) : bpf_xdp_adjust_head(ctx, excess))
 		return 0;
@@ -122,6 +130,7 @@ static __always_inline int xdp_fnat_send(struct xdp_md *ctx, struct fnat_request
 	__s64 bytes = (void *)(long)ctx->data_end - (void *)(long)ctx->data;
 
 	OPTIMIZER_HIDE_VAR(bytes); /* Keeps clang from subtracting the pointers in 32 bits. */
+	/* xdp_send() takes the amount by which the frame's length exceeds `mtu`, or 0 for no fragments. */
 	return device ? xdp_send(ctx, device, mtu ? bytes - mtu : 0, fnat->ifindex,
 				 fnat->resolve_idx)
 		      : XDP_DROP;
@@ -149,6 +158,7 @@ static __always_inline int xdp_fnat_request(struct xdp_md *ctx, __u32 family)
 	if (!local)
 		return xdp_fnat_drop(fnat, fnat->drop_verdict);
 	client_addr_begin(fnat);
+	/* families_xdp is the array of the XDP programs that tail calls can reach. */
 	if (synproxy_is_connecting(fnat)) {
 		fnat_finish_request(fnat, VERDICT_FORWARDED);
 		bpf_tail_call(ctx, &families_xdp,
@@ -187,6 +197,7 @@ static __always_inline int xdp_fnat_request(struct xdp_md *ctx, __u32 family)
 	fnat_rewrite_source(&pkt, fnat, local);
 	if (pkt.nat)
 		xdp_nat_l4(&pkt);
+	/* addr_method is not 0 if this packet must carry the client's address, in a PROXY header or TOA. */
 	if (fnat->addr_method) {
 		bpf_tail_call(ctx, &families_xdp, PROGRAM_CLIENT_ADDR);
 		return XDP_DROP;

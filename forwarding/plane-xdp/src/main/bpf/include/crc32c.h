@@ -16,8 +16,8 @@
 #define CRC32C_POLYNOMIAL 0x82f63b78U
 
 /*
- * Entry i is x to the power of 8 * 2^i, modulo the polynomial. Appending 2^i bytes multiplies a remainder by that
- * factor.
+ * A table of powers, indexed by the logarithm of a number of bytes. Entry i is x to the power of 8 * 2^i, modulo the
+ * polynomial. Appending 2^i bytes multiplies a remainder by that factor.
  */
 const __u32 crc32c_bytes[16] = {
 	0x00800000, 0x00008000, 0x82f63b78, 0x6ea2d55c, 0x18b8ea18, 0x510ac59a,

@@ -103,7 +103,7 @@ static __always_inline struct bpf_fib_lookup *fib_scratch(void)
  *
  * bpf_fib_lookup() uses a stale neighbor entry without probing it, so a changed MAC address would go unnoticed. This
  * function therefore marks the next hop in `used_hops`, and the daemon makes the kernel probe the marked neighbors
- * (UsedHops.java).
+ * (UsedNextHopTracker.java).
  */
 static __always_inline int fib_lookup_next_hop(void *ctx, struct bpf_fib_lookup *fib)
 {

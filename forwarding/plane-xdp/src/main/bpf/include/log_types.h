@@ -2,7 +2,7 @@
 /*
  * log_types: the structs of the connection log, which records which server each new connection of a logged service got.
  * The programs write a struct log_record into a ring buffer (datapath/conn/connection_log.h), and the daemon turns it
- * into a line of the log file (LogRing.java).
+ * into a line of the log file (ConnectionLogRing.java).
  *
  * types.h includes this file, and its conventions apply: addresses and ports are in network byte order.
  */
@@ -19,8 +19,8 @@
  * all fields.
  *
  * It holds addresses instead of table indexes, because a plane that replaces this one keeps using the same ring. For
- * the same reason, a change of this format needs a new name for the ring's pin (LogRing.java). Together with the ring's
- * own header a record takes 128 bytes, so none wraps around the end of the ring.
+ * the same reason, a change of this format needs a new name for the ring's pin (ConnectionLogRing.java). Together
+ * with the ring's own header a record takes 128 bytes, so none wraps around the end of the ring.
  */
 struct log_record {
 	/* The time of the event, in nanoseconds of CLOCK_MONOTONIC. */

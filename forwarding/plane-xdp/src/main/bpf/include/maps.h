@@ -88,7 +88,7 @@ static __always_inline void *table_lookup(void *map, __u32 index)
 /*
  * Load-time constants, mostly the index masks (size minus 1) of the tables. The values here are only placeholders.
  * Before loading, the daemon finds the instructions that contain a placeholder and writes the real value into them
- * (BpfSpec.withConstant). Reading a variable instead would cost two more instructions on every use.
+ * (BpfLoadSpec.withConstant). Reading a variable instead would cost two more instructions on every use.
  */
 #define SERVICE_MASK 0x5eed0001
 #define NAT_MASK 0x5eed0002

@@ -12,7 +12,7 @@
  * - A value is "busy" while at least two CPUs each use it PERCPU_BUSY_USES times in every clock tick (jiffy). A CPU
  *   then works in its own struct percpu_slot. It advances a private cursor, or keeps its changes to a counter pending
  *   and flushes them in its next tick. The daemon collects what is left pending on a CPU that has become idle
- *   (HeldCounts.java).
+ *   (PendingCountCollector.java).
  *
  * A caller gets its slot with percpu_acquire(), which also measures the use, and chooses the mode with
  * percpu_is_busy(). Several values map to the same slot. The first to be used in a tick owns the slot for that tick,
@@ -33,6 +33,7 @@
 /* Selects the ID in percpu_slot.pending. */
 #define PERCPU_ID_MASK ((1U << PERCPU_DELTA_SHIFT) - 1)
 
+/* Returns one of a CPU's slots. The map `owns` holds each CPU's own PERCPU_SLOTS slots, one CPU after the other. */
 static __always_inline struct percpu_slot *percpu_slot_at(__u32 cpu, __u32 slot_idx)
 {
 	return TABLE_AT(owns, cpu * PERCPU_SLOTS + slot_idx);
@@ -64,6 +65,7 @@ static __always_inline void percpu_mark_busy(struct percpu_slot *pcpu, __u32 slo
 
 	if (!mark)
 		return;
+	/* In unsigned arithmetic, "a - b + 1 <= 2" means that the two ticks differ by at most 1, either way. */
 	if (pcpu->contention < PERCPU_BUSY_CONTENTION && READ_ONCE(mark->cpu) != cpu &&
 	    pcpu->tick - READ_ONCE(mark->tick) + 1 <= 2)
 		pcpu->contention++;
@@ -73,7 +75,7 @@ static __always_inline void percpu_mark_busy(struct percpu_slot *pcpu, __u32 slo
 
 /*
  * Returns this CPU's slot slot_idx for the value `id`, and counts one use. Returns NULL if another value owns the slot
- * in this tick, if the CPU has no slots, or in a dry run.
+ * in this tick, if the CPU has no slots, or in a dry run, in which `sluice which` only simulates a packet.
  *
  * The first call in a tick empties the slot, and stores the old percpu_slot.pending in *flushed. The caller must add
  * that amount to the shared value whose ID it carries, which may differ from `id`. On other calls *flushed is 0.
@@ -94,6 +96,7 @@ static __always_inline struct percpu_slot *percpu_acquire(__u32 slot_idx, __u32 
 			pcpu->contention = 0;
 		pcpu->tick = now;
 		pcpu->uses = 0;
+		/* Only full NAT's port allocator uses these two fields, to shorten its searches in a shortage. */
 		pcpu->accepted_usage = 0;
 		pcpu->shortage_count = 0;
 	} else if ((READ_ONCE(pcpu->pending) & PERCPU_ID_MASK) != id) {
@@ -198,7 +201,7 @@ __noinline int stats_add_for_service(__u32 service_idx, __u32 counter, int delta
 
 /*
  * VERDICT_FORWARDED and VERDICT_ICMP never drop a packet, so their slots in `drops` count the outcomes of a service's
- * connection attempts instead (AttemptCounter.java). This function counts a completed handshake. The next one counts an
+ * connection attempts instead (ConnectionAttemptCounter.java). This function counts a completed handshake. The next one counts an
  * ICMP error that one of the service's servers has sent to a client.
  */
 static __always_inline void stats_count_handshake(__u32 service_idx)

@@ -126,7 +126,7 @@ enum record_kind {
 
 /*
  * A sync record: the payload of the UDP datagram to a peer. hooks/tc_sync_record.h writes it, and the peer's daemon
- * reads it (ConnectionRecord.java). Other versions of sluice read it too, so the format must never change.
+ * reads it (SyncRecord.java). Other versions of sluice read it too, so the format must never change.
  *
  * Addresses and ports are in network byte order, and all other numbers are little-endian. Fields that do not apply are
  * 0.

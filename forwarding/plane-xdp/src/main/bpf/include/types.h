@@ -27,7 +27,7 @@
 #include <stdbool.h>
 #include <linux/types.h>
 
-#include "memory_order.h"
+#include "order.h"
 
 /* --- Basic types and the layout version --- */
 
@@ -377,7 +377,7 @@ struct service_bucket {
  * the time a refused client retransmits its SYN.
  */
 #define SERVICE_MAY_RECOVER 0x10000
-/* Read only by the daemon: it probes idle clients whose connections end with their server (IdleClients.java). */
+/* Read only by the daemon: it probes idle clients whose connections end with their server (IdleClientProber.java). */
 #define SERVICE_PROBES_IDLE 0x20000
 /* New connections are written to the connection log (datapath/conn/connection_log.h). */
 #define SERVICE_LOGGED 0x40000
@@ -687,7 +687,7 @@ static __always_inline struct next_hop *real_hop(struct real *real)
 }
 
 /*
- * The current connections of a real server (include/load.h). The programs and the daemon both change the counts with
+ * The current connections of a real server (include/real_load.h). The programs and the daemon both change the counts with
  * atomics. The counts lack the changes that busy CPUs keep pending (struct percpu_slot), so a count can be negative for
  * a moment.
  */
@@ -808,7 +808,7 @@ struct busy_mark {
 #define PERCPU_SLOT_DROP_PACKET 1984
 /* One slot for config.overflow. */
 #define PERCPU_SLOT_OVERFLOWS 1985
-/* One slot for load_count_pending_cpu() in include/load.h. */
+/* One slot for load_count_pending_cpu() in include/real_load.h. */
 #define PERCPU_SLOT_PENDING_CPUS 1986
 /* One slot for percpu_detect_multi_cpu() in include/percpu.h, which uses only its busy_mark. */
 #define PERCPU_SLOT_NEW_CONNS 1987
@@ -1029,7 +1029,7 @@ struct local_port {
 	union {
 		/*
 		 * In DELIVERY_PENDING and DELIVERY_SENT: the server's own SYN cookie
-		 * (datapath/client_addr/server_cookie.h).
+		 * (datapath/client_addr/server_syncookie_guard.h).
 		 */
 		__u32 early_cookie;
 		/* In DELIVERY_NONE and DELIVERY_DONE: the TCP timestamp of the client's FIN or reset. */
@@ -1255,7 +1255,7 @@ enum signal {
 	/* A server has refused a UDP datagram with an ICMP error. The argument is the real server index. */
 	SIGNAL_REFUSED_DATAGRAM = 2,
 	/*
-	 * A SYN was dropped because it collides with an entry that may be stale (datapath/nat/collision.h). The
+	 * A SYN was dropped because it collides with an entry that may be stale (datapath/nat/port_collision.h). The
 	 * argument is that entry's position in `conns`, set * WAYS + way.
 	 */
 	SIGNAL_COLLISION = 3,
@@ -1597,7 +1597,7 @@ struct config {
 	__u32 drop_rate;
 	/* The number of new connections until the next such drop. Written by the programs. */
 	__s32 drop_counter;
-	/* The index, 0 or 1, of the Bloom filter that the programs read (datapath/conn/conn_filter.h). */
+	/* The index, 0 or 1, of the Bloom filter that the programs read (datapath/conn/conn_bloom_filter.h). */
 	__u32 active_filter;
 	/* The size of each of the two filters in bytes, minus 1. */
 	__u32 filter_bytes[2];

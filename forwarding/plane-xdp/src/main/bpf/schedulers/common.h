@@ -17,7 +17,7 @@
 #define SLUICE_COMMON_H
 
 #include "../include/packet.h"
-#include "../include/load.h"
+#include "../include/real_load.h"
 #include "../include/verdict.h"
 
 /* The maximum length of a list, in lines of 16 servers. The daemon rejects longer lists. */

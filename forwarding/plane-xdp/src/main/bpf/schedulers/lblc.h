@@ -22,7 +22,7 @@
 #ifndef SLUICE_LBLC_H
 #define SLUICE_LBLC_H
 
-#include "least.h"
+#include "least_conn.h"
 
 /*
  * Reads the weight and load of a remembered server into `cand`, even if it was removed or is at its connection

@@ -3,7 +3,7 @@
  * round_robin: the schedulers rr (round robin) and wrr (weighted round robin), computed for each new connection
  * (docs/development/ipvs.md#schedulers).
  *
- * Usually the daemon precomputes the order, and sequence.h only reads it. This file is for services where that is not
+ * Usually the daemon precomputes the order, and round_robin_sequence.h only reads it. This file is for services where that is not
  * possible, mainly because their servers have connection thresholds and may have to be skipped at any time.
  *
  * rr chooses the next usable server after the previous choice. wrr chooses the next usable server whose weight is at

@@ -14,14 +14,15 @@
  * in:       a connection's SYN; its later segments, on their way to the server
  * out:      the header in front of the client's first byte; the segment's lengths, sequence number and checksums
  *           adjusted
- * maps:     those of client_addr_header; sources, local_ports (read, write); those of nat_vip
+ * maps:     sources (each server's full NAT settings), local_ports (read, write); the maps that client_addr_header.h
+ *           and nat_vip.h use
  * verdicts: none
  *
  * A PROXY header becomes part of the TCP stream. From the client's first byte on, the sequence numbers that the server
  * sees are therefore higher by the header's length. Until the server has acknowledged the whole header, every segment
  * that starts at the client's first byte carries the header. A GSO frame, which the device splits into segments, loses
  * its own payload to carry the header, and the client retransmits that payload. Clients are given an MTU that leaves
- * space for the header (ServerForwarding.java).
+ * space for the header (ServerForwardingWriter.java).
  *
  * TOA is added to every segment until the server shows that it has created a socket.
  *
@@ -32,9 +33,9 @@
 #define SLUICE_CLIENT_ADDR_H
 
 #include "client_addr_header.h"
-#include "../packet/headers.h"
+#include "../packet/parse_to_scratch.h"
 #include "../fnat/xlat.h"
-#include "server_cookie.h"
+#include "server_syncookie_guard.h"
 
 /* Returns whether the client is on the service's list of trusted clients, which send a PROXY header of their own. */
 __noinline int client_addr_is_trusted(struct fnat_request *fnat)

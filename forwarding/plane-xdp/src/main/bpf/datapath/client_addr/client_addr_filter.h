@@ -78,7 +78,7 @@ static __always_inline bool client_addr_is_early_for_toa(struct local_port *lpor
  *
  * `distance` is the number of bytes by which the segment starts before the client's first byte. For a segment that
  * starts later, it wraps around to a large number. After a FIN or reset, a segment that the server could take for a SYN
- * cookie gets TOA again, because it might open a new socket (server_cookie.h).
+ * cookie gets TOA again, because it might open a new socket (server_syncookie_guard.h).
  */
 static __always_inline __u32 client_addr_choose_method(struct local_port *lport,
 						       struct fnat_request *fnat,

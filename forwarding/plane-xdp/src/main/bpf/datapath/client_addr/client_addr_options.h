@@ -8,10 +8,11 @@
  *
  * in:       a segment on its way to the server
  * out:      the segment without the dangerous options, and with space for TOA; the checksum difference
- * maps:     segments, client_headers
+ * maps:     scratch, client_headers (each CPU's bytes to insert)
  * verdicts: none
  *
  * Three options are overwritten with NOPs:
+ *
  *   - TOA, because an option that the client sends itself could name any address;
  *   - Fast Open (RFC 7413), because the server would create its socket from the SYN, which carries no TOA;
  *   - Multipath TCP (RFC 8684), because it lets the client choose each byte's position in the stream, so the client

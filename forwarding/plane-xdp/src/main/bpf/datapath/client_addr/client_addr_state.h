@@ -8,7 +8,7 @@
  * slow path of full NAT makes the transitions, and the fast path only reads the state. Requests and replies may run on
  * different CPUs, and replies take no lock.
  *
- * in:       what client_addr.h and server_cookie.h read from the segments of both sides
+ * in:       what client_addr.h and server_syncookie_guard.h read from the segments of both sides
  * out:      the state from which client_addr_filter.h decides what a segment carries
  * maps:     local_ports (read, write)
  * verdicts: none
@@ -82,7 +82,7 @@ static __always_inline bool delivery_is_sent(const struct local_port *lport)
 	return lport->addr_sent;
 }
 
-/* Returns the cookie of the server's last SYN-ACK (server_cookie.h). The field that holds it depends on the state. */
+/* Returns the cookie of the server's last SYN-ACK (server_syncookie_guard.h). The field that holds it depends on the state. */
 static __always_inline __u32 delivery_server_cookie(const struct local_port *lport)
 {
 	return lport->addr_unacked ? lport->early_cookie : lport->cookie;

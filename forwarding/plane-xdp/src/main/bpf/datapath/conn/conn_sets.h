@@ -15,7 +15,7 @@
  * Resizing. The main table is allocated for the connection limit. If a few thousand connections were spread over all of
  * it, each would have a cache line and a page of its own, and most would fall out of the CPU caches. So only a part of
  * the table is in use, which grows with the number of entries: config.sets_in_use is the mask that turns a hash into a
- * set index. The daemon's sweep chooses the size (TableResizer.java) and has the entries moved (rehash.h). Until that
+ * set index. The daemon's sweep chooses the size (ConnectionTableResizer.java) and has the entries moved (rehash.h). Until that
  * is done, lookups also search a flow's sets under the previous size.
  *
  * Overflow. An entry whose two primary sets are full takes the first free way in 16 overflow sets. Half of these are

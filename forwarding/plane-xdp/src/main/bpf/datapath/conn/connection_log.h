@@ -13,7 +13,8 @@
  *
  * in:       a flow of a service with SERVICE_LOGGED, its server, its local port
  * out:      a record in the ring buffer
- * maps:     log_rings, log_losses, outgoings (write), services, reals, local_addresses (read)
+ * maps:     log_rings, log_losses, outgoings (each CPU's current full-NAT request) (write), services, reals,
+ *           local_addresses (read)
  * verdicts: none
  *
  * Only packets cause records, so entries that are copied from a peer or from a replaced data plane get none. If the
@@ -22,12 +23,12 @@
 #ifndef SLUICE_CONNECTION_LOG_H
 #define SLUICE_CONNECTION_LOG_H
 
-#include "../service/flood.h"
+#include "../service/syn_flood.h"
 #include "../fnat/lport_alloc.h"
-#include "../packet/headers.h"
+#include "../packet/parse_to_scratch.h"
 #include "../nat/nat_vip.h"
 #include "../service/persist.h"
-#include "../synproxy/synproxy_auth.h"
+#include "../synproxy/cookie_check_state.h"
 
 struct log_ring {
 	__uint(type, BPF_MAP_TYPE_RINGBUF);

@@ -18,7 +18,7 @@
 #ifndef SLUICE_ENTRY_H
 #define SLUICE_ENTRY_H
 
-#include "../../include/load.h"
+#include "../../include/real_load.h"
 
 /* The bit mask of the states that count as active (docs/development/ipvs.md#states-and-times). */
 #define ACTIVE_STATES                                                                     \

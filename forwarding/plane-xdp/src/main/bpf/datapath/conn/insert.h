@@ -4,16 +4,17 @@
  *
  * Both tables are set-associative: a flow may be stored in any of the four ways of a few sets (conn_sets.h).
  * conn_insert() and embryo_insert() choose the best of these ways, called the victim, and claim it with a
- * compare-and-swap, as table.h describes. They run when a connection is opened or promoted (open.h), on the fast or the
+ * compare-and-swap, as table.h describes. They run when a connection is opened or promoted (conn_open.h), on the fast or the
  * slow path, and when an entry is moved (rehash.h) or imported from another data plane (migrate.h).
  *
  * in:       a flow, its real server and its state
  * out:      a new entry; an evicted entry is removed from its server's counts
- * maps:     conns, embryos, clients6, embryos6 (write), loads (atomics), locks, config (read; overflow, table_full_at,
- *           evicted_at); presence
+ * maps:     conns, embryos, clients6, embryos6 (write), loads (the servers' connection counts; atomics), locks, config
+ *           (read; overflow, table_full_at, evicted_at); presence (the Bloom filter of connections)
  * verdicts: none
  *
  * In the main table, a new entry takes the first of these that exists:
+ *
  *   1. a free way in one of the flow's two primary sets;
  *   2. the way of an expired or closed entry there;
  *   3. a free way in one of the overflow sets;

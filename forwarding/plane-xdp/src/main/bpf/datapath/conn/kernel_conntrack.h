@@ -9,10 +9,11 @@
  *
  * in:       a packet without a connection entry
  * out:      a query for the program in sluice_tracked.bpf.c, which runs it and then restarts the slow path
- * maps:     questions
+ * maps:     questions (each CPU's conntrack query and its result)
  * verdicts: tracked: a reply that is left to the kernel
  *
  * A query takes two passes through the slow path:
+ *
  *   1. conn_admit() finds no result for the flow, and returns VERDICT_TRACKED. kernel_ct_prepare_query() stores the
  *      packet's addresses and ports, and the hook tail-calls PROGRAM_KERNEL_CT.
  *   2. That program stores the result, and tail-calls the slow path again. A reply then passes to the kernel, and any

@@ -7,7 +7,7 @@
  * part doubles, for example, about half of the entries belong into other sets. Lookups still find such entries, but
  * only on the slow path.
  *
- * No packet runs this code. The daemon runs the program sluice_move as a BPF test run (TableResizer.java), with a
+ * No packet runs this code. The daemon runs the program sluice_move as a BPF test run (ConnectionTableResizer.java), with a
  * struct rehash_progress as the packet, while other CPUs keep forwarding. Each run handles REHASH_SET_BATCH sets.
  *
  * in:       a range of sets of the main table

@@ -5,11 +5,11 @@
  * An entry's state selects its timeout, decides whether it counts as an active connection of its server, and whether a
  * new SYN from the same client port may get another server. Requests and NAT replies that find an entry call
  * conn_is_usable() and conn_update_state(). The fast path skips them for packets that cannot change the state
- * (fast_refresh_conn()).
+ * (fast_refresh_conn()). `meta` is the word of an entry that packs its server's index, its state and a generation.
  *
  * in:       an entry; the packet's event, and the side that it comes from
  * out:      the entry's new state and time
- * maps:     conns, embryos (write), reals, config (read)
+ * maps:     conns, embryos (the half-open connections) (write), reals, config (read)
  * verdicts: none
  *
  * The states are those of IPVS (docs/development/ipvs.md#states-and-times), and the table next_state has all
@@ -118,7 +118,10 @@ const __u8 next_state[2 * SECURE_TCP_OFFSET][TCP_STATES][8] = {
 	},
 };
 
-/* Returns the state that follows a TCP or SCTP event from the given side. */
+/*
+ * Returns the state that follows a TCP or SCTP event from the given side. config.knobs holds the on/off settings, such
+ * as IPVS's secure_tcp, a defense against SYN floods that selects stricter transitions for the handshake.
+ */
 static __always_inline __u32 state_next(__u32 side, __u32 state, __u32 event)
 {
 	__u32 table = config.knobs & KNOB_SECURE_TCP ? side + SECURE_TCP_OFFSET : side;
@@ -165,7 +168,11 @@ static __always_inline bool svc_is_ftp(__u32 service_idx)
 
 /*
  * Returns whether a SYN or INIT replaces this entry, so that the scheduler picks a server again. The rules depend on
- * conn_reuse_mode: see docs/development/ipvs.md#reused-ports.
+ * IPVS's sysctl conn_reuse_mode (docs/development/ipvs.md#reused-ports):
+ *
+ *   - With mode 1, 2 or 3 (`mode & 3`), an entry in TIME_WAIT is replaced.
+ *   - With mode 2 or 3, so is an entry in FIN_WAIT whose replies bypass the director. For FTP, mode 1 is enough.
+ *   - With expire_nodest_conn, any entry that is not active is replaced if its server has weight 0.
  */
 static __always_inline bool conn_is_reusable(__u32 meta, __u32 event)
 {

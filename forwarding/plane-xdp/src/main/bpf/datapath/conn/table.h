@@ -10,7 +10,8 @@
  *
  * in:       a flow (key, hash, now)
  * out:      the entry that was found, changed or deleted; the connection counts of its real server stay exact
- * maps:     conns, embryos (read, write), loads (atomics), presence, config (read; key_collisions)
+ * maps:     conns, embryos (read, write), loads (the servers' connection counts; atomics), presence (the Bloom filter
+ *           of connections), config (read; key_collisions)
  * verdicts: none
  *
  * Layout. A set is one cache line with four entries, called ways. An entry is normally in one of its flow's two primary
@@ -20,13 +21,14 @@
  *
  * Concurrency. Lookups take no lock. A writer hides a way by setting KEY_LOCK in its key, and each reuse of a way
  * raises the generation in `meta`, so that a compare-and-swap with an outdated `meta` fails. The four operations are:
+ *
  *   - Find: read the key, then `meta`, then the key again.
  *   - Change: compare-and-swap `meta`. The CPU that succeeds updates the server's counts.
  *   - Claim: compare-and-swap the victim's key to the new key | KEY_LOCK, exchange `meta` (new generation), remove the
  *     victim from the counts, count the new entry, and store the key without KEY_LOCK.
  *   - Delete: compare-and-swap the key to key | KEY_LOCK, exchange `meta`, set the key to 0, and update the counts.
  *
- * include/memory_order.h keeps these steps in order on every CPU. Only one CPU at a time opens a given flow
+ * include/order.h keeps these steps in order on every CPU. Only one CPU at a time opens a given flow
  * (conn_lock()), so a flow never gets two entries.
  *
  * IPv6. The key holds only a hash of the client's address, and a parallel table holds the full address. A lookup
@@ -41,7 +43,7 @@
 #include "../../include/maps.h"
 #include "entry.h"
 #include "flow.h"
-#include "conn_filter.h"
+#include "conn_bloom_filter.h"
 #include "../sync/change_flags.h"
 
 static __always_inline struct conn_set *conn_set_at(enum conn_table table, __u32 set_idx)

@@ -24,7 +24,7 @@
 
 #include "../../include/packet.h"
 #include "../../include/maps.h"
-#include "../conn/connection.h"
+#include "../conn/conn_stage.h"
 #include "../packet/rewrite.h"
 
 /*

@@ -8,7 +8,7 @@
  * are left to the slow path.
  *
  * In a SYN flood, a service with a deterministic scheduler, such as mh, forwards SYNs without creating entries. The
- * scheduler picks the same server again when a real client's ACK arrives, and that ACK creates the entry (flood.h).
+ * scheduler picks the same server again when a real client's ACK arrives, and that ACK creates the entry (syn_flood.h).
  *
  * in:       the frame's headers, and the service at its destination
  * out:      the real server; a half-open entry, except in a SYN flood; counters

@@ -10,7 +10,7 @@
  *
  * in:       a data segment of an established connection; its local port
  * out:      the segment with the receiver's numbers; the checksum difference
- * maps:     local_ports, sources (read)
+ * maps:     local_ports, sources (each server's full NAT settings) (read)
  * verdicts: none
  *
  * This is the simple case of fnat_adjust_request_tcp() and fnat_adjust_reply_tcp(), in which no state changes and
@@ -44,7 +44,7 @@ static __always_inline bool fast_can_adjust_tcp(struct packet *pkt, struct local
 
 /*
  * Returns whether a request passes two further conditions. With a PROXY header, the request must not match the server's
- * SYN cookie (server_cookie.h). A TOA connection without offsets must send one request through the slow path, so that
+ * SYN cookie (server_syncookie_guard.h). A TOA connection without offsets must send one request through the slow path, so that
  * lport_try_enter_fast_path() clears its LPORT_SLOW_PATH.
  */
 static __always_inline bool fast_can_adjust_request(struct packet *pkt, struct local_port *lport)

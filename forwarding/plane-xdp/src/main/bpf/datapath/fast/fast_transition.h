@@ -8,7 +8,8 @@
  *
  * in:       the frame's headers
  * out:      the entry, and its flow in conn_request_scratch()
- * maps:     service_table, services, conns, embryos, presence (read)
+ * maps:     service_table, services, conns, embryos (the half-open connections), presence (the Bloom filter of
+ *           connections) (read)
  * verdicts: none; 0 or NULL means that the slow path processes the packet from the start
  *
  * Only the lookup and its prefetches are specific to the fast path. The entry is changed by conn_update_on_request()

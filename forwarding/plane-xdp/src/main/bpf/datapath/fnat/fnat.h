@@ -14,7 +14,7 @@
  *
  * in:       a request whose destination NAT has already rewritten; or a packet that matches no service
  * out:      the request from a local address and port; or the reply to the client, to be finished like a NAT reply
- * maps:     outgoings; those of lport_assign and nat_reply
+ * maps:     outgoings (each CPU's struct fnat_request); the maps that lport_assign.h and nat_reply.h use
  * verdicts: no_port, no_service (not a full-NAT reply), no_connection, unsolicited, contended, awaited
  *
  * Requests. The pipeline treats full NAT as plain NAT, and rewrites the destination. fnat_prepare_or_finish() saves

@@ -31,7 +31,10 @@
  */
 #define FRAG_KEY_TO_LOCAL 0x100
 
-/* Adds the local address that a request's first fragment was given to the datagram's entry. */
+/*
+ * Adds the local address that a request's first fragment was given to the datagram's entry. The local address is the
+ * director's own address, which full NAT uses as the source toward the server.
+ */
 static __always_inline void fnat_frag_store_local_addr(struct frag_key *key,
 						       const struct address *local)
 {
@@ -53,7 +56,10 @@ static __always_inline struct address *fnat_frag_local_addr(struct frag_key *key
 	if (!entry || !frag)
 		return NULL;
 	frag->entry.address = entry->address;
-	/* An all-zero address means that the first fragment has not been sent. */
+	/*
+	 * An all-zero address means that the first fragment has not been sent. csum_address() adds up the address's
+	 * words, and serves here as a test for zero.
+	 */
 	return csum_address(&frag->entry.address) ? &frag->entry.address : NULL;
 }
 

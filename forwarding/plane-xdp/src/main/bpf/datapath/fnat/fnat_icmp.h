@@ -4,11 +4,11 @@
  *
  * An ICMP error quotes the start of the packet that caused it, and its receiver finds the socket by the quoted
  * addresses and ports. These must therefore be translated back to the values that the receiver has sent. Otherwise path
- * MTU discovery, for example, would not work. icmp.h and icmp6.h do this for plain NAT, and this file adds the local
+ * MTU discovery, for example, would not work. icmp4.h and icmp6.h do this for plain NAT, and this file adds the local
  * address and port. The ICMP programs of both hooks call fnat_icmp_handle() right after icmp4_handle() or
  * icmp6_handle().
  *
- * in:       the error as icmp.h or icmp6.h has left it, and its verdict
+ * in:       the error as icmp4.h or icmp6.h has left it, and its verdict
  * out:      the rewritten packet; how to forward it (struct icmp_route)
  * maps:     those of icmp_flow and lport_assign (read), and of handshake_stats
  * verdicts: those of icmp
@@ -16,7 +16,7 @@
  * There are two directions:
  *   - To the server, about a reply. Plain NAT has already replaced the quoted VIP with the server. This file replaces
  *     the quoted client with the local address and port.
- *   - To the client, about a request. The quoted packet comes from a local port, so icmp.h finds no connection. This
+ *   - To the client, about a request. The quoted packet comes from a local port, so icmp4.h finds no connection. This
  *     file finds the client by that port, restores the client in the quote, and then forwards the error as plain NAT
  *     does.
  *

@@ -9,11 +9,13 @@
  *
  * in:       a client's flow, its server
  * out:      a local address and port that no other connection uses at this server, locked for the caller
- * maps:     sources, local_ports (read, write), given_ports, given_embryos, local_addresses (read); those of table
+ * maps:     sources (each server's full NAT settings), local_ports (read, write), given_ports and given_embryos (the
+ *           local port of each connection entry), local_addresses (read); the maps that table.h uses
  * verdicts: none
  *
  * Ports are never freed explicitly. A port's record in `local_ports` names the flow that had the port last, and that
  * flow's connection entry shows whether the port is still in use (lport_usage()). An allocation has two steps:
+ *
  *   1. lport_search() probes up to 64 ports without a lock, and remembers the least used one. It starts at a cursor
  *      that rotates through the server's ports, so that the port that has been unused for the longest time comes first.
  *      If no port is free, it settles for the port of a closed connection, and then for that of a half-open connection.

@@ -8,7 +8,8 @@
  *
  * in:       a client's flow, its server
  * out:      the flow's local address and port; the record by which replies find the client
- * maps:     given_ports, given_embryos, local_ports, sources (read, write), local_addresses; those of table; locks
+ * maps:     given_ports and given_embryos (the local port of each connection entry), local_ports, sources (each
+ *           server's full NAT settings) (read, write), local_addresses; locks; the maps that table.h uses
  * verdicts: no_port, collision, contended
  *
  * An assignment is stored twice, once for each direction. Requests find a struct conn_lport at the position of their
@@ -117,7 +118,7 @@ static __always_inline bool lport_assign(struct fnat_request *fnat, struct conn_
 
 	/*
 	 * The segment is for another server port than the entry's connection, so it belongs to a second connection
-	 * (second_connection.h).
+	 * (source_port_reuse.h).
 	 */
 	if (same_port && fnat->protocol == IPPROTO_TCP) {
 		fnat->drop_verdict = VERDICT_COLLISION;
@@ -231,7 +232,7 @@ static __always_inline void lport_try_enter_fast_path(struct fnat_request *fnat,
 
 /*
  * Sets LPORT_SLOW_PATH again after a FIN or reset. The server's socket may then be gone, and a segment without TOA
- * could open a new socket (server_cookie.h).
+ * could open a new socket (server_syncookie_guard.h).
  */
 static __always_inline void lport_try_leave_fast_path(struct fnat_request *fnat,
 						      struct conn_ref *ref)

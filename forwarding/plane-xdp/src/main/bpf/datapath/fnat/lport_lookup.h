@@ -19,7 +19,7 @@
 #define SLUICE_LPORT_LOOKUP_H
 
 #include "lport_alloc.h"
-#include "../packet/headers.h"
+#include "../packet/parse_to_scratch.h"
 
 /*
  * Returns the record of the local port to which the packet is a reply, or NULL.

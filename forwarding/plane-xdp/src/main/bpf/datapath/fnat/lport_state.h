@@ -34,7 +34,7 @@
 #define SLUICE_LPORT_STATE_H
 
 #include "../conn/flow.h"
-#include "../packet/headers.h"
+#include "../packet/parse_to_scratch.h"
 
 enum lport_state {
 	LPORT_UNANSWERED,

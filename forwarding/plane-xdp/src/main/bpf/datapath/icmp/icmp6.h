@@ -5,14 +5,14 @@
  * An error quotes the start of the packet that caused it, and is sent to that packet's source. A router's "packet too
  * big" about a server's reply therefore arrives at the VIP, and the director must pass it to the server that has the
  * connection. In the other direction, an error about a request to a NAT server is rewritten to come from the VIP, and
- * is sent to the client. icmp.h does the same for IPv4, and describes both directions in detail.
+ * is sent to the client. icmp4.h does the same for IPv4, and describes both directions in detail.
  *
  * The slow path of both hooks tail-calls PROGRAM_ICMP6 for ICMPv6 packets, and that program calls icmp6_handle().
  *
  * in:       the hook's context; the offset of the IPv6 header
  * out:      the rewritten packet; how to forward it (struct icmp_route)
- * maps:     those of icmp.h
- * verdicts: those of icmp.h
+ * maps:     those of icmp4.h
+ * verdicts: those of icmp4.h
  *
  * Unlike in IPv4, the ICMPv6 checksum covers the error's own source and destination address (RFC 4443, 2.3), so every
  * change has to update it.
@@ -24,7 +24,7 @@
 #ifndef SLUICE_ICMP6_H
 #define SLUICE_ICMP6_H
 
-#include "icmp.h"
+#include "icmp4.h"
 
 /* ICMPv6 types below this value are errors (RFC 4443, 2.1). */
 #define ICMP6_INFORMATIONAL 128

@@ -2,15 +2,17 @@
 /*
  * icmp_flow: finds the connection, and thereby the real server, of the packet that an ICMP error quotes.
  *
- * icmp.h and icmp6.h store the quoted addresses and ports in icmp_flow_scratch(), and call icmp_flow_lookup() from the
+ * icmp4.h and icmp6.h store the quoted addresses and ports in icmp_flow_scratch(), and call icmp_flow_lookup() from the
  * ICMP programs of both hooks. The error does not say which way the quoted packet went, so the lookup tries both:
+ *
  *   1. A reply from a VIP to a client. The quoted source identifies the service, and the error goes to the server.
  *   2. A request from a client to a NAT server. The quoted destination identifies the server, and the error goes to the
  *      client.
  *
  * in:       the quoted packet's addresses, ports and protocol
  * out:      the real server's index; for an error to the client, the VIP and its port in nat_lookup_scratch()
- * maps:     service_table, nat_table, rules, reals, loads, services, askers, conns, embryos, hints (read)
+ * maps:     service_table, nat_table, rules, reals, loads, services, askers (the VIP of each client of a firewall mark
+ *           service), conns, embryos, hints (the cache of nat_service_cache.h) (read)
  * verdicts: none
  *
  * Anybody can send an ICMP error, so the lookup never refreshes an entry. It creates an entry only with schedule_icmp.
@@ -146,7 +148,7 @@ static __always_inline bool icmp_flow_uses_real(struct icmp_flow *iflow, __u32 r
  *
  * A server that belongs to several services has one index in each of them, called an alias, and `real_idx` is the
  * first. If there are very many, only the first MAX_INLINE_ALIASES are tried, and then those that the client's hints
- * name (nat_hints.h).
+ * name (nat_service_cache.h).
  */
 __noinline int icmp_flow_find_alias(struct icmp_flow *iflow, __u32 real_idx)
 {

@@ -8,7 +8,7 @@
  * client's own packet, with the MTU reduced by the tunnel's overhead (docs/development/ipvs.md#icmp-errors). Other
  * errors are relayed with their type and code.
  *
- * PROGRAM_ICMP calls tunnel_error_parse() at both hooks, for errors that icmp.h has not recognized. The hook then
+ * PROGRAM_ICMP calls tunnel_error_parse() at both hooks, for errors that icmp4.h has not recognized. The hook then
  * strips everything in front of the client's packet, builds the new error with icmp_send.h, and routes it with
  * tunnel_error_route().
  *
@@ -24,7 +24,7 @@
 #define SLUICE_TUNNEL_ERROR_H
 
 #include "icmp_send.h"
-#include "icmp.h"
+#include "icmp4.h"
 
 /*
  * The offset of the GRE or GUE header, if there is one. It follows the error's IP header without options, the ICMP

@@ -5,10 +5,11 @@
  * With NAT, a request from the client C to VIP:80 is forwarded as C -> S:8080, and the server's reply S:8080 -> C is
  * routed back through the director. The director must restore VIP:80 as the source. Connection entries are keyed by
  * client and service only, and the reply does not name the service. So the lookup has three steps:
+ *
  * 1. nat_table maps the reply's source address and port to the server. A server has a separate index in `reals` for
  *    each of its services; these indexes are its aliases, and they form a linked list.
  * 2. For each alias, the client is looked up in that alias's service. The reply belongs to the service in which the
- *    client has an entry with this server. The aliases cached in nat_hints.h are tried first.
+ *    client has an entry with this server. The aliases cached in nat_service_cache.h are tried first.
  * 3. nat_vip.h supplies the VIP and its port, in nat_lookup_scratch().
  *
  * The entry point is nat_handle_reply(). The slow path of both hooks calls it (packet/pipeline.h) for a packet that
@@ -16,7 +17,8 @@
  *
  * in:       the packet's source address and port, and its destination address and port
  * out:      the real server, the service, and the VIP with its port; the entry's state and timestamp are updated
- * maps:     nat_table, reals, loads, services, askers (read), conns, embryos, hints (read, write)
+ * maps:     nat_table, reals, loads, services, askers (the VIP of each client of a firewall mark service) (read),
+ *           conns, embryos, hints (a cache of the aliases that each client uses) (read, write)
  * verdicts: no_service (not a reply); unsolicited (not a reply, and the server gets an ICMP error); withheld; awaited
  */
 #ifndef SLUICE_NAT_REPLY_H
@@ -24,7 +26,7 @@
 
 #include "../../include/hook.h"
 #include "nat_vip.h"
-#include "../conn/connection.h"
+#include "../conn/conn_stage.h"
 #include "../packet/fragment.h"
 #include "../redispatch/redispatch_reply.h"
 

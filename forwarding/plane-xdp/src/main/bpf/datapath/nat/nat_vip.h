@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * nat_vip: finds the VIP and port that must become the source of a NAT server's reply.
+ * nat_vip: finds the VIP and port that must become the source of a NAT server's reply. A NAT server is a real server
+ * whose forwarding method is NAT.
  *
  * An ordinary service has a single VIP. A firewall mark service matches packets by rules and may cover many, for
  * example all of 192.0.2.0/24. A connection entry does not store the address that the client connected to. So for a
- * firewall mark service, the slow path stores each request's destination in the map `askers` (nat_track_vip(), called
- * from packet/pipeline.h). nat_find_vip() reads it back for replies (nat_reply.h), ICMP errors and full NAT.
+ * firewall mark service, the slow path stores each request's destination in the map `askers`, which has the VIP that
+ * each client has asked for (nat_track_vip(), called from packet/pipeline.h). nat_find_vip() reads it back for replies
+ * (nat_reply.h), ICMP errors and full NAT.
  *
  * in:       the client's address and port, the server's port, and the server's index
  * out:      the VIP and its port, in nat_lookup_scratch()
- * maps:     askers (read, write), services, reals, rules (read)
+ * maps:     askers (each client's VIP; read, write), services, reals, rules (read)
  * verdicts: none
  *
  * `askers` evicts its least recently used entries. After an eviction, the VIP is derived from the service's match
@@ -125,6 +127,7 @@ static __always_inline bool nat_rule_has_single_vip(struct mark_rule *rule, bool
 {
 	__u32 *mask = rule->destination_mask;
 
+	/* A single address has a mask of all ones, for which ~mask is 0. IPv6 (family 6) uses all four words. */
 	if (rule->family == 6 && ~(mask[1] & mask[2] & mask[3]))
 		return false;
 	return !~mask[0] && (keep_port || rule->destination_ports[0] == rule->destination_ports[1]);

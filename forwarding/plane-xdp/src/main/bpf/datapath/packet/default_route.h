@@ -7,17 +7,17 @@
  * default route. For them, this file replaces the client's address in the lookup by one stand-in address, which no
  * route or rule distinguishes from those clients. The kernel still chooses the route, once per clock tick.
  *
- * The fast path of both hooks calls route_lookup_fast() for replies of NAT and full NAT. The slow path always looks up
- * the client's own address.
+ * The fast path of both hooks (XDP and tc) calls route_lookup_fast() for replies of NAT and full NAT. The slow path
+ * always looks up the client's own address.
  *
  * in:       a reply on the fast path, and its client's address
  * out:      the route to the client
- * maps:     default_routes (read); those of route
+ * maps:     default_routes (read); the maps that route.h uses
  * verdicts: none
  *
  * The daemon writes the stand-in address, and bitmaps of the prefixes that may have a route of their own
- * (DefaultRoutes.java). The daemon may be killed while the programs keep running, so this data is a lease that it must
- * renew.
+ * (DefaultRoutePublisher.java). The daemon may be killed while the programs keep running, so this data is a lease that
+ * it must renew.
  */
 #ifndef SLUICE_DEFAULT_ROUTE_H
 #define SLUICE_DEFAULT_ROUTE_H
@@ -52,7 +52,12 @@ static __always_inline struct address *route_default_address(struct packet *pkt,
 	if (!defaults || config.features & FEATURE_IPSEC)
 		return NULL;
 	renewed_at = READ_ONCE(defaults->renewed_at);
+	/* ADDR_DEP() makes the CPU read the bitmaps only after renewed_at (include/order.h). */
 	defaults = ADDR_DEP(defaults, renewed_at);
+	/*
+	 * The first bitmap is indexed by the address's first 16 bits. IPv6 has a second one, which is indexed by those
+	 * bits XOR the next 16.
+	 */
 	if (!time_is_within(renewed_at, clock_now(), DEFAULT_ROUTE_LEASE) ||
 	    route_prefix_bit(defaults->prefix16_bits, prefix >> 16) ||
 	    (pkt_is_ipv6(pkt) && route_prefix_bit(defaults->prefix32_bits, prefix >> 16 ^ prefix)))

@@ -28,9 +28,12 @@
 
 #include "../../include/packet.h"
 #include "../../include/maps.h"
-#include "../conn/connection.h"
+#include "../conn/conn_stage.h"
 
-/* The lifetime of an entry: 30 s, in units of config.half_second. */
+/*
+ * The lifetime of an entry: 30 s, in units of config.half_second. That field holds the number of jiffies in half a
+ * second, which depends on the kernel's HZ.
+ */
 #define FRAG_TIMEOUT_HALF_SECONDS 60
 
 static __always_inline void frag_key_init(struct packet *pkt, struct frag_key *key)
@@ -99,8 +102,9 @@ static __always_inline void frag_track_first(struct packet *pkt, __u32 nat)
 }
 
 /*
- * Finds the server of a later fragment. Returns VERDICT_CONTINUE if the fragment goes to that server, VERDICT_REPLY if
- * it comes from that server, and otherwise the fragment's verdict.
+ * Finds the server of a later fragment. Returns VERDICT_CONTINUE if the fragment goes to that server, and VERDICT_REPLY
+ * if it comes from that server. Returns VERDICT_FRAGMENT if the first fragment was not seen, VERDICT_REMOVED if the
+ * server has been removed since, and VERDICT_BROKEN if the lookup of the scratch memory fails.
  */
 static __always_inline __u32 frag_lookup(struct packet *pkt)
 {

@@ -13,8 +13,8 @@
  * maps:     access (read)
  * verdicts: none; the callers' is ipsec
  *
- * The daemon derives lists of prefixes from the policies (Ipsec.java). The lists may match too many packets, but never
- * too few. On a host without policies, FEATURE_IPSEC is clear and no lookup is made.
+ * The daemon derives lists of prefixes from the policies (IpsecListWriter.java). The lists may match too many packets,
+ * but never too few. On a host without policies, FEATURE_IPSEC is clear and no lookup is made.
  */
 #ifndef SLUICE_IPSEC_H
 #define SLUICE_IPSEC_H

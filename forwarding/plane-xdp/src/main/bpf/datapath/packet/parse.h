@@ -2,7 +2,7 @@
 /*
  * parse: parses the Ethernet, IP and transport headers of a TCP, UDP or SCTP packet.
  *
- * This is the first stage of the slow path at both hooks, which runs it through headers.h. Unlike the fast path, it
+ * This is the first stage of the slow path at both hooks, which runs it through parse_to_scratch.h. Unlike the fast path, it
  * handles IPv4 options, IPv6 extension headers and fragments. The entry points are parse_frame4() and parse_frame6().
  * Besides the ports, the parser extracts the packet's event, such as EV_SYN or EV_FIN, which drives the connection's
  * state machine.
@@ -15,7 +15,7 @@
  * maps:     none
  * verdicts: not_ip, truncated, malformed, fragment, icmp, other_protocol
  *
- * Frames with a VLAN tag never reach the parser (hooks/tc_ingress.h). A first fragment is parsed like any other packet.
+ * Frames with a VLAN tag never reach the parser (hooks/tc_process_once.h). A first fragment is parsed like any other packet.
  * A later fragment has no ports, and fragment.h handles it.
  *
  * The IPv4 header checksum is not verified. It is only ever updated incrementally, so a wrong checksum stays wrong and

@@ -18,9 +18,9 @@
 #ifndef SLUICE_PIPELINE_H
 #define SLUICE_PIPELINE_H
 
-#include "../conn/connection.h"
+#include "../conn/conn_stage.h"
 #include "fragment.h"
-#include "headers.h"
+#include "parse_to_scratch.h"
 #include "parse.h"
 #include "../nat/nat_reply.h"
 #include "../fnat/lport_lookup.h"

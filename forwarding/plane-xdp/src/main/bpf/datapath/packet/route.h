@@ -20,7 +20,7 @@
 #define SLUICE_ROUTE_H
 
 #include "../../include/hook.h"
-#include "../conn/connection.h"
+#include "../conn/conn_stage.h"
 #include "ipsec.h"
 
 #define IP6_FLOWINFO 0x0fffffff /* mask for the traffic class and the flow label */
@@ -44,7 +44,7 @@
 
 /*
  * An entry of the route cache, which fills one cache line. The fields up to traffic_class are the key, where `source`
- * is the VIP and `ingress` is the index of the receiving device. The fields after looked_up_at are the result of the
+ * is the VIP and `ingress` is the index of the receiving device. The fields after lookup_time are the result of the
  * lookup.
  */
 struct route {
@@ -52,7 +52,7 @@ struct route {
 	struct address source;
 	__u32 ingress;
 	__u32 traffic_class; /* the result of pkt_traffic_class() */
-	__u32 looked_up_at;     /* time of the successful lookup, in jiffies; 0 if the entry is not valid */
+	__u32 lookup_time;     /* time of the successful lookup, in jiffies; 0 if the entry is not valid */
 	__u32 mtu;
 	__u32 ifindex;
 	__u8 dmac[6];
@@ -111,7 +111,7 @@ static __always_inline int route_set_loopback(struct route *route)
 {
 	__u32 *macs = (__u32 *)route->dmac;
 
-	route->looked_up_at = 0;
+	route->lookup_time = 0;
 	route->ifindex = LOOPBACK_IFINDEX;
 	macs[0] = 0;
 	macs[1] = bpf_htonl(2);
@@ -185,13 +185,13 @@ static __always_inline struct route *route_lookup_cached(void *ctx, struct packe
 	if (!route)
 		return NULL;
 	*ret = BPF_FIB_LKUP_RET_SUCCESS;
-	if (route->looked_up_at == now && !LOAD_TIME_CONST(test_clock) &&
+	if (route->lookup_time == now && !LOAD_TIME_CONST(test_clock) &&
 	    route_key_matches(route, pkt, client, class) && bytes <= route->mtu)
 		return route;
 	route_init_key(route, pkt, client, class);
 	*ret = route_fib_lookup(ctx, pkt, route, bytes);
 	if (*ret == BPF_FIB_LKUP_RET_SUCCESS)
-		route->looked_up_at = now;
+		route->lookup_time = now;
 	return route;
 }
 

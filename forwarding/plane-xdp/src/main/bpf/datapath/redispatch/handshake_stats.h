@@ -4,18 +4,19 @@
  *
  * A periodic health check may take seconds to notice a dead server, but client traffic shows the failure sooner. For
  * services with SERVICE_REDISPATCH, this file keeps statistics for each server, and sends the daemon a signal
- * (Redispatches.java) in three cases:
+ * (RedispatchMonitor.java) in three cases:
+ *
  * - The server refuses a SYN.
  * - FAILURE_THRESHOLD sampled SYNs, plus the server's tolerance, go to the server without a completed handshake in
  *   between.
  * - A client retransmits its SYN, and no handshake has completed at the server for half a second.
  *
- * The file also counts the handshakes that redispatch has moved. The redispatch headers and conn/connection.h call it
+ * The file also counts the handshakes that redispatch has moved. The redispatch headers and conn/conn_stage.h call it
  * at both hooks.
  *
  * in:       the SYNs to a server, its refusals, its completed handshakes, and moves to other servers
  * out:      a signal that wakes the daemon; the counts of moved handshakes
- * maps:     streaks (read, write), signals (write)
+ * maps:     streaks (each server's struct handshake_stats; read, write), signals (a ring buffer to the daemon; write)
  * verdicts: none
  *
  * SYNs are sampled, so that the CPUs write a server's cache line at most a few hundred times a second. Clients can

@@ -8,7 +8,7 @@
  * with SERVICE_REDISPATCH, this file moves the entry to another server instead, so that the client's connection attempt
  * still succeeds.
  *
- * This file handles the client's side. The slow path of both hooks (conn/connection.h) calls two functions:
+ * This file handles the client's side. The slow path of both hooks (conn/conn_stage.h) calls two functions:
  * - redispatch_syn() decides what happens to a SYN whose flow already has an entry: the SYN stays with its server,
  *   moves, or is dropped.
  * - redispatch_on_open() begins to track the handshake of a new connection. The fast path calls
@@ -31,7 +31,7 @@
 #define SLUICE_REDISPATCH_H
 
 #include "handshake.h"
-#include "../conn/open.h"
+#include "../conn/conn_open.h"
 #include "handshake_stats.h"
 #include "../packet/trace.h"
 
@@ -316,7 +316,7 @@ __noinline int redispatch_skip_server(struct conn_request *req, __u32 real_idx)
 }
 
 /*
- * Returns whether the client already reaches this server from the same port through another service (nat/collision.h).
+ * Returns whether the client already reaches this server from the same port through another service (nat/port_collision.h).
  * In that case, also marks the server as skipped.
  */
 static __always_inline bool redispatch_skip_colliding(struct conn_request *req, __u32 real_idx)

@@ -5,6 +5,7 @@
  *
  * Redispatch (redispatch.h) moves a failing TCP handshake to another real server. The client must not notice that, so
  * this file filters the servers' responses:
+ *
  * - A refusal (a reset, or an ICMP "destination unreachable") is withheld, that is, dropped, as long as another server
  *   can be tried. Where possible, the reset is turned into the client's SYN and processed again at once
  *   (hooks/syn_replay.h). Otherwise the client's own retransmission moves the handshake.
@@ -20,7 +21,7 @@
  *
  * in:       a SYN-ACK or a refusal; the client's flow, and the server that sent the packet
  * out:      whether the client gets the packet; the entry's server and local port; a SYN to send again
- * maps:     replays (write); those of handshake and handshake_stats
+ * maps:     replays (each CPU's SYN to send again; write); the maps that handshake.h and handshake_stats.h use
  * verdicts: withheld
  */
 #ifndef SLUICE_REDISPATCH_REPLY_H

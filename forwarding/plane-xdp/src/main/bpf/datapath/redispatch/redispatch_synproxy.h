@@ -17,7 +17,7 @@
  *
  * in:       a local port whose SYN is about to be retransmitted; a server's SYN-ACK
  * out:      a local port for another server, in the state SYNPROXY_WAITING for the same client
- * maps:     movers; those of redispatch and lport_assign
+ * maps:     movers (per-CPU working memory for a move); the maps that redispatch.h and lport_assign.h use
  * verdicts: none
  */
 #ifndef SLUICE_REDISPATCH_SYNPROXY_H

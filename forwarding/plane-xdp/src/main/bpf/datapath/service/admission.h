@@ -3,13 +3,13 @@
  * admission: checks a new connection against the block list and the per-client rate limit.
  *
  * An operator can block a network, for one service or for all. A service can also limit the new connections of each
- * client (max_new_connections_per_client). conn_admit() (conn/open.h) makes both checks at both hooks, before it
- * chooses a server. Packets of existing connections are not checked.
+ * client (max_new_connections_per_client). conn_admit() (conn/conn_open.h) makes both checks at both hooks (XDP and tc),
+ * before it chooses a server. Packets of existing connections are not checked.
  *
  * in:       a flow that is about to be opened
  * out:      whether its client may open it
- * maps:     blocks (read), client_buckets
- * verdicts: none; the callers' are blocked and limited
+ * maps:     blocks (the blocked networks; read), client_buckets
+ * verdicts: none; the caller drops a refused packet as blocked or limited
  *
  * The rate limit is a token bucket for each service and client. A bucket is stored as a single value, the time at which
  * it will be full again (the generic cell rate algorithm). With a limit of 10 per second, each connection moves that
@@ -41,9 +41,14 @@ __noinline int acl_is_on_block_list(struct flow *flow)
 	if (!flow)
 		return 0;
 	key.service_idx = GLOBAL_BLOCK_LIST;
+	/*
+	 * The trie's key is a 32-bit list number followed by the address, and the prefix length covers both. For IPv4,
+	 * the low 32 bits of a flow's key are the client's address.
+	 */
 	key.bits = 32 + 32;
 	key.address[0] = (__u32)flow->key;
 	if (flow->family == FAMILY_IPV6) {
+		/* The global list for IPv6 has the number after that of IPv4. */
 		key.service_idx = GLOBAL_BLOCK_LIST + 1;
 		key.bits = 32 + 128;
 		__builtin_memcpy(key.address, &flow->client, sizeof(key.address));
@@ -102,6 +107,7 @@ __noinline int ratelimit_admit_client(struct flow *flow, __u32 limit)
 	if (!set)
 		return 1;
 	now = (__u64)flow->now << BUCKET_FRACTION_BITS;
+	/* One second in the bucket's fixed-point unit. config.half_second is in jiffies. */
 	second = (__u64)config.half_second * 2 << BUCKET_FRACTION_BITS;
 	cost = second / limit;
 	slot = &set->way[0];

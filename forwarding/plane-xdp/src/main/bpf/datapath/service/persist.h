@@ -8,7 +8,7 @@
  * for example, all clients of a /24 share one template. With SIP persistence (sip.h), the key's address and port are
  * instead derived from the client and a hash of the Call-ID.
  *
- * conn_open() (conn/open.h) calls persist_find_template() for each new connection of a persistent service, at both
+ * conn_open() (conn/conn_open.h) calls persist_find_template() for each new connection of a persistent service, at both
  * hooks. If there is no valid template, it runs the scheduler and stores the choice with persist_finish_template(). The
  * template stays locked in between, so that two simultaneous connections of a client cannot get different servers.
  *
@@ -91,7 +91,7 @@ static __always_inline struct conn_request *conn_request_scratch(void)
 /*
  * Returns whether the server is a drained FTP server that still has active connections. Its templates stay valid,
  * because FTP data connections must reach the server of their control connection even during a drain. The daemon
- * deletes the templates of clients that have no connection to that server (FtpSessions.java).
+ * deletes the templates of clients that have no connection to that server (FtpTemplateCleaner.java).
  */
 __noinline int persist_keeps_ftp_sessions(__u32 real_idx)
 {

@@ -2,7 +2,7 @@
 /*
  * schedule: chooses the real server for a new connection, by running the service's scheduler.
  *
- * conn_open() (conn/open.h) calls sched_select_real() at both hooks, unless persistence has already determined the
+ * conn_open() (conn/conn_open.h) calls sched_select_real() at both hooks, unless persistence has already determined the
  * server. This file dispatches to the algorithms in schedulers/, such as round robin, least connections and the hashes.
  * It also has two checks that conn_open() makes before scheduling: the service's access list, and IPVS's drop_packet
  * defense.
@@ -20,9 +20,9 @@
 #define SLUICE_SCHEDULE_H
 
 #include "../../schedulers/hash.h"
-#include "../../schedulers/least.h"
+#include "../../schedulers/least_conn.h"
 #include "../../schedulers/lblc.h"
-#include "../../schedulers/sequence.h"
+#include "../../schedulers/round_robin_sequence.h"
 #include "../../schedulers/round_robin.h"
 #include "../../schedulers/twos.h"
 #include "../conn/table.h"

@@ -17,12 +17,12 @@
  * 3. An FTP service at this address, if the port may be one of its data ports.
  * 4. An all-ports service (port 0) at this address.
  *
- * endpoint.h has the hash table lookup for the exact match, and wildcard.h has the other three kinds.
+ * endpoint_lookup.h has the hash table lookup for the exact match, and wildcard.h has the other three kinds.
  */
 #ifndef SLUICE_SERVICE_H
 #define SLUICE_SERVICE_H
 
-#include "endpoint.h"
+#include "endpoint_lookup.h"
 #include "wildcard.h"
 
 static __always_inline __u32 svc_match6(struct packet *pkt)

@@ -4,12 +4,12 @@
  *
  * A SIP proxy sends many calls from one address, so persistence by client address would put them all on one server. A
  * service with SERVICE_SIP therefore groups datagrams by their Call-ID header (RFC 3261, 7.3.1 and 20.8). The slow path
- * of both hooks calls sip_read_call_id() for a datagram that opens a new flow (conn/connection.h), and persist.h makes
+ * of both hooks calls sip_read_call_id() for a datagram that opens a new flow (conn/conn_stage.h), and persist.h makes
  * the hash part of the persistence template's key.
  *
  * in:       the hook's context, and the offset of the SIP message in the frame
  * out:      a hash of the message's Call-ID
- * maps:     services, calls (write)
+ * maps:     services, calls (the Call-ID of each persistence template, for listings; write)
  * verdicts: none
  *
  * The parser uses the first header named "Call-ID", or "i" in the compact form, within the first MAX_SIP_BYTES of the

@@ -23,7 +23,7 @@
 #ifndef SLUICE_WILDCARD_H
 #define SLUICE_WILDCARD_H
 
-#include "endpoint.h"
+#include "endpoint_lookup.h"
 
 #define FTP_PORT 21
 #define FTP_DATA_PORT 20

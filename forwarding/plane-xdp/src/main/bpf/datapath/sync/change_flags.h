@@ -5,7 +5,7 @@
  * Connection sync runs in the daemon, and sends the entries of the main connection table to the other directors. Code
  * that changes an entry calls sync_flag_change(), on the fast and the slow path of both hooks. The bitmap has two
  * levels: one bit for each way (slot) of the table, and one bit for each block of BLOCK_WAYS ways. The daemon reads and
- * clears the bits, and visits only the marked entries (ChangeFlags.java).
+ * clears the bits, and visits only the marked entries (ConnectionDirtyBits.java).
  *
  * in:       an entry that has just been written
  * out:      the bit for the entry's way, and the bit for that way's block

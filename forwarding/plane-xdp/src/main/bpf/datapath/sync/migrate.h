@@ -13,10 +13,12 @@
  *
  * in:       a batch of copies
  * out:      connection entries, as if they had been opened here; the number of copies that did not fit
- * maps:     conns, embryos, clients6, embryos6 (read, write), services (read), locks, loads, hints; presence
+ * maps:     conns, embryos, clients6, embryos6 (read, write), services (read), locks, loads (the servers' connection
+ *           counts), hints (the cache of nat_service_cache.h); presence (the Bloom filter of connections)
  * verdicts: none
  *
  * Most of this file decides between a copy and an existing entry for the same client address, client port and service:
+ *
  * - A connection may arrive several times, because traffic continues while the other plane's tables are read. The
  *   version with the latest packet wins.
  * - A peer's timestamps have crossed a network and are imprecise. So a peer's copy may appear up to half a second older
@@ -33,10 +35,10 @@
 #define SLUICE_MIGRATE_H
 
 #include "../conn/insert.h"
-#include "../nat/collision.h"
+#include "../nat/port_collision.h"
 #include "../fnat/lport_alloc.h"
 #include "migrate_evict.h"
-#include "../nat/nat_hints.h"
+#include "../nat/nat_service_cache.h"
 #include "../conn/states.h"
 
 /*
@@ -86,7 +88,7 @@ static __always_inline bool migrate_is_from_peer(const struct migrated_conn *cop
 
 /*
  * Returns whether the entry is an orphan: a handshake of a lost peer that is kept in case its connection is alive. The
- * daemon gives such an entry the state CLOSE and a timestamp in the future (SharedConnections.keepOrphans()), so that
+ * daemon gives such an entry the state CLOSE and a timestamp in the future (XdpConnectionStore.keepOrphans()), so that
  * timestamp must not be compared with a copy's.
  */
 static __always_inline bool migrate_is_orphan(struct conn *conn, __u32 meta, __u32 now)

@@ -140,7 +140,7 @@ static __always_inline void migrate_copy_confirmation(struct local_port *lport, 
 	    port_copy->delivery_bits & DELIVERY_BIT_UNCONFIRMED ||
 	    lport->seq_delta != port_copy->seq_delta || lport->header_len != port_copy->header_len)
 		return;
-	/* with a PROXY header, the client received that SYN-ACK with a random offset (server_cookie.h) */
+	/* with a PROXY header, the client received that SYN-ACK with a random offset (server_syncookie_guard.h) */
 	if (lport->header_len)
 		lport_set_deltas(lport, lport->seq_delta, lport->tsval_delta,
 				 port_copy->reply_seq_delta);

@@ -4,7 +4,7 @@
  *
  * A plane with a different map layout, as after an upgrade, starts with new maps. Without this file, each server's
  * totals of connections, packets and bytes, and the verdict counters, would restart at zero. The daemon reads the old
- * maps (MigratedTotals.java), and runs the program sluice_totals through BPF_PROG_TEST_RUN, with an array of struct
+ * maps (TrafficCounterMigration.java), and runs the program sluice_totals through BPF_PROG_TEST_RUN, with an array of struct
  * migrated_total as the packet's data.
  *
  * in:       a batch of real servers and counters, each with the amounts to add

@@ -15,7 +15,8 @@
  *
  * in:       the segment in parsed_headers_scratch(), and the flow in conn_request_scratch()
  * out:      the flow in sync_pending_scratch(), for hooks/tc_sync_record.h
- * maps:     recording, due_records (read, write), services (read)
+ * maps:     recording (struct sync_state, with the records' recipients), due_records (each CPU's pending record) (read,
+ *           write), services (read)
  * verdicts: none
  *
  * Records are paused while there are more than 50,000 handshakes a second, as in a SYN flood.
@@ -23,7 +24,7 @@
 #ifndef SLUICE_SYNC_RECORD_H
 #define SLUICE_SYNC_RECORD_H
 
-#include "../packet/headers.h"
+#include "../packet/parse_to_scratch.h"
 #include "../nat/nat_vip.h"
 #include "../service/persist.h"
 #include "sync_wait.h"

@@ -8,13 +8,13 @@
  * So while connection sync runs, such segments are dropped for one second, counted from the flow's first segment. The
  * sender retransmits, and by then the entry may exist. After that second, the segments are handled as usual.
  *
- * The slow path of both hooks asks this file when it finds no entry: conn/connection.h and the SYN proxy for a client's
+ * The slow path of both hooks asks this file when it finds no entry: conn/conn_stage.h and the SYN proxy for a client's
  * segment, and nat/nat_reply.h and fnat/fnat.h for a server's.
  *
  * in:       the key of a flow that has no connection entry
  * out:      whether the flow's segment is dropped
- * maps:     sightings (read, write), recording (read)
- * verdicts: none; the callers' is awaited
+ * maps:     sightings (read, write), recording (struct sync_state, the settings of connection sync; read)
+ * verdicts: none; the caller drops the segment as awaited
  *
  * The set-associative table `sightings` stores when each unknown flow was first seen. Nothing is locked: a lost update
  * only makes a connection wait once more.

@@ -10,7 +10,7 @@
  *
  * in:       a SYN's addresses, ports and sequence number
  * out:      the SYN's cookie; whether a returned cookie is valid
- * maps:     recording (read)
+ * maps:     recording (struct sync_state, with the shared keys; read)
  * verdicts: none
  *
  * A cookie has this layout, from the lowest bit:

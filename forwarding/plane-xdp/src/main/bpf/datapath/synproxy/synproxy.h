@@ -9,7 +9,7 @@
  *   client             director            server
  *   SYN             ->
  *                   <- SYN-ACK                       the sequence number is a cookie; window 0 holds back data
- *   ACK             ->                               a valid cookie opens the connection (synproxy_auth.h)
+ *   ACK             ->                               a valid cookie opens the connection (cookie_check_state.h)
  *                      SYN              ->
  *                                       <- SYN-ACK
  *                      ACK              ->
@@ -22,7 +22,8 @@
  *
  * in:       a client's SYN or first ACK; a segment for a server that has not responded yet; that server's SYN-ACK
  * out:      the packet that replaces the received one
- * maps:     drafts, proofs; those of tcp_adjust and lport_assign
+ * maps:     drafts (each CPU's packet being built), proofs (each CPU's cookie check); the maps that tcp_adjust.h and
+ *           lport_assign.h use
  * verdicts: proxied, no_connection (an ACK without a valid cookie)
  *
  * Nothing is stored for a client's SYN. Its MSS is encoded in the cookie. Its window scale and SACK options are encoded
@@ -36,7 +37,7 @@
 #define SLUICE_SYNPROXY_H
 
 #include "../fnat/fnat.h"
-#include "synproxy_auth.h"
+#include "cookie_check_state.h"
 #include "shared_cookie.h"
 
 /*
@@ -55,7 +56,10 @@ struct synproxy_packet {
 	__u32 option[OPTION_WORDS];
 };
 
-/* The packet that is being built. One per CPU is enough, because a CPU processes one packet at a time. */
+/*
+ * The map `drafts` holds the packet that is being built. One per CPU is enough, because a CPU processes one packet at a
+ * time. The other map of the SYN proxy, `proofs`, holds the result of a cookie check (cookie_check_state.h).
+ */
 PERCPU_MAP(drafts, struct synproxy_packet, 1);
 
 static __always_inline struct synproxy_packet *synproxy_packet_scratch(void)
@@ -77,9 +81,11 @@ const __u16 segment_sizes[2][MSS_TABLE_SIZE] = { { 536, 1300, 1440, 1460 }, { 12
 static __always_inline __u32 synproxy_advertised_mss(__u32 family, __u32 service_idx)
 {
 	struct service *service = TABLE_AT(services, service_idx);
+	/* `base` is where the service's current server list begins in the table `pool`. */
 	__u32 base = service ? SERVICE_RING(service, READ_ONCE(service->active_ring) & 1)->base : 0;
 	struct fnat_source *source = TABLE_AT(sources, sched_pool_at(base));
 
+	/* 1440 and 1460 are the MSS at an MTU of 1500. The mask limits the reserved bytes to 127. */
 	return (family == FAMILY_IPV6 ? 1440 : 1460) - (source ? source->header_reserve & 0x7f : 0);
 }
 
@@ -101,6 +107,7 @@ static __always_inline void synproxy_write_syn_options(struct synproxy_packet *s
 	spkt->option[0] = tcp_mss_option(mss);
 	if (!(syn_options & SYN_OPT_TIMESTAMPS))
 		return;
+	/* Each byte 0x01 in the options is a NOP, which pads an option or takes the place of an absent one. */
 	spkt->tcp.doff = 10;
 	spkt->option[1] = bpf_htonl(
 		(syn_options & SYN_OPT_SACK ? TCP_OPTION_SACK_OK << 24 | 2 << 16 : 0x01010000) |
@@ -138,6 +145,7 @@ static __always_inline struct synproxy_packet *synproxy_packet_init(CTX_TYPE *ct
 
 	OPTIMIZER_HIDE_VAR(data); /* otherwise clang spills only 32 bits of the pointer to the stack */
 	OPTIMIZER_HIDE_VAR(end);
+	/* The mask only gives the verifier a bound for the offset. */
 	data += l3 & 0x1f;
 	if (!spkt || data + (family == FAMILY_IPV6 ? sizeof(spkt->ip6) : sizeof(spkt->ip)) > end)
 		return NULL;
@@ -149,6 +157,7 @@ static __always_inline struct synproxy_packet *synproxy_packet_init(CTX_TYPE *ct
 	} else {
 		spkt->ip = *(struct iphdr *)data;
 		spkt->ip.ihl = 5;
+		/* The flag "don't fragment". */
 		spkt->ip.frag_off = bpf_htons(0x4000);
 		spkt->ip.ttl = 64;
 	}

@@ -4,9 +4,9 @@
  *
  * The client and the server of a proxied connection use different sequence numbers, so the director must store offsets
  * for each connection. Plain NAT has no space for them, but full NAT has: the struct local_port. So a proxied NAT
- * connection gets a local port too, at a placeholder address that appears in no packet (SynProxies.java). Its packets
- * run through the full NAT programs, which apply the offsets but keep the client's address and port as the source. A
- * connection that began without a cookie has no local port, and is handled as plain NAT.
+ * connection gets a local port too, at a placeholder address that appears in no packet (SynProxyNatAdapter.java). Its
+ * packets run through the full NAT programs, which apply the offsets but keep the client's address and port as the
+ * source. A connection that began without a cookie has no local port, and is handled as plain NAT.
  *
  * A server's reply is addressed to the client, so the full NAT program cannot find the port by the packet's
  * destination. Instead, the slow path of both hooks (packet/pipeline.h) first recognizes the packet as a NAT reply, and
@@ -21,7 +21,7 @@
 #ifndef SLUICE_SYNPROXY_NAT_H
 #define SLUICE_SYNPROXY_NAT_H
 
-#include "../packet/headers.h"
+#include "../packet/parse_to_scratch.h"
 #include "../fnat/lport_assign.h"
 #include "../nat/nat_reply.h"
 

@@ -28,7 +28,7 @@
 #ifndef SLUICE_SYNPROXY_STATE_H
 #define SLUICE_SYNPROXY_STATE_H
 
-#include "synproxy_auth.h"
+#include "cookie_check_state.h"
 #include "../packet/tcp_adjust.h"
 
 /* The window scale that the SYN proxy advertises to clients, before it knows the server's. */

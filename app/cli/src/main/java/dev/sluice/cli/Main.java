@@ -3,17 +3,17 @@ package dev.sluice.cli;
 import dev.sluice.api.ExitCode;
 import dev.sluice.api.RuntimeDir;
 import dev.sluice.cli.command.CommandException;
-import dev.sluice.cli.command.DaemonChoice;
-import dev.sluice.cli.command.OwnCommandLine;
-import dev.sluice.cli.command.StandardOutput;
+import dev.sluice.cli.command.DaemonSelector;
+import dev.sluice.cli.command.ErrorTrackingStdout;
+import dev.sluice.cli.command.ProcessCommandLine;
+import dev.sluice.cli.command.Subcommand;
 import dev.sluice.cli.command.Terminal;
-import dev.sluice.cli.command.Verb;
+import dev.sluice.cli.help.HelpPage;
+import dev.sluice.cli.help.SubcommandRunner;
+import dev.sluice.cli.help.Subcommands;
 import dev.sluice.cli.ipvsadm.IpvsadmCommand;
 import dev.sluice.cli.keepalived.KeepalivedCommand;
 import dev.sluice.cli.run.DaemonProcess;
-import dev.sluice.cli.verbs.HelpPage;
-import dev.sluice.cli.verbs.VerbLine;
-import dev.sluice.cli.verbs.Verbs;
 import dev.sluice.config.KeepalivedCompat;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.UnsupportedKernelException;
@@ -24,14 +24,21 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entry point of {@code ./sluice}.
+ * The entry point of the {@code sluice} program: dispatches a command line and turns its result
+ * into the exit code.
  *
- * <p>A line that starts with an option is keepalived's ({@code sluice -n -l -D -f FILE}); else the
- * first word is a verb. {@code --runtime-dir DIR} may stand anywhere and is taken off first.
+ * <p>There are three kinds of command line. A line that starts with an option has keepalived's
+ * syntax ({@code sluice -n -l -D -f FILE}). A line that starts with {@code ipvsadm} has ipvsadm's
+ * syntax. The same applies if the launcher script was called by one of these two names. In any
+ * other line, the first token names a {@link Subcommand}.
+ *
+ * <p>{@code --runtime-dir DIR} and {@code --pid-file FILE} select one of the host's daemons. They
+ * may appear anywhere in the line, and are removed before the rest is parsed.
  */
 public final class Main {
   /**
-   * The name the launcher was called by: {@code keepalived}, {@code ipvsadm}: the line is theirs.
+   * The system property with the name by which the launcher script was called, such as {@code
+   * keepalived} or {@code ipvsadm}. That name selects the syntax of the command line.
    */
   private static final String CALLED_AS = "sluice.called";
 
@@ -41,28 +48,31 @@ public final class Main {
 
   private Main() {}
 
-  /** Ends the process with the verb's exit code. */
+  /** Runs the command line and ends the process with its exit code. */
   public static void main(String[] args) {
-    var out = new StandardOutput();
+    var out = new ErrorTrackingStdout();
     var terminal = Terminal.ofProcess(out);
     int code = run(List.of(args), terminal);
     terminal.out().flush();
-    String fault = out.fault();
-    if (fault != null && !DaemonProcess.ran()) {
+    String fault = out.writeError();
+    if (fault != null && !DaemonProcess.hasRun()) {
       // A script that runs 'sluice metrics > new && mv new old' must not lose the old file.
-      terminal.complain("not all of the output could be written: " + fault);
+      terminal.printError("not all of the output could be written: " + fault);
       code = code == ExitCode.OK ? ExitCode.FAILED : code;
     }
-    if (DaemonProcess.ran() || ending()) {
+    if (DaemonProcess.hasRun() || isShuttingDown()) {
       System.exit(code);
     }
-    // A command leaves nothing to the JVM's hooks, and System.exit would first look for a logger to
-    // tell it: 5 ms.
+    // A short-lived command needs no shutdown hooks, and System.exit would spend 5 ms finding a
+    // logger for the exit.
     Runtime.getRuntime().halt(code);
   }
 
-  /** Whether a signal ends the JVM already: its hooks are to finish, and the status is its own. */
-  private static boolean ending() {
+  /**
+   * Returns whether a signal is already shutting the JVM down. In that case the shutdown hooks must
+   * finish, and the signal determines the exit status.
+   */
+  private static boolean isShuttingDown() {
     try {
       Runtime.getRuntime().addShutdownHook(new Thread());
       return false;
@@ -76,19 +86,19 @@ public final class Main {
     try {
       return dispatch(args, terminal);
     } catch (CommandException e) {
-      terminal.complain(String.valueOf(e.getMessage()));
+      terminal.printError(String.valueOf(e.getMessage()));
       return e.exitCode();
     } catch (SyscallException | UnsupportedKernelException e) {
-      terminal.complain(String.valueOf(e.getMessage()));
+      terminal.printError(String.valueOf(e.getMessage()));
       return ExitCode.FAILED;
     } catch (RuntimeException | Error e) {
-      return lastResort(e, terminal);
+      return reportInternalError(e, terminal);
     }
   }
 
-  private static int lastResort(Throwable e, Terminal terminal) {
+  private static int reportInternalError(Throwable e, Terminal terminal) {
     boolean debug = "1".equals(terminal.environment().get("SLUICE_DEBUG"));
-    terminal.complain(
+    terminal.printError(
         "internal error: "
             + e
             + (debug ? "" : "; this is a bug in sluice: SLUICE_DEBUG=1 shows where it happened"));
@@ -99,80 +109,86 @@ public final class Main {
   }
 
   private static int dispatch(List<String> args, Terminal terminal) {
-    List<String> words = new ArrayList<>();
+    List<String> tokens = new ArrayList<>();
     List<String> rest = new ArrayList<>();
-    String asked = take(RUNTIME_DIR, "a directory", args, rest);
-    String pidFile = take(PID_FILE, "a file", rest, words);
-    if (asked != null && pidFile != null) {
+    String runtimeDir = extractOption(RUNTIME_DIR, "a directory", args, rest);
+    String pidFile = extractOption(PID_FILE, "a file", rest, tokens);
+    if (runtimeDir != null && pidFile != null) {
       throw CommandException.usage("give either " + RUNTIME_DIR + " or " + PID_FILE);
     }
-    Verb.Context context = context(asked, terminal);
+    Subcommand.Context context = context(runtimeDir, terminal);
     String called = System.getProperty(CALLED_AS, "");
-    boolean ipvsadm = IpvsadmCommand.called(called);
-    if (ipvsadm || (!words.isEmpty() && words.getFirst().equals("ipvsadm"))) {
-      List<String> line = ipvsadm ? words : words.subList(1, words.size());
+    boolean ipvsadm = IpvsadmCommand.isIpvsadmName(called);
+    if (ipvsadm || (!tokens.isEmpty() && tokens.getFirst().equals("ipvsadm"))) {
+      List<String> line = ipvsadm ? tokens : tokens.subList(1, tokens.size());
       return IpvsadmCommand.run(
-          called, line, terminal, choose("ipvsadm", pidFile, context).runtime());
+          called, line, terminal, selectDaemon("ipvsadm", pidFile, context).runtime());
     }
-    boolean keepalived = OwnCommandLine.calledKeepalived();
+    boolean keepalived = ProcessCommandLine.calledKeepalived();
     if (pidFile != null
-        && (keepalived || (!words.isEmpty() && words.getFirst().matches("run|-.*")))) {
+        && (keepalived || (!tokens.isEmpty() && tokens.getFirst().matches("run|-.*")))) {
       throw CommandException.usage(
           PID_FILE + " selects a running daemon; to set the pid file of a new daemon, use --pid");
     }
-    if (keepalived || (!words.isEmpty() && words.getFirst().startsWith("-"))) {
+    if (keepalived || (!tokens.isEmpty() && tokens.getFirst().startsWith("-"))) {
       KeepalivedCompat.assumeName(keepalived);
-      return KeepalivedCommand.run(words, terminal, context.runtime());
+      return KeepalivedCommand.run(tokens, terminal, context.runtime());
     }
-    if (words.isEmpty()) {
-      terminal.err().print(HelpPage.text());
+    if (tokens.isEmpty()) {
+      terminal.err().print(HelpPage.overview());
       return ExitCode.USAGE;
     }
-    String name = words.getFirst();
-    Verb verb = Verbs.create(name);
-    if (verb == null) {
-      throw Verbs.unknown(name);
+    String name = tokens.getFirst();
+    Subcommand subcommand = Subcommands.create(name);
+    if (subcommand == null) {
+      throw Subcommands.unknown(name);
     }
-    Verb.Context chosen = choose(name, pidFile, context);
+    Subcommand.Context chosen = selectDaemon(name, pidFile, context);
     if (name.equals("check") || name.equals("doctor")) {
-      KeepalivedCompat.assumeName(DaemonChoice.startsAsKeepalived(chosen.untrustedRuntime()));
+      KeepalivedCompat.assumeName(DaemonSelector.startsAsKeepalived(chosen.untrustedRuntime()));
     }
-    if (name.equals("status") && pidFile == null && !context.runtimeAsked()) {
-      String others = DaemonChoice.others(chosen.runtime());
+    if (name.equals("status") && pidFile == null && !context.runtimeExplicit()) {
+      String others = DaemonSelector.describeOthers(chosen.runtime());
       if (!others.isEmpty()) {
         terminal.err().println("sluice: " + others);
       }
     }
-    return VerbLine.run(name, verb, words.subList(1, words.size()), chosen);
+    return SubcommandRunner.run(name, subcommand, tokens.subList(1, tokens.size()), chosen);
   }
 
-  private static Verb.Context choose(String verb, @Nullable String pidFile, Verb.Context given) {
-    if (pidFile == null && given.runtimeAsked()) {
+  private static Subcommand.Context selectDaemon(
+      String subcommand, @Nullable String pidFile, Subcommand.Context given) {
+    if (pidFile == null && given.runtimeExplicit()) {
       return given;
     }
     RuntimeDir main = RuntimeDir.of(null, Map.of());
-    return new Verb.Context(
+    return new Subcommand.Context(
         given.terminal(),
-        pidFile == null ? DaemonChoice.implied(verb, main) : DaemonChoice.byPidFile(pidFile, main),
+        pidFile == null
+            ? DaemonSelector.selectDefault(subcommand, main)
+            : DaemonSelector.byPidFile(pidFile, main),
         false);
   }
 
-  private static Verb.Context context(@Nullable String asked, Terminal terminal) {
+  private static Subcommand.Context context(@Nullable String runtimeDir, Terminal terminal) {
     String variable = terminal.environment().get(RuntimeDir.VARIABLE);
     try {
-      return new Verb.Context(
+      return new Subcommand.Context(
           terminal,
-          RuntimeDir.of(asked, terminal.environment()),
-          asked != null || (variable != null && !variable.isEmpty()));
+          RuntimeDir.of(runtimeDir, terminal.environment()),
+          runtimeDir != null || (variable != null && !variable.isEmpty()));
     } catch (InvalidPathException e) {
       throw CommandException.usage(RUNTIME_DIR + ": not a path: " + e.getMessage());
     }
   }
 
-  /** Copies all words but {@code OPTION VALUE} and {@code OPTION=VALUE}. */
-  private static @Nullable String take(
+  /**
+   * Returns the value of {@code OPTION VALUE} or {@code OPTION=VALUE}, or null if the option is
+   * absent. Copies all other arguments to {@code others}.
+   */
+  private static @Nullable String extractOption(
       String option, String what, List<String> args, List<String> others) {
-    String asked = null;
+    String value = null;
     for (int i = 0; i < args.size(); i++) {
       String word = args.get(i);
       if (word.equals("--")) {
@@ -180,19 +196,19 @@ public final class Main {
         break;
       }
       if (word.startsWith(option + "=")) {
-        asked = word.substring(option.length() + 1);
+        value = word.substring(option.length() + 1);
       } else if (!word.equals(option)) {
         others.add(word);
         continue;
       } else if (++i < args.size()) {
-        asked = args.get(i);
+        value = args.get(i);
       } else {
-        asked = "";
+        value = "";
       }
-      if (asked.isEmpty()) {
+      if (value.isEmpty()) {
         throw CommandException.usage(option + " needs " + what);
       }
     }
-    return asked;
+    return value;
   }
 }

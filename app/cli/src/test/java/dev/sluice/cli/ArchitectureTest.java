@@ -242,7 +242,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void noArrowPointsToAHigherLayer() {
+  void noModuleDependsOnAHigherLayer() {
     ARROWS.forEach((module, imported) ->
         assertThat(imported)
             .filteredOn(other -> LAYERS.indexOf(layerOf(other)) > LAYERS.indexOf(layerOf(module)))
@@ -251,7 +251,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void thePomsDrawTheArrows() throws IOException {
+  void pomsDeclareTheAllowedDependencies() throws IOException {
     for (var arrows : ARROWS.entrySet()) {
       Path pom = folderOf(arrows.getKey()).resolve("pom.xml");
       String text = Files.readString(pom);
@@ -267,7 +267,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void theClassesKeepToThem() {
+  void classesUseOnlyAllowedDependencies() {
     for (var arrows : ARROWS.entrySet()) {
       List<String> allowed = new ArrayList<>(List.of(packageOf(arrows.getKey())));
       arrows.getValue().forEach(module -> allowed.add(packageOf(module)));
@@ -374,13 +374,15 @@ class ArchitectureTest {
     for (String module : List.of("sim", "cli")) {
       noClasses()
           .that()
-          .doNotHaveFullyQualifiedName("dev.sluice.sim.world.World")
+          .doNotHaveFullyQualifiedName("dev.sluice.sim.world.SimulatedWorld")
           .should()
           .callConstructorWhere(
               DescribedPredicate.describe(
                   "it makes a Cluster",
                   (JavaConstructorCall call) ->
-                      call.getTargetOwner().getName().equals("dev.sluice.sim.cluster.Cluster")))
+                      call.getTargetOwner()
+                          .getName()
+                          .equals("dev.sluice.sim.cluster.SimulatedCluster")))
           .check(classesOf(module));
     }
   }
@@ -594,7 +596,7 @@ class ArchitectureTest {
   }
 
   /** The checkout: what the build says, else upwards from here to the folder with .mvn. */
-  private static Path root() {
+  static Path root() {
     String given = System.getProperty("sluice.root");
     Path at = Path.of(given == null ? System.getProperty("user.dir") : given).toAbsolutePath();
     while (at != null && !Files.isDirectory(at.resolve(".mvn"))) {

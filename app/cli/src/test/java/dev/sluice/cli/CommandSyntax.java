@@ -1,10 +1,10 @@
 package dev.sluice.cli;
 
 import dev.sluice.api.ExitCode;
+import dev.sluice.cli.help.SubcommandRunner;
+import dev.sluice.cli.help.Subcommands;
 import dev.sluice.cli.ipvsadm.IpvsadmSyntax;
-import dev.sluice.cli.verbs.VerbLine;
-import dev.sluice.cli.verbs.Verbs;
-import dev.sluice.diagnose.otherdaemons.GnuOptions.BadLineException;
+import dev.sluice.diagnose.otherdaemons.GnuOptionParser.BadLineException;
 import dev.sluice.diagnose.otherdaemons.KeepalivedOptions;
 import java.nio.file.Path;
 import java.util.List;
@@ -54,7 +54,7 @@ final class CommandSyntax {
       if (verb.startsWith("-")) {
         KeepalivedOptions.parse(words);
         return Optional.empty();
-      } else if (!Verbs.names().contains(verb)) {
+      } else if (!Subcommands.names().contains(verb)) {
         return Optional.of("no such verb");
       } else if (arguments.isEmpty()) {
         return Optional.empty();
@@ -68,7 +68,7 @@ final class CommandSyntax {
         return run.exitCode() == ExitCode.USAGE ? Optional.of(run.err()) : Optional.empty();
       }
       return unknownAction(
-          VerbLine.spec(verb).commandLine().parseArgs(arguments.toArray(String[]::new)));
+          SubcommandRunner.spec(verb).commandLine().parseArgs(arguments.toArray(String[]::new)));
     } catch (ParameterException | BadLineException e) {
       return Optional.of(String.valueOf(e.getMessage()));
     }

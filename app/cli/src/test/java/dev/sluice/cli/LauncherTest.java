@@ -279,7 +279,7 @@ class LauncherTest {
 
   /** The report, which is Java, fails for each word that it gets after the cost. */
   @Test
-  void theReportHearsOfFailuresOutsideTheTests() throws Exception {
+  void theReportIncludesFailuresOutsideTheTests() throws Exception {
     installEverything();
     assertThat(dev("test", "rest").out()).endsWith(" 0 daemon starts, 0 program loads\n");
 
@@ -389,7 +389,7 @@ class LauncherTest {
   }
 
   @Test
-  void anotherUserIsToldWhatToDo() throws Exception {
+  void anotherUserGetsInstructions() throws Exception {
     needsRoot();
     Files.setLastModifiedTime(
         checkout.resolve("pom.xml"), FileTime.from(Instant.now().plusSeconds(5)));

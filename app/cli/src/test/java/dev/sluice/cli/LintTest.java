@@ -2,7 +2,7 @@ package dev.sluice.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.lab.Command;
+import dev.sluice.lab.ExternalCommand;
 import dev.sluice.lab.Lab;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -18,7 +18,7 @@ class LintTest {
 
   @Test
   void newScriptsHaveNoFindings() {
-    Command.Result result = lint();
+    ExternalCommand.Result result = lint();
     assertThat(result.status()).as(result.out() + result.err()).isZero();
   }
 
@@ -31,15 +31,16 @@ class LintTest {
   }
 
   private static void assertFinding(Path file, String rule) {
-    Command.Result result = lint(file.toString());
+    ExternalCommand.Result result = lint(file.toString());
     assertThat(result.status()).isEqualTo(1);
     assertThat(result.out() + result.err()).contains(rule);
   }
 
-  private static Command.Result lint(String... files) {
+  private static ExternalCommand.Result lint(String... files) {
     String lint = Path.of("../..", "tools", "lint").toAbsolutePath().toString();
-    Command.Result result =
-        Command.run(Stream.concat(Stream.of(lint), Stream.of(files)).toList(), "", Lab.PATIENCE);
+    ExternalCommand.Result result =
+        ExternalCommand.run(
+            Stream.concat(Stream.of(lint), Stream.of(files)).toList(), "", Lab.AWAIT_TIMEOUT);
     Assumptions.assumeTrue(result.status() != LINTER_MISSING, () -> result.err().strip());
     return result;
   }

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.api.ExitCode;
-import dev.sluice.cli.verbs.Verbs;
+import dev.sluice.cli.help.Subcommands;
 import dev.sluice.diagnose.otherdaemons.OtherDaemon;
-import dev.sluice.linux.Accounts;
+import dev.sluice.linux.UnixAccounts;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -44,7 +44,7 @@ class MainTest {
 
   @Test
   void otherDaemonsAreKnownByThisClass() {
-    assertThat(OtherDaemon.MAIN).isEqualTo(Main.class.getName());
+    assertThat(OtherDaemon.MAIN_CLASS).isEqualTo(Main.class.getName());
   }
 
   @Test
@@ -114,8 +114,8 @@ class MainTest {
   }
 
   @Test
-  void everyVerbHasAPage() {
-    for (String name : Verbs.names()) {
+  void everySubcommandHasAPage() {
+    for (String name : Subcommands.names()) {
       CommandLine help = CommandLine.run("help", name);
       assertThat(help.exitCode()).as(name).isEqualTo(ExitCode.OK);
       assertThat(help.out()).as(name).startsWith("Usage: sluice " + name);
@@ -168,7 +168,7 @@ class MainTest {
         "run --api 9180 | --api '9180': expected an address with a port, as 127.0.0.1:9180",
         "realserver add fe80::1 | realserver: 'fe80::1' is link-local",
       })
-  void badUsageIsOneLineAndTwo(String line, String beginning) {
+  void badUsagePrintsOneLineAndExitsWith2(String line, String beginning) {
     CommandLine result = CommandLine.run(line.split(" ", -1));
     assertThat(result.exitCode()).isEqualTo(ExitCode.USAGE);
     assertThat(result.out()).isEmpty();
@@ -227,7 +227,7 @@ class MainTest {
   /** The owner of the directory could answer in the daemon's name. */
   @Test
   void aRuntimeDirectoryOfSomebodyElseIsRefused(@TempDir Path dir) throws IOException {
-    assumeTrue(Accounts.effectiveUid() == 0, "gives a folder away: needs root");
+    assumeTrue(UnixAccounts.effectiveUid() == 0, "gives a folder away: needs root");
     Path theirs = Files.createDirectory(dir.resolve("theirs"));
     Files.setAttribute(theirs, "unix:uid", 65534);
     Path inside = theirs.resolve("run");
@@ -315,7 +315,7 @@ class MainTest {
   }
 
   @Test
-  void anUnknownKeywordIsFive(@TempDir Path dir) throws Exception {
+  void anUnknownKeywordExitsWith5(@TempDir Path dir) throws Exception {
     Path file = Files.writeString(dir.resolve("bad.conf"), "global_defs {\n  router_if x\n}\n");
     CommandLine check = CommandLine.run("check", file.toString());
     assertThat(check.exitCode()).isEqualTo(5);

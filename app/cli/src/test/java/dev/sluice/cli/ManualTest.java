@@ -2,7 +2,7 @@ package dev.sluice.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.cli.config.CheckCommand;
+import dev.sluice.cli.config.ConfigChecker;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -171,7 +171,7 @@ class ManualTest {
   /** Everything that {@code sluice check} says about a text, including warnings. */
   private List<String> complaints(String configuration) throws IOException {
     Path file = Files.writeString(folder.resolve("example.conf"), configuration);
-    return CheckCommand.load(file, null).diagnostics().stream()
+    return ConfigChecker.load(file, null).diagnostics().stream()
         .filter(d -> !ABOUT_THIS_MACHINE.contains(d.code()))
         // Each cluster on IPVS gets this note about a default.
         .filter(d -> !d.code().equals("ipvs-redispatch"))

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.api.ExitCode;
-import dev.sluice.cli.verbs.Verbs;
-import dev.sluice.lab.Command;
+import dev.sluice.cli.help.Subcommands;
+import dev.sluice.lab.ExternalCommand;
 import dev.sluice.lab.Lab;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -37,11 +37,11 @@ class PackagingTest {
   }
 
   @Test
-  void theUnitCallsVerbsThatExist() throws IOException {
+  void theUnitCallsSubcommandsThatExist() throws IOException {
     assertThat(unit().lines().filter(l -> l.contains("/usr/bin/sluice ")))
         .hasSize(2)
         .allSatisfy(line ->
-            assertThat(Verbs.names())
+            assertThat(Subcommands.names())
                 .contains(line.split("/usr/bin/sluice ", -1)[1].split(" ", -1)[0]));
     assertThat(unit()).contains("Type=notify", "WatchdogSec=", "Restart=on-failure");
   }
@@ -80,7 +80,9 @@ class PackagingTest {
             "DPKG_ROOT=" + root,
             "DPKG_MAINTSCRIPT_PACKAGE=sluice-compat",
             "PATH=" + root + ":/usr/bin:/bin");
-    Command.run(Stream.concat(environment, Stream.of(words)).toList(), "", Lab.PATIENCE).orThrow();
+    ExternalCommand.run(
+            Stream.concat(environment, Stream.of(words)).toList(), "", Lab.AWAIT_TIMEOUT)
+        .orThrow();
   }
 
   @Test

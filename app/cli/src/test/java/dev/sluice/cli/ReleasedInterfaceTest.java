@@ -3,11 +3,11 @@ package dev.sluice.cli;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.Api;
+import dev.sluice.api.ApiJson;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.request.RequestLine;
-import dev.sluice.cli.verbs.VerbLine;
-import dev.sluice.cli.verbs.Verbs;
+import dev.sluice.cli.help.SubcommandRunner;
+import dev.sluice.cli.help.Subcommands;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -54,9 +54,9 @@ class ReleasedInterfaceTest {
   @Test
   void verbsAndOptionsStay() throws IOException {
     Map<String, List<String>> today = new HashMap<>();
-    for (String verb : Verbs.names()) {
+    for (String verb : Subcommands.names()) {
       var names = new ArrayList<String>();
-      for (OptionSpec option : VerbLine.spec(verb).options()) {
+      for (OptionSpec option : SubcommandRunner.spec(verb).options()) {
         Stream.of(option.names()).forEach(n -> names.add(option.arity().min() > 0 ? n + "=" : n));
       }
       today.put(verb, names);
@@ -67,8 +67,8 @@ class ReleasedInterfaceTest {
   /** The schemas are those of the records, so they also cover the JSON of the commands. */
   @Test
   void routesParametersAndJsonFieldsStay() throws IOException {
-    Path file = MANAGEMENT.resolve("http/src/main/resources/dev/sluice/http/answer/openapi.json");
-    Object document = Api.from(Object.class, Files.readString(file));
+    Path file = MANAGEMENT.resolve("http/src/main/resources/dev/sluice/http/handler/openapi.json");
+    Object document = ApiJson.from(Object.class, Files.readString(file));
     Map<String, List<String>> today = new HashMap<>();
     for (var path : member(document, "paths").entrySet()) {
       for (var method : ((Map<?, ?>) path.getValue()).entrySet()) {
@@ -94,7 +94,7 @@ class ReleasedInterfaceTest {
 
   @Test
   void problemCodesStay() throws IOException {
-    assertThat(Stream.of(ProblemCode.values()).map(ProblemCode::word))
+    assertThat(Stream.of(ProblemCode.values()).map(ProblemCode::wireName))
         .containsAll(recorded("problems"));
   }
 

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.cli.SourceMessages.Message;
-import dev.sluice.cli.verbs.Verbs;
+import dev.sluice.cli.help.Subcommands;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -109,8 +109,8 @@ class RemedySyntaxTest {
     }
     messages = new ArrayList<>(SourceMessages.of(sources));
     for (ProblemCode code : ProblemCode.values()) {
-      messages.add(new Message(code.word(), code.meaning()));
-      messages.add(new Message(code.word(), code.remedy()));
+      messages.add(new Message(code.wireName(), code.meaning()));
+      messages.add(new Message(code.wireName(), code.remedy()));
     }
   }
 
@@ -199,7 +199,7 @@ class RemedySyntaxTest {
   }
 
   private static boolean startsWithVerb(String text) {
-    return Verbs.names().contains(text.split(" ", 2)[0]);
+    return Subcommands.names().contains(text.split(" ", 2)[0]);
   }
 
   /** The configuration lines in a text. A keyword without a value is only a name. */

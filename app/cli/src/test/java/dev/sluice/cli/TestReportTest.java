@@ -21,7 +21,7 @@ class TestReportTest {
   @TempDir private Path checkout = Path.of("");
 
   @Test
-  void aDeveloperIsToldWhatWasSkipped() throws Exception {
+  void skippedTestsAreListed() throws Exception {
     assertThat(report(PASSED_AND_SKIPPED, false))
         .contains("skipped 2: no VLANs")
         .endsWith("1 passed, 0 failed, 3 skipped\nstatus 0");

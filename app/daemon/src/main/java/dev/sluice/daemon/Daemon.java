@@ -3,24 +3,24 @@ package dev.sluice.daemon;
 import dev.sluice.api.ExitCode;
 import dev.sluice.api.control.ControlServer;
 import dev.sluice.config.KeepalivedCompat;
-import dev.sluice.daemon.log.Logs;
+import dev.sluice.daemon.log.LoggingSetup;
 import dev.sluice.daemon.process.DaemonSignal;
 import dev.sluice.daemon.process.PidFile;
 import dev.sluice.daemon.process.RunOptions;
-import dev.sluice.daemon.process.RuntimeOwner;
+import dev.sluice.daemon.process.RuntimeDirCheck;
 import dev.sluice.daemon.process.StartException;
 import dev.sluice.daemon.process.StartLog;
-import dev.sluice.daemon.reload.AddressWait;
-import dev.sluice.daemon.reload.ReloadFiles;
+import dev.sluice.daemon.reload.ClusterAddressWaiter;
+import dev.sluice.daemon.reload.ReloadControlFiles;
 import dev.sluice.daemon.reload.ReloadResult;
-import dev.sluice.daemon.systemd.Supervision;
+import dev.sluice.daemon.systemd.ServiceManagerNotifier;
 import dev.sluice.diagnose.otherdaemons.DaemonDirectories;
 import dev.sluice.linux.Capabilities;
-import dev.sluice.linux.Tally;
-import dev.sluice.linux.process.RealTime;
+import dev.sluice.linux.TestCostCounter;
+import dev.sluice.linux.process.ThreadScheduling;
 import dev.sluice.linux.socket.SystemdNotify;
-import dev.sluice.linux.thread.Supervisor;
-import dev.sluice.report.dump.Dumps;
+import dev.sluice.linux.thread.ThreadSupervisor;
+import dev.sluice.report.dump.KeepalivedDumpWriter;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.BindException;
@@ -34,66 +34,87 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * The daemon's life on the main thread: start everything, obey {@link Orders} one after the other,
- * stop everything. Orders wait until the start is complete.
+ * The entry point of {@code sluice run}. It runs on the main thread: it opens the control socket,
+ * starts the {@link SubsystemLifecycle}, executes the commands from {@link LifecycleCommandQueue}
+ * one at a time, and finally stops everything. Commands that arrive during the start wait until the
+ * start is complete.
  *
  * <pre>
- *   HUP, sluice reload       read the file again; a faulty one changes nothing
- *   TERM, INT, sluice stop   handover, priority 0, addresses and services removed, gone
- *   USR1, USR2, RTMIN+2, RTMAX-1
- *               dumps: data, statistics, JSON, statistics and clear
+ *   HUP, sluice reload       reloads the file; a faulty file changes nothing
+ *   TERM, INT, sluice stop   hands over to the peers, sends priority 0, removes the
+ *                            addresses and services, and exits
+ *   USR1                     dumps the data
+ *   USR2                     dumps the statistics
+ *   RTMIN+2                  dumps the state as JSON
+ *   RTMAX-1                  dumps the statistics and clears them
  * </pre>
  */
 public final class Daemon {
   private static final System.Logger LOG = System.getLogger(Daemon.class.getName());
 
-  /** Priority over ordinary processes, but not over those that an operator has raised further. */
-  private static final int NICE = -10;
+  /**
+   * Gives the daemon priority over ordinary processes, but not over processes that an operator has
+   * raised further.
+   */
+  private static final int NICE_VALUE = -10;
 
-  /** Real-time priority of the JVM's pauses, below that of VRRP's thread. */
-  private static final int PAUSE_PRIORITY = 1;
+  /**
+   * The real-time priority of the JVM threads that do the work of a stop-the-world pause. It is
+   * below the priority of the VRRP thread.
+   */
+  private static final int JVM_PAUSE_PRIORITY = 1;
 
-  /** EX_SOFTWARE of sysexits.h, after which the unit restarts the daemon at once. */
-  private static final int CRASHED = 70;
+  /**
+   * EX_SOFTWARE of sysexits.h. The systemd unit restarts the daemon at once after this exit code.
+   */
+  private static final int CRASH_EXIT_CODE = 70;
 
   private final RunOptions options;
-  private final CommandTexts texts;
-  private final Orders orders;
-  private final Dumps dumps;
-  private final Optional<SystemdNotify> manager = SystemdNotify.fromEnvironment();
+  private final CommandTextProvider texts;
+  private final LifecycleCommandQueue commands;
+  private final KeepalivedDumpWriter dumps;
+  private final Optional<SystemdNotify> systemd = SystemdNotify.fromEnvironment();
 
-  private Daemon(RunOptions options, CommandTexts texts) {
+  private Daemon(RunOptions options, CommandTextProvider texts) {
     this.options = options;
     this.texts = texts;
-    this.orders = new Orders(new ReloadFiles(options.runtimeDir(), ZoneId::systemDefault));
+    this.commands =
+        new LifecycleCommandQueue(
+            new ReloadControlFiles(options.runtimeDir(), ZoneId::systemDefault));
     this.dumps =
-        new Dumps(
+        new KeepalivedDumpWriter(
             System.getenv(),
-            options.runtimeDir().asked() ? options.runtimeDir().directory() : null);
+            options.runtimeDir().isExplicit() ? options.runtimeDir().directory() : null);
   }
 
-  /** Runs until SIGTERM or SIGINT; answers the process's exit code. */
-  public static int run(RunOptions options, CommandTexts texts) {
-    Logs.configure(options.logLevel(), options.logTarget());
-    Thread.setDefaultUncaughtExceptionHandler(Supervisor::died);
-    Supervisor.onVitalLoss(Daemon::crash);
-    Tally.DAEMON.add(1);
+  /**
+   * Runs the daemon until SIGTERM, SIGINT or {@code sluice stop}, and returns the exit code of the
+   * process.
+   */
+  public static int run(RunOptions options, CommandTextProvider texts) {
+    LoggingSetup.configure(options.logLevel(), options.logTarget());
+    Thread.setDefaultUncaughtExceptionHandler(ThreadSupervisor::died);
+    ThreadSupervisor.onVitalLoss(Daemon::crash);
+    TestCostCounter.DAEMON.add(1);
     var daemon = new Daemon(options, texts);
-    try (Orders _ = daemon.orders) {
-      return daemon.live();
+    try (LifecycleCommandQueue _ = daemon.commands) {
+      return daemon.runUntilStopped();
     } catch (StartException e) {
-      // The reason belongs on stderr even where the log goes to syslog.
+      // The operator must see the reason on stderr even if the log goes to syslog.
       LOG.log(System.Logger.Level.ERROR, e.getMessage());
       if (options.logTarget() != RunOptions.LogTarget.STDERR) {
         System.err.println("sluice: " + e.getMessage());
       }
       return e.exitCode();
     } finally {
-      Logs.flush();
+      LoggingSetup.flush();
     }
   }
 
-  /** Ends as if killed: the next daemon adopts the plane and the addresses. */
+  /**
+   * Halts the JVM without any cleanup after a vital thread has died. As after SIGKILL, the next
+   * daemon adopts the data plane and the addresses.
+   */
   private static void crash() {
     try {
       LOG.log(
@@ -101,54 +122,65 @@ public final class Daemon {
           "the daemon cannot run without the thread {0}, and exits; forwarding and the VIPs stay"
               + " for its next start",
           Thread.currentThread().getName());
-      Logs.flush();
+      LoggingSetup.flush();
     } finally {
-      Runtime.getRuntime().halt(CRASHED);
+      Runtime.getRuntime().halt(CRASH_EXIT_CODE);
     }
   }
 
-  private int live() throws StartException {
-    // Every thread, not only VRRP's: it waits for all of them at each safepoint.
-    boolean _ = RealTime.nice(NICE);
-    boolean _ = RealTime.isSafe() && RealTime.hastenPauses(PAUSE_PRIORITY);
-    makeRuntimeDirectory();
-    String rival = options.conflictingDaemon();
-    if (rival != null) {
-      throw new StartException(ExitCode.NO, rival);
+  private int runUntilStopped() throws StartException {
+    // Raise the priority of all threads, because the VRRP thread has to wait for every other thread
+    // at each JVM safepoint.
+    boolean _ = ThreadScheduling.nice(NICE_VALUE);
+    boolean _ =
+        ThreadScheduling.isSafe() && ThreadScheduling.prioritizeJvmThreads(JVM_PAUSE_PRIORITY);
+    createRuntimeDirectory();
+    String conflict = options.conflictingDaemon();
+    if (conflict != null) {
+      throw new StartException(ExitCode.NO, conflict);
     }
     DaemonDirectories.register(options.runtimeDir());
-    // Commands look there, even if the operator has another pid file.
-    Path ownPath = options.runtimeDir().pidFile();
-    Path asked = options.pidFile();
-    var wait = new AddressWait(orders::endWaits, text -> manager.ifPresent(m -> m.status(text)));
-    var answers = new DaemonAnswers(orders, texts, options, wait);
-    try (ControlServer _ = ControlServer.open(options.runtimeDir(), answers);
-        PidFile _ = PidFile.write(ownPath);
+    // Commands read the pid file in the runtime directory, so it is written even if the operator
+    // has requested another pid file.
+    Path runtimePidFile = options.runtimeDir().pidFile();
+    Path requestedPidFile = options.pidFile();
+    var addressWaiter =
+        new ClusterAddressWaiter(
+            commands::isStopPending, text -> systemd.ifPresent(m -> m.status(text)));
+    var requestHandler = new DaemonRequestHandler(commands, texts, options, addressWaiter);
+    try (ControlServer _ = ControlServer.open(options.runtimeDir(), requestHandler);
+        PidFile _ = PidFile.write(runtimePidFile);
         Closeable _ =
             PidFile.writeAll(
-                Stream.concat(options.childPidFiles().stream(), Stream.ofNullable(asked))
+                Stream.concat(options.childPidFiles().stream(), Stream.ofNullable(requestedPidFile))
                     .toList());
-        Engine engine =
-            Engine.start(
-                options, wait, answers, orders, time -> manager.ifPresent(m -> m.extend(time)))) {
+        SubsystemLifecycle engine =
+            SubsystemLifecycle.start(
+                options,
+                addressWaiter,
+                requestHandler,
+                commands,
+                time -> systemd.ifPresent(m -> m.extendTimeout(time)))) {
       StartLog.end(options.runtimeDir());
-      orders.files().started();
-      answers.started(engine.answers());
-      try (Supervision supervision = Supervision.begin(manager, engine)) {
-        Supervisor.run(() -> false, () -> serve(engine, supervision));
+      commands.reloadFiles().onStarted();
+      requestHandler.onStarted(engine.requestHandler());
+      try (ServiceManagerNotifier supervision = ServiceManagerNotifier.start(systemd, engine)) {
+        ThreadSupervisor.run(() -> false, () -> processCommands(engine, supervision));
       }
-      manager.ifPresent(SystemdNotify::stopping);
+      systemd.ifPresent(SystemdNotify::stopping);
     } catch (BindException e) {
       throw new StartException(
           ExitCode.NO,
           e.getMessage() + (KeepalivedCompat.hasName() ? " or pid file (-p FILE)" : ""));
     } catch (IOException e) {
-      throw new StartException(ExitCode.FAILED, explain(e, asked == null ? ownPath : asked));
+      throw new StartException(
+          ExitCode.FAILED,
+          describeFailure(e, requestedPidFile == null ? runtimePidFile : requestedPidFile));
     }
     return ExitCode.OK;
   }
 
-  private static String explain(IOException e, Path pidPath) {
+  private static String describeFailure(IOException e, Path pidPath) {
     if (e instanceof AccessDeniedException denied) {
       return "no permission to write "
           + denied.getFile()
@@ -158,7 +190,7 @@ public final class Daemon {
     return text == null ? "cannot use " + pidPath + ": " + e : text;
   }
 
-  private void makeRuntimeDirectory() throws StartException {
+  private void createRuntimeDirectory() throws StartException {
     Path directory = options.runtimeDir().directory();
     try {
       Files.createDirectories(directory);
@@ -170,111 +202,125 @@ public final class Daemon {
               + (Capabilities.all().isEmpty() ? " without root" : "")
               + ": run as root, or name another with --runtime-dir");
     }
-    String objection = RuntimeOwner.objection(options.runtimeDir());
-    if (objection != null) {
-      throw new StartException(ExitCode.FAILED, objection);
+    String ownershipError = RuntimeDirCheck.rejectionReason(options.runtimeDir());
+    if (ownershipError != null) {
+      throw new StartException(ExitCode.FAILED, ownershipError);
     }
   }
 
-  private void serve(Engine engine, Supervision supervision) {
+  /** Executes commands one at a time, and returns when the daemon has to stop. */
+  private void processCommands(SubsystemLifecycle engine, ServiceManagerNotifier supervision) {
     while (true) {
-      LifeOrder order;
+      LifecycleCommand command;
       try {
-        order = orders.take();
+        command = commands.take();
       } catch (InterruptedException e) {
         return;
       }
-      switch (order) {
-        case LifeOrder.Reload(boolean force, var result) ->
-            complete(result, () -> supervision.reload(() -> reload(engine, force)));
-        case LifeOrder.Diff(var candidate, var result) ->
-            complete(result, () -> engine.reloader().difference(candidate));
-        case LifeOrder.Inspect<?> inspect -> inspect(engine, inspect);
-        case LifeOrder.Apply apply ->
-            complete(apply.result(), () -> supervision.reload(() -> trial(engine, apply)));
-        case LifeOrder.Rollback(var result) ->
-            complete(
+      switch (command) {
+        case LifecycleCommand.Reload(boolean force, var result) ->
+            execute(result, () -> supervision.reload(() -> reload(engine, force)));
+        case LifecycleCommand.Diff(var candidate, var result) ->
+            execute(result, () -> engine.reloader().diff(candidate));
+        case LifecycleCommand.Query<?> query -> executeQuery(engine, query);
+        case LifecycleCommand.Apply apply ->
+            execute(apply.result(), () -> supervision.reload(() -> startTrial(engine, apply)));
+        case LifecycleCommand.Rollback(var result) ->
+            execute(
                 result,
                 () ->
                     supervision.reload(
                         () -> engine.reloader().rollback(null, "by 'sluice rollback'")));
-        case LifeOrder.EndTrial(long generation) ->
-            complete(
+        case LifecycleCommand.EndTrial(long generation) ->
+            execute(
                 new CompletableFuture<>(),
                 () ->
                     supervision.reload(
                         () -> engine.reloader().rollback(generation, "and was not confirmed")));
-        case LifeOrder.Dump(var kind, var written) -> {
+        case LifecycleCommand.Dump(var kind, var written) -> {
           dump(engine, kind);
           written.complete(true);
         }
-        case LifeOrder.Stop _ -> {
-          engine.stopping("'sluice stop'");
+        case LifecycleCommand.Stop _ -> {
+          engine.prepareStop("'sluice stop'");
           return;
         }
-        case LifeOrder.Signalled(DaemonSignal signal) -> {
+        case LifecycleCommand.Signal(DaemonSignal signal) -> {
           switch (signal) {
             case HUP ->
-                complete(
+                execute(
                     new CompletableFuture<>(),
                     () -> supervision.reload(() -> reload(engine, false)));
             case TERM, INT -> {
-              engine.stopping("SIG" + signal);
+              engine.prepareStop("SIG" + signal);
               return;
             }
-            case USR1 -> dump(engine, Dumps.Kind.DATA);
-            case USR2 -> dump(engine, Dumps.Kind.STATS);
-            case STATS_CLEAR -> dump(engine, Dumps.Kind.STATS_CLEAR);
-            case JSON -> dump(engine, Dumps.Kind.JSON);
+            case USR1 -> dump(engine, KeepalivedDumpWriter.Kind.DATA);
+            case USR2 -> dump(engine, KeepalivedDumpWriter.Kind.STATS);
+            case STATS_CLEAR -> dump(engine, KeepalivedDumpWriter.Kind.STATS_CLEAR);
+            case JSON -> dump(engine, KeepalivedDumpWriter.Kind.JSON);
           }
         }
       }
     }
   }
 
-  /** Carries out an order; a defect of ours must not end the daemon, nor leave anybody waiting. */
-  private static <T> void complete(CompletableFuture<T> result, Supplier<T> order) {
+  /**
+   * Runs a command and completes its future. An unexpected exception is reported and fails the
+   * future, because a bug must neither end the daemon nor leave the client waiting.
+   */
+  private static <T> void execute(CompletableFuture<T> result, Supplier<T> command) {
     try {
-      result.complete(order.get());
+      result.complete(command.get());
     } catch (RuntimeException | Error e) {
-      Supervisor.failed("a command", e);
+      ThreadSupervisor.failed("a command", e);
       result.completeExceptionally(e);
     }
   }
 
-  private static <T> void inspect(Engine engine, LifeOrder.Inspect<T> order) {
-    complete(order.result(), () -> order.question().apply(engine.reloader()));
+  private static <T> void executeQuery(
+      SubsystemLifecycle engine, LifecycleCommand.Query<T> command) {
+    execute(command.result(), () -> command.function().apply(engine.reloader()));
   }
 
-  private ReloadResult reload(Engine engine, boolean force) {
+  private ReloadResult reload(SubsystemLifecycle engine, boolean force) {
     ReloadResult result =
-        orders
-            .files()
-            .during(
+        commands
+            .reloadFiles()
+            .runWithMarker(
                 () -> engine.reloader().reload(force, force ? null : options.conflictingDaemon()));
-    if (KeepalivedCompat.isService() && result instanceof ReloadResult.InForce) {
+    if (KeepalivedCompat.isService() && result instanceof ReloadResult.Applied) {
       KeepalivedCompat.activateUnit();
     }
     return result;
   }
 
-  private ReloadResult trial(Engine engine, LifeOrder.Apply apply) {
+  /**
+   * Applies a file on trial, and schedules the rollback for the time at which the trial expires.
+   */
+  private ReloadResult startTrial(SubsystemLifecycle engine, LifecycleCommand.Apply apply) {
     boolean force = apply.force();
     ReloadResult result =
         engine
             .reloader()
-            .apply(
-                apply.candidate(), apply.time(), force, force ? null : options.conflictingDaemon());
-    if (result instanceof ReloadResult.InForce inForce) {
-      orders.addAfter(apply.time(), new LifeOrder.EndTrial(inForce.generation()));
+            .startTrial(
+                apply.candidate(),
+                apply.trialDuration(),
+                force,
+                force ? null : options.conflictingDaemon());
+    if (result instanceof ReloadResult.Applied applied) {
+      commands.addAfter(apply.trialDuration(), new LifecycleCommand.EndTrial(applied.generation()));
     }
     return result;
   }
 
-  /** A monitor that asks too often, or a full disk, must not end the daemon. */
-  private void dump(Engine engine, Dumps.Kind kind) {
+  /**
+   * Writes a dump. A failure is only logged, because neither a monitoring tool that requests dumps
+   * too often nor a full disk may end the daemon.
+   */
+  private void dump(SubsystemLifecycle engine, KeepalivedDumpWriter.Kind kind) {
     try {
-      dumps.write(kind, engine.answers().dumpInput());
+      dumps.write(kind, engine.requestHandler().dumpInput());
     } catch (RuntimeException e) {
       LOG.log(System.Logger.Level.ERROR, "no dump was written", e);
     }

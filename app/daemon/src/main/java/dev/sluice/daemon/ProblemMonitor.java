@@ -1,12 +1,12 @@
 package dev.sluice.daemon;
 
 import dev.sluice.api.problem.Problem;
-import dev.sluice.api.problem.Problems;
-import dev.sluice.daemon.loop.BusyException;
+import dev.sluice.api.problem.ProblemListSorter;
+import dev.sluice.daemon.loop.CoreThreadBusyException;
 import dev.sluice.director.event.JournalEvent;
-import dev.sluice.director.port.Input;
+import dev.sluice.director.port.DirectorInput;
 import dev.sluice.report.history.ProblemHistory;
-import dev.sluice.report.source.SyncSource;
+import dev.sluice.report.source.SyncStateSource;
 import dev.sluice.report.source.Version;
 import dev.sluice.sync.PeerReport;
 import dev.sluice.sync.SyncSnapshot;
@@ -18,89 +18,104 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Collects this daemon's problems now and then, for the events and for the peers. */
+/**
+ * Periodically collects this daemon's problems, which are those that {@code sluice status} lists.
+ * It writes a journal event when a problem begins, changes or ends, and passes the worst problems
+ * to the director, which sends them to the peers.
+ *
+ * <p>{@link #tick} runs on the core thread. The collection runs on a separate executor, because it
+ * blocks on the core thread.
+ */
 final class ProblemMonitor {
-  private static final long LEAST_PAUSE_NANOS = 1_500_000_000L;
-  private static final long MOST_PAUSE_NANOS = 20_000_000_000L;
+  private static final long MIN_INTERVAL_NANOS = 1_500_000_000L;
+  private static final long MAX_INTERVAL_NANOS = 20_000_000_000L;
 
-  /** The work grows with the problems. Its duration is no measure: a busy machine stretches it. */
-  private static final long PAUSE_NANOS_PER_PROBLEM = 2_000_000;
+  /**
+   * The interval grows with the number of problems, as the work does. The measured duration of a
+   * run would be a poor basis, because a busy host stretches it.
+   */
+  private static final long INTERVAL_NANOS_PER_PROBLEM = 2_000_000;
 
-  private final SyncSource sync;
+  private final SyncStateSource sync;
   private final Supplier<List<Problem>> problems;
   private final ProblemHistory history;
   private final Consumer<JournalEvent> journal;
-  private final Consumer<Input> director;
-  private final Executor thread;
+  private final Consumer<DirectorInput> director;
+  private final Executor executor;
   private final AtomicBoolean collecting = new AtomicBoolean();
 
-  private volatile long dueAt = System.nanoTime() + LEAST_PAUSE_NANOS;
+  private volatile long nextRunNanos = System.nanoTime() + MIN_INTERVAL_NANOS;
   private volatile boolean stopped;
-  private volatile Input.@Nullable OwnProblems posted;
+  private volatile DirectorInput.@Nullable LocalProblems lastPosted;
 
   /**
-   * Connects the parts.
+   * Creates the monitor.
    *
-   * @param problems those of {@code status}; they ask the core thread
-   * @param thread any but the core thread
+   * @param problems supplies the problems of {@code sluice status}, and blocks on the core thread
+   * @param executor runs the collection; must not be the core thread
    */
   ProblemMonitor(
-      SyncSource sync,
+      SyncStateSource sync,
       Supplier<List<Problem>> problems,
       ProblemHistory history,
       Consumer<JournalEvent> journal,
-      Consumer<Input> director,
-      Executor thread) {
+      Consumer<DirectorInput> director,
+      Executor executor) {
     this.sync = sync;
     this.problems = problems;
     this.history = history;
     this.journal = journal;
     this.director = director;
-    this.thread = thread;
+    this.executor = executor;
   }
 
-  /** Once a second. */
+  /** Starts a collection if the interval has elapsed and none is running. Called once a second. */
   void tick() {
-    if (System.nanoTime() - dueAt >= 0 && collecting.compareAndSet(false, true)) {
-      thread.execute(this::collect);
+    if (System.nanoTime() - nextRunNanos >= 0 && collecting.compareAndSet(false, true)) {
+      executor.execute(this::collect);
     }
   }
 
-  /** Before the daemon removes its services: that fixes none of their problems. */
+  /**
+   * Stops reporting. Called before the daemon removes its services, because their problems would
+   * otherwise appear to be fixed.
+   */
   void stop() {
     stopped = true;
   }
 
-  private boolean hasListener() {
-    SyncSnapshot now = sync.snapshot();
-    return now != null
-        && now.peers().stream().anyMatch(p -> p.summary() != null && p.summary().report() != null);
+  private boolean hasReportingPeer() {
+    SyncSnapshot snapshot = sync.snapshot();
+    return snapshot != null
+        && snapshot.peers().stream()
+            .anyMatch(p -> p.summary() != null && p.summary().report() != null);
   }
 
   private void collect() {
-    long pause = LEAST_PAUSE_NANOS;
+    long intervalNanos = MIN_INTERVAL_NANOS;
     try {
       List<Problem> all = List.copyOf(problems.get());
       if (stopped) {
         return;
       }
       history.advance(all).forEach(journal);
-      if (hasListener()) {
+      if (hasReportingPeer()) {
         var next =
-            new Input.OwnProblems(
+            new DirectorInput.LocalProblems(
                 Version.CURRENT,
-                Problems.fold(all).stream().limit(PeerReport.MOST_WARNINGS).toList(),
+                ProblemListSorter.fold(all).stream().limit(PeerReport.MAX_WARNINGS).toList(),
                 all.size());
-        if (!next.equals(posted)) {
-          posted = next;
+        if (!next.equals(lastPosted)) {
+          lastPosted = next;
           director.accept(next);
         }
       }
-      pause = Math.clamp(all.size() * PAUSE_NANOS_PER_PROBLEM, pause, MOST_PAUSE_NANOS);
-    } catch (BusyException | RejectedExecutionException _) {
-      // The daemon reloads or stops; the peers keep what they have.
+      intervalNanos =
+          Math.clamp(all.size() * INTERVAL_NANOS_PER_PROBLEM, intervalNanos, MAX_INTERVAL_NANOS);
+    } catch (CoreThreadBusyException | RejectedExecutionException _) {
+      // The daemon is reloading or stopping. The peers keep the last report.
     } finally {
-      dueAt = System.nanoTime() + pause;
+      nextRunNanos = System.nanoTime() + intervalNanos;
       collecting.set(false);
     }
   }

@@ -6,19 +6,19 @@ import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.script.ScriptUser;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.daemon.process.RunOptions;
-import dev.sluice.daemon.reload.KeyFiles;
-import dev.sluice.daemon.reload.LossWatch;
-import dev.sluice.daemon.reload.ServiceImpacts;
+import dev.sluice.daemon.reload.ClientLossMonitor;
+import dev.sluice.daemon.reload.KeyFileSnapshot;
+import dev.sluice.daemon.reload.ServiceImpactAnalyzer;
 import dev.sluice.director.DirectorView;
-import dev.sluice.director.override.OverrideText;
-import dev.sluice.director.override.Overrides;
+import dev.sluice.director.override.OverrideFormatter;
+import dev.sluice.director.override.RuntimeOverrides;
 import dev.sluice.director.plan.ServicePlan;
-import dev.sluice.director.port.Environment;
-import dev.sluice.director.port.Input;
-import dev.sluice.hooks.script.ScriptUsers;
+import dev.sluice.director.port.DirectorEnvironment;
+import dev.sluice.director.port.DirectorInput;
+import dev.sluice.hooks.script.DefaultScriptUser;
 import dev.sluice.linux.HostName;
-import dev.sluice.linux.netlink.SourceAddress;
-import dev.sluice.linux.process.Processes;
+import dev.sluice.linux.netlink.SourceAddressSelector;
+import dev.sluice.linux.process.ProcfsProcesses;
 import dev.sluice.linux.process.Umask;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,214 +27,276 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The configuration in force, and the ways to change it: a reload, servers that are discovered,
- * SNMP. On the core thread, where nothing else is said.
+ * Holds the active configuration, and distributes each new configuration to the subsystems and the
+ * director. It also passes on the changes that do not come from the file: servers that discovery
+ * has found, Kubernetes Services, and VRRP settings changed through SNMP.
+ *
+ * <p>It does not validate anything: {@code Reloader} has already decided that a file may run.
+ * Methods run on the core thread unless their comments say otherwise.
  */
 final class RunningConfiguration {
   private final RunOptions options;
-  private final Subsystems parts;
+  private final Subsystems subsystems;
   private Configuration running = EmptyConfiguration.get();
-  private ServicePlan written = ServicePlan.empty();
-  private @Nullable LoadResult loaded;
-  private KeyFiles keys = KeyFiles.NONE;
 
-  RunningConfiguration(RunOptions options, Subsystems parts) {
+  /** The services as the file defines them, without discovered servers and runtime overrides. */
+  private ServicePlan filePlan = ServicePlan.empty();
+
+  private @Nullable LoadResult loaded;
+  private KeyFileSnapshot keys = KeyFileSnapshot.NONE;
+
+  RunningConfiguration(RunOptions options, Subsystems subsystems) {
     this.options = options;
-    this.parts = parts;
+    this.subsystems = subsystems;
   }
 
   Configuration get() {
     return running;
   }
 
-  /** What was read for it; null: the daemon was started without a file. */
+  /**
+   * Returns the parse result of the active configuration, or null if the daemon was started without
+   * a file.
+   */
   @Nullable LoadResult loaded() {
     return loaded;
   }
 
-  /** The files with keys that it names. */
-  KeyFiles keys() {
+  /** Returns the snapshot of the key and certificate files that the active configuration names. */
+  KeyFileSnapshot keys() {
     return keys;
   }
 
-  /** Counts accepted configurations and changes. */
+  /**
+   * Returns the generation, a counter that rises with each accepted configuration or runtime
+   * override.
+   */
   long generation() {
-    return parts.director.view().generation();
+    return subsystems.director.view().generation();
   }
 
-  /** Gives the director what the daemon before has stored. */
-  void restore(Configuration first) {
-    parts.choice.onFallback(this::adaptToIpvs);
-    parts.director.run(parts.orders.restore());
-    // The services of a plane that is adopted have clients.
-    parts.ipvs.start(options.checkers() && first.global().lvs().flush() && !parts.choice.goesOn());
+  /**
+   * Passes the state that the previous daemon stored, such as drains and runtime overrides, to the
+   * director. Called once, before the first configuration is applied.
+   */
+  void restoreState(Configuration first) {
+    subsystems.planeChoice.onFallback(this::adaptToIpvs);
+    subsystems.director.process(subsystems.handovers.restore());
+    // Do not flush the services of a data plane that is adopted from a killed daemon, because they
+    // still have clients.
+    subsystems.ipvs.start(
+        options.checkers()
+            && first.global().lvs().flush()
+            && !subsystems.planeChoice.canAdoptPlane());
     if (options.checkers()) {
-      parts.director.run(new Input.ChangesRestored(parts.overrides.load()));
+      subsystems.director.process(new DirectorInput.ChangesRestored(subsystems.overrides.load()));
     }
   }
 
-  /** The kernel has refused the programs: applies again what depends on the kind of plane. */
+  /**
+   * Reapplies the settings that depend on the kind of data plane. Called when the kernel has
+   * rejected the eBPF programs and the daemon falls back to IPVS.
+   */
   private void adaptToIpvs() {
     LoadResult file = loaded;
     if (file != null) {
       loaded = file.forIpvs();
     }
     if (options.vrrp()) {
-      parts.daemons.apply(running);
+      subsystems.syncDaemons.apply(running);
     }
-    direct(running);
+    configureDirector(running);
   }
 
-  /** Runs without a file. */
-  void applyNothing() {
-    parts.http.apply(running);
-    direct(running);
+  /** Applies the empty configuration of a daemon that was started without a file. */
+  void applyWithoutFile() {
+    subsystems.http.apply(running);
+    configureDirector(running);
   }
 
-  /** Applies a file once the plane has room for it; from any thread but the core's. */
-  void reload(String name, LoadResult file, KeyFiles files, String changes) {
+  /**
+   * Grows the data plane to the capacity that a file needs, and then applies the file on the core
+   * thread. Must be called on another thread.
+   */
+  void reload(String name, LoadResult file, KeyFileSnapshot keyFiles, String changes) {
     ServicePlan plan = plan(file.configuration());
-    parts.growth.reload(plan.plane(), () -> apply(name, file, plan, files, changes));
+    subsystems.planeGrowth.reload(plan.plane(), () -> apply(name, file, plan, keyFiles, changes));
   }
 
-  /** Applies a file. */
-  void apply(String name, LoadResult file, KeyFiles files, String changes) {
-    apply(name, file, plan(file.configuration()), files, changes);
+  /**
+   * Applies a file to all subsystems and to the director.
+   *
+   * @param name the file's name, for the log
+   * @param changes a short description of the changes, for the log
+   */
+  void apply(String name, LoadResult file, KeyFileSnapshot keyFiles, String changes) {
+    apply(name, file, plan(file.configuration()), keyFiles, changes);
   }
 
   private void apply(
-      String name, LoadResult file, ServicePlan plan, KeyFiles files, String changes) {
+      String name, LoadResult file, ServicePlan plan, KeyFileSnapshot keyFiles, String changes) {
     Configuration next = file.configuration();
-    ScriptUser user = ScriptUsers.standard(next.global());
-    parts.choice.configure(file);
-    written = plan;
-    SourceAddress.avoid(written.owners().shared());
-    parts.discovery.follow(written);
+    ScriptUser user = DefaultScriptUser.defaultUser(next.global());
+    subsystems.planeChoice.configure(file);
+    filePlan = plan;
+    SourceAddressSelector.avoid(filePlan.owners().shared());
+    subsystems.discovery.configure(filePlan);
     if (options.checkers()) {
-      parts.kubernetes.configure(next, written);
+      subsystems.kubernetes.configure(next, filePlan);
     }
-    parts.scripts.defaults(user, next.global().scripts().supplementaryGroups());
+    subsystems.scripts.defaults(user, next.global().scripts().supplementaryGroups());
     Umask.set(next.global().processes().umaskBits());
-    parts.reloadFiles.configure(next);
-    parts.notifier.configuration(next, user);
+    subsystems.reloadFiles.configure(next);
+    subsystems.notifier.configure(next, user);
     String processName = next.global().processes().name();
     if (processName != null) {
-      Processes.rename(processName);
+      ProcfsProcesses.rename(processName);
     }
-    parts.director.run(new Input.FileAccepted(name, file.diagnostics().size(), changes));
+    subsystems.director.process(
+        new DirectorInput.FileAccepted(name, file.diagnostics().size(), changes));
     if (options.bfd()) {
-      parts.bfd.configure(next);
+      subsystems.bfd.configure(next);
     } else {
-      parts.vrrp.withoutBfd(next);
+      subsystems.vrrp.reportBfdDisabled(next);
     }
-    parts.http.apply(next);
-    parts.snmp.apply(next);
+    subsystems.http.apply(next);
+    subsystems.snmp.apply(next);
     if (options.vrrp()) {
-      parts.dbus.apply(next);
-      parts.daemons.apply(next);
+      subsystems.dbus.apply(next);
+      subsystems.syncDaemons.apply(next);
     }
-    parts.healthFile.moveTo(
+    subsystems.healthFile.setPath(
         options.checkers() && next.site() != null ? next.site().healthFile() : null);
-    direct(next);
+    configureDirector(next);
     running = next;
-    loaded = parts.choice.judged(file); // the plane may have changed since it was read
-    keys = files;
-    parts.firewall.lookSoon();
+    // Evaluate the file again, because the kind of data plane may have changed since the file was
+    // read.
+    loaded = subsystems.planeChoice.withPlaneDiagnostics(file);
+    keys = keyFiles;
+    subsystems.firewall.pollSoon();
   }
 
-  /** Reports a change to the {@link LossWatch}; from any thread but the core's. */
-  void watchClients(LossWatch.Change change) {
+  /**
+   * Works out the impact of a configuration change on each service, and passes it to the {@link
+   * ClientLossMonitor}. Must not be called on the core thread.
+   */
+  void monitorClientLoss(ClientLossMonitor.Change change) {
     var impacts =
-        ServiceImpacts.between(plan(change.before()), plan(change.after()), change.duplicated());
-    parts.core.soon(() -> parts.losses.onChange(change, impacts));
+        ServiceImpactAnalyzer.between(
+            plan(change.before()), plan(change.after()), change.duplicated());
+    subsystems.core.execute(() -> subsystems.lossMonitor.onChange(change, impacts));
   }
 
-  /** The services of a configuration. */
-  ServicePlan plan(Configuration of) {
+  /** Returns the services that a configuration defines. May be called on any thread. */
+  ServicePlan plan(Configuration configuration) {
     return ServicePlan.of(
-        of, options.vrrp(), options.checkers(), ScriptUsers.standard(of.global()));
+        configuration,
+        options.vrrp(),
+        options.checkers(),
+        DefaultScriptUser.defaultUser(configuration.global()));
   }
 
-  private void direct(Configuration next) {
-    if (next.connectionSync() != null && parts.choice.forbidsConnectionSync()) {
-      parts.advertKeys.read(next.connectionSync().key());
+  /**
+   * Sends a configuration to the director, together with the discovered services and the facts
+   * about this host and the previous daemon.
+   */
+  private void configureDirector(Configuration next) {
+    if (next.connectionSync() != null && subsystems.planeChoice.forbidsConnectionSync()) {
+      subsystems.advertKeys.read(next.connectionSync().key());
     }
     var predecessor =
-        new Environment.Predecessor(
-            parts.plane.isLeftBehind(),
-            parts.vrrp.mayGoOn()
+        new DirectorEnvironment.Predecessor(
+            subsystems.plane.isLeftBehind(),
+            subsystems.vrrp.mayResumeAsMaster()
                 && options.plane() != RunOptions.PlaneKind.NONE
-                && parts.choice.goesOn(),
-            next.hasSyncDaemon() && parts.choice.changes());
+                && subsystems.planeChoice.canAdoptPlane(),
+            next.hasSyncDaemon() && subsystems.planeChoice.isKindChanging());
     var environment =
-        new Environment(
+        new DirectorEnvironment(
             HostName.ofKernel(),
             predecessor,
-            !parts.choice.forbidsConnectionSync(),
-            next.announce() == null ? Map.of() : parts.announced.leftBehind());
-    parts.director.run(
-        parts.kubernetes.input(), new Input.Configured(next, written, discovered(), environment));
-    SourceAddress.avoid(parts.director.view().plan().owners().shared());
-    parts.ipvs.configured();
+            !subsystems.planeChoice.forbidsConnectionSync(),
+            next.announce() == null ? Map.of() : subsystems.announcements.inheritedRoutes());
+    subsystems.director.process(
+        subsystems.kubernetes.input(),
+        new DirectorInput.Configured(next, filePlan, discoveredServices(), environment));
+    SourceAddressSelector.avoid(subsystems.director.view().plan().owners().shared());
+    subsystems.ipvs.configured();
   }
 
-  private Map<VirtualServer.Key, VirtualServer> discovered() {
-    return parts.discovery.services(parts.director.view().planWithoutOverrides());
+  private Map<VirtualServer.Key, VirtualServer> discoveredServices() {
+    return subsystems.discovery.services(subsystems.director.view().planWithoutOverrides());
   }
 
-  /** Runs a configuration that differs in its VRRP instances only. */
+  /**
+   * Activates a configuration that differs from the active one only in its VRRP instances. SNMP
+   * uses this method.
+   */
   void changeInstances(Configuration next) {
     running = next;
-    direct(next);
+    configureDirector(next);
   }
 
-  /** Ends the overrides of objects that a new file lacks, if {@code forget}; says what stays. */
-  List<String> reloaded(boolean forget) {
-    DirectorView view = parts.director.view();
-    Map<VirtualServer.Key, VirtualServer> file = view.planWithoutOverrides().pools();
-    var lines = new ArrayList<>(parts.kubernetes.losses());
-    if (forget) {
-      OverrideText.absent(view.overrides(), file)
+  /**
+   * Completes a reload, and returns messages for the operator: which Kubernetes Services lost an
+   * address, which runtime overrides were dropped, and which still override the file.
+   *
+   * @param dropObsolete whether to drop the overrides of objects that the new file no longer has
+   */
+  List<String> finishReload(boolean dropObsolete) {
+    DirectorView view = subsystems.director.view();
+    Map<VirtualServer.Key, VirtualServer> filePools = view.planWithoutOverrides().pools();
+    var lines = new ArrayList<>(subsystems.kubernetes.losses());
+    if (dropObsolete) {
+      OverrideFormatter.absentTargets(view.overrides(), filePools)
           .forEach(
               name -> lines.add(name + " is no longer in the file, so its override was dropped"));
-      parts.director.run(new Input.FileComplete());
+      subsystems.director.process(new DirectorInput.FileComplete());
     }
-    lines.addAll(OverrideText.overridden(view.overrides(), file));
+    lines.addAll(OverrideFormatter.describeOverridden(view.overrides(), filePools));
     return lines;
   }
 
-  /** The Services that another file would drop, and what the overrides would do to it. */
-  List<String> against(Configuration next, ServicePlan services) {
-    var lines = new ArrayList<>(parts.kubernetes.lossesUnder(next, services));
+  /**
+   * Returns messages that say which Kubernetes Services another file would drop, and how the
+   * runtime overrides would apply to that file. Changes nothing.
+   */
+  List<String> previewOverrides(Configuration next, ServicePlan services) {
+    var lines = new ArrayList<>(subsystems.kubernetes.lossesUnder(next, services));
     lines.addAll(
-        against(
-            parts.discovery.over(
-                parts.kubernetes.over(next, services),
-                parts.director.view().planWithoutOverrides())));
+        previewOverrides(
+            subsystems.discovery.withDiscoveredServers(
+                subsystems.kubernetes.withClusterServices(next, services),
+                subsystems.director.view().planWithoutOverrides())));
     return lines;
   }
 
-  private List<String> against(ServicePlan file) {
-    Overrides overrides = parts.director.view().overrides();
+  private List<String> previewOverrides(ServicePlan nextPlan) {
+    RuntimeOverrides overrides = subsystems.director.view().overrides();
     return Stream.concat(
-            OverrideText.absent(overrides, file.pools())
+            OverrideFormatter.absentTargets(overrides, nextPlan.pools())
                 .map(name -> name + " is not in the file, so its override would be dropped"),
-            OverrideText.overridden(overrides, file.pools()).stream())
+            OverrideFormatter.describeOverridden(overrides, nextPlan.pools()).stream())
         .toList();
   }
 
-  /** A source of servers has news. */
-  void serversFound() {
-    parts.director.run(new Input.Discovered(discovered()));
+  /**
+   * Passes the current servers to the director after a discovery source (DNS or a file) has
+   * changed.
+   */
+  void onServersDiscovered() {
+    subsystems.director.process(new DirectorInput.Discovered(discoveredServices()));
   }
 
-  /** The Kubernetes cluster has other services. */
-  void clusterChanged() {
+  /**
+   * Passes the current Services to the director after they have changed in the Kubernetes cluster.
+   */
+  void onKubernetesChanged() {
     long before = generation();
-    parts.director.run(parts.kubernetes.input());
-    SourceAddress.avoid(parts.director.view().plan().owners().shared());
+    subsystems.director.process(subsystems.kubernetes.input());
+    SourceAddressSelector.avoid(subsystems.director.view().plan().owners().shared());
     if (generation() != before) {
-      parts.heap.changed(running, System.nanoTime());
+      subsystems.heap.onServicesChanged(running, System.nanoTime());
     }
   }
 }

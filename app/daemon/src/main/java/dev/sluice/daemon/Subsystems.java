@@ -2,65 +2,65 @@ package dev.sluice.daemon;
 
 import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.request.DaemonApi;
-import dev.sluice.api.token.Tokens;
+import dev.sluice.api.token.TokenStore;
 import dev.sluice.check.CheckEngine;
 import dev.sluice.check.CheckListener;
 import dev.sluice.check.CheckResult;
 import dev.sluice.check.ProbeReport;
-import dev.sluice.daemon.announce.AnnounceService;
+import dev.sluice.daemon.announce.RouteAnnouncementService;
 import dev.sluice.daemon.bfd.BfdService;
+import dev.sluice.daemon.command.HandoverCommandHandler;
+import dev.sluice.daemon.command.SiteHealthFileWriter;
 import dev.sluice.daemon.connectionlog.ConnectionLog;
-import dev.sluice.daemon.discovery.DiscoveryService;
-import dev.sluice.daemon.discovery.PoolHealth;
-import dev.sluice.daemon.floating.FloatingService;
-import dev.sluice.daemon.forwarding.LoopbackVips;
-import dev.sluice.daemon.forwarding.PlaneAdapter;
-import dev.sluice.daemon.forwarding.PlaneGrowth;
-import dev.sluice.daemon.http.HttpService;
-import dev.sluice.daemon.ipvs.Ipvs;
-import dev.sluice.daemon.ipvs.ManualRuleStore;
-import dev.sluice.daemon.ipvs.SyncDaemons;
-import dev.sluice.daemon.journal.EventMemory;
-import dev.sluice.daemon.journal.Journal;
-import dev.sluice.daemon.journal.LogReader;
+import dev.sluice.daemon.discovery.DiscoveredServerHealthView;
+import dev.sluice.daemon.discovery.ServerDiscoveryService;
+import dev.sluice.daemon.floating.FloatingIpCallExecutor;
+import dev.sluice.daemon.forwarding.DataPlaneController;
+import dev.sluice.daemon.forwarding.LoopbackVipManager;
+import dev.sluice.daemon.forwarding.PlaneGrowthWaiter;
+import dev.sluice.daemon.http.HttpApiService;
+import dev.sluice.daemon.ipvs.IpvsadmRuleStore;
+import dev.sluice.daemon.ipvs.IpvsadmService;
+import dev.sluice.daemon.ipvs.SyncDaemonManager;
+import dev.sluice.daemon.journal.EventHistory;
+import dev.sluice.daemon.journal.JournalEventBus;
+import dev.sluice.daemon.journal.JournalLogger;
 import dev.sluice.daemon.kubernetes.KubernetesService;
 import dev.sluice.daemon.loop.CoreThread;
 import dev.sluice.daemon.loop.DirectorLoop;
-import dev.sluice.daemon.order.HandoverOrders;
-import dev.sluice.daemon.order.HealthFile;
-import dev.sluice.daemon.override.ChangeOrders;
-import dev.sluice.daemon.override.OverrideKeeper;
-import dev.sluice.daemon.plane.PlaneChoice;
+import dev.sluice.daemon.override.ChangeCommandHandler;
+import dev.sluice.daemon.override.OverrideStore;
+import dev.sluice.daemon.plane.PlaneSelector;
 import dev.sluice.daemon.process.HeapReclaimer;
 import dev.sluice.daemon.process.RunOptions;
-import dev.sluice.daemon.reload.LossWatch;
-import dev.sluice.daemon.reload.ReloadFiles;
+import dev.sluice.daemon.reload.ClientLossMonitor;
+import dev.sluice.daemon.reload.ReloadControlFiles;
 import dev.sluice.daemon.sync.AdvertKeyReader;
-import dev.sluice.daemon.sync.SyncService;
+import dev.sluice.daemon.sync.ConnectionSyncService;
 import dev.sluice.daemon.vrrp.VrrpService;
-import dev.sluice.diagnose.splitbrain.RivalWatch;
-import dev.sluice.diagnose.watch.ServiceWatch;
+import dev.sluice.diagnose.splitbrain.SplitBrainWatch;
+import dev.sluice.diagnose.watch.ServiceDiagnostics;
 import dev.sluice.director.Director;
 import dev.sluice.director.event.JournalEvent;
-import dev.sluice.director.port.Input;
-import dev.sluice.director.port.Options;
-import dev.sluice.director.port.Options.PlanePolicy;
+import dev.sluice.director.port.DirectorInput;
+import dev.sluice.director.port.DirectorOptions;
+import dev.sluice.director.port.DirectorOptions.PlanePolicy;
 import dev.sluice.hooks.notify.Notifier;
 import dev.sluice.hooks.script.ScriptRunner;
 import dev.sluice.linux.state.StateFile;
 import dev.sluice.linux.thread.SupervisedTimers;
-import dev.sluice.linux.thread.Supervisor;
-import dev.sluice.lvs.Plane;
+import dev.sluice.linux.thread.ThreadSupervisor;
+import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.pool.ServicePool;
-import dev.sluice.report.dbus.BusService;
+import dev.sluice.report.dbus.DbusAdapter;
 import dev.sluice.report.history.TrafficRecorder;
+import dev.sluice.report.snmp.DaemonSnmpDataSource;
 import dev.sluice.report.snmp.SnmpService;
-import dev.sluice.report.snmp.SnmpSubject;
-import dev.sluice.report.source.ServiceFacts;
-import dev.sluice.report.status.ClusterTraffic;
-import dev.sluice.report.status.FirewallWatch;
-import dev.sluice.report.status.RowMemory;
-import dev.sluice.sync.TrafficCounts;
+import dev.sluice.report.source.ServiceStateSources;
+import dev.sluice.report.status.ClusterClientRates;
+import dev.sluice.report.status.FirewallRulePoller;
+import dev.sluice.report.status.OverviewRowCache;
+import dev.sluice.sync.ConnectionAttemptCounts;
 import dev.sluice.vrrp.VrrpEvent;
 import java.util.List;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -68,146 +68,167 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parts of a daemon, and the lines between them. Drivers tell the director, and {@link Effects}
- * tells the drivers; nothing is decided here.
+ * Creates all components of a running daemon and wires them together: the director, the data plane,
+ * the protocol drivers (VRRP, BFD, health checks, connection sync), the stores and the management
+ * interfaces. It makes no decisions. Drivers post their state to the director as inputs, and {@link
+ * EffectExecutor} passes the director's effects back to the drivers.
+ *
+ * <p>{@link SubsystemLifecycle} creates one instance on the main thread, and starts and stops the
+ * components. Each component documents its own threading. The {@code poll} methods and {@link
+ * #reclaimHeap} run on the core thread.
  */
 final class Subsystems {
   final ScheduledThreadPoolExecutor coreExecutor =
-      configured(new ScheduledThreadPoolExecutor(1, Subsystems::coreThread));
+      withCancelPolicies(new ScheduledThreadPoolExecutor(1, Subsystems::newCoreThread));
   final CoreThread core = new CoreThread(coreExecutor);
-  final ScheduledThreadPoolExecutor timers = configured(new SupervisedTimers("sluice-scripts"));
+  final ScheduledThreadPoolExecutor timers =
+      withCancelPolicies(new SupervisedTimers("sluice-scripts"));
   final ScriptRunner scripts = new ScriptRunner(timers);
-  final FloatingService floating = new FloatingService(scripts);
-  final EventMemory events;
-  final FirewallWatch firewall = new FirewallWatch();
+  final FloatingIpCallExecutor floating = new FloatingIpCallExecutor(scripts);
+  final EventHistory events;
+  final FirewallRulePoller firewall = new FirewallRulePoller();
   final TrafficRecorder traffic = new TrafficRecorder();
-  final RowMemory rows = new RowMemory();
+  final OverviewRowCache overviewRows = new OverviewRowCache();
   final HeapReclaimer heap = new HeapReclaimer();
-  final HealthFile healthFile = new HealthFile(StateFile.thread());
+  final SiteHealthFileWriter healthFile = new SiteHealthFileWriter(StateFile.thread());
   final Notifier notifier;
-  final Journal journal;
+  final JournalEventBus journal;
   final DirectorLoop director;
   final CheckEngine checks;
-  final PlaneChoice choice;
-  final PlaneAdapter plane;
-  final PlaneGrowth growth;
-  final LoopbackVips loopback;
+  final PlaneSelector planeChoice;
+  final DataPlaneController plane;
+  final PlaneGrowthWaiter planeGrowth;
+  final LoopbackVipManager loopback;
   final ConnectionLog connectionLog;
-  final HandoverOrders orders;
+  final HandoverCommandHandler handovers;
   final VrrpService vrrp;
   final BfdService bfd;
-  final SyncService sync;
+  final ConnectionSyncService sync;
   final AdvertKeyReader advertKeys;
-  final AnnounceService announced;
-  final ServiceWatch watch;
-  final ServiceFacts services;
-  final RivalWatch rivals;
-  final LossWatch losses;
-  final SyncDaemons daemons;
-  final Ipvs ipvs;
-  final OverrideKeeper overrides;
-  final RevisionKeeper revisions;
-  final ChangeOrders changes;
+  final RouteAnnouncementService announcements;
+  final ServiceDiagnostics serviceMonitor;
+  final ServiceStateSources serviceFacts;
+  final SplitBrainWatch conflictMonitor;
+  final ClientLossMonitor lossMonitor;
+  final SyncDaemonManager syncDaemons;
+  final IpvsadmService ipvs;
+  final OverrideStore overrides;
+  final ConfigRevisionStore revisions;
+  final ChangeCommandHandler serviceChanges;
   final RunningConfiguration configuration;
-  final DiscoveryService discovery;
+  final ServerDiscoveryService discovery;
   final KubernetesService kubernetes;
-  final HttpService http;
+  final HttpApiService http;
   final SnmpService snmp;
-  final BusService dbus;
-  final ReloadFiles reloadFiles;
+  final DbusAdapter dbus;
+  final ReloadControlFiles reloadFiles;
 
   /**
-   * Connects the parts; none runs until it gets a configuration.
+   * Creates and connects the components. None of them does any work until it receives a
+   * configuration.
    *
-   * @param api answers what is asked by HTTP
-   * @param signals takes the orders that D-Bus gives
+   * @param api serves the requests that arrive over HTTP
+   * @param commands receives the commands that arrive over D-Bus
    */
-  Subsystems(RunOptions options, DaemonApi api, Orders signals) {
+  Subsystems(RunOptions options, DaemonApi api, LifecycleCommandQueue commands) {
     RuntimeDir runtime = options.runtimeDir();
-    events = new EventMemory(runtime.events());
-    notifier = new Notifier(scripts, runtime.standingScripts(), timers, this::append, new States());
-    journal = new Journal(List.of(new LogReader(), events, notifier::accept, this::tellMonitors));
+    events = new EventHistory(runtime.events());
+    notifier =
+        new Notifier(
+            scripts, runtime.runningScriptsFile(), timers, this::append, new PipeStateReporter());
+    journal =
+        new JournalEventBus(
+            List.of(new JournalLogger(), events, notifier::accept, this::publishToSnmpAndDbus));
     director =
         new DirectorLoop(
             new Director(directorOptions(options), ThreadLocalRandom.current().nextLong()),
             coreExecutor,
-            new Effects(this)::perform);
-    checks = CheckEngine.start(new CheckResults());
-    choice = new PlaneChoice(options);
+            new EffectExecutor(this)::execute);
+    checks = CheckEngine.start(new CheckResultForwarder());
+    planeChoice = new PlaneSelector(options);
     boolean forwards = options.plane() != RunOptions.PlaneKind.NONE;
-    plane = new PlaneAdapter(choice, forwards, director, core::soon, this::prepare, this::append);
-    growth = new PlaneGrowth(core, plane::get);
-    loopback = new LoopbackVips(runtime.loopbackVips());
+    plane =
+        new DataPlaneController(
+            planeChoice, forwards, director, core::execute, this::onPlaneOpened, this::append);
+    planeGrowth = new PlaneGrowthWaiter(core, plane::get);
+    loopback = new LoopbackVipManager(runtime.loopbackVips());
     connectionLog = new ConnectionLog(plane::get, plane::table, System::nanoTime);
-    orders = new HandoverOrders(director, runtime, this::append);
+    handovers = new HandoverCommandHandler(director, runtime, this::append);
     vrrp =
         new VrrpService(
             scripts,
             timers,
             runtime,
             director,
-            orders::switchovers,
-            plane::contested,
-            plane::holdResetsFrom,
-            this::heard);
-    bfd = new BfdService(timers, this::append, this::bfdChanged, vrrp);
+            handovers::switchovers,
+            plane::onDualMaster,
+            plane::setVirtualMacDeadline,
+            this::onVrrpEvent);
+    bfd = new BfdService(timers, this::append, this::onBfdChanged, vrrp);
     sync =
-        new SyncService(
-            director, coreExecutor, plane::get, this::append, this::ownTraffic, vrrp::copyKeys);
+        new ConnectionSyncService(
+            director, coreExecutor, plane::get, this::append, this::localTraffic, vrrp::copyKeys);
     advertKeys = new AdvertKeyReader(vrrp::copyKeys);
-    announced = new AnnounceService(director, this::append);
-    watch =
-        new ServiceWatch(director.view(), core::soon, this::append, director::post, vrrp::announce);
-    services =
-        new ServiceFacts(director.view(), plane::get, watch, checks::snapshot, sync::peerTraffic);
-    rivals = new RivalWatch(vrrp::snapshot, vrrp::states, watch, core::soon, this::append);
-    losses = new LossWatch(new LocalClients(watch.traffic(), director.view()));
-    daemons = new SyncDaemons(director.view(), plane::table, sync.access(), choice);
+    announcements = new RouteAnnouncementService(director, this::append);
+    serviceMonitor =
+        new ServiceDiagnostics(
+            director.view(), core::execute, this::append, director::post, vrrp::sendGarp);
+    serviceFacts =
+        new ServiceStateSources(
+            director.view(), plane::get, serviceMonitor, checks::snapshot, sync::peerTraffic);
+    conflictMonitor =
+        new SplitBrainWatch(
+            vrrp::snapshot, vrrp::requestSnapshot, serviceMonitor, core::execute, this::append);
+    lossMonitor =
+        new ClientLossMonitor(
+            new ConnectionAttemptMeter(serviceMonitor.traffic(), director.view()));
+    syncDaemons =
+        new SyncDaemonManager(director.view(), plane::table, sync.ipvsSyncAccess(), planeChoice);
     ipvs =
-        new Ipvs(
-            services,
+        new IpvsadmService(
+            serviceFacts,
             director,
-            ManualRuleStore.of(runtime.state()),
+            IpvsadmRuleStore.of(runtime.state()),
             plane::openNow,
             core,
-            daemons,
-            choice::isIpvs);
-    overrides = new OverrideKeeper(runtime.state());
-    revisions = new RevisionKeeper(runtime.state(), director, core);
-    changes = new ChangeOrders(director, core, overrides, choice::isIpvs);
+            syncDaemons,
+            planeChoice::isIpvs);
+    overrides = new OverrideStore(runtime.state());
+    revisions = new ConfigRevisionStore(runtime.state(), director, core);
+    serviceChanges = new ChangeCommandHandler(director, core, overrides, planeChoice::isIpvs);
     configuration = new RunningConfiguration(options, this);
     discovery =
-        new DiscoveryService(
+        new ServerDiscoveryService(
             runtime.state(),
-            core::soon,
+            core::execute,
             this::append,
-            service -> PoolHealth.of(director.view(), plane.get(), service),
-            configuration::serversFound);
-    kubernetes = new KubernetesService(runtime, core::soon, configuration::clusterChanged);
-    http = new HttpService(api, new Tokens(runtime), options.api());
+            service -> DiscoveredServerHealthView.of(director.view(), plane.get(), service),
+            configuration::onServersDiscovered);
+    kubernetes = new KubernetesService(runtime, core::execute, configuration::onKubernetesChanged);
+    http = new HttpApiService(api, new TokenStore(runtime), options.api());
     snmp =
         new SnmpService(
             options.snmp(),
             () ->
-                new SnmpSubject(
+                new DaemonSnmpDataSource(
                     core,
                     configuration::get,
                     vrrp,
                     bfd,
-                    services,
+                    serviceFacts,
                     ipvs,
                     options.snmp(),
-                    changes::carryOut,
+                    serviceChanges::execute,
                     configuration::changeInstances));
-    dbus = new BusService(vrrp, signals);
-    reloadFiles = signals.files();
+    dbus = new DbusAdapter(vrrp, commands);
+    reloadFiles = commands.reloadFiles();
   }
 
-  private TrafficCounts ownTraffic() {
-    return ClusterTraffic.forPeers(watch.traffic());
+  private ConnectionAttemptCounts localTraffic() {
+    return ClusterClientRates.forPeers(serviceMonitor.traffic());
   }
 
-  private static Options directorOptions(RunOptions options) {
+  private static DirectorOptions directorOptions(RunOptions options) {
     PlanePolicy policy =
         switch (options.plane()) {
           case NONE -> PlanePolicy.NEVER;
@@ -215,108 +236,133 @@ final class Subsystems {
           case AUTO -> PlanePolicy.IF_NEEDED;
           case null -> PlanePolicy.IF_NEEDED;
         };
-    return new Options(
+    return new DirectorOptions(
         options.vrrp(), options.checkers(), policy, options.xdpMode().equals("native"));
   }
 
-  private static Thread coreThread(Runnable work) {
-    return Thread.ofPlatform().name("sluice-core").daemon().unstarted(() -> Supervisor.vital(work));
+  private static Thread newCoreThread(Runnable work) {
+    return Thread.ofPlatform()
+        .name("sluice-core")
+        .daemon()
+        .unstarted(() -> ThreadSupervisor.vital(work));
   }
 
-  private static ScheduledThreadPoolExecutor configured(ScheduledThreadPoolExecutor executor) {
+  private static ScheduledThreadPoolExecutor withCancelPolicies(
+      ScheduledThreadPoolExecutor executor) {
     executor.setRemoveOnCancelPolicy(true);
     executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     return executor;
   }
 
-  private final class CheckResults implements CheckListener {
+  private final class CheckResultForwarder implements CheckListener {
     @Override
     public void result(CheckResult result) {
-      director.postResult(new Input.Checked(result));
+      director.postCheckResult(new DirectorInput.Checked(result));
     }
 
     @Override
     public void probed(ProbeReport report) {
-      director.postResult(new Input.Probed(report));
+      director.postCheckResult(new DirectorInput.Probed(report));
     }
 
     @Override
     public void routine(CheckResult result) {
-      // No pool needs it, and at ten thousand servers it would load the core thread.
+      // A routine result changes no pool. With ten thousand servers, forwarding these results would
+      // only load the core thread.
     }
   }
 
-  /** Reports all states to new readers of a pipe. */
-  private final class States implements Notifier.States {
+  /**
+   * Reports the current state of all VRRP instances and services when a new reader opens a notify
+   * pipe.
+   */
+  private final class PipeStateReporter implements Notifier.StateProvider {
     @Override
     public void vrrp(String pipe, boolean missing) {
-      vrrp.states(states -> append(new JournalEvent.VrrpStands(pipe, missing, states)));
+      vrrp.requestSnapshot(states -> append(new JournalEvent.VrrpStands(pipe, missing, states)));
     }
 
     @Override
     public void services(String pipe) {
-      core.soon(() ->
+      core.execute(() ->
           append(
               new JournalEvent.ServicesStand(
-                  pipe, director.view().all().stream().map(ServicePool::status).toList())));
+                  pipe, director.view().pools().stream().map(ServicePool::status).toList())));
     }
   }
 
-  /** VRRP's events are for people; the director goes by its whole state. */
-  private void heard(JournalEvent event) {
+  /**
+   * Appends an event from VRRP to the journal, and passes it to the monitors and the IPVS sync
+   * daemons. The director does not use these events: it receives VRRP's complete state instead.
+   */
+  private void onVrrpEvent(JournalEvent event) {
     journal.append(event);
-    if (event instanceof JournalEvent.Vrrp(VrrpEvent of)) {
-      core.soon(() -> {
-        daemons.heard(of);
-        watch.heard(of);
-        rivals.heard(of);
+    if (event instanceof JournalEvent.Vrrp(VrrpEvent vrrpEvent)) {
+      core.execute(() -> {
+        syncDaemons.onVrrpEvent(vrrpEvent);
+        serviceMonitor.onVrrp(vrrpEvent);
+        conflictMonitor.onVrrpEvent(vrrpEvent);
       });
     }
   }
 
-  /** A takeover by BFD does not wait for the core thread. */
-  private void bfdChanged(String session, @Nullable Boolean up, String evidence) {
-    vrrp.bfd(session, up, evidence);
-    director.post(new Input.BfdSession(session, up, evidence));
+  /**
+   * Passes the state of a BFD session directly to VRRP, so that a takeover does not wait for the
+   * core thread, and also posts it to the director.
+   */
+  private void onBfdChanged(String session, @Nullable Boolean up, String evidence) {
+    vrrp.onBfdState(session, up, evidence);
+    director.post(new DirectorInput.BfdSession(session, up, evidence));
   }
 
-  /** Once a second. */
+  /**
+   * Polls the host's firewall, and passes what it found about address translation to the data
+   * plane. Called once a second.
+   */
   void pollFirewall() {
-    Plane opened = plane.get();
+    DataPlane opened = plane.get();
     if (opened != null) {
       firewall.tick();
       opened.firewall(firewall.translation());
     }
   }
 
-  /** Gives the watch the state of VRRP when it has asked for it. */
-  void pollAdverts() {
-    if (watch.asksVrrp()) {
-      vrrp.states(states -> core.soon(() -> watch.heard(states)));
+  /**
+   * Fetches the state of VRRP for the service monitor, if the monitor needs it. Called once a
+   * second.
+   */
+  void pollVrrpState() {
+    if (serviceMonitor.needsVrrpSnapshot()) {
+      vrrp.requestSnapshot(states -> core.execute(() -> serviceMonitor.onVrrp(states)));
     }
-    if (watch.hasUndecidedClaims()) {
-      vrrp.states(states -> core.soon(() -> watch.judgeClaims(states)));
+    if (serviceMonitor.hasUndecidedClaims()) {
+      vrrp.requestSnapshot(states -> core.execute(() -> serviceMonitor.evaluateClaims(states)));
     }
   }
 
-  /** Once a second. */
+  /**
+   * Lets the heap reclaimer decide whether to run a full garbage collection, and limits the growth
+   * of the heap. Called once a second.
+   */
   void reclaimHeap() {
     heap.tick(System.nanoTime());
     heap.limitGrowth(configuration.get(), this::countServers);
   }
 
   private long countServers() {
-    return director.view().all().stream()
+    return director.view().pools().stream()
             .mapToLong(pool -> pool.config().realServers().size())
             .sum()
-        + director.view().byHand().stream().mapToLong(service -> service.reals().size()).sum();
+        + director.view().manualServices().stream()
+            .mapToLong(service -> service.reals().size())
+            .sum();
   }
 
-  private void prepare(Plane opened) {
-    ipvs.tellTimeouts(opened);
+  private void onPlaneOpened(DataPlane opened) {
+    ipvs.applyTimeouts(opened);
   }
 
-  private void tellMonitors(JournalEvent event) {
+  private void publishToSnmpAndDbus(JournalEvent event) {
     snmp.accept(event);
     dbus.accept(event);
   }

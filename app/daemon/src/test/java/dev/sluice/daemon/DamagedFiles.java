@@ -2,7 +2,7 @@ package dev.sluice.daemon;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.linux.state.LostState;
+import dev.sluice.linux.state.DamagedStateFiles;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,7 +25,8 @@ public final class DamagedFiles {
     byte[] whole = Files.readAllBytes(file);
     Object right = reader.call();
     assertThat(right).isNotEqualTo(nothing);
-    assertThat(LostState.warnings(Objects.requireNonNull(file.getParent())).values()).isEmpty();
+    assertThat(DamagedStateFiles.warnings(Objects.requireNonNull(file.getParent())).values())
+        .isEmpty();
     for (int at = 0; at < whole.length; at++) {
       expect(file, Arrays.copyOf(whole, at), reader, right, nothing);
       byte[] changed = whole.clone();
@@ -44,7 +45,7 @@ public final class DamagedFiles {
     String text = new String(bytes, StandardCharsets.UTF_8);
     if (!read.equals(right)) {
       assertThat(read).as(text).isEqualTo(nothing);
-      assertThat(LostState.warnings(Objects.requireNonNull(file.getParent())).values())
+      assertThat(DamagedStateFiles.warnings(Objects.requireNonNull(file.getParent())).values())
           .as(text)
           .singleElement()
           .asString()

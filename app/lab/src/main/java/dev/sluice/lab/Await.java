@@ -7,31 +7,41 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Waiting for a condition with a deadline: the only way the lab waits for anything. The deadline
- * says when something is broken, not how long it usually takes; make it generous, machines stall.
+ * Polls a condition on the calling thread until it holds, and throws a {@link LabException} at a
+ * deadline. The demos and the scenario tests wait in this way instead of sleeping. The poll
+ * interval grows from 2 ms to 50 ms.
+ *
+ * <p>A deadline should say when something is certainly broken, not how long it usually takes.
+ * Choose it generously, because test hosts stall.
  */
 public final class Await {
-  private static final long FIRST_PAUSE_NANOS = 2_000_000;
-  private static final long LONGEST_PAUSE_NANOS = 50_000_000;
+  private static final long INITIAL_INTERVAL_NANOS = 2_000_000;
+  private static final long MAX_INTERVAL_NANOS = 50_000_000;
 
-  private static final long LONGEST_REST_NANOS = 2_000_000_000;
+  private static final long MAX_THROTTLE_NANOS = 2_000_000_000;
 
-  /** Off by default: a benchmark has to see a change at once. */
-  private static volatile boolean sparing;
+  /**
+   * Whether conditions that start processes are polled less often. It is off by default, because a
+   * benchmark must see a change at once.
+   */
+  private static volatile boolean throttled;
 
   private Await() {}
 
   /**
-   * From now on, a condition that starts processes is polled less often. Otherwise each wait for a
-   * command's output takes a whole processor from the daemons that it waits for.
+   * Makes all later waits poll less often if their condition starts processes. Otherwise each wait
+   * for a command's output takes a whole processor from the daemons that it waits for.
    */
-  static void spareProcessors() {
-    sparing = true;
+  static void enableThrottling() {
+    throttled = true;
   }
 
-  /** Five times what the last poll's processes took, but short while the wait is young. */
-  private static long restNanos(long spentNanos, long waitedNanos) {
-    return sparing ? Math.min(Math.min(5 * spentNanos, waitedNanos), LONGEST_REST_NANOS) : 0;
+  /**
+   * Returns the extra delay before the next poll: five times as long as the last poll spent in
+   * child processes, but no longer than the wait has lasted so far.
+   */
+  private static long throttleNanos(long spentNanos, long waitedNanos) {
+    return throttled ? Math.min(Math.min(5 * spentNanos, waitedNanos), MAX_THROTTLE_NANOS) : 0;
   }
 
   /**
@@ -45,8 +55,8 @@ public final class Await {
   }
 
   /**
-   * Waits until {@code condition} holds; when it does not, {@code describe} adds to the message
-   * what is the case instead.
+   * Waits until {@code condition} holds, and returns how long that took. On a timeout, {@code
+   * describe} supplies the actual state for the error message.
    */
   public static Duration until(
       String what, Duration deadline, BooleanSupplier condition, Supplier<String> describe) {
@@ -64,9 +74,9 @@ public final class Await {
       String what, Duration deadline, Supplier<Optional<T>> source, Supplier<String> describe) {
     long start = System.nanoTime();
     long end = start + deadline.toNanos();
-    long pause = FIRST_PAUSE_NANOS;
+    long interval = INITIAL_INTERVAL_NANOS;
     while (true) {
-      long spentBefore = Command.spentNanos();
+      long spentBefore = ExternalCommand.spentNanos();
       Optional<T> value = source.get();
       if (value.isPresent()) {
         return value.get();
@@ -83,9 +93,10 @@ public final class Await {
       if (Thread.interrupted()) {
         throw new LabException("interrupted while waiting for " + what);
       }
-      long rest = restNanos(Command.spentNanos() - spentBefore, System.nanoTime() - start);
-      LockSupport.parkNanos(Math.max(pause, rest));
-      pause = Math.min(pause * 3 / 2, LONGEST_PAUSE_NANOS);
+      long throttle =
+          throttleNanos(ExternalCommand.spentNanos() - spentBefore, System.nanoTime() - start);
+      LockSupport.parkNanos(Math.max(interval, throttle));
+      interval = Math.min(interval * 3 / 2, MAX_INTERVAL_NANOS);
     }
   }
 }

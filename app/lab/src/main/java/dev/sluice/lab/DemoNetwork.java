@@ -2,7 +2,11 @@ package dev.sluice.lab;
 
 import java.util.List;
 
-/** The segment of both demos: a client, two directors and three web servers on 172.29.88.0/24. */
+/**
+ * The network that {@link DirectorFailoverDemo} and {@link NginxFailoverDemo} use: a client, two
+ * directors and three web servers on the layer-2 segment 172.29.88.0/24. The constructor creates
+ * these hosts as network namespaces.
+ */
 final class DemoNetwork {
   static final String VIP = "172.29.88.222";
   static final String CLIENT = "172.29.88.100";
@@ -10,11 +14,11 @@ final class DemoNetwork {
   static final String DIRECTOR2 = "172.29.88.225";
   static final List<String> WEBS = List.of("172.29.88.11", "172.29.88.12", "172.29.88.13");
 
-  final Segment segment;
-  final Host client;
-  final Host director1;
-  final Host director2;
-  final List<Host> webs;
+  final VirtualSwitch segment;
+  final LabHost client;
+  final LabHost director1;
+  final LabHost director2;
+  final List<LabHost> webs;
 
   DemoNetwork(Lab lab) {
     segment = lab.segment("lan");
@@ -28,12 +32,15 @@ final class DemoNetwork {
             segment.join(lab.host("web03"), WEBS.get(2) + "/24"));
   }
 
-  List<Host> hosts() {
+  List<LabHost> hosts() {
     return List.of(client, director1, director2, webs.get(0), webs.get(1), webs.get(2));
   }
 
-  /** The web servers' share of a span of traffic: {@code web01 50, web02 33, web03 17}. */
-  static String shares(Probe.Summary summary) {
+  /**
+   * Formats how many requests each web server has answered, such as {@code web01 50, web02 33,
+   * web03 17}.
+   */
+  static String shares(HttpTrafficProbe.Summary summary) {
     return summary.perServer().entrySet().stream()
         .map(each -> each.getKey() + " " + each.getValue())
         .reduce((a, b) -> a + ", " + b)

@@ -22,26 +22,29 @@ record DemoReport(
     @Nullable String plane,
     @Nullable String planeReason,
     int stepCount,
-    List<DemoOutput.Step> steps,
+    List<DemoStepRunner.Step> steps,
     @Nullable String error) {
 
-  /** Returns one line of JSON. Every text that may quote the machine is redacted. */
-  String toJson(String version, DemoMachine machine) {
+  /**
+   * Returns the report as one line of JSON. Host names, addresses and paths are redacted from all
+   * texts that may contain them.
+   */
+  String toJson(String version, DemoSystemInfo systemInfo) {
     Map<String, @Nullable Object> json = new LinkedHashMap<>();
     json.put("demo", demo);
     json.put("version", version);
     json.put("passed", passed);
-    json.put("distribution", machine.distribution());
-    json.put("kernel", machine.kernel());
+    json.put("distribution", systemInfo.distribution());
+    json.put("kernel", systemInfo.kernel());
     json.put("architecture", System.getProperty("os.arch"));
     json.put("cpus", Runtime.getRuntime().availableProcessors());
-    json.put("load_average", machine.loadAverage());
-    json.put("selinux", machine.selinux());
+    json.put("load_average", systemInfo.loadAverage());
+    json.put("selinux", systemInfo.selinux());
     json.put("plane", plane);
-    json.put("plane_reason", planeReason == null ? null : machine.redact(planeReason));
+    json.put("plane_reason", planeReason == null ? null : systemInfo.redact(planeReason));
     json.put("step_count", stepCount);
-    json.put("steps", steps.stream().map(step -> fields(step, machine)).toList());
-    json.put("error", error == null ? null : machine.redact(error));
+    json.put("steps", steps.stream().map(step -> fields(step, systemInfo)).toList());
+    json.put("error", error == null ? null : systemInfo.redact(error));
     return Jsonb.builder()
         .serializeNulls(true)
         .serializeEmpty(true)
@@ -50,15 +53,17 @@ record DemoReport(
         .toJson(json);
   }
 
-  private static Map<String, @Nullable Object> fields(DemoOutput.Step step, DemoMachine machine) {
+  private static Map<String, @Nullable Object> fields(
+      DemoStepRunner.Step step, DemoSystemInfo systemInfo) {
     Map<String, @Nullable Object> json = new LinkedHashMap<>();
     json.put("number", step.number());
     json.put("title", step.title());
     json.put("passed", step.passed());
     json.put("requests", step.requests());
     json.put("failed_requests", step.failedRequests());
-    // The text of a step that passed consists of the demo's own words and figures.
-    json.put("summary", step.passed() ? step.summary() : machine.redact(step.summary()));
+    // The summary of a passed step contains only the demo's own text and figures, so it needs no
+    // redaction.
+    json.put("summary", step.passed() ? step.summary() : systemInfo.redact(step.summary()));
     json.put("cannot_pass", step.cannotPass());
     return json;
   }

@@ -1,6 +1,6 @@
 package dev.sluice.lab;
 
-import dev.sluice.lab.DemoOutput.EbpfFeature;
+import dev.sluice.lab.DemoStepRunner.EbpfFeature;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -8,8 +8,12 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A pair of directors in front of a real Kubernetes control plane: a Service is created, its pods
- * are rolled, the master dies and the API server stops, while a client never stops requesting.
+ * Implements {@code sluice demo kubernetes}, with a pair of directors in front of a real Kubernetes
+ * control plane.
+ *
+ * <p>The steps create a Service of type LoadBalancer, replace its pods in a rolling update, kill
+ * the master director, and stop the API server. Meanwhile a client sends requests continuously, and
+ * none may fail. {@link DemoLauncher} runs the steps on one thread.
  */
 public final class KubernetesDemo {
   private static final int STEPS = 4;
@@ -19,18 +23,18 @@ public final class KubernetesDemo {
   private static final Duration DEADLINE = Duration.ofMinutes(2);
 
   private final Lab lab;
-  private final DemoOutput output;
-  private final KubernetesCluster cluster;
-  private final Director master;
-  private final Director backup;
-  private final List<KubernetesPod> pods = new ArrayList<>();
+  private final DemoStepRunner output;
+  private final LabKubernetesCluster cluster;
+  private final LabDirector master;
+  private final LabDirector backup;
+  private final List<SimulatedKubernetesPod> pods = new ArrayList<>();
   private String address = "";
 
-  KubernetesDemo(Lab lab, Path launcher, DemoOutput output) {
+  KubernetesDemo(Lab lab, Path launcher, DemoStepRunner output) {
     this.lab = lab;
     this.output = output;
     output.expectSteps(STEPS);
-    output.say(
+    output.print(
         """
         sluice demo: a Kubernetes cluster on this machine, built from network namespaces
 
@@ -40,24 +44,25 @@ public final class KubernetesDemo {
                  |             |           |         |
              director1     director2    node n1   node n2    with real kube-proxies
         """);
-    cluster = new KubernetesCluster(lab, launcher);
-    String block = "kubeconfig " + cluster.admin() + "\npool public 192.0.2.100-192.0.2.199\n";
-    List<Director> pair = cluster.pair(block);
+    cluster = new LabKubernetesCluster(lab, launcher);
+    String block =
+        "kubeconfig " + cluster.adminKubeconfig() + "\npool public 192.0.2.100-192.0.2.199\n";
+    List<LabDirector> pair = cluster.createDirectorPair(block);
     master = pair.getFirst().start();
     backup = pair.getLast().start();
     output.observe(backup);
-    output.say("\nThe directors have a VRRP instance 'cluster', connection_sync, and:\n");
-    output.say(("kubernetes {\n" + ("carried_by cluster\n" + block).indent(4) + "}").indent(4));
+    output.print("\nThe directors have a VRRP instance 'cluster', connection_sync, and:\n");
+    output.print(("kubernetes {\n" + ("carried_by cluster\n" + block).indent(4) + "}").indent(4));
     pods.add(cluster.pod("old1", 1, "web"));
     pods.add(cluster.pod("old2", 2, "web"));
   }
 
-  List<Host> hosts() {
+  List<LabHost> hosts() {
     return Stream.concat(cluster.hosts().stream(), Stream.of(master.host(), backup.host()))
         .toList();
   }
 
-  /** Runs the whole show, and returns the exit status. */
+  /** Runs all steps, and returns the exit status. */
   int run() {
     if (!output.step(
         lab,
@@ -66,121 +71,127 @@ public final class KubernetesDemo {
         this::create)) {
       return output.summary();
     }
-    Probe probe =
-        Probe.start(
-            cluster.client(), new Probe.Plan(address, 80, "/", INTERVAL_MILLIS, TIMEOUT_MILLIS, 0));
+    HttpTrafficProbe probe =
+        HttpTrafficProbe.start(
+            cluster.client(),
+            new HttpTrafficProbe.Plan(address, 80, "/", INTERVAL_MILLIS, TIMEOUT_MILLIS, 0));
     output.traffic(probe);
-    probe.awaitAnswers(20, DEADLINE);
-    output.step(lab, "Its pods are replaced in a rolling update", () -> roll(probe));
+    probe.awaitResponses(20, DEADLINE);
+    output.step(lab, "Its pods are replaced in a rolling update", () -> rollingUpdate(probe));
     output.step(lab, "The master dies", () -> killMaster(probe));
     output.step(lab, "The API server is stopped", () -> stopApiServer(probe));
-    Probe.Summary all = probe.summary(Long.MIN_VALUE);
+    HttpTrafficProbe.Summary all = probe.summary(Long.MIN_VALUE);
     int status = output.summary();
-    output.say(
+    output.print(
         "The client sent %d requests, %d of them failed; its longest wait between two answers was %s."
-            .formatted(all.requests(), all.failed(), DemoOutput.seconds(all.longestGap())));
+            .formatted(all.requests(), all.failed(), DemoStepRunner.seconds(all.maxGap())));
     return status;
   }
 
   private String create() {
-    output.watch(
+    output.awaitShowingTraffic(
         "both directors to connect to the API server",
         () ->
-            master.isMaster("cluster", KubernetesCluster.VIP)
-                && (backup.isInStep() || output.usesIpvs())
+            master.isMaster("cluster", LabKubernetesCluster.VIP)
+                && (backup.isInSync() || output.usesIpvs())
                 && isConnected(master)
                 && isConnected(backup));
     output.requireConnectionSync();
     long start = System.nanoTime();
     cluster.service("web", "web", "", ",'externalTrafficPolicy':'Local'");
     address = cluster.awaitAddress("web");
-    output.watch("an answer", () -> get().startsWith("old"));
+    output.awaitShowingTraffic("an answer", () -> get().startsWith("old"));
     Duration took = Duration.ofNanos(System.nanoTime() - start);
-    awaitAnswersOf(pods);
-    output.say(cluster.shell(cluster.control(), "kubectl get service web").orThrow().indent(11));
-    output.say(master.verb("status").orThrow().indent(11));
-    String answer = get();
-    demand(
-        answer.endsWith(" " + KubernetesCluster.CLIENT),
-        "a pod did not see the client's address: " + answer);
+    awaitResponsesFrom(pods);
+    output.print(cluster.shell(cluster.control(), "kubectl get service web").orThrow().indent(11));
+    output.print(master.runCommand("status").orThrow().indent(11));
+    String response = get();
+    require(
+        response.endsWith(" " + LabKubernetesCluster.CLIENT),
+        "a pod did not see the client's address: " + response);
     return "%s answered after %s; its pods see the client's address"
-        .formatted(address, DemoOutput.seconds(took));
+        .formatted(address, DemoStepRunner.seconds(took));
   }
 
-  private static boolean isConnected(Director director) {
-    return director.ask("status").get("kubernetes").get("connected").text().equals("true");
+  private static boolean isConnected(LabDirector director) {
+    return director.query("status").get("kubernetes").get("connected").text().equals("true");
   }
 
   private String get() {
     return LabSockets.get(cluster.client(), null, address, 80, 200);
   }
 
-  private void awaitAnswersOf(List<KubernetesPod> some) {
-    for (KubernetesPod pod : some) {
-      output.watch(pod.name() + " to answer", () -> get().startsWith(pod.name() + " "));
+  private void awaitResponsesFrom(List<SimulatedKubernetesPod> some) {
+    for (SimulatedKubernetesPod pod : some) {
+      output.awaitShowingTraffic(
+          pod.name() + " to answer", () -> get().startsWith(pod.name() + " "));
     }
   }
 
   /**
-   * Each new pod is on the other node than the one that it replaces, so that nodes leave and
-   * return.
+   * Replaces the pods one by one. Each new pod is on a different node than the pod that it
+   * replaces, so that nodes leave the service and return.
    */
-  private String roll(Probe probe) {
+  private String rollingUpdate(HttpTrafficProbe probe) {
     for (int i = 0; i < pods.size(); i++) {
-      KubernetesPod old = pods.get(i);
+      SimulatedKubernetesPod old = pods.get(i);
       pods.set(i, cluster.pod("new" + (i + 1), 2 - i, "web"));
-      awaitAnswersOf(List.of(pods.get(i)));
+      awaitResponsesFrom(List.of(pods.get(i)));
       old.terminate();
       output.note(pods.get(i).name() + " is ready, " + old.name() + " is terminating");
-      output.watch(
+      output.awaitShowingTraffic(
           old.name() + " to get no more requests",
           () -> {
-            Probe.Summary recent =
+            HttpTrafficProbe.Summary recent =
                 probe.summary(System.nanoTime() - Duration.ofSeconds(2).toNanos());
             return recent.requests() > 0 && !recent.perServer().containsKey(old.name());
           });
       old.remove();
     }
-    return requests(probe);
+    return requireNoFailedRequests(probe);
   }
 
-  private String killMaster(Probe probe) {
-    List<LastingConnection> downloads =
-        Stream.generate(() -> LastingConnection.open(cluster.client(), address, 80))
+  private String killMaster(HttpTrafficProbe probe) {
+    List<LongLivedConnection> downloads =
+        Stream.generate(() -> LongLivedConnection.open(cluster.client(), address, 80))
             .limit(DOWNLOADS)
             .toList();
     try {
-      LastingConnection.awaitMore(downloads, DEADLINE);
+      LongLivedConnection.awaitMore(downloads, DEADLINE);
       cluster.lan().cut(master.host());
       master.process().kill();
       output.note("director1 has lost its cable and its daemon");
-      output.watch("director2 to take over", () -> backup.holds(address));
-      LastingConnection.awaitMore(downloads, DEADLINE);
+      output.awaitShowingTraffic("director2 to take over", () -> backup.holds(address));
+      LongLivedConnection.awaitMore(downloads, DEADLINE);
       return "director2 took over; 0 of %d downloads lost; %s"
-          .formatted(DOWNLOADS, requests(probe));
+          .formatted(DOWNLOADS, requireNoFailedRequests(probe));
     } finally {
-      downloads.forEach(LastingConnection::close);
+      downloads.forEach(LongLivedConnection::close);
     }
   }
 
-  private String stopApiServer(Probe probe) {
+  private String stopApiServer(HttpTrafficProbe probe) {
     cluster.stopApiServer();
-    output.watch("director2 to notice that the API server is down", () -> !isConnected(backup));
-    backup.ask("status").get("problems").items().stream()
+    output.awaitShowingTraffic(
+        "director2 to notice that the API server is down", () -> !isConnected(backup));
+    backup.query("status").get("problems").items().stream()
         .filter(problem -> problem.get("code").text().equals("kubernetes_unreachable"))
         .forEach(problem -> output.note("director2: " + problem.get("summary").text()));
-    return requests(probe);
+    return requireNoFailedRequests(probe);
   }
 
-  /** Goes on for some more requests, and fails if one has failed since the last step. */
-  private String requests(Probe probe) {
+  /**
+   * Lets the client run for one more request timeout, and fails if a request has failed since the
+   * previous step.
+   */
+  private String requireNoFailedRequests(HttpTrafficProbe probe) {
     long end = System.nanoTime();
-    output.watch(
+    output.awaitShowingTraffic(
         "the last requests", () -> !probe.samples(end + TIMEOUT_MILLIS * 1_000_000L).isEmpty());
-    return DemoOutput.noneFailed(output.outcomes());
+    return DemoStepRunner.requireNoFailures(output.outcomes());
   }
 
-  private static void demand(boolean holds, String otherwise) {
+  private static void require(boolean holds, String otherwise) {
     if (!holds) {
       throw new LabException(otherwise);
     }

@@ -17,17 +17,18 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * A network on this machine: hosts (network namespaces) on segments (bridges), and the processes
- * and threads that run in them.
+ * A disposable test network on the local computer. It consists of hosts (network namespaces),
+ * segments (bridges), and the processes and threads that run in them. {@code sluice demo}, the
+ * scenario tests and the benchmarks build their networks with it. It needs root.
  *
- * <p>Everything it makes carries the prefix {@code slc<pid>} and is registered here; {@link #close}
- * ends the processes by the pid they were started with and removes the rest in reverse order. A
- * shutdown hook does the same when the JVM is interrupted, so that SIGINT and SIGTERM leave nothing
- * behind. Needs root.
+ * <p>Everything that the lab creates carries the prefix {@code slc<pid>} and is registered here,
+ * under the lab's lock. {@link #close} ends the processes by the pid with which they were started,
+ * and removes the rest in reverse order. A shutdown hook does the same when the JVM is interrupted,
+ * so that SIGINT and SIGTERM leave nothing behind.
  */
 public final class Lab implements AutoCloseable {
-  /** The longest time to wait for anything: when it is over, something is broken. */
-  public static final Duration PATIENCE = Duration.ofMinutes(3);
+  /** The timeout for waiting on any condition. If it expires, something is broken. */
+  public static final Duration AWAIT_TIMEOUT = Duration.ofMinutes(3);
 
   private static final AtomicInteger OPENED = new AtomicInteger();
   private static final Duration TERM_DEADLINE = Duration.ofSeconds(5);
@@ -36,22 +37,22 @@ public final class Lab implements AutoCloseable {
   private final String prefix;
   private final Path directory;
   private final Thread hook;
-  private final Deque<Made> made = new ArrayDeque<>();
+  private final Deque<Cleanup> cleanups = new ArrayDeque<>();
   private final List<LabProcess> processes = new ArrayList<>();
   private final List<LabThreads> threads = new ArrayList<>();
   private final Map<String, String> variables = new HashMap<>();
   private final List<String> leftBehind = new ArrayList<>();
-  private volatile Verbs verbs = Host::run;
+  private volatile CommandRunner commandRunner = LabHost::run;
   private volatile boolean interrupted;
-  private volatile boolean sharesMachine;
+  private volatile boolean fairShare;
   private boolean closed;
 
-  /** A thing that must be removed, and how. */
-  private record Made(String what, Runnable remove) {}
+  /** A resource that must be removed when the lab is closed, and the action that removes it. */
+  private record Cleanup(String what, Runnable remove) {}
 
-  /** Runs a command line of sluice, which begins with the launcher, on a host. */
-  interface Verbs {
-    Command.Result run(Host host, List<String> command, Duration deadline);
+  /** Runs a sluice command on a host. The command's first element is the launcher. */
+  interface CommandRunner {
+    ExternalCommand.Result run(LabHost host, List<String> command, Duration deadline);
   }
 
   private Lab(String prefix, Path directory) {
@@ -66,7 +67,7 @@ public final class Lab implements AutoCloseable {
             });
   }
 
-  /** An empty lab. */
+  /** Creates an empty lab, with its temporary directory and its shutdown hook. */
   public static Lab open() {
     String prefix = "slc%d-%d".formatted(ProcessHandle.current().pid(), OPENED.incrementAndGet());
     Path directory;
@@ -76,22 +77,22 @@ public final class Lab implements AutoCloseable {
       throw new LabException("cannot make a temporary directory for the lab: " + e.getMessage());
     }
     Lab lab = new Lab(prefix, directory);
-    lab.made.push(new Made("directory " + directory, () -> deleteTree(directory)));
+    lab.cleanups.push(new Cleanup("directory " + directory, () -> deleteTree(directory)));
     Runtime.getRuntime().addShutdownHook(lab.hook);
     return lab;
   }
 
-  /** A new host; {@code name} must be unique in this lab. */
-  public Host host(String name) {
-    return new Host(this, name, namespace(name));
+  /** Creates a host. Its name must be unique in this lab. */
+  public LabHost host(String name) {
+    return new LabHost(this, name, namespace(name));
   }
 
-  /** A new segment: what is joined to it shares one layer-2 network. */
-  public Segment segment(String name) {
-    return new Segment(name, namespace(name));
+  /** Creates a layer-2 network to which hosts can be joined. */
+  public VirtualSwitch segment(String name) {
+    return new VirtualSwitch(name, namespace(name));
   }
 
-  /** A folder of this lab, made when absent, removed with the lab. */
+  /** Returns a folder in the lab's temporary directory, and creates it if necessary. */
   public Path folder(String name) {
     Path folder = directory.resolve(name);
     try {
@@ -102,32 +103,35 @@ public final class Lab implements AutoCloseable {
     return folder;
   }
 
-  /** Whether the JVM is ending and this lab is being taken down by its hook. */
+  /** Returns whether the JVM is exiting, so that the shutdown hook is removing this lab. */
   public boolean interrupted() {
     return interrupted;
   }
 
   /**
-   * The things that {@link #close} could not remove, and why; empty before, and hopefully after.
+   * Returns the resources that {@link #close} could not remove, each with the reason. The list is
+   * empty before the lab is closed.
    */
   public synchronized List<String> leftBehind() {
     return List.copyOf(leftBehind);
   }
 
-  /** The prefix of everything this lab makes, as {@code slc1234-1}. */
+  /**
+   * Returns the prefix of the names of everything that this lab creates, such as {@code slc1234-1}.
+   */
   public String prefix() {
     return prefix;
   }
 
-  /** Also runs {@code remove} when the lab is closed, before what was made earlier is removed. */
+  /** Registers a cleanup action. The actions run in reverse order when the lab is closed. */
   public synchronized void onClose(String what, Runnable remove) {
-    demandOpen();
-    made.push(new Made(what, remove));
+    requireOpen();
+    cleanups.push(new Cleanup(what, remove));
   }
 
   /**
-   * The logs of all processes and threads started so far, each cut to its last {@code lines} lines:
-   * what a failed test shows.
+   * Returns the last lines of the log of every process and thread pool started so far, for the
+   * message of a failed test.
    */
   public String logs(int lines) {
     Map<Object, Supplier<String>> all = new LinkedHashMap<>();
@@ -138,7 +142,10 @@ public final class Lab implements AutoCloseable {
     return tails(all, lines);
   }
 
-  /** The same as {@link #logs} without the clients and servers, which log every request. */
+  /**
+   * Returns the last lines of each process's log. Unlike {@link #logs}, it omits the test clients
+   * and servers, which log every request.
+   */
   String processLogs(int lines) {
     Map<Object, Supplier<String>> all = new LinkedHashMap<>();
     synchronized (this) {
@@ -159,11 +166,9 @@ public final class Lab implements AutoCloseable {
     return text.toString();
   }
 
-  /**
-   * Waits for a condition; at the end of its patience the processes' logs say what came instead.
-   */
+  /** Waits for a condition. On a timeout, the exception's message includes the ends of the logs. */
   public void await(String what, BooleanSupplier condition) {
-    Await.until(what, PATIENCE, condition, () -> logs(40));
+    Await.until(what, AWAIT_TIMEOUT, condition, () -> logs(40));
   }
 
   @Override
@@ -173,22 +178,22 @@ public final class Lab implements AutoCloseable {
       try {
         Runtime.getRuntime().removeShutdownHook(hook);
       } catch (IllegalStateException _) {
-        // The JVM is ending: the hook finds nothing left to do.
+        // The JVM is already exiting. The hook will find nothing left to do.
       }
     }
   }
 
   /**
-   * Starts a process under the lab's lock, so that none is started behind the back of {@link
-   * #close}.
+   * Starts a process. It holds the lab's lock, so that no process can start unnoticed while {@link
+   * #close} runs.
    */
   synchronized LabProcess start(
       String name, List<String> command, Map<String, String> environment) {
-    demandOpen();
+    requireOpen();
     int number = processes.size() + 1;
     Path log = folder("logs").resolve("%02d-%s.log".formatted(number, name));
     ProcessBuilder builder =
-        Command.resolved(withFairShare(DefaultSignals.with(command)))
+        ExternalCommand.processBuilder(withFairShare(SignalResetWrapper.wrap(command)))
             .redirectErrorStream(true)
             .redirectInput(ProcessBuilder.Redirect.from(new java.io.File("/dev/null")))
             .redirectOutput(log.toFile());
@@ -207,49 +212,58 @@ public final class Lab implements AutoCloseable {
     }
   }
 
-  /** Has threads end with the lab. */
-  synchronized LabThreads own(LabThreads more) {
-    demandOpen();
+  /** Registers threads, so that they end when the lab is closed. */
+  synchronized LabThreads register(LabThreads more) {
+    requireOpen();
     threads.add(more);
     return more;
   }
 
-  /** Sets a variable for the processes that start from now on, unless they have their own value. */
+  /**
+   * Sets an environment variable for all processes started from now on, unless they set it
+   * themselves.
+   */
   synchronized void environment(String name, String value) {
     variables.put(name, value);
   }
 
-  /** Replaces the process that each {@link Director#verb} starts. */
-  void verbs(Verbs runner) {
-    verbs = runner;
+  /**
+   * Replaces how {@link LabDirector#runCommand} runs a command. By default, each command is a new
+   * process.
+   */
+  void commandRunner(CommandRunner runner) {
+    commandRunner = runner;
   }
 
-  Verbs verbs() {
-    return verbs;
+  CommandRunner commandRunner() {
+    return commandRunner;
   }
 
   /**
-   * From now on each program gets an equal share of the processors. Otherwise the starting daemons
-   * of other labs, which run at nice -10, starve this lab's clients and servers.
+   * Gives each program that is started from now on an equal share of the processors. Otherwise the
+   * starting daemons of other labs, which run at nice -10, starve this lab's clients and servers.
    */
-  public void shareMachine() {
-    sharesMachine = true;
+  public void enableFairShare() {
+    fairShare = true;
   }
 
-  /** A nice value counts only within an autogroup, and setsid makes a new one: sched(7). */
+  /**
+   * Prefixes the command with setsid if fair sharing is enabled. A new session has its own
+   * autogroup, and nice values count only within an autogroup; see sched(7).
+   */
   List<String> withFairShare(List<String> command) {
-    return sharesMachine ? Stream.concat(Stream.of("setsid"), command.stream()).toList() : command;
+    return fairShare ? Stream.concat(Stream.of("setsid"), command.stream()).toList() : command;
   }
 
   private synchronized String namespace(String name) {
-    demandOpen();
+    requireOpen();
     String namespace = prefix + "-" + name;
-    Command.run(List.of("ip", "netns", "add", namespace)).orThrow();
-    made.push(new Made("namespace " + namespace, () -> removeNamespace(namespace)));
-    made.push(
-        new Made(
+    ExternalCommand.run(List.of("ip", "netns", "add", namespace)).orThrow();
+    cleanups.push(new Cleanup("namespace " + namespace, () -> removeNamespace(namespace)));
+    cleanups.push(
+        new Cleanup(
             "pinned planes of " + namespace,
-            () -> PinnedPlanes.remove(Path.of("/run/netns", namespace))));
+            () -> PinnedPlaneDirectories.remove(Path.of("/run/netns", namespace))));
     return namespace;
   }
 
@@ -271,29 +285,29 @@ public final class Lab implements AutoCloseable {
       process.awaitEnd(KILL_DEADLINE);
     }
     threads.forEach(LabThreads::awaitEnd);
-    while (!made.isEmpty()) {
-      Made last = made.pop();
+    while (!cleanups.isEmpty()) {
+      Cleanup last = cleanups.pop();
       try {
         last.remove().run();
       } catch (RuntimeException e) {
-        // Go on: one thing that cannot be removed must not keep the others.
+        // Continue, so that one failure does not leave the other resources behind.
         leftBehind.add(last.what() + ": " + e.getMessage());
       }
     }
   }
 
-  private void demandOpen() {
+  private void requireOpen() {
     if (closed) {
       throw new LabException("the lab is being taken down");
     }
   }
 
   /**
-   * Removes a namespace of ours, after ending what still runs in it: a worker whose parent was
-   * killed would keep it alive.
+   * Kills the processes that still run in one of the lab's namespaces, and deletes it. An orphaned
+   * worker would otherwise keep the namespace alive.
    */
   private static void removeNamespace(String namespace) {
-    Command.run(List.of("ip", "netns", "pids", namespace))
+    ExternalCommand.run(List.of("ip", "netns", "pids", namespace))
         .out()
         .lines()
         .map(String::strip)
@@ -301,7 +315,7 @@ public final class Lab implements AutoCloseable {
         .forEach(line ->
             ProcessHandle.of(Long.parseLong(line)).ifPresent(ProcessHandle::destroyForcibly));
 
-    Command.run(List.of("ip", "netns", "del", namespace)).orThrow();
+    ExternalCommand.run(List.of("ip", "netns", "del", namespace)).orThrow();
   }
 
   private static void deleteTree(Path root) {

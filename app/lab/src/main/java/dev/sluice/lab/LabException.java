@@ -1,10 +1,12 @@
 package dev.sluice.lab;
 
-/** A network on this machine could not be built; the message names the command and its answer. */
+/**
+ * Signals a failure in the lab: a command has failed, a wait has timed out, or a step of a demo has
+ * not met its expectation. The message says what was attempted and what happened instead.
+ */
 public final class LabException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /** An exception with the attempt and the answer. */
   public LabException(String message) {
     super(message);
   }

@@ -8,7 +8,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** A process the lab started. It is signalled by the pid it was started with and never by name. */
+/**
+ * A long-lived process that a {@link Lab} has started, with its output redirected to a log file.
+ * Demos and tests use this handle to signal the process, to wait for a log line, or to kill it with
+ * its children. Signals are always sent by pid and never by name.
+ */
 public final class LabProcess {
   private static final Duration KILL_DEADLINE = Duration.ofSeconds(20);
 
@@ -24,17 +28,17 @@ public final class LabProcess {
     this.log = log;
   }
 
-  /** The pid. {@code nsenter} and the launcher both exec, so it is that of the program itself. */
+  /** Returns the pid of the program itself, because {@code nsenter} and the launcher both exec. */
   public long pid() {
     return process.pid();
   }
 
-  /** Whether it still runs. */
+  /** Returns whether the process is still running. */
   public boolean alive() {
     return process.isAlive();
   }
 
-  /** The text that it wrote to its two outputs so far. */
+  /** Returns what the process has written to standard output and standard error so far. */
   public String log() {
     try {
       return new String(Files.readAllBytes(log), StandardCharsets.UTF_8);
@@ -43,7 +47,9 @@ public final class LabProcess {
     }
   }
 
-  /** The exit status; 128 + signal when a signal ended it. */
+  /**
+   * Returns the exit status, which is 128 plus the signal's number if a signal ended the process.
+   */
   public int exitStatus() {
     if (alive()) {
       throw new LabException(this + " still runs");
@@ -51,14 +57,17 @@ public final class LabProcess {
     return process.exitValue();
   }
 
-  /** Waits until the log has a {@link Phrase}; fails at once when the process ends without it. */
+  /**
+   * Waits until the log contains the text, as matched by {@link PhraseMatcher}. Fails at once if
+   * the process ends without logging it.
+   */
   public void awaitLog(String text, Duration deadline) {
     Await.until(
         "\"" + text + "\" in the log of " + this,
         deadline,
         () -> {
           boolean ended = !alive();
-          if (Phrase.isIn(log(), text)) {
+          if (PhraseMatcher.isIn(log(), text)) {
             return true;
           }
           if (ended) {
@@ -71,7 +80,7 @@ public final class LabProcess {
         this::log);
   }
 
-  /** Sends a signal by name, as {@code HUP}. */
+  /** Sends a signal by name, such as {@code HUP}. */
   public void signal(String signal) {
     if (!signalIfAlive(signal)) {
       throw new LabException("%s has ended already, cannot send SIG%s".formatted(this, signal));
@@ -79,8 +88,8 @@ public final class LabProcess {
   }
 
   /**
-   * SIGTERM, then waits for the end; SIGKILL and a {@link LabException} at the deadline. Returns
-   * how long it took.
+   * Sends SIGTERM, waits for the process to end, and returns how long that took. At the deadline it
+   * sends SIGKILL and throws a {@link LabException}.
    */
   public Duration terminate(Duration deadline) {
     long start = System.nanoTime();
@@ -95,9 +104,9 @@ public final class LabProcess {
   }
 
   /**
-   * SIGKILL to the process and all its descendants, and waits until they are gone. It is stopped
-   * first, so that it cannot replace a child that dies before it (keepalived would, and its
-   * children would resign properly on its death).
+   * Sends SIGKILL to the process and all its descendants, and waits until they are gone. The
+   * process is stopped first, so that it cannot replace a child that dies before it. keepalived
+   * would do that, and the new child would resign cleanly when its parent dies.
    */
   public void kill() {
     killIfAlive();
@@ -106,20 +115,22 @@ public final class LabProcess {
     }
   }
 
-  /** SIGSTOP to the process and all its descendants: it is there, and does nothing. */
+  /**
+   * Sends SIGSTOP to the process and all its descendants, so that they exist but do not respond.
+   */
   void freeze() {
     signal("STOP");
     process.descendants().forEach(child -> signal("STOP", child.pid()));
   }
 
   boolean signalIfAlive(String signal) {
-    // SIGTERM, which ends every process of a lab, needs no shell.
+    // Java can send SIGTERM itself, which saves a shell for every process when a lab is closed.
     return alive()
         && (signal.equals("TERM") ? process.toHandle().destroy() : signal(signal, pid()));
   }
 
   private static boolean signal(String signal, long pid) {
-    return Command.run(
+    return ExternalCommand.run(
                 List.of("sh", "-c", "kill -s \"$1\" \"$2\"", "sh", signal, Long.toString(pid)))
             .status()
         == 0;
@@ -138,7 +149,7 @@ public final class LabProcess {
     }
   }
 
-  /** Whether it ended within {@code deadline}. */
+  /** Waits for the process to end, and returns whether it ended in time. */
   boolean awaitEnd(Duration deadline) {
     try {
       return process.waitFor(deadline.toMillis(), TimeUnit.MILLISECONDS);
@@ -148,7 +159,10 @@ public final class LabProcess {
     }
   }
 
-  /** An orphan that nobody reaps yet is as good as gone: it holds no socket any more. */
+  /**
+   * Returns whether a child is still running. A zombie counts as ended, because it no longer has
+   * any sockets.
+   */
   private static boolean running(ProcessHandle child) {
     try {
       String stat = Files.readString(Path.of("/proc", Long.toString(child.pid()), "stat"));

@@ -11,12 +11,16 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
-/** Sockets of this JVM in the namespaces of hosts: servers and clients that cost no process. */
+/**
+ * Opens sockets of this JVM inside the network namespace of a lab {@link LabHost}, so that test
+ * clients and servers need no process of their own. It also has helpers for simple HTTP exchanges.
+ * All methods block the calling thread.
+ */
 public final class LabSockets {
   private LabSockets() {}
 
-  /** Makes a socket that belongs to a host. */
-  static <T> T open(Host host, Callable<T> socket) throws IOException {
+  /** Creates a socket in a host's network namespace. */
+  static <T> T open(LabHost host, Callable<T> socket) throws IOException {
     try {
       return NetworkNamespace.in(host.namespaceFile(), socket);
     } catch (IOException e) {
@@ -27,11 +31,11 @@ public final class LabSockets {
   }
 
   /**
-   * Opens a TCP connection.
+   * Opens a TCP connection from a host.
    *
-   * @param from null: the kernel's choice
+   * @param from the source address, or null to let the kernel choose
    */
-  static Socket connect(Host host, @Nullable String from, String address, int port, int millis)
+  static Socket connect(LabHost host, @Nullable String from, String address, int port, int millis)
       throws IOException {
     return open(
         host,
@@ -51,16 +55,22 @@ public final class LabSockets {
   }
 
   /**
-   * The first line of the body that a GET brings; else {@code silent}, {@code refused}, or what
-   * went wrong.
+   * Sends a GET request and returns the first line of the response's body. On a failure it returns
+   * {@code silent} for a timeout, {@code refused} for a refusal, or else the exception's text.
    *
-   * @param from null: the kernel's choice
+   * @param from the source address, or null to let the kernel choose
    */
-  public static String get(Host host, @Nullable String from, String address, int port, int millis) {
+  public static String get(
+      LabHost host, @Nullable String from, String address, int port, int millis) {
     try (Socket socket = connect(host, from, address, port, millis)) {
       socket.getOutputStream().write("GET / HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
-      String answer = new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-      return answer.lines().dropWhile(line -> !line.isEmpty()).skip(1).findFirst().orElse("empty");
+      String response = new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+      return response
+          .lines()
+          .dropWhile(line -> !line.isEmpty())
+          .skip(1)
+          .findFirst()
+          .orElse("empty");
     } catch (SocketTimeoutException _) {
       return "silent";
     } catch (IOException e) {
@@ -68,7 +78,7 @@ public final class LabSockets {
     }
   }
 
-  /** A line without its end; null: the stream has ended. */
+  /** Reads a line without its terminator. Returns null at the end of the stream. */
   static @Nullable String line(InputStream in) throws IOException {
     var line = new StringBuilder();
     for (int c = in.read(); c != '\n'; c = in.read()) {
@@ -84,7 +94,7 @@ public final class LabSockets {
     try {
       socket.close();
     } catch (IOException _) {
-      // It is over either way.
+      // The socket is no longer needed, so a failure to close it does not matter.
     }
   }
 }

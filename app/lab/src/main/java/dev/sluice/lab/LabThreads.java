@@ -17,33 +17,34 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A client or server that costs no process: threads of this JVM in a host's network namespace. They
- * end with the lab.
+ * A pool of threads that run inside the network namespace of a lab {@link LabHost}. It stands in
+ * for a client or server process: it has a log, it can be killed, and it ends with the lab.
  *
- * <p>Their sockets must be those of channels, which an interrupt closes. They must not start
- * virtual threads, whose carriers would stay in the namespace.
+ * <p>Tasks must use the sockets of NIO channels, because {@link #kill} relies on an interrupt to
+ * close them. Tasks must not start virtual threads, whose carrier threads would stay in the
+ * namespace.
  */
 public final class LabThreads {
   private static final int BACKLOG = 1024;
   private static final int LOG_LINES = 200;
 
-  private final Host host;
+  private final LabHost host;
   private final String name;
   private final ExecutorService threads;
   private final List<Integer> ports = new CopyOnWriteArrayList<>();
   private final Deque<String> log = new ArrayDeque<>();
 
-  /** The work of one thread. */
+  /** A task that runs on one of the threads. */
   interface Work {
     void run() throws IOException, InterruptedException;
   }
 
-  /** What a server does with a connection. */
-  interface Service {
+  /** A server's handler of one accepted connection. */
+  interface ConnectionHandler {
     void serve(Socket client) throws IOException, InterruptedException;
   }
 
-  LabThreads(Host host, String name) {
+  LabThreads(LabHost host, String name) {
     this.host = host;
     this.name = name;
     this.threads = Executors.newCachedThreadPool(this::inNamespace);
@@ -59,7 +60,7 @@ public final class LabThreads {
         });
   }
 
-  /** Starts work on a thread of its own; false: it has been killed. */
+  /** Starts a task on its own thread. Returns false if this pool has been killed. */
   boolean start(Work work) {
     try {
       threads.execute(() -> run(work));
@@ -73,14 +74,14 @@ public final class LabThreads {
     try {
       work.run();
     } catch (InterruptedException | ClosedByInterruptException _) {
-      // Killed.
+      // The pool was killed, which is the normal way for a task to end.
     } catch (IOException | RuntimeException e) {
-      say(e.toString());
+      appendLog(e.toString());
     }
   }
 
   /** Listens on a TCP port of all addresses, and serves each connection on a thread. */
-  void listen(int port, Service service) {
+  void listen(int port, ConnectionHandler service) {
     try {
       ServerSocketChannel listener = LabSockets.open(host, ServerSocketChannel::open);
       try {
@@ -98,7 +99,7 @@ public final class LabThreads {
     }
   }
 
-  private void accept(ServerSocketChannel listener, Service service) throws IOException {
+  private void accept(ServerSocketChannel listener, ConnectionHandler service) throws IOException {
     try (listener) {
       while (true) {
         SocketChannel client = listener.accept();
@@ -109,17 +110,18 @@ public final class LabThreads {
     }
   }
 
-  private static void serve(Socket client, Service service)
+  private static void serve(Socket client, ConnectionHandler service)
       throws IOException, InterruptedException {
     try (client) {
       client.setTcpNoDelay(true);
       service.serve(client);
-      // Closing sends no FIN while a process that is just being started has a copy of the socket.
+      // Send the FIN explicitly. A child of this JVM that is between fork and exec has a copy of
+      // the socket, so close alone would not send it.
       client.shutdownOutput();
     }
   }
 
-  /** Lets one of the threads wait until a time of {@link System#nanoTime}. */
+  /** Blocks the calling thread until a time on the scale of {@link System#nanoTime}. */
   static void pauseUntil(long nanos) throws InterruptedException {
     while (nanos - System.nanoTime() > 0) {
       LockSupport.parkNanos(nanos - System.nanoTime());
@@ -130,38 +132,40 @@ public final class LabThreads {
   }
 
   /** Adds a line to the log. */
-  synchronized void say(String line) {
+  synchronized void appendLog(String line) {
     if (log.size() == LOG_LINES) {
       log.removeFirst();
     }
     log.addLast(line);
   }
 
-  /** The last lines that it has logged. */
+  /** Returns the most recent lines of the log. */
   public synchronized String log() {
     return String.join("\n", log);
   }
 
   /**
-   * Closes its sockets as the kernel does for a killed process: its ports refuse, and connections
-   * get a FIN, or a reset if data was unread.
+   * Ends the threads and closes their sockets, as the kernel does for a killed process. The ports
+   * then refuse connections, and open connections get a FIN, or a reset if data was unread.
    */
   public void kill() {
     interrupt();
     awaitEnd();
     for (int port : ports) {
-      // A process that is just being started has a copy of the listener.
-      Await.until(name + " to free " + port, Lab.PATIENCE, () -> !host.accepts("0.0.0.0", port));
+      // A child of this JVM that is between fork and exec keeps a copy of the listener open for a
+      // moment.
+      Await.until(
+          name + " to free " + port, Lab.AWAIT_TIMEOUT, () -> !host.isListening("0.0.0.0", port));
     }
     ports.clear();
   }
 
-  /** Tells the threads to end. */
+  /** Interrupts the threads, without waiting for them. */
   void interrupt() {
     var _ = threads.shutdownNow();
   }
 
-  /** Waits for the end of the threads. */
+  /** Waits until all threads have ended. */
   void awaitEnd() {
     threads.close();
   }

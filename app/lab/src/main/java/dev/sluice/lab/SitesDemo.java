@@ -1,9 +1,9 @@
 package dev.sluice.lab;
 
-import static dev.sluice.lab.Fabric.VIP;
+import static dev.sluice.lab.EcmpTestNetwork.VIP;
 
-import dev.sluice.lab.DemoOutput.EbpfFeature;
-import dev.sluice.lab.TwoSites.Place;
+import dev.sluice.lab.DemoStepRunner.EbpfFeature;
+import dev.sluice.lab.TwoSiteNetwork.SiteNetwork;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -11,9 +11,12 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /**
- * Two sites of two directors each carry one address behind routers with BIRD, while a client never
- * stops requesting and downloading. A director dies, a site is drained, a site goes dark and
- * returns.
+ * Implements {@code sluice demo sites}. Two data centers with two directors each announce one
+ * anycast address to routers that run BIRD, while a client sends requests and keeps downloads open.
+ *
+ * <p>The steps cut off a director, drain a site, and power off a site, and undo each of these
+ * again. Each step reports how long the routers took and how many requests and downloads were lost.
+ * {@link TwoSiteNetwork} builds the network, and {@link DemoLauncher} runs the steps on one thread.
  */
 final class SitesDemo {
   private static final int STEPS = 7;
@@ -24,27 +27,27 @@ final class SitesDemo {
   private static final Duration DEADLINE = Duration.ofMinutes(2);
 
   private final Lab lab;
-  private final DemoOutput output;
-  private final TwoSites sites;
-  private final Place north;
-  private final List<Director> directors = new ArrayList<>();
-  private final List<LastingConnection> downloads = new ArrayList<>();
+  private final DemoStepRunner output;
+  private final TwoSiteNetwork sites;
+  private final SiteNetwork north;
+  private final List<LabDirector> directors = new ArrayList<>();
+  private final List<LongLivedConnection> downloads = new ArrayList<>();
 
-  /** The downloads that ran when the step began. */
+  /** The number of downloads that were running when the current step began. */
   private int running = DOWNLOADS;
 
-  SitesDemo(Lab lab, Path launcher, DemoOutput output) {
+  SitesDemo(Lab lab, Path launcher, DemoStepRunner output) {
     this.lab = lab;
     this.output = output;
     output.expectSteps(STEPS);
-    output.say("sluice demo: two sites on this machine, built from network namespaces");
-    this.sites = new TwoSites(lab, launcher, BFD_MILLIS);
+    output.print("sluice demo: two sites on this machine, built from network namespaces");
+    this.sites = new TwoSiteNetwork(lab, launcher, BFD_MILLIS);
     this.north = sites.north();
   }
 
   /** Builds the network and starts everything but the client. */
-  List<Host> build() {
-    output.say(
+  List<LabHost> build() {
+    output.print(
         """
 
                          .-- north's router --- n1, n2, north-web1, north-web2   10.1.0.0/24
@@ -56,29 +59,30 @@ final class SitesDemo {
         The file of all four directors, without the paths of the key and of BIRD's socket:
         """
             .formatted(BFD_MILLIS));
-    output.say(TwoSites.ANYCAST.indent(4));
-    List<Host> hosts = new ArrayList<>(List.of(sites.client(), sites.edge()));
-    for (Place place : sites.both()) {
-      place.servers().forEach(server -> WebServer.start(server, 80, 0));
-      hosts.add(place.router());
-      hosts.addAll(place.directors());
-      hosts.addAll(place.servers());
+    output.print(TwoSiteNetwork.ANYCAST.indent(4));
+    List<LabHost> hosts = new ArrayList<>(List.of(sites.client(), sites.edge()));
+    for (SiteNetwork site : sites.both()) {
+      site.servers().forEach(server -> LabWebServer.start(server, 80, 0));
+      hosts.add(site.router());
+      hosts.addAll(site.directors());
+      hosts.addAll(site.servers());
     }
-    directors.addAll(sites.start(TwoSites.ANYCAST));
+    directors.addAll(sites.start(TwoSiteNetwork.ANYCAST));
     output.observe(directors.getLast());
     return hosts;
   }
 
-  /** Plays it, and returns the exit status. */
+  /** Runs all steps, and returns the exit status. */
   int run() {
     if (!output.step(
         lab, "Four directors announce the address", EbpfFeature.CONNECTION_SYNC, this::begin)) {
       return output.summary();
     }
-    Probe probe =
-        Probe.start(
-            sites.client(), new Probe.Plan(VIP, 80, "/", INTERVAL_MILLIS, TIMEOUT_MILLIS, 0));
-    output.say(
+    HttpTrafficProbe probe =
+        HttpTrafficProbe.start(
+            sites.client(),
+            new HttpTrafficProbe.Plan(VIP, 80, "/", INTERVAL_MILLIS, TIMEOUT_MILLIS, 0));
+    output.print(
         """
 
         The client begins a request every %d ms, with a timeout of %d s. If packets are lost for a
@@ -87,120 +91,138 @@ final class SitesDemo {
             .formatted(INTERVAL_MILLIS, TIMEOUT_MILLIS / 1_000)
             .stripTrailing());
     output.traffic(probe);
-    probe.awaitAnswers(50, DEADLINE);
+    probe.awaitResponses(50, DEADLINE);
     output.step(lab, "A director loses power", () -> directorDies(probe));
     output.step(lab, "The director returns", () -> directorReturns(probe));
     output.step(
-        lab, "sluice drain site north", () -> order(probe, "drain", List.of(sites.south())));
-    output.step(lab, "sluice undrain site north", () -> order(probe, "undrain", sites.both()));
-    output.step(lab, "Site north loses power", () -> goesDark(probe));
-    output.step(lab, "Site north has power again", () -> returns(probe));
+        lab,
+        "sluice drain site north",
+        () -> runSiteCommand(probe, "drain", List.of(sites.south())));
+    output.step(
+        lab, "sluice undrain site north", () -> runSiteCommand(probe, "undrain", sites.both()));
+    output.step(lab, "Site north loses power", () -> siteLosesPower(probe));
+    output.step(lab, "Site north has power again", () -> siteReturns(probe));
     return output.summary();
   }
 
   private String begin() {
-    Duration _ = output.watch("the routers to use all directors", sites::allCarry);
+    Duration _ =
+        output.awaitShowingTraffic(
+            "the routers to use all directors", sites::allDirectorsGetClients);
     output.requireConnectionSync();
-    awaitInStep();
+    awaitInSync();
     output.note("sluice status on n1:");
-    output.say("");
-    output.say(directors.getFirst().verb("status").orThrow().indent(11));
-    lab.onClose("the downloads", () -> downloads.forEach(LastingConnection::close));
+    output.print("");
+    output.print(directors.getFirst().runCommand("status").orThrow().indent(11));
+    lab.onClose("the downloads", () -> downloads.forEach(LongLivedConnection::close));
     for (int i = 0; i < DOWNLOADS; i++) {
-      downloads.add(LastingConnection.open(sites.client(), VIP, 80));
+      downloads.add(LongLivedConnection.open(sites.client(), VIP, 80));
     }
-    LastingConnection.awaitMore(downloads, DEADLINE);
+    LongLivedConnection.awaitMore(downloads, DEADLINE);
     return "%d downloads begin, %d of them from north's servers"
         .formatted(DOWNLOADS, fromNorth().size());
   }
 
-  private void awaitInStep() {
-    for (Director one : directors) {
+  private void awaitInSync() {
+    for (LabDirector one : directors) {
       Duration _ =
-          output.watch(one + " to be in sync", () -> TwoSites.inStep(one, directors.size() - 1));
+          output.awaitShowingTraffic(
+              one + " to be in sync", () -> TwoSiteNetwork.isInSync(one, directors.size() - 1));
     }
   }
 
-  private String directorDies(Probe probe) {
+  /** Imitates a power loss by dropping all frames of director n1. Its processes keep running. */
+  private String directorDies(HttpTrafficProbe probe) {
     long start = System.nanoTime();
     north.segment().isolate(north.directors().getFirst());
     output.note("n1 no longer sends or receives packets, but its link stays up");
     String took =
-        until(
+        timeUntil(
             "north's router to notice",
             start,
-            () -> TwoSites.nextHops(north.router()).equals(List.of(north.address(12))));
-    return "the router removed n1 from its route after " + took + cost(probe);
+            () -> TwoSiteNetwork.nextHops(north.router()).equals(List.of(north.address(12))));
+    return "the router removed n1 from its route after " + took + requireNoLosses(probe);
   }
 
-  private String directorReturns(Probe probe) {
+  private String directorReturns(HttpTrafficProbe probe) {
     long start = System.nanoTime();
     north.segment().readmit(north.directors().getFirst());
     output.note("n1 is reachable again; its sluice and BIRD have kept running");
-    String took = until("the routers to use all directors", start, sites::allCarry);
-    awaitInStep();
-    return "the router added n1 to its route after " + took + cost(probe);
-  }
-
-  private String order(Probe probe, String verb, List<Place> carrying) {
-    long start = System.nanoTime();
-    output.say(directors.getFirst().verb(verb, "site", north.name()).orThrow().indent(11));
     String took =
-        until(
-            "the edge router to change its route", start, () -> sites.carrying().equals(carrying));
-    return "the edge router changed its route after " + took + cost(probe);
+        timeUntil("the routers to use all directors", start, sites::allDirectorsGetClients);
+    awaitInSync();
+    return "the router added n1 to its route after " + took + requireNoLosses(probe);
   }
 
-  private String goesDark(Probe probe) {
-    long dark = sites.powerOff(north);
+  private String runSiteCommand(
+      HttpTrafficProbe probe, String subcommand, List<SiteNetwork> carrying) {
+    long start = System.nanoTime();
+    output.print(
+        directors.getFirst().runCommand(subcommand, "site", north.name()).orThrow().indent(11));
+    String took =
+        timeUntil(
+            "the edge router to change its route",
+            start,
+            () -> sites.sitesGettingClients().equals(carrying));
+    return "the edge router changed its route after " + took + requireNoLosses(probe);
+  }
+
+  private String siteLosesPower(HttpTrafficProbe probe) {
+    long poweredOffNanos = sites.powerOff(north);
     long isolated = System.nanoTime();
     output.note("north's router, directors and servers no longer send or receive packets");
     String took =
-        until(
+        timeUntil(
             "the edge router to notice",
-            dark,
-            () -> sites.carrying().equals(List.of(sites.south())));
-    List<LastingConnection> lost = fromNorth();
-    lost.forEach(LastingConnection::close);
+            poweredOffNanos,
+            () -> sites.sitesGettingClients().equals(List.of(sites.south())));
+    List<LongLivedConnection> lost = fromNorth();
+    lost.forEach(LongLivedConnection::close);
     downloads.removeAll(lost);
-    List<Probe.Sample> outcomes = outcomes(probe);
+    List<HttpTrafficProbe.Sample> outcomes = outcomes(probe);
     // Only a request that north's servers had accepted may fail.
     String _ =
-        DemoOutput.noneFailed(
+        DemoStepRunner.requireNoFailures(
             outcomes.stream().filter(one -> one.startNanos() - isolated > 0).toList());
     return "all clients were routed to site south after "
         + took
-        + describe(DemoOutput.requests(outcomes))
+        + describe(DemoStepRunner.describeRequests(outcomes))
         + ", all of them from north's servers";
   }
 
-  private String returns(Probe probe) {
+  private String siteReturns(HttpTrafficProbe probe) {
     sites.boot(north);
     long start = System.nanoTime();
     output.note("n1 and n2 start BIRD and sluice");
-    String took = until("the routers to use all directors", start, sites::allCarry);
-    awaitInStep();
-    return "the routers used site north again after " + took + cost(probe);
+    String took =
+        timeUntil("the routers to use all directors", start, sites::allDirectorsGetClients);
+    awaitInSync();
+    return "the routers used site north again after " + took + requireNoLosses(probe);
   }
 
-  private List<LastingConnection> fromNorth() {
+  private List<LongLivedConnection> fromNorth() {
     return downloads.stream().filter(one -> one.server().startsWith(north.name())).toList();
   }
 
-  private String until(String what, long start, BooleanSupplier condition) {
-    Duration _ = output.watch(what, condition);
-    return DemoOutput.seconds(Duration.ofNanos(System.nanoTime() - start));
+  private String timeUntil(String what, long start, BooleanSupplier condition) {
+    Duration _ = output.awaitShowingTraffic(what, condition);
+    return DemoStepRunner.seconds(Duration.ofNanos(System.nanoTime() - start));
   }
 
-  /** Fails if a request or a download did. */
-  private String cost(Probe probe) {
-    return describe(DemoOutput.noneFailed(outcomes(probe)));
+  /**
+   * Returns a description of the step's requests and downloads, and fails if any of them was lost.
+   */
+  private String requireNoLosses(HttpTrafficProbe probe) {
+    return describe(DemoStepRunner.requireNoFailures(outcomes(probe)));
   }
 
-  /** Waits for the fate of the requests so far; fails unless all downloads that can go on do. */
-  private List<Probe.Sample> outcomes(Probe probe) {
-    LastingConnection.awaitMore(downloads, DEADLINE);
-    probe.awaitAnswers(50, DEADLINE);
+  /**
+   * Waits for the outcomes of the requests so far. Fails if one of the remaining downloads has
+   * stopped.
+   */
+  private List<HttpTrafficProbe.Sample> outcomes(HttpTrafficProbe probe) {
+    LongLivedConnection.awaitMore(downloads, DEADLINE);
+    probe.awaitResponses(50, DEADLINE);
     return output.outcomes();
   }
 

@@ -4,33 +4,48 @@ import java.io.IOException;
 import java.io.OutputStream;
 import org.jspecify.annotations.Nullable;
 
-/** An answer of the daemon: one line of JSON, written while it is made. */
+/**
+ * The daemon's response to one request: a single line of JSON that is streamed to the client while
+ * it is being generated, so that a large response never has to fit into memory.
+ *
+ * <p>The daemon returns an {@code Answer} from {@code DaemonApi}. The control socket or the HTTP
+ * server then calls {@link #write} on the thread that serves the client.
+ */
 @FunctionalInterface
 public interface Answer {
   /**
-   * Writes the line, without its newline.
+   * Writes the response's line of JSON, without the newline.
    *
-   * @throws IOException when the client is gone
+   * @throws IOException if the client has disconnected
    */
   void write(OutputStream out) throws IOException;
 
   /**
-   * The record that the line says, for a transport that sends only a part of it; null: it is made
-   * while it is written.
+   * Returns the record that this response serializes, for a transport that inspects the record or
+   * sends only a part of it. Returns null if the response is generated while it is written.
    */
   default @Nullable Object value() {
     return null;
   }
 
-  /** The text that the line says, for a transport that sends it as it is; null: it is none. */
-  default LongText.@Nullable Source text() {
+  /**
+   * Returns the plain text inside this response, for a transport that sends the text without the
+   * JSON wrapper. Returns null if the response is not a text.
+   */
+  default JsonTextStreamer.@Nullable Source text() {
     return null;
   }
 
-  /** Called by the control socket when the line is sent, or its client is gone. */
+  /**
+   * Called by the control socket after the response has been sent, or after the client has
+   * disconnected.
+   */
   default void afterSending() {}
 
-  /** This answer, with an action that must not overtake it, such as the end of the process. */
+  /**
+   * Returns this response with an action that runs only after the response has been sent, such as
+   * ending the process.
+   */
   default Answer followedBy(Runnable action) {
     return new Answer() {
       @Override
@@ -45,12 +60,14 @@ public interface Answer {
     };
   }
 
-  /** The answer that is this record, whose lists are read while they are sent. */
+  /**
+   * Returns a response that serializes a record. The record's lists are read while they are sent.
+   */
   static Answer of(Object value) {
     return new Answer() {
       @Override
       public void write(OutputStream out) {
-        Api.write(value, out);
+        ApiJson.write(value, out);
       }
 
       @Override
@@ -60,16 +77,16 @@ public interface Answer {
     };
   }
 
-  /** The answer that is this text, such as that of the metrics. */
-  static Answer ofText(LongText.Source text) {
+  /** Returns a response that carries a long text, such as the metrics. */
+  static Answer ofText(JsonTextStreamer.Source text) {
     return new Answer() {
       @Override
       public void write(OutputStream out) throws IOException {
-        LongText.write(text, out);
+        JsonTextStreamer.write(text, out);
       }
 
       @Override
-      public LongText.Source text() {
+      public JsonTextStreamer.Source text() {
         return text;
       }
     };

@@ -2,8 +2,15 @@ package dev.sluice.api;
 
 import org.jspecify.annotations.Nullable;
 
-/** The answer to a request that changes something. HTTP sends a refusal as status 409. */
+/**
+ * The response to a request that changes something, such as a reload or a switchover. The HTTP
+ * server calls {@link #refusal} to find out whether the daemon refused the change, and sends a
+ * refusal with status 409.
+ */
 public interface ChangeAnswer {
-  /** Why the change was not made; null: it was, or a dry run found it possible. */
+  /**
+   * Returns why the change was refused. Returns null if the change was made, or if a dry run found
+   * it possible.
+   */
   @Nullable String refusal();
 }

@@ -1,12 +1,12 @@
 package dev.sluice.api;
 
-/** Exit codes that every verb shares. */
+/** The process exit codes that all subcommands of {@code sluice} share. */
 public final class ExitCode {
   public static final int OK = 0;
   public static final int FAILED = 1;
   public static final int USAGE = 2;
 
-  /** The question was understood and the answer is no. */
+  /** The command ran correctly and its result is negative, as with a check that does not pass. */
   public static final int NO = 3;
 
   private ExitCode() {}

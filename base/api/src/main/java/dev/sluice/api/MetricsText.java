@@ -2,6 +2,10 @@ package dev.sluice.api;
 
 import io.avaje.jsonb.Json;
 
-/** The answer to {@code metrics}: Prometheus's text format as one string. */
+/**
+ * A response that consists of one string: the metrics in the Prometheus text format, or the output
+ * of a command that the daemon has formatted. {@link JsonTextStreamer} streams this JSON form
+ * without building the string.
+ */
 @Json
 public record MetricsText(String text) {}

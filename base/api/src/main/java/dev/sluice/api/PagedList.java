@@ -10,17 +10,22 @@ import java.util.Spliterators;
 import java.util.function.Function;
 
 /**
- * A list that is made a page at a time, each time it is read. So a daemon with a hundred thousand
- * servers sends them all and never has more than a page of them in memory. To count the elements,
- * or to look for one, costs as much as to read all.
+ * A read-only list that fetches its elements one page at a time during iteration, and caches
+ * nothing. With it, the daemon can serialize a hundred thousand servers with only one page of them
+ * in memory.
+ *
+ * <p>Every iteration fetches the pages again, on the caller's thread. {@link #size} and {@link
+ * #get} iterate too, so they cost as much as reading the list.
  */
 public final class PagedList<P, T> extends AbstractList<T> {
   private final Iterable<P> pages;
   private final Function<P, List<T>> read;
 
   /**
-   * @param pages name the pages
-   * @param read makes the elements of a page; may answer none
+   * Creates a list from the keys of its pages.
+   *
+   * @param pages the keys that identify the pages, in order
+   * @param read fetches the elements of one page; may return an empty list
    */
   public PagedList(Iterable<P> pages, Function<P, List<T>> read) {
     this.pages = pages;
@@ -29,14 +34,14 @@ public final class PagedList<P, T> extends AbstractList<T> {
 
   @Override
   public Iterator<T> iterator() {
-    Iterator<P> rest = pages.iterator();
+    Iterator<P> remainingPages = pages.iterator();
     return new Iterator<>() {
       private Iterator<T> page = Collections.emptyIterator();
 
       @Override
       public boolean hasNext() {
-        while (!page.hasNext() && rest.hasNext()) {
-          page = read.apply(rest.next()).iterator();
+        while (!page.hasNext() && remainingPages.hasNext()) {
+          page = read.apply(remainingPages.next()).iterator();
         }
         return page.hasNext();
       }

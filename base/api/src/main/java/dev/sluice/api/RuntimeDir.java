@@ -5,33 +5,40 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The directories of one daemon, by which several daemons on one machine differ.
+ * The runtime directory and the state directory of one daemon, and the paths of the files in them.
+ * Several daemons can run on one host if each has its own directories. A command uses the same
+ * paths to find the daemon's control socket.
  *
- * @param directory holds the control sockets and the pid file
- * @param state persistent: {@code DIR/state} where a directory was asked for, else {@code
- *     /var/lib/sluice}
+ * @param directory the runtime directory, by default {@code /run/sluice}; contains the control
+ *     sockets and the pid file
+ * @param state the directory for persistent files: {@code DIR/state} if the user has named a
+ *     runtime directory, otherwise {@code /var/lib/sluice}
  */
 public record RuntimeDir(Path directory, Path state) {
-  /** The environment's name for {@code --runtime-dir}. */
+  /** The environment variable that has the same effect as {@code --runtime-dir}. */
   public static final String VARIABLE = "SLUICE_RUNTIME_DIR";
 
   private static final Path DEFAULT = Path.of("/run/sluice");
   private static final Path DEFAULT_STATE = Path.of("/var/lib/sluice");
 
-  /** Holds a directory for each daemon that keepalived's command line gave its own pid file. */
+  /**
+   * The parent of the runtime directories of those daemons that were started with keepalived's
+   * command line and their own pid file.
+   */
   public static final Path DAEMONS = DEFAULT.resolve("daemons");
 
   /**
-   * The directory of the option, else of the environment, else the default.
+   * Selects the directories from the command-line option, or else from the environment, or else the
+   * defaults.
    *
-   * @param option value of {@code --runtime-dir}; null: not given
+   * @param option the value of {@code --runtime-dir}, or null if the option was not given
    */
   public static RuntimeDir of(@Nullable String option, Map<String, String> environment) {
-    String asked = option != null ? option : environment.get(VARIABLE);
-    if (asked == null || asked.isEmpty()) {
+    String requested = option != null ? option : environment.get(VARIABLE);
+    if (requested == null || requested.isEmpty()) {
       return new RuntimeDir(DEFAULT, DEFAULT_STATE);
     }
-    Path directory = Path.of(asked).toAbsolutePath().normalize();
+    Path directory = Path.of(requested).toAbsolutePath().normalize();
     return new RuntimeDir(
         directory,
         DAEMONS.equals(directory.getParent())
@@ -39,77 +46,107 @@ public record RuntimeDir(Path directory, Path state) {
             : directory.resolve("state"));
   }
 
-  /** Whether it was asked for, and is not the machine's own. */
-  public boolean asked() {
+  /** Returns whether the directory was chosen explicitly, rather than being the host's default. */
+  public boolean isExplicit() {
     return state.startsWith(directory) || directory.startsWith(DAEMONS);
   }
 
-  /** The control socket. */
+  /** Returns the path of the control socket. */
   public Path controlSocket() {
     return directory.resolve("control.sock");
   }
 
-  /** The socket of group {@code sluice-monitor}; without that group there is none. */
+  /**
+   * Returns the path of the read-only socket for the group {@code sluice-monitor}. The socket
+   * exists only if that group does.
+   */
   public Path monitorSocket() {
     return directory.resolve("monitor.sock");
   }
 
-  /** When and how VRRP spoke last, for the successor of a killed daemon. */
+  /**
+   * Returns the file that records the last VRRP adverts and their times, for the daemon that starts
+   * after this one is killed.
+   */
   public Path lastAdverts() {
     return directory.resolve("adverts");
   }
 
-  /** The VRRP instances that leave the mastership to others by {@code sluice switchover}. */
-  public Path standingBack() {
+  /**
+   * Returns the file that lists the VRRP instances that are on standby after {@code sluice
+   * switchover}, and so do not preempt.
+   */
+  public Path standbyFile() {
     return directory.resolve("standing-back");
   }
 
-  /** What {@code drain director --until-restart} leaves for the next daemon. */
+  /** Returns the file that {@code drain director --until-restart} leaves for the next daemon. */
   public Path untilRestart() {
     return directory.resolve("until-restart");
   }
 
-  /** Since when {@code sluice drain director} holds for announced addresses. */
+  /**
+   * Returns the file that records since when {@code sluice drain director} applies to announced
+   * addresses.
+   */
   public Path drained() {
     return directory.resolve("drained");
   }
 
-  /** The standby of {@code sluice drain machine}, which a reboot does not end. */
+  /**
+   * Returns the file that records the standby of {@code sluice drain machine}, which survives a
+   * reboot.
+   */
   public Path machineDrain() {
     return state.resolve("machine-drain");
   }
 
-  /** The file with the orders about sites. */
-  public Path siteOrders() {
+  /** Returns the file that stores the commands that drain and undrain sites. */
+  public Path siteCommandsFile() {
     return state.resolve("sites");
   }
 
-  /** The same where the releases up to b0b6032a keep it. */
-  public Path releasedSiteOrders() {
+  /** Returns the location of {@link #siteCommandsFile} in releases up to b0b6032a. */
+  public Path legacySiteCommandsFile() {
     return directory.resolve("sites");
   }
 
-  /** The file with the notify scripts that run, for the successor of a killed daemon. */
-  public Path standingScripts() {
+  /**
+   * Returns the file that lists the running notify scripts, for the daemon that starts after this
+   * one is killed.
+   */
+  public Path runningScriptsFile() {
     return directory.resolve("scripts");
   }
 
-  /** The file with the kernel's settings from before a daemon changed them, for its successor. */
+  /**
+   * Returns the file that records the sysctl values from before the daemon changed them, for the
+   * next daemon.
+   */
   public Path sysctls() {
     return directory.resolve("sysctls");
   }
 
-  /** The VIPs that a daemon has put on the loopback for this machine's own server. */
+  /**
+   * Returns the file that lists the VIPs which the daemon has put on the loopback interface because
+   * this host is also a real server.
+   */
   public Path loopbackVips() {
     return directory.resolve("loopback-vips");
   }
 
-  /** The nftables table of VRRP: daemons of one network namespace must not share it. */
+  /**
+   * Returns the name of the nftables table for VRRP. The name depends on the runtime directory,
+   * because daemons in one network namespace must not share a table.
+   */
   public String firewallTable() {
     return table("sluice_vrrp");
   }
 
-  /** The nftables table that closes the other ports of Kubernetes Services. */
+  /**
+   * Returns the name of the nftables table that closes the other ports on the addresses of
+   * Kubernetes Services.
+   */
   public String kubernetesTable() {
     return table("sluice_kubernetes");
   }
@@ -120,27 +157,29 @@ public record RuntimeDir(Path directory, Path state) {
         : common + "_" + Integer.toHexString(directory.toString().hashCode());
   }
 
-  /** Says why the directors' files may differ, while they may. */
+  /**
+   * Returns the file that exists while the directors' configuration files may differ, and that says
+   * why.
+   */
   public Path rolloutWarning() {
     return state.resolve("rollout-incomplete");
   }
 
-  /** The text of the daemon's configuration file as it came into force last. */
+  /** Returns the copy of the configuration file that was applied last. */
   public Path runningFile() {
     return state.resolve("running.conf");
   }
 
-  /** The text that was in force before {@link #runningFile}. */
+  /** Returns the copy of the configuration file that was active before {@link #runningFile}. */
   public Path previousFile() {
     return state.resolve("previous.conf");
   }
 
-  /** The folder of the stored events. */
+  /** Returns the directory in which the event log is stored. */
   public Path events() {
     return state.resolve("events");
   }
 
-  /** The pid file. */
   public Path pidFile() {
     return directory.resolve("sluice.pid");
   }

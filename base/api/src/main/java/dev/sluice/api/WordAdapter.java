@@ -8,17 +8,25 @@ import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** For enums that tolerate the words of later versions, which generated adapters refuse. */
+/**
+ * A JSON adapter that maps an enum to its wire names ("words") and back. {@link ApiJson} registers
+ * it for enums that must tolerate values from later versions, because the generated adapters reject
+ * unknown values.
+ *
+ * @param word returns the wire name of a constant
+ * @param value returns the constant for a wire name, or a fallback constant for an unknown name
+ */
 record WordAdapter<T>(Function<T, String> word, Function<String, T> value)
     implements JsonAdapter<T> {
   static <E extends OpenEnum> WordAdapter<E> of(Class<E> type) {
 
-    Map<String, E> byWord = new HashMap<>();
+    Map<String, E> byWireName = new HashMap<>();
     for (E constant : OpenEnum.known(type)) {
-      byWord.put(constant.word(), constant);
+      byWireName.put(constant.wireName(), constant);
     }
     E unrecognized = OpenEnum.of(type, "unrecognized");
-    return new WordAdapter<>(OpenEnum::word, word -> byWord.getOrDefault(word, unrecognized));
+    return new WordAdapter<>(
+        OpenEnum::wireName, wireName -> byWireName.getOrDefault(wireName, unrecognized));
   }
 
   @Override

@@ -19,9 +19,9 @@ class OpenEnumTest {
   void constantsAreWrittenAndReadAsWords() {
     var group = new StatusReport.SyncGroup("G", InstanceState.MASTER, List.of("a"));
     String json = "{\"name\":\"G\",\"state\":\"MASTER\",\"members\":[\"a\"]}";
-    assertThat(Api.toJson(group)).isEqualTo(json);
-    assertThat(Api.from(StatusReport.SyncGroup.class, json)).isEqualTo(group);
-    assertThat(Api.toJson(Serving.BY_MARK)).isEqualTo("\"by_mark\"");
+    assertThat(ApiJson.toJson(group)).isEqualTo(json);
+    assertThat(ApiJson.from(StatusReport.SyncGroup.class, json)).isEqualTo(group);
+    assertThat(ApiJson.toJson(Serving.BY_MARK)).isEqualTo("\"by_mark\"");
     var rollout =
         new RolloutAnswer(
             RolloutResult.ROLLED_BACK,
@@ -31,13 +31,13 @@ class OpenEnumTest {
             List.of(),
             List.of(),
             List.of());
-    assertThat(Api.toJson(rollout)).startsWith("{\"result\":\"rolled_back\",");
+    assertThat(ApiJson.toJson(rollout)).startsWith("{\"result\":\"rolled_back\",");
   }
 
   @Test
   void wordOfNewerDaemonLeavesTheRestOfTheAnswer() {
     var answer =
-        Api.from(SwitchoverAnswer.class, "{\"result\":\"queued\",\"reason\":\"it is busy\"}");
+        ApiJson.from(SwitchoverAnswer.class, "{\"result\":\"queued\",\"reason\":\"it is busy\"}");
     assertThat(answer.result()).isEqualTo(MoveResult.UNRECOGNIZED);
     assertThat(answer.reason()).isEqualTo("it is busy");
   }
@@ -45,19 +45,19 @@ class OpenEnumTest {
   /** Commands explain "unknown" by an older daemon, which would be false of a newer one. */
   @Test
   void wordOfNewerDaemonIsNotTakenForUnknown() {
-    assertThat(Api.from(SiteReport.Line.class, "{\"state\":\"warming\"}").state().word())
+    assertThat(ApiJson.from(SiteReport.Line.class, "{\"state\":\"warming\"}").state().wireName())
         .isEqualTo("unrecognized");
-    assertThat(Api.from(SiteReport.Line.class, "{\"state\":\"unknown\"}").state())
+    assertThat(ApiJson.from(SiteReport.Line.class, "{\"state\":\"unknown\"}").state())
         .isEqualTo(SiteCondition.UNKNOWN);
   }
 
   @Test
   void stateThatOlderDaemonLacksIsNull() {
     for (String json : List.of("{\"port\":80}", "{\"serving\":null,\"port\":80}")) {
-      var service = Api.from(StatusReport.Service.class, json);
+      var service = ApiJson.from(StatusReport.Service.class, json);
       assertThat(service.serving()).isNull();
       assertThat(service.port()).isEqualTo(80);
-      assertThat(Api.toJson(service)).contains("\"serving\":null");
+      assertThat(ApiJson.toJson(service)).contains("\"serving\":null");
     }
   }
 }

@@ -63,7 +63,7 @@ class PagedListTest {
     var connections = new PagedList<>(pages, this::page);
     var table = new IpvsTable(1, IpvsChange.Timeouts.DEFAULT, List.of(), connections);
     // The library keeps a buffer for each thread, and other tests have made this one's large.
-    CompletableFuture.runAsync(() -> Api.write(table, out), Thread.ofPlatform()::start).join();
+    CompletableFuture.runAsync(() -> ApiJson.write(table, out), Thread.ofPlatform()::start).join();
     assertThat(written).isGreaterThan((long) PAGES * PAGE * ENTRY);
   }
 

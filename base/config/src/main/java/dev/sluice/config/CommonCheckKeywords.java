@@ -8,21 +8,24 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** The keywords that most health checks have, which the manual lists once. */
+/**
+ * Finds the keywords that most health checks share, so that the manual's keyword reference can list
+ * them once instead of under every check. Used by {@link KeywordDocs#markdown}.
+ */
 final class CommonCheckKeywords {
   static final String HEADING = "Common check keywords";
 
   private static final List<String> SERVER = List.of("virtual_server", "real_server");
   private static final String LINK = "[common check keywords](#common-check-keywords)";
 
-  /** By keyword, the table row that more than half of the checks have. */
+  /** Maps a keyword to its table row, for the rows that more than half of the checks share. */
   private final Map<String, String> rows = new LinkedHashMap<>();
 
   /**
-   * Finds them.
+   * Finds the common keywords.
    *
    * @param blocks the keywords of every block
-   * @param row a keyword as a table row
+   * @param row formats a keyword as a Markdown table row
    */
   CommonCheckKeywords(Collection<List<Entry>> blocks, Function<Entry, String> row) {
     List<List<Entry>> checks =
@@ -53,11 +56,14 @@ final class CommonCheckKeywords {
     return rows.values();
   }
 
-  /** A sentence that says which of them a block takes; empty: none. */
-  String takenBy(List<Entry> block) {
-    List<String> own = block.stream().map(Entry::keyword).toList();
-    List<String> taken = rows.keySet().stream().filter(own::contains).toList();
-    List<String> others = rows.keySet().stream().filter(k -> !own.contains(k)).toList();
+  /**
+   * Returns a sentence that says which common keywords a block accepts, or an empty string if it
+   * accepts none.
+   */
+  String describeAcceptedBy(List<Entry> block) {
+    List<String> keywords = block.stream().map(Entry::keyword).toList();
+    List<String> taken = rows.keySet().stream().filter(keywords::contains).toList();
+    List<String> others = rows.keySet().stream().filter(k -> !keywords.contains(k)).toList();
     if (taken.isEmpty()) {
       return "";
     }

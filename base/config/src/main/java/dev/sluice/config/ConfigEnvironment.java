@@ -1,30 +1,42 @@
 package dev.sluice.config;
 
 import dev.sluice.config.model.check.ClientCertificate;
-import dev.sluice.config.pem.SslProblem;
+import dev.sluice.config.pem.SslFileProblem;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Access to the machine for the parser. Tests answer from a table. */
+/**
+ * Supplies the facts about the host that the configuration parser needs: interfaces, users, files,
+ * environment variables and name resolution.
+ *
+ * <p>{@link #ofThisHost()} queries the real host. The other factories return substitutes, for
+ * checking a file that is meant for another host or for the simulator. Tests supply fixed values.
+ */
 public interface ConfigEnvironment {
 
   /** Whether a network interface of this name exists. */
   boolean interfaceExists(String name);
 
-  /** The IPv4 addresses of a network interface, in the kernel's order; empty: none is known. */
+  /**
+   * Returns the IPv4 addresses of an interface in the kernel's order, or an empty list if none is
+   * known.
+   */
   default List<InetAddress> ipv4Addresses(String interfaceName) {
     return List.of();
   }
 
-  /** The usable addresses of both families, without those that VRRP has added. */
-  default List<OwnAddress> ownAddresses() {
+  /** Returns the host's usable IPv4 and IPv6 addresses, except those that VRRP has added. */
+  default List<HostAddress> hostAddresses() {
     return List.of();
   }
 
-  /** Whether this stands in for the director called {@link #configId}, on another machine. */
+  /**
+   * Returns whether this environment is a substitute for another host, the director named {@link
+   * #configId}.
+   */
   default boolean isRemote() {
     return false;
   }
@@ -35,20 +47,26 @@ public interface ConfigEnvironment {
   /** Whether a group of this name exists. */
   boolean groupExists(String group);
 
-  /** The name of the user we run as. */
+  /** Returns the name of the user that this process runs as. */
   String currentUser();
 
   /** A variable of the environment, for {@code ${_ENV NAME}}. */
   Optional<String> environmentVariable(String name);
 
-  /** The id for conditional lines: option {@code -i}, else the short host name. */
+  /**
+   * Returns the ID that conditional lines ({@code @ID}) are compared with: the value of option
+   * {@code -i}, or else the short host name.
+   */
   String configId();
 
   /** Facts about a file, without opening it. */
-  FileFacts file(Path path);
+  FileSecurityFacts file(Path path);
 
-  /** The first lines of a script, for a look at what it does; empty: it is none, or not read. */
-  default String beginning(Path script) {
+  /**
+   * Returns the first part of a script for inspection, or an empty string if the file is not a
+   * script or is not read.
+   */
+  default String readScriptPrefix(Path script) {
     return "";
   }
 
@@ -57,13 +75,20 @@ public interface ConfigEnvironment {
     return false;
   }
 
-  /** The service's other file, if the daemon that starts with this one is to run it, too. */
+  /**
+   * Returns a second configuration file that a daemon started with {@code file} must read too. This
+   * applies when sluice replaces keepalived's service, which has both sluice.conf and
+   * keepalived.conf.
+   */
   default Optional<Path> companionOf(String file) {
     return Optional.empty();
   }
 
-  /** Why an executable program cannot run; empty: it can, or it is not examined. */
-  default Optional<Defect> defect(String program) {
+  /**
+   * Returns why an executable program cannot run. The result is empty if the program can run, or if
+   * this environment does not examine files.
+   */
+  default Optional<Defect> findDefect(String program) {
     return Optional.empty();
   }
 
@@ -75,31 +100,37 @@ public interface ConfigEnvironment {
     return false;
   }
 
-  /** What is wrong with the files of {@code SSL}; empty: nothing, or they are not looked at. */
-  default List<SslProblem> problems(ClientCertificate ssl) {
+  /**
+   * Returns the problems with the files of the {@code SSL} block. The list is empty if there are
+   * none, or if this environment does not examine files.
+   */
+  default List<SslFileProblem> findSslProblems(ClientCertificate ssl) {
     return List.of();
   }
 
   /**
-   * Why these files give no certificate to show; empty: they do, or they are not looked at.
+   * Returns why these files do not yield a usable TLS certificate and key. The result is empty if
+   * they do, or if this environment does not examine files.
    *
-   * @param key null: the first file has the key, too
+   * @param key the key file, or null if the certificate file also contains the key
    */
   default Optional<String> identityFault(String certificate, @Nullable String key) {
     return Optional.empty();
   }
 
-  /** The ports that this machine leaves to full NAT. */
-  default PortRange fullNatPorts() {
-    return PortRange.DEFAULT;
+  /** Returns the source ports that full NAT may allocate on this host. */
+  default FullNatPortRange fullNatPorts() {
+    return FullNatPortRange.DEFAULT;
   }
 
   /** Whether the address is on an interface of this machine. */
-  default boolean isOwn(InetAddress address) {
+  default boolean isHostAddress(InetAddress address) {
     return false;
   }
 
-  /** The target of a symbolic link, and whether root made it; empty for everything else. */
+  /**
+   * Returns the target and the ownership of a symbolic link, or empty if the path is not a link.
+   */
   default Optional<Link> link(Path path) {
     return Optional.empty();
   }
@@ -107,8 +138,8 @@ public interface ConfigEnvironment {
   /**
    * A symbolic link.
    *
-   * @param target as the link says it, often relative to its directory
-   * @param ownerRoot whether nobody but root may make it lead elsewhere
+   * @param target the target as stored in the link, often relative to the link's directory
+   * @param ownerRoot whether root owns the link
    */
   record Link(Path target, boolean ownerRoot) {}
 
@@ -118,22 +149,31 @@ public interface ConfigEnvironment {
   /** The address of a host name; empty when it cannot be resolved. */
   Optional<InetAddress> resolve(String hostName);
 
-  /** Names that iproute2 gives numbers: kind is {@code rt_tables}, {@code rt_scopes}… */
-  Optional<Integer> routeName(RouteDirectories directories, String kind, String name);
+  /**
+   * Returns the number that iproute2 assigns to a name. {@code kind} is the file that lists such
+   * names, such as {@code rt_tables} or {@code rt_scopes}.
+   */
+  Optional<Integer> routeName(Iproute2Directories directories, String kind, String name);
 
-  /** The routing table of a VRF; empty: there is no VRF of this name. */
+  /** Returns the routing table of a VRF, or empty if no VRF has this name. */
   default Optional<Integer> vrfTable(String name) {
     return Optional.empty();
   }
 
-  /** A director of a cluster, whose interfaces, users and files are assumed to exist. */
+  /**
+   * Returns a substitute for another director of the cluster, whose interfaces, users and files are
+   * assumed to exist.
+   */
   static ConfigEnvironment ofDirector(String name) {
-    return new StandInEnvironment(ofThisMachine(), name, "root", true);
+    return new StandInEnvironment(ofThisHost(), name, "root", true);
   }
 
-  /** This machine's users and files, with every interface that a configuration names. */
+  /**
+   * Returns an environment with this host's users and files, in which every interface is assumed to
+   * exist.
+   */
   static ConfigEnvironment withEveryInterface(String configId) {
-    ConfigEnvironment here = ofThisMachine(configId);
+    ConfigEnvironment here = ofThisHost(configId);
     return new StandInEnvironment(here, configId, here.currentUser(), false);
   }
 
@@ -143,16 +183,16 @@ public interface ConfigEnvironment {
   }
 
   /** This machine, with its short host name as configuration id. */
-  static ConfigEnvironment ofThisMachine() {
+  static ConfigEnvironment ofThisHost() {
     return new HostEnvironment(null);
   }
 
   /**
-   * This machine, with a configuration id (keepalived's {@code -i}).
+   * Returns the environment of this host with the given configuration ID (keepalived's {@code -i}).
    *
-   * @param configId null: the short host name
+   * @param configId the ID, or null for the short host name
    */
-  static ConfigEnvironment ofThisMachine(@Nullable String configId) {
+  static ConfigEnvironment ofThisHost(@Nullable String configId) {
     return new HostEnvironment(configId);
   }
 }

@@ -1,13 +1,13 @@
 package dev.sluice.config;
 
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.read.Loader;
-import dev.sluice.config.read.service.UnchangedServices;
-import dev.sluice.config.table.Context;
+import dev.sluice.config.read.ConfigurationLoader;
+import dev.sluice.config.read.service.ParsedServiceCache;
+import dev.sluice.config.table.ParseContext;
 import dev.sluice.config.text.ConditionalId;
-import dev.sluice.config.text.Diagnostics;
-import dev.sluice.config.text.ExpandedText;
-import dev.sluice.config.text.LineReader;
+import dev.sluice.config.text.ConfigPreprocessor;
+import dev.sluice.config.text.DiagnosticCollector;
+import dev.sluice.config.text.ExpandedConfigRecorder;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.HashSet;
@@ -17,59 +17,67 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A configuration that a daemon reads again at each reload. The result is that of a first reading,
- * with one exception: an interface that was there at an earlier reading counts as existing, so that
- * one that is away for the moment makes no file wrong. Used by one thread at a time.
+ * A configuration file that the daemon parses at startup and again at each reload.
+ *
+ * <p>The object caches the parsed {@code virtual_server} blocks, so that a reload skips blocks
+ * whose text is unchanged. The result equals that of a first parse, with one exception: an
+ * interface that existed during an earlier parse still counts as existing, so that a temporarily
+ * missing interface does not make the file invalid. Used by one thread at a time.
  */
 public final class ConfigFile {
-  private final Predicate<LineReader> open;
-  private UnchangedServices services = UnchangedServices.none();
+  private final Predicate<ConfigPreprocessor> open;
+  private ParsedServiceCache services = ParsedServiceCache.none();
   private final Set<String> interfaces;
   private boolean expanding;
-  private ExpandedText expanded = ExpandedText.discarding();
-  private volatile Reading last = List::of;
+  private ExpandedConfigRecorder expanded = ExpandedConfigRecorder.discarding();
+  private volatile Reading lastReading = List::of;
 
-  /** One reading of the file. */
+  /** The set of files that one parse has read. */
   public interface Reading {
     /**
-     * The file and its includes, as far as they have other contents by now. Looks at the disk; for
-     * one thread at a time.
+     * Returns those of the file and its includes whose contents have changed since the parse. This
+     * method reads the disk, and only one thread at a time may call it.
      */
-    List<Path> edited();
+    List<Path> editedFiles();
   }
 
-  private ConfigFile(Predicate<LineReader> open, Set<String> interfaces) {
+  private ConfigFile(Predicate<ConfigPreprocessor> open, Set<String> interfaces) {
     this.open = open;
     this.interfaces = interfaces;
   }
 
-  /** A file and what it includes. Reads nothing yet. */
+  /** Creates a configuration for a file and its includes. Nothing is read yet. */
   public ConfigFile(Path file) {
     this(reader -> reader.open(file, file.toString(), file), new HashSet<>());
   }
 
   /**
-   * A text that may take this file's place. Reads nothing yet.
+   * Returns a candidate configuration that may replace this file. Nothing is read yet.
    *
-   * @param content the file that has the text
-   * @param name what diagnostics call it
-   * @param place this file, beside which relative includes are looked up
+   * @param content the file that contains the candidate text
+   * @param name the file name to show in diagnostics
+   * @param targetPath the path of the file to be replaced, against which relative includes are
+   *     resolved
    */
-  public ConfigFile successor(Path content, String name, Path place) {
-    return new ConfigFile(reader -> reader.open(content, name, place), new HashSet<>(interfaces));
+  public ConfigFile successor(Path content, String name, Path targetPath) {
+    return new ConfigFile(
+        reader -> reader.open(content, name, targetPath), new HashSet<>(interfaces));
   }
 
-  /** The same with its own included files, which are in a folder that stands for {@code /}. */
-  public ConfigFile successor(Path content, String name, Path place, Path includeRoot) {
+  /**
+   * Returns a candidate configuration that brings its own included files. They are looked up below
+   * {@code includeRoot} instead of {@code /}.
+   */
+  public ConfigFile successor(Path content, String name, Path targetPath, Path includeRoot) {
     return new ConfigFile(
         reader -> {
           reader.includeFrom(includeRoot);
-          return reader.open(content, name, place);
+          return reader.open(content, name, targetPath);
         },
         new HashSet<>(interfaces));
   }
 
-  /** A text that is no file. */
+  /** Returns a configuration that is parsed from a string instead of a file. */
   static ConfigFile ofText(String name, String text) {
     return new ConfigFile(
         reader -> {
@@ -79,11 +87,14 @@ public final class ConfigFile {
         new HashSet<>());
   }
 
-  /** A text from outside; see {@link ServiceBlock}. */
-  static ConfigFile fromOutside(String name, String text) {
+  /**
+   * Returns a configuration for untrusted text, such as a block sent through the API. See {@link
+   * ParsedServiceBlock}.
+   */
+  static ConfigFile ofUntrustedText(String name, String text) {
     return new ConfigFile(
         reader -> {
-          reader.openFromOutside(name, text);
+          reader.openUntrusted(name, text);
           return true;
         },
         new HashSet<>());
@@ -97,20 +108,23 @@ public final class ConfigFile {
     }
   }
 
-  /** We have moved to another network namespace: the interfaces are others. */
-  public void moved() {
+  /** Forgets the known interfaces, because the process has entered another network namespace. */
+  public void onNamespaceChanged() {
     interfaces.clear();
   }
 
-  /** Reads it. A file that cannot be read is a diagnostic, verdict 6. */
+  /** Parses the file. An unreadable file yields a diagnostic and the exit status 6. */
   public LoadResult read(ConfigEnvironment environment) {
     LoadResult result = read(environment, services, null);
-    return result == null ? whole(environment) : result;
+    return result == null ? readWithoutCache(environment) : result;
   }
 
-  /** The last reading, whether its result was used or not; from any thread. */
+  /**
+   * Returns the files of the latest parse, even if its result was rejected. Any thread may call
+   * this method.
+   */
   public Reading lastReading() {
-    return last;
+    return lastReading;
   }
 
   /**
@@ -119,13 +133,13 @@ public final class ConfigFile {
    */
   public String expand(ConfigEnvironment environment) {
     expanding = true;
-    LoadResult _ = whole(environment);
+    LoadResult _ = readWithoutCache(environment);
     expanding = false;
-    return Formatter.format(expanded.text());
+    return ConfigFormatter.format(expanded.text());
   }
 
-  private LoadResult whole(ConfigEnvironment environment) {
-    LoadResult result = read(environment, UnchangedServices.none(), null);
+  private LoadResult readWithoutCache(ConfigEnvironment environment) {
+    LoadResult result = read(environment, ParsedServiceCache.none(), null);
     if (result == null) {
       throw new IllegalStateException("a first reading fits nothing");
     }
@@ -133,16 +147,18 @@ public final class ConfigFile {
   }
 
   /**
-   * Null: the earlier services mean something else now.
+   * Parses the file. Returns null if the cached services cannot be reused, because their lines have
+   * a different meaning in the edited file.
    *
-   * @param director who reads the lines above the {@code cluster} block, if known
+   * @param director the director ID to apply to the conditional lines above the {@code cluster}
+   *     block, if known
    */
   private @Nullable LoadResult read(
       ConfigEnvironment environment,
-      UnchangedServices unchanged,
+      ParsedServiceCache unchanged,
       @Nullable ConditionalId director) {
-    Diagnostics diagnostics = new Diagnostics();
-    LineReader reader = new LineReader(environment, diagnostics);
+    DiagnosticCollector diagnostics = new DiagnosticCollector();
+    ConfigPreprocessor reader = new ConfigPreprocessor(environment, diagnostics);
     if (director != null) {
       reader.id().adopt(director);
     }
@@ -151,32 +167,35 @@ public final class ConfigFile {
     }
     expanded = reader.expanded();
     if (!open.test(reader)) {
-      last = reader.filesRead()::edited;
+      lastReading = reader.filesRead()::edited;
       return new LoadResult(
-          EmptyConfiguration.get(), diagnostics.list(), diagnostics.verdict(), Positions.none());
+          EmptyConfiguration.get(),
+          diagnostics.list(),
+          diagnostics.verdict(),
+          BlockPositions.none());
     }
-    Context context = new Context(environment, diagnostics, reader, interfaces);
+    ParseContext context = new ParseContext(environment, diagnostics, reader, interfaces);
     Configuration configuration;
     List<Diagnostic> onIpvs = List.of();
     try {
-      Loader.Loaded loaded = Loader.load(context, unchanged);
+      ConfigurationLoader.Loaded loaded = ConfigurationLoader.load(context, unchanged);
       if (loaded == null) {
         return null;
       }
       if (director == null && reader.id().changedLate()) {
         return read(environment, unchanged, reader.id());
       }
-      last = reader.filesRead()::edited;
+      lastReading = reader.filesRead()::edited;
       configuration = loaded.configuration();
       services = loaded.services();
       onIpvs = loaded.onIpvs();
     } catch (RuntimeException e) {
-      // A defect of ours must not stop a running daemon: it keeps the configuration it has.
+      // A bug in the parser must not stop a running daemon, which keeps its active configuration.
       configuration = EmptyConfiguration.get();
-      services = UnchangedServices.none();
+      services = ParsedServiceCache.none();
       diagnostics.add(
           Diagnostic.Severity.FATAL,
-          Diagnostics.Effect.NO_CONFIGURATION,
+          DiagnosticCollector.Effect.NO_CONFIGURATION,
           "internal",
           null,
           "sluice failed to read this configuration: " + e,
@@ -187,7 +206,7 @@ public final class ConfigFile {
         configuration,
         diagnostics.list(),
         diagnostics.verdict(),
-        new Positions(context.positions()),
+        new BlockPositions(context.positions()),
         onIpvs,
         new ConfigText(reader.transcript(), reader.filesRead()));
   }

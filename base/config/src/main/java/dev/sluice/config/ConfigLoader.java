@@ -2,11 +2,17 @@ package dev.sluice.config;
 
 import java.nio.file.Path;
 
-/** Text to model: the one entrance of the language. Never throws for what a file contains. */
+/**
+ * Entry point for parsing a configuration once, from a file or a string. Errors in the text are
+ * returned as diagnostics in the {@link LoadResult} and are never thrown. For repeated parsing of
+ * one file, use {@link ConfigFile}.
+ */
 public final class ConfigLoader {
   private ConfigLoader() {}
 
-  /** Reads a file and what it includes. A file that cannot be read is a diagnostic, verdict 6. */
+  /**
+   * Parses a file and its includes. An unreadable file yields a diagnostic and the exit status 6.
+   */
   public static LoadResult load(Path file, ConfigEnvironment environment) {
     return new ConfigFile(file).read(environment);
   }

@@ -1,7 +1,7 @@
 package dev.sluice.config;
 
-import dev.sluice.config.text.FilesRead;
-import dev.sluice.config.text.Transcript;
+import dev.sluice.config.text.ConfigTranscript;
+import dev.sluice.config.text.FileEditDetector;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,18 +18,18 @@ public final class ConfigText {
   /** Indentation stops here, so that unbalanced braces cannot inflate the text. */
   private static final int MAX_DEPTH = 8;
 
-  private final Transcript transcript;
+  private final ConfigTranscript transcript;
 
-  private final FilesRead files;
+  private final FileEditDetector files;
 
-  ConfigText(Transcript transcript, FilesRead files) {
+  ConfigText(ConfigTranscript transcript, FileEditDetector files) {
     this.files = files;
     this.transcript = transcript;
   }
 
   /** The text of a configuration that was not read. */
   public static ConfigText none() {
-    return new ConfigText(new Transcript(), new FilesRead());
+    return new ConfigText(new ConfigTranscript(), new FileEditDetector());
   }
 
   /** The CRC-32C of the file and of each included one when it was read, in hexadecimal digits. */
@@ -37,7 +37,10 @@ public final class ConfigText {
     return files.checksums();
   }
 
-  /** The files that the includes match on the disk now, and did not match in the reading. */
+  /**
+   * Returns the files that the include patterns match now, but did not match when the configuration
+   * was read.
+   */
   public List<Path> unreadMatches() {
     return files.newMatches();
   }
@@ -50,10 +53,10 @@ public final class ConfigText {
   public record Excerpt(List<String> lines, boolean truncated) {}
 
   /**
-   * The top-level blocks that contain a text, in any letter case. Secrets never match.
+   * Returns the top-level blocks that contain a text, ignoring case. Secrets never match.
    *
-   * @param search empty: all blocks
-   * @param limit the most lines to return
+   * @param search the text to find; an empty string selects all blocks
+   * @param limit the maximum number of lines to return
    */
   public Excerpt blocksWith(String search, int limit) {
     var collector = new Collector(search.toLowerCase(Locale.ROOT), limit);
@@ -89,14 +92,15 @@ public final class ConfigText {
         block.add(new Line(line, Math.clamp(depth - (line.startsWith("}") ? 1 : 0), 0, MAX_DEPTH)));
       }
       // Masking is the costly step, so only candidates go through it.
-      matches = matches || (contains(line) && contains(Transcript.withoutSecrets(line)));
+      matches = matches || (contains(line) && contains(ConfigTranscript.withoutSecrets(line)));
       depth = Math.max(0, depth + depthChange(line));
       return lines.size() <= limit;
     }
 
     void endBlock() {
       if (matches) {
-        block.forEach(l -> lines.add(INDENT.repeat(l.depth) + Transcript.withoutSecrets(l.text)));
+        block.forEach(
+            l -> lines.add(INDENT.repeat(l.depth) + ConfigTranscript.withoutSecrets(l.text)));
       }
       block.clear();
       matches = false;

@@ -1,20 +1,26 @@
 package dev.sluice.config;
 
-import dev.sluice.linux.ByteText;
+import dev.sluice.linux.LosslessUtf8;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One thing worth saying about a configuration. A mistake is a value, never an exception.
+ * An error, warning or hint about a configuration. The parser returns mistakes as values of this
+ * type and never throws them. {@link DiagnosticPrinter} formats them.
  *
- * @param code a stable short name of the kind: {@code unknown-keyword}
- * @param position null: not about a place in a file (the file itself is missing)
- * @param sourceLine the whole line as it stands in the file, for the caret; null as above
+ * @param code a stable identifier of the kind of problem, such as {@code unknown-keyword}
+ * @param position the location of the problem, or null if it has none, as when the file is missing
+ * @param sourceLine the line as written in the file, to print above the caret, or null if it is not
+ *     available
  * @param message what is wrong
- * @param consequence what happens instead: "ignored; default 1 s used"; empty when evident
- * @param remedy what to write: "did you mean 'virtual_router_id'?"; empty when there is none
- * @param counted keepalived complains, too, so the exit status of a test run counts it
- * @param notes other places that belong to it: where a definition was used, who included the file
+ * @param consequence what happens instead, such as "ignored; default 1 s used"; empty if that is
+ *     evident
+ * @param remedy how to fix it, such as "did you mean 'virtual_router_id'?"; empty if there is no
+ *     advice
+ * @param counted whether keepalived reports this too, so that it affects the exit status of a
+ *     configuration test
+ * @param notes related locations, such as the use of a definition or the line that included the
+ *     file
  */
 public record Diagnostic(
     Severity severity,
@@ -28,16 +34,16 @@ public record Diagnostic(
     List<Note> notes) {
 
   public Diagnostic {
-    sourceLine = sourceLine == null ? null : ByteText.shown(sourceLine);
-    message = ByteText.shown(message);
-    consequence = ByteText.shown(consequence);
-    remedy = ByteText.shown(remedy);
+    sourceLine = sourceLine == null ? null : LosslessUtf8.forDisplay(sourceLine);
+    message = LosslessUtf8.forDisplay(message);
+    consequence = LosslessUtf8.forDisplay(consequence);
+    remedy = LosslessUtf8.forDisplay(remedy);
     notes = List.copyOf(notes);
   }
 
   /** How bad it is. */
   public enum Severity {
-    /** Worth knowing; the verdict is unaffected. */
+    /** The message is informational and does not affect the exit status. */
     INFO,
     /** Legal, and probably not what was meant. */
     WARNING,
@@ -47,6 +53,6 @@ public record Diagnostic(
     FATAL
   }
 
-  /** A second place that helps to understand the first. */
+  /** A related location that helps to understand the diagnostic. */
   public record Note(SourcePosition position, @Nullable String sourceLine, String text) {}
 }

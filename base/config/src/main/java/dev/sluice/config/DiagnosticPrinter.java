@@ -15,12 +15,14 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 public final class DiagnosticPrinter {
-  private static final int WIDEST_LINE = 200;
+  private static final int MAX_LINE_CHARS = 200;
 
   private final boolean color;
 
   /**
-   * @param color write ANSI colours: only for a terminal
+   * Creates a printer.
+   *
+   * @param color whether to write ANSI colors, which only a terminal should get
    */
   public DiagnosticPrinter(boolean color) {
     this.color = color;
@@ -33,7 +35,7 @@ public final class DiagnosticPrinter {
     if (position != null) {
       out.append(paint("1", printable(position.toString()))).append(": ");
     }
-    out.append(paint(colorOf(diagnostic.severity()), word(diagnostic.severity())))
+    out.append(paint(colorOf(diagnostic.severity()), label(diagnostic.severity())))
         .append(": ")
         .append(printable(diagnostic.message()));
     if (!diagnostic.consequence().isEmpty()) {
@@ -62,9 +64,9 @@ public final class DiagnosticPrinter {
     int length = Math.max(1, Math.min(position.length(), line.length() - start));
     int from = 0;
     String shown = line;
-    if (line.length() > WIDEST_LINE) {
-      from = Math.max(0, Math.min(start - WIDEST_LINE / 4, line.length() - WIDEST_LINE));
-      shown = line.substring(from, Math.min(line.length(), from + WIDEST_LINE));
+    if (line.length() > MAX_LINE_CHARS) {
+      from = Math.max(0, Math.min(start - MAX_LINE_CHARS / 4, line.length() - MAX_LINE_CHARS));
+      shown = line.substring(from, Math.min(line.length(), from + MAX_LINE_CHARS));
       length = Math.min(length, Math.max(1, shown.length() - (start - from)));
     }
     out.append("    ").append(printable(shown)).append('\n').append("    ");
@@ -74,13 +76,16 @@ public final class DiagnosticPrinter {
     out.append(paint(hue, "^" + "~".repeat(length - 1))).append('\n');
   }
 
-  /** Control characters would move the cursor or colour the terminal: shown as a dot. */
+  /**
+   * Replaces control characters with a dot, because they could move the cursor or recolor the
+   * terminal.
+   */
   private static String printable(String text) {
     StringBuilder clean = null;
     for (int i = 0; i < text.length(); i++) {
       char c = text.charAt(i);
       if ((Character.isISOControl(c) && c != '\t')
-          || (Character.isSurrogate(c) && lonely(text, i))) {
+          || (Character.isSurrogate(c) && isUnpairedSurrogate(text, i))) {
         if (clean == null) {
           clean = new StringBuilder(text);
         }
@@ -90,7 +95,7 @@ public final class DiagnosticPrinter {
     return clean == null ? text : clean.toString();
   }
 
-  private static boolean lonely(String text, int i) {
+  private static boolean isUnpairedSurrogate(String text, int i) {
     char c = text.charAt(i);
     return Character.isHighSurrogate(c)
         ? i + 1 >= text.length() || !Character.isLowSurrogate(text.charAt(i + 1))
@@ -101,7 +106,7 @@ public final class DiagnosticPrinter {
     return color ? "\u001b[" + code + "m" + text + "\u001b[0m" : text;
   }
 
-  private static String word(Severity severity) {
+  private static String label(Severity severity) {
     return severity.name().toLowerCase(Locale.ROOT);
   }
 

@@ -5,17 +5,20 @@ import dev.sluice.config.model.address.StaticObjects;
 import dev.sluice.config.model.service.LvsDefs;
 import dev.sluice.config.model.track.TrackerDefs;
 import dev.sluice.config.read.global.DaemonKeywords;
-import dev.sluice.config.read.global.GlobalTable;
+import dev.sluice.config.read.global.GlobalDefsKeywords;
 import java.util.List;
 
-/** The configuration of a daemon that was started without a file. */
+/**
+ * Provides a configuration without any blocks. It is used by a daemon that was started without a
+ * file, and as the result for a file that cannot be read.
+ */
 public final class EmptyConfiguration {
   private EmptyConfiguration() {}
 
   /** No blocks, and the keywords' defaults. */
   public static Configuration get() {
     return new Configuration(
-        GlobalTable.EMPTY,
+        GlobalDefsKeywords.EMPTY,
         DaemonKeywords.EMPTY,
         List.of(),
         List.of(),

@@ -5,7 +5,11 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/** A machine that has nothing: parsing text from outside must reveal nothing about the real one. */
+/**
+ * A {@link ConfigEnvironment} without interfaces, users, files or variables. {@link
+ * ParsedServiceBlock} parses untrusted text with it, so that the diagnostics reveal nothing about
+ * the real host.
+ */
 final class EmptyEnvironment implements ConfigEnvironment {
   @Override
   public boolean interfaceExists(String name) {
@@ -38,8 +42,8 @@ final class EmptyEnvironment implements ConfigEnvironment {
   }
 
   @Override
-  public FileFacts file(Path path) {
-    return FileFacts.absent();
+  public FileSecurityFacts file(Path path) {
+    return FileSecurityFacts.absent();
   }
 
   @Override
@@ -53,7 +57,7 @@ final class EmptyEnvironment implements ConfigEnvironment {
   }
 
   @Override
-  public Optional<Integer> routeName(RouteDirectories directories, String kind, String name) {
+  public Optional<Integer> routeName(Iproute2Directories directories, String kind, String name) {
     return Optional.empty();
   }
 }

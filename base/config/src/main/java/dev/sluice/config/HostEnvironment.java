@@ -1,10 +1,10 @@
 package dev.sluice.config;
 
 import dev.sluice.config.model.check.ClientCertificate;
-import dev.sluice.config.pem.Identity;
-import dev.sluice.config.pem.SslProblem;
+import dev.sluice.config.pem.SslFileProblem;
+import dev.sluice.config.pem.TlsIdentity;
 import dev.sluice.linux.netlink.InterfaceAddress;
-import dev.sluice.linux.netlink.RouteNetlink;
+import dev.sluice.linux.netlink.RtnetlinkClient;
 import dev.sluice.linux.process.ScriptDefect;
 import dev.sluice.linux.process.ScriptEnvironment;
 import java.io.IOException;
@@ -31,9 +31,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The machine we run on. Small tables are read once per instance: one instance per load. */
+/**
+ * The {@link ConfigEnvironment} of the host on which this process runs. It reads the file system,
+ * /proc and netlink on the caller's thread. Interfaces, users and similar tables are cached for the
+ * life of the instance, so each load needs a new instance.
+ */
 final class HostEnvironment implements ConfigEnvironment {
-  private static final int MOST_OF_A_SCRIPT = 65_536;
+  private static final int MAX_SCRIPT_PREFIX_BYTES = 65_536;
 
   private final String configId;
   private final Map<String, Boolean> interfaces = new HashMap<>();
@@ -41,7 +45,7 @@ final class HostEnvironment implements ConfigEnvironment {
   private @Nullable Map<String, List<InetAddress>> addresses;
   private @Nullable Map<String, String> usersById;
   private @Nullable Set<String> groups;
-  private @Nullable List<OwnAddress> ownAddresses;
+  private @Nullable List<HostAddress> hostAddresses;
 
   HostEnvironment(@Nullable String configId) {
     this.configId = configId != null ? configId : shortHostName();
@@ -52,13 +56,16 @@ final class HostEnvironment implements ConfigEnvironment {
     return interfaces.computeIfAbsent(name, HostEnvironment::lookUpInterface);
   }
 
-  /** Asks for the devices of the calling thread's namespace: /sys may be another's. */
+  /**
+   * Looks for the device in the calling thread's network namespace. /sys is only the fallback,
+   * because it may show another namespace.
+   */
   private static boolean lookUpInterface(String name) {
     if (name.isEmpty() || name.indexOf('/') >= 0 || name.equals(".") || name.equals("..")) {
       return false;
     }
     try (var lines = Files.lines(Path.of("/proc/thread-self/net/dev"), StandardCharsets.UTF_8)) {
-      // /proc/net is that of the process's first thread, which stays where it was started.
+      // /proc/net would show the namespace of the process's first thread, which never switches.
       return lines.anyMatch(line -> line.strip().startsWith(name + ":"));
     } catch (IOException | java.io.UncheckedIOException e) {
       return Files.isDirectory(Path.of("/sys/class/net", name));
@@ -73,7 +80,10 @@ final class HostEnvironment implements ConfigEnvironment {
     return addresses.getOrDefault(interfaceName, List.of());
   }
 
-  /** All at once: each question to the kernel brings all addresses, and there may be thousands. */
+  /**
+   * Reads the IPv4 addresses of all interfaces at once, because each kernel query returns all
+   * addresses anyway, and there may be thousands.
+   */
   private static Map<String, List<InetAddress>> readAddresses() {
     try (var all = NetworkInterface.networkInterfaces()) {
       return all.collect(
@@ -82,28 +92,31 @@ final class HostEnvironment implements ConfigEnvironment {
               one -> one.inetAddresses().filter(Inet4Address.class::isInstance).toList(),
               (first, _) -> first));
     } catch (SocketException e) {
-      return Map.of(); // then nothing is said about them
+      return Map.of(); // no diagnostics about addresses then
     }
   }
 
-  /** By netlink: the JDK takes IPv6 addresses from the namespace of the process's first thread. */
+  /**
+   * Reads the addresses through netlink, because the JDK takes IPv6 addresses from the namespace of
+   * the process's first thread.
+   */
   @Override
-  public List<OwnAddress> ownAddresses() {
-    if (ownAddresses == null) {
-      try (RouteNetlink kernel = RouteNetlink.open()) {
+  public List<HostAddress> hostAddresses() {
+    if (hostAddresses == null) {
+      try (RtnetlinkClient kernel = RtnetlinkClient.open()) {
         Map<Integer, String> names = new HashMap<>();
         kernel.links().forEach(link -> names.put(link.index(), link.name()));
-        List<OwnAddress> found = new ArrayList<>();
-        for (InterfaceAddress own : kernel.addresses()) {
-          String name = names.get(own.ifindex());
-          if (name != null && own.usable() && !own.movable()) {
-            found.add(new OwnAddress(name, own.address(), own.prefixLength()));
+        List<HostAddress> found = new ArrayList<>();
+        for (InterfaceAddress entry : kernel.addresses()) {
+          String name = names.get(entry.ifindex());
+          if (name != null && entry.usable() && !entry.movable()) {
+            found.add(new HostAddress(name, entry.address(), entry.prefixLength()));
           }
         }
-        ownAddresses = List.copyOf(found);
+        hostAddresses = List.copyOf(found);
       }
     }
-    return ownAddresses;
+    return hostAddresses;
   }
 
   @Override
@@ -165,18 +178,18 @@ final class HostEnvironment implements ConfigEnvironment {
   }
 
   @Override
-  public FileFacts file(Path path) {
+  public FileSecurityFacts file(Path path) {
     try {
       if (!Files.exists(path)) {
-        return FileFacts.absent();
+        return FileSecurityFacts.absent();
       }
       boolean link = Files.isSymbolicLink(path);
       int mode = (Integer) Files.getAttribute(path, "unix:mode");
       boolean root = Integer.valueOf(0).equals(Files.getAttribute(path, "unix:uid"));
-      // A sticky world-writable directory protects the files in it; its own entry does not count.
+      // A sticky directory counts as safe even if world-writable: others cannot replace its files.
       boolean sticky = Files.isDirectory(path) && (mode & 01000) != 0;
       boolean others = !root || ((mode & 022) != 0 && !sticky);
-      return new FileFacts(
+      return new FileSecurityFacts(
           true,
           Files.isRegularFile(path),
           Files.isDirectory(path),
@@ -185,18 +198,18 @@ final class HostEnvironment implements ConfigEnvironment {
           root,
           others);
     } catch (IOException | UnsupportedOperationException | IllegalArgumentException e) {
-      return FileFacts.absent();
+      return FileSecurityFacts.absent();
     }
   }
 
   @Override
-  public String beginning(Path script) {
+  public String readScriptPrefix(Path script) {
     // Files of /proc have no size, and reading one may block.
     if (!Files.isRegularFile(script) || script.toFile().length() == 0) {
       return "";
     }
     try (var in = Files.newInputStream(script)) {
-      String text = new String(in.readNBytes(MOST_OF_A_SCRIPT), StandardCharsets.ISO_8859_1);
+      String text = new String(in.readNBytes(MAX_SCRIPT_PREFIX_BYTES), StandardCharsets.ISO_8859_1);
       return text.startsWith("#!") || text.indexOf(0) < 0 ? text : "";
     } catch (IOException e) {
       return "";
@@ -214,7 +227,7 @@ final class HostEnvironment implements ConfigEnvironment {
   }
 
   @Override
-  public Optional<Defect> defect(String program) {
+  public Optional<Defect> findDefect(String program) {
     return ScriptDefect.find(program, ScriptEnvironment.inherited().get("PATH"))
         .map(found -> new Defect(found.cause(), found.remedy()));
   }
@@ -229,22 +242,22 @@ final class HostEnvironment implements ConfigEnvironment {
   }
 
   @Override
-  public List<SslProblem> problems(ClientCertificate ssl) {
-    return SslProblem.of(ssl, Instant.now());
+  public List<SslFileProblem> findSslProblems(ClientCertificate ssl) {
+    return SslFileProblem.of(ssl, Instant.now());
   }
 
   @Override
   public Optional<String> identityFault(String certificate, @Nullable String key) {
-    return Identity.fault(certificate, key);
+    return TlsIdentity.fault(certificate, key);
   }
 
   @Override
-  public PortRange fullNatPorts() {
-    return PortRange.here();
+  public FullNatPortRange fullNatPorts() {
+    return FullNatPortRange.ofThisNamespace();
   }
 
   @Override
-  public boolean isOwn(InetAddress address) {
+  public boolean isHostAddress(InetAddress address) {
     try {
       return NetworkInterface.getByInetAddress(address) != null;
     } catch (SocketException e) {
@@ -273,10 +286,10 @@ final class HostEnvironment implements ConfigEnvironment {
   }
 
   @Override
-  public Optional<Integer> routeName(RouteDirectories directories, String kind, String name) {
+  public Optional<Integer> routeName(Iproute2Directories directories, String kind, String name) {
     return Optional.ofNullable(
         routeNames
-            .computeIfAbsent(directories.places(kind), HostEnvironment::readRouteNames)
+            .computeIfAbsent(directories.candidatePaths(kind), HostEnvironment::readRouteNames)
             .get(name));
   }
 
@@ -285,21 +298,21 @@ final class HostEnvironment implements ConfigEnvironment {
     if (!interfaceExists(name)) {
       return Optional.empty();
     }
-    try (RouteNetlink kernel = RouteNetlink.open()) {
+    try (RtnetlinkClient kernel = RtnetlinkClient.open()) {
       return kernel.link(name).map(link -> link.vrfTable()).filter(table -> table != 0);
     }
   }
 
-  private static Map<String, Integer> readRouteNames(List<Path> places) {
+  private static Map<String, Integer> readRouteNames(List<Path> files) {
     Map<String, Integer> names = new HashMap<>();
-    for (Path file : places.stream().flatMap(HostEnvironment::withDropIns).toList()) {
+    for (Path file : files.stream().flatMap(HostEnvironment::withDropIns).toList()) {
       for (String line : read(file)) {
         String[] fields = line.strip().split("\\s+", 3);
         if (fields.length >= 2 && !fields[0].startsWith("#")) {
           try {
             names.putIfAbsent(fields[1], Integer.decode(fields[0]));
           } catch (NumberFormatException e) {
-            // Not a line of ours: the file may hold anything.
+            // Lines that do not begin with a number are ignored.
           }
         }
       }
@@ -307,7 +320,7 @@ final class HostEnvironment implements ConfigEnvironment {
     return names;
   }
 
-  /** A file, and those that add to it: {@code rt_tables.d/*.conf}. */
+  /** Returns a file followed by its drop-in files, such as {@code rt_tables.d/*.conf}. */
   private static Stream<Path> withDropIns(Path file) {
     List<Path> more = new ArrayList<>();
     try (var found = Files.newDirectoryStream(Path.of(file + ".d"), "[!.]*.conf")) {

@@ -1,6 +1,6 @@
 package dev.sluice.config;
 
-import dev.sluice.linux.process.ProgramOutput;
+import dev.sluice.linux.process.HostToolRunner;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -10,7 +10,12 @@ import java.nio.file.Path;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Whether sluice stands in for keepalived: by the package sluice-compat, or by its name alone. */
+/**
+ * Detects whether sluice runs as a drop-in replacement for keepalived, either through the package
+ * sluice-compat or because it was started under the name keepalived. It also determines which
+ * second configuration file the daemon must read in that case. The static state describes the whole
+ * process and may be read from any thread.
+ */
 public final class KeepalivedCompat {
   /** The name of the process. */
   public static final String NAME = "keepalived";
@@ -27,7 +32,7 @@ public final class KeepalivedCompat {
   private static final String SERVICE_CONFIG = "SLUICE_SERVICE_CONFIG";
 
   private static volatile boolean named;
-  private static volatile @Nullable Path started;
+  private static volatile @Nullable Path configFile;
 
   private KeepalivedCompat() {}
 
@@ -41,9 +46,12 @@ public final class KeepalivedCompat {
     return System.getenv(SERVICE_CONFIG) != null;
   }
 
-  /** keepalived.service is inactive until something is configured; then it must be stoppable. */
+  /**
+   * Activates keepalived.service. The unit is inactive until something is configured, and must then
+   * be active so that it can be stopped.
+   */
   public static void activateUnit() {
-    var _ = ProgramOutput.lines(PACKAGE.resolve("service").toString(), "activate");
+    var _ = HostToolRunner.lines(PACKAGE.resolve("service").toString(), "activate");
   }
 
   /** Declares that this process reads files for a daemon that is started as keepalived. */
@@ -51,14 +59,17 @@ public final class KeepalivedCompat {
     named = startedAsKeepalived;
   }
 
-  /** What {@link #assumeName} has declared. */
+  /** Returns whether the daemon is started as keepalived, as declared by {@link #assumeName}. */
   public static boolean hasName() {
     return named;
   }
 
-  /** Declares the file of this daemon, which DAEMON_ARGS may have put in place of the service's. */
-  public static void startsWith(@Nullable Path file) {
-    started = file;
+  /**
+   * Records the daemon's configuration file, which differs from the service's default if
+   * DAEMON_ARGS names another file.
+   */
+  public static void setConfigFile(@Nullable Path file) {
+    configFile = file;
   }
 
   /** See {@link ConfigEnvironment#companionOf}. */
@@ -67,7 +78,7 @@ public final class KeepalivedCompat {
       return Optional.of(KEEPALIVED_CONF);
     }
     return Optional.ofNullable(System.getenv(SERVICE_CONFIG))
-        .filter(_ -> file.equals(String.valueOf(started)))
+        .filter(_ -> file.equals(String.valueOf(configFile)))
         .map(Path::of);
   }
 

@@ -1,12 +1,12 @@
 package dev.sluice.config;
 
 import dev.sluice.config.model.script.Secrecy;
-import dev.sluice.config.read.Language;
-import dev.sluice.config.read.track.ProgramBuilder;
-import dev.sluice.config.table.Block;
+import dev.sluice.config.read.ConfigLanguage;
+import dev.sluice.config.read.track.TrackProgramBuilder;
 import dev.sluice.config.table.Keyword;
+import dev.sluice.config.table.KeywordTable;
 import dev.sluice.config.table.ValueType;
-import dev.sluice.linux.Suggestion;
+import dev.sluice.linux.SpellingSuggestions;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -16,8 +16,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The documentation of every keyword, from the tables that the parser uses: for {@code check
- * --explain}, the manual's page on the configuration, and editors.
+ * Generates the documentation of every keyword from the parser's keyword tables: the text of {@code
+ * check --explain}, the manual's configuration reference, and completion data for editors.
  */
 public final class KeywordDocs {
   private KeywordDocs() {}
@@ -25,21 +25,21 @@ public final class KeywordDocs {
   /** Whether the daemon does what a keyword says. */
   public enum Status {
     /** It does. */
-    IN_FORCE,
+    IMPLEMENTED,
     /** It is accepted and has no effect. */
     NO_EFFECT
   }
 
   /**
-   * One keyword.
+   * The documentation of one keyword.
    *
-   * @param path the blocks it stands in, outermost first; empty at the top level
-   * @param syntax how its parameters are written; empty for a flag
-   * @param standard what holds without it; empty: nothing
-   * @param since the keepalived version that knows it first; empty: 2.2.7 or older
-   * @param deprecation what to write instead; empty: it may be used
-   * @param words fixed words that may follow
-   * @param secrecy the part of its value that no output shows
+   * @param path the enclosing blocks, outermost first; empty at the top level
+   * @param syntax the syntax of the parameters; empty for a flag
+   * @param defaultText the default value; empty if there is none
+   * @param since the keepalived version that introduced the keyword; empty for 2.2.7 or older
+   * @param deprecation what to write instead; empty if the keyword is not deprecated
+   * @param choices the fixed values that may follow the keyword
+   * @param secrecy the part of the value that is masked in all output
    */
   public record Entry(
       List<String> path,
@@ -47,23 +47,23 @@ public final class KeywordDocs {
       List<String> aliases,
       List<String> oldNames,
       String syntax,
-      String standard,
+      String defaultText,
       String since,
       String meaning,
       String deprecation,
       Status status,
       boolean opensBlock,
-      List<String> words,
+      List<String> choices,
       Secrecy secrecy) {
     public Entry {
       path = List.copyOf(path);
       aliases = List.copyOf(aliases);
       oldNames = List.copyOf(oldNames);
-      words = List.copyOf(words);
+      choices = List.copyOf(choices);
     }
 
     /** The block around a keyword, as people read it: {@code vrrp_instance > authentication}. */
-    public String place() {
+    public String blockPath() {
       return path.isEmpty() ? "top level" : String.join(" > ", path);
     }
   }
@@ -71,19 +71,19 @@ public final class KeywordDocs {
   /** Every keyword, block by block. */
   public static List<Entry> all() {
     List<Entry> entries = new ArrayList<>();
-    collect(Language.root(), List.of(), entries);
+    collect(ConfigLanguage.root(), List.of(), entries);
     return entries;
   }
 
-  private static void collect(Block<?> block, List<String> path, List<Entry> into) {
+  private static void collect(KeywordTable<?> block, List<String> path, List<Entry> into) {
     for (Keyword<?> row : block.rows()) {
       if (!row.dialect().isEmpty()) {
         continue;
       }
       into.add(entry(row, path));
-      Block<?> inner = row.block();
+      KeywordTable<?> inner = row.block();
       // The checks of a program are those of a real server, and are listed there.
-      if (inner != null && path.size() < 6 && !path.contains(ProgramBuilder.KEYWORD)) {
+      if (inner != null && path.size() < 6 && !path.contains(TrackProgramBuilder.KEYWORD)) {
         List<String> deeper = new ArrayList<>(path);
         deeper.add(row.name());
         collect(inner, deeper, into);
@@ -99,20 +99,23 @@ public final class KeywordDocs {
         row.aliases(),
         row.deprecatedNames(),
         row.syntax(),
-        row.standard(),
+        row.defaultText(),
         row.since(),
         row.meaning(),
         row.deprecation(),
-        switch (row.built()) {
-          case YES -> Status.IN_FORCE;
+        switch (row.support()) {
+          case YES -> Status.IMPLEMENTED;
           case NO_EFFECT -> Status.NO_EFFECT;
         },
         row.isBlock(),
-        type == null ? List.of() : type.words(),
+        type == null ? List.of() : type.choices(),
         row.secrecy());
   }
 
-  /** Every place where a keyword may stand; empty when it is not known. */
+  /**
+   * Returns one entry for each block in which the keyword is valid, or an empty list for an unknown
+   * keyword.
+   */
   public static List<Entry> find(String keyword) {
     return all().stream()
         .filter(e ->
@@ -122,23 +125,23 @@ public final class KeywordDocs {
         .toList();
   }
 
-  /** The known keyword nearest to a word; empty when none is near. */
+  /** Returns the keyword whose spelling is closest to a word, or empty if none is close. */
   public static java.util.Optional<String> nearest(String word) {
     Set<String> names = new LinkedHashSet<>();
     all().forEach(e -> names.add(e.keyword()));
-    return Suggestion.inFile(word, names);
+    return SpellingSuggestions.forConfigKeyword(word, names);
   }
 
-  /** A keyword in words, several lines. */
+  /** Formats an entry as the multi-line text of {@code check --explain}. */
   public static String explain(Entry entry) {
     StringBuilder out = new StringBuilder();
     out.append(entry.keyword());
     if (!entry.syntax().isEmpty()) {
       out.append(' ').append(entry.syntax());
     }
-    out.append("\n  in:       ").append(entry.place());
+    out.append("\n  in:       ").append(entry.blockPath());
     out.append("\n  meaning:  ").append(entry.meaning());
-    line(out, "default", entry.standard());
+    line(out, "default", entry.defaultText());
     line(out, "also", String.join(", ", entry.aliases()));
     line(out, "old name", String.join(", ", entry.oldNames()));
     if (entry.since().equals("sluice")) {
@@ -154,7 +157,7 @@ public final class KeywordDocs {
 
   private static String note(Entry entry) {
     return switch (entry.status()) {
-      case IN_FORCE -> "";
+      case IMPLEMENTED -> "";
       case NO_EFFECT -> "accepted, without effect";
     };
   }
@@ -171,10 +174,10 @@ public final class KeywordDocs {
 
   /** The manual's page: a table per block, in Markdown. */
   public static String markdown() {
-    Map<String, List<Entry>> byPlace = new LinkedHashMap<>();
+    Map<String, List<Entry>> byBlock = new LinkedHashMap<>();
     all()
         .forEach(
-            entry -> byPlace.computeIfAbsent(entry.place(), _ -> new ArrayList<>()).add(entry));
+            entry -> byBlock.computeIfAbsent(entry.blockPath(), _ -> new ArrayList<>()).add(entry));
     StringBuilder out = new StringBuilder();
     out.append(
         """
@@ -192,9 +195,9 @@ public final class KeywordDocs {
         reported but accepted, except for `priority`, `advert_int` and `virtual_router_id`. Text is
         kept byte for byte, whatever its encoding.
         """);
-    var common = new CommonCheckKeywords(byPlace.values(), KeywordDocs::row);
+    var common = new CommonCheckKeywords(byBlock.values(), KeywordDocs::row);
     boolean commonListed = false;
-    for (List<Entry> block : byPlace.values()) {
+    for (List<Entry> block : byBlock.values()) {
       List<String> rows = new ArrayList<>(block.stream().map(KeywordDocs::row).toList());
       String introduction = "";
       if (CommonCheckKeywords.inCheck(block)) {
@@ -207,9 +210,9 @@ public final class KeywordDocs {
           commonListed = true;
         }
         rows.removeAll(common.rows());
-        introduction = common.takenBy(block);
+        introduction = common.describeAcceptedBy(block);
       }
-      section(out, block.getFirst().place(), introduction, rows);
+      section(out, block.getFirst().blockPath(), introduction, rows);
     }
     return out.toString();
   }
@@ -236,10 +239,10 @@ public final class KeywordDocs {
       out.append(" (old: `").append(old).append("`)");
     }
     switch (entry.status()) {
-      case IN_FORCE -> {}
+      case IMPLEMENTED -> {}
       case NO_EFFECT -> out.append(" —");
     }
-    out.append(" | ").append(cell(entry.syntax())).append(" | ").append(cell(entry.standard()));
+    out.append(" | ").append(cell(entry.syntax())).append(" | ").append(cell(entry.defaultText()));
     out.append(" | ").append(cell(entry.meaning()));
     if (entry.secrecy() != Secrecy.NONE) {
       out.append(" Secret: ").append(entry.secrecy().part()).append('.');
@@ -264,7 +267,12 @@ public final class KeywordDocs {
         all().stream()
             .map(e ->
                 new Completion(
-                    e.place(), e.keyword(), e.syntax(), e.words(), e.opensBlock(), e.meaning()))
+                    e.blockPath(),
+                    e.keyword(),
+                    e.syntax(),
+                    e.choices(),
+                    e.opensBlock(),
+                    e.meaning()))
             .toList());
   }
 

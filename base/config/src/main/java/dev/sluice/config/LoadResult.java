@@ -11,20 +11,23 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The result of reading a configuration.
+ * The result of parsing a configuration: the model, the diagnostics and the source positions. The
+ * constants are the diagnostic codes and texts that other modules match on.
  *
- * @param configuration what would run; usable whenever {@link LoadVerdict#startable()}
- * @param diagnostics in the order of the text, then what concerns the whole
- * @param verdict keepalived's judgement
- * @param positions where the named blocks stand
- * @param onIpvs further complaints where the kernel's IPVS forwards: see {@link #forIpvs}
+ * @param configuration the parsed configuration, which is usable if {@link LoadVerdict#startable()}
+ * @param diagnostics the diagnostics in the order of the text, followed by those about the whole
+ *     configuration
+ * @param verdict how keepalived would rate the file
+ * @param positions the locations of the named blocks
+ * @param onIpvs additional diagnostics that apply only if the kernel's IPVS is the data plane; see
+ *     {@link #forIpvs}
  * @param text the lines that were read
  */
 public record LoadResult(
     Configuration configuration,
     List<Diagnostic> diagnostics,
     LoadVerdict verdict,
-    Positions positions,
+    BlockPositions positions,
     List<Diagnostic> onIpvs,
     ConfigText text) {
   /** The code of a service that the kernel's IPVS cannot serve. */
@@ -45,21 +48,21 @@ public record LoadResult(
   /** The code of a second block of the same service. */
   public static final String DUPLICATE_SERVICE = "duplicate-service";
 
-  /** The code of a line that has no effect there. */
+  /** The code of a line that has no effect with the IPVS data plane. */
   public static final String IGNORED_BY_IPVS = "ipvs-ignored";
 
-  /** The consequence of {@code no_accept} there. */
+  /** The consequence of {@code no_accept} with the IPVS data plane. */
   public static final String DROPPED_BEFORE_IPVS =
       "the firewall drops its clients' packets before the kernel's IPVS gets them";
 
-  /** The consequence of {@code match} there. */
+  /** The consequence of {@code match} with the IPVS data plane. */
   public static final String UNMARKED_FOR_IPVS =
       "the service gets only the packets that the firewall marks";
 
   /** The code of a track script or check that stays configured, and fails each time. */
   public static final String DEFECTIVE_SCRIPT = "script-defective";
 
-  /** The same of a script that an event starts. */
+  /** The code of a notify script that stays configured, and fails each time. */
   public static final String DEFECTIVE_NOTIFY_SCRIPT = "notify-script-defective";
 
   /** The code of a pattern that does not compile: its check fails each time. */
@@ -80,8 +83,8 @@ public record LoadResult(
           "no-such-user");
 
   /**
-   * Errors by which all that the file has runs nevertheless: a value is corrected, the same stands
-   * there twice, or what is missing is looked for again.
+   * The codes of errors that do not drop anything from the configuration: a value is corrected, an
+   * item is a duplicate, or a missing item is looked up again later.
    */
   private static final Set<String> NOTHING_LOST =
       Set.of(
@@ -112,8 +115,8 @@ public record LoadResult(
           "weight-ignored");
 
   /**
-   * Errors by which something that the file has does not run; those of {@link #scriptsNotRun()}
-   * stand there.
+   * Returns the errors that keep a part of the file from running, except those that {@link
+   * #scriptsNotRun()} returns.
    */
   public List<Diagnostic> losses() {
     return diagnostics.stream()
@@ -122,8 +125,11 @@ public record LoadResult(
         .toList();
   }
 
-  /** The first reason why the kernel's IPVS would leave a service's clients unserved. */
-  public Optional<Diagnostic> beyondIpvs() {
+  /**
+   * Returns the first diagnostic which says that the kernel's IPVS would leave a service's clients
+   * unserved.
+   */
+  public Optional<Diagnostic> firstIpvsLimitation() {
     return Stream.concat(diagnostics.stream(), onIpvs.stream())
         .filter(d ->
             d.code().equals(UNSERVED_BY_IPVS)
@@ -132,7 +138,10 @@ public record LoadResult(
         .findFirst();
   }
 
-  /** Complaints about scripts that the file has and nobody runs. */
+  /**
+   * Returns the diagnostics about configured scripts that will not be run, because they are
+   * missing, unsafe or have no valid user.
+   */
   public List<Diagnostic> scriptsNotRun() {
     return diagnostics.stream().filter(d -> SCRIPT_NOT_RUN.contains(d.code())).toList();
   }
@@ -149,18 +158,19 @@ public record LoadResult(
     onIpvs = List.copyOf(onIpvs);
   }
 
-  /** Without further complaints, and without a text. */
+  /** Creates a result without IPVS diagnostics and without the configuration's text. */
   public LoadResult(
       Configuration configuration,
       List<Diagnostic> diagnostics,
       LoadVerdict verdict,
-      Positions positions) {
+      BlockPositions positions) {
     this(configuration, diagnostics, verdict, positions, List.of(), ConfigText.none());
   }
 
   /**
-   * The result for a director that forwards by the kernel's IPVS: with what that cannot do among
-   * the diagnostics. A service that is not served makes the exit status 5.
+   * Returns this result for a director that forwards with the kernel's IPVS. The IPVS diagnostics
+   * are appended to the others, and a service that IPVS cannot serve turns the exit status 0 into
+   * 5.
    */
   public LoadResult forIpvs() {
     boolean unserved = onIpvs.stream().anyMatch(d -> d.code().equals(UNSERVED_BY_IPVS));
@@ -178,7 +188,10 @@ public record LoadResult(
     return "virtual_server " + service + " is defined twice";
   }
 
-  /** Selects the services that have several blocks in this file, but not in an earlier one. */
+  /**
+   * Returns a predicate that matches the services which are defined twice in this file, but were
+   * not in the earlier one.
+   */
   public Predicate<VirtualServer.Key> duplicatedSince(LoadResult earlier) {
     Set<String> messages = duplicateMessages();
     messages.removeAll(earlier.duplicateMessages());

@@ -11,11 +11,12 @@ import java.util.List;
  */
 public record LoadVerdict(int exitStatus, boolean startable) {
 
-  /** No message at all. */
+  /** The result for a valid file. */
   public static final LoadVerdict CLEAN = new LoadVerdict(0, true);
 
   /**
-   * The exit status when warnings count as errors, too: 5 where a clean file has a warning of ours.
+   * Returns the exit status when warnings count as errors: 5 for an otherwise valid file with a
+   * warning.
    */
   public int strictExitStatus(List<Diagnostic> diagnostics) {
     if (exitStatus != 0) {

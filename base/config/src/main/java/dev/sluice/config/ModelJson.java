@@ -13,8 +13,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records as JSON: a configuration model, diagnostics, keyword data. Components keep their order;
- * null components are left out; durations are seconds, addresses text; passwords are masked.
+ * Serializes records to JSON by reflection: a configuration model, diagnostics or keyword data.
+ * Components keep their order, and null components are omitted. Durations are written as seconds
+ * and addresses as text, and passwords are masked.
  */
 public final class ModelJson {
   private static final Set<String> SECRET = Set.of("password", "material");

@@ -1,7 +1,7 @@
 package dev.sluice.config;
 
 import dev.sluice.config.model.script.Secrecy;
-import dev.sluice.linux.Suggestion;
+import dev.sluice.linux.SpellingSuggestions;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Locale;
@@ -11,18 +11,22 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * What the keyword tables declare secret, by the keyword's name: for outputs that show a value. A
- * name that is secret in one block is treated as secret in all.
+ * Looks up by a keyword's name which part of its value is secret, so that output can mask that
+ * part. The data comes from the keyword tables. A name that is secret in one block is treated as
+ * secret in all blocks.
  */
 public final class SecretKeywords {
   private static final Map<String, Secrecy> SECRET = new TreeMap<>();
   private static final Set<String> KNOWN = new HashSet<>();
 
-  /** Keywords and their beginnings, as parts of an unknown word: {@code redis_pass}. */
+  /**
+   * Maps secret keywords and their prefixes to their secrecy. The parts of an unknown word, such as
+   * {@code redis_pass}, are looked up here.
+   */
   private static final Map<String, Secrecy> BY_PART = new HashMap<>();
 
   /** The shortest beginning of a keyword that is taken for its abbreviation. */
-  private static final int ABBREVIATION = 4;
+  private static final int MIN_ABBREVIATION_CHARS = 4;
 
   static {
     for (KeywordDocs.Entry entry : KeywordDocs.all()) {
@@ -33,7 +37,7 @@ public final class SecretKeywords {
     SECRET.forEach((name, secrecy) -> {
       // Names of trackers often contain 'script' or 'notify', and are followed by no secret.
       if (secrecy != Secrecy.ARGUMENTS && name.indexOf('_') < 0) {
-        for (int n = Math.min(ABBREVIATION, name.length()); n <= name.length(); n++) {
+        for (int n = Math.min(MIN_ABBREVIATION_CHARS, name.length()); n <= name.length(); n++) {
           BY_PART.put(name.substring(0, n), secrecy);
         }
       }
@@ -62,19 +66,19 @@ public final class SecretKeywords {
   }
 
   /** Like {@link #of}, also for a misspelt keyword: {@code pasword}, {@code http_header}. */
-  public static Secrecy ofMisspelt(String word) {
+  public static Secrecy ofMisspelled(String word) {
     if (KNOWN.contains(word)) {
       return of(word);
     }
     String lower = word.toLowerCase(Locale.ROOT);
-    Optional<String> near = Suggestion.inFile(lower, SECRET.keySet());
+    Optional<String> near = SpellingSuggestions.forConfigKeyword(lower, SECRET.keySet());
     if (near.isPresent()) {
       return of(near.get());
     }
     Secrecy found = Secrecy.NONE;
     for (String part : lower.replace('-', '_').split("_", -1)) {
       Secrecy secrecy = BY_PART.get(part);
-      // In 'proxy_password', the second part says more than the first.
+      // In 'proxy_password', 'password' overrides 'proxy', which masks only a URL's credentials.
       if (secrecy != null && (found == Secrecy.NONE || found == Secrecy.URL_WITH_CREDENTIALS)) {
         found = secrecy;
       }

@@ -1,11 +1,11 @@
 package dev.sluice.config;
 
 /**
- * A place in a configuration file.
+ * A location in a configuration file.
  *
- * @param line from 1
- * @param column from 1, in characters
- * @param length of the offending text, at least 1
+ * @param line the line number, starting at 1
+ * @param column the column in characters, starting at 1
+ * @param length the length of the offending text, at least 1
  */
 public record SourcePosition(String file, int line, int column, int length) {
   @Override

@@ -6,15 +6,17 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The machine that a file was written for, as far as {@code here} can stand in for it. Every
- * interface exists, and no address is known.
+ * A {@link ConfigEnvironment} for checking a file that was written for another host. Every
+ * interface is assumed to exist, and no address is known. Other queries are delegated to {@code
+ * here}.
  *
- * @param isRemote users and files are assumed to exist, too, because only that machine can tell
+ * @param isRemote whether users and files are assumed to exist too, because only the other host
+ *     could verify them
  */
 record StandInEnvironment(
     ConfigEnvironment here, String configId, String currentUser, boolean isRemote)
     implements ConfigEnvironment {
-  /** Of a VRF that only the other machine has. */
+  /** The routing table that is assumed for a VRF that exists only on the other host. */
   private static final int ASSUMED_TABLE = 1;
 
   @Override
@@ -38,8 +40,8 @@ record StandInEnvironment(
   }
 
   @Override
-  public FileFacts file(Path path) {
-    return isRemote ? FileFacts.safeExecutable() : here.file(path);
+  public FileSecurityFacts file(Path path) {
+    return isRemote ? FileSecurityFacts.safeExecutable() : here.file(path);
   }
 
   @Override
@@ -53,7 +55,7 @@ record StandInEnvironment(
   }
 
   @Override
-  public Optional<Integer> routeName(RouteDirectories directories, String kind, String name) {
+  public Optional<Integer> routeName(Iproute2Directories directories, String kind, String name) {
     return here.routeName(directories, kind, name);
   }
 

@@ -63,7 +63,7 @@ final class AgentCheckTest {
     assertThat(agent.connection().through()).isNull();
     assertThat(agent.pace().alpha()).isFalse();
     assertThat(agent.pace().rhythm()).isNull();
-    assertThat(server.like(InetAddress.ofLiteral("192.0.2.3"), 80).checkers())
+    assertThat(server.copyForAddress(InetAddress.ofLiteral("192.0.2.3"), 80).checkers())
         .extracting(Checker::reporter)
         .containsExactly("AGENT_CHECK 192.0.2.3:5555");
   }

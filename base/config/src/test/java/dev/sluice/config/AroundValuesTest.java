@@ -8,7 +8,7 @@ import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.config.model.service.VirtualServerGroup;
 import dev.sluice.config.model.vrrp.Authentication;
 import dev.sluice.config.model.vrrp.VrrpInstance;
-import dev.sluice.linux.ByteText;
+import dev.sluice.linux.LosslessUtf8;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
@@ -294,7 +294,7 @@ final class AroundValuesTest {
         .isInstanceOfSatisfying(
             Authentication.Pass.class,
             pass ->
-                assertThat(ByteText.bytes(pass.password()))
+                assertThat(LosslessUtf8.bytes(pass.password()))
                     .isEqualTo(java.util.Arrays.copyOf(expected, Math.min(8, expected.length))));
   }
 

@@ -212,7 +212,7 @@ final class ClusterTest {
   }
 
   @Test
-  void aMachineMustBeExactlyOneDirector() {
+  void aHostMustBeExactlyOneDirector() {
     assertRefused(load(FILE, "192.0.2.13"), LoadResult.NO_DIRECTOR);
     assertRefused(load(FILE, "192.0.2.11", "192.0.2.12"), "several-directors");
     assertRefused(
@@ -280,7 +280,7 @@ final class ClusterTest {
   }
 
   @Test
-  void anyMachineCanReadTheFileAsADirector() {
+  void anyHostCanReadTheFileAsADirector() {
     LoadResult loaded = ConfigLoader.parse("x", FILE, ConfigEnvironment.ofDirector("lb2"));
     assertThat(loaded.diagnostics()).isEmpty();
     assertThat(loaded.configuration().directorName()).contains("lb2");

@@ -146,8 +146,8 @@ final class ConfigLoaderTest {
   }
 
   @Test
-  void thisMachineAnswers() {
-    ConfigEnvironment machine = ConfigEnvironment.ofThisMachine("id");
+  void thisHostAnswers() {
+    ConfigEnvironment machine = ConfigEnvironment.ofThisHost("id");
     assertThat(machine.interfaceExists("lo")).isTrue();
     assertThat(machine.interfaceExists("no-such-if")).isFalse();
     assertThat(machine.userExists("root")).isTrue();
@@ -191,7 +191,7 @@ final class ConfigLoaderTest {
   }
 
   @Test
-  void aMisspeltMethodIsToldWithTheOneInForce() {
+  void aMisspelledMethodIsReportedWithTheActiveOne() {
     String text =
         """
         virtual_server 192.0.2.10 80 {

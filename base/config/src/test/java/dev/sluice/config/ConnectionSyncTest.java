@@ -96,7 +96,7 @@ final class ConnectionSyncTest {
   }
 
   @Test
-  void nobodyToTellIsAWarning() {
+  void havingNoPeersIsAWarning() {
     LoadResult result = load("connection_sync {\nkey " + KEY + "\n}\n");
     assertThat(codes(result)).containsExactly("no-sync-peer");
     assertThat(result.verdict().exitStatus()).isZero();
@@ -104,7 +104,7 @@ final class ConnectionSyncTest {
 
   /** One file may serve all directors: with another peer our own address does no harm. */
   @Test
-  void nobodyButThisMachineIsAWarning() {
+  void nobodyButThisHostIsAWarning() {
     machine.addresses.put("eth0", List.of(ip("192.0.2.10")));
     String own = "connection_sync {\nkey " + KEY + "\npeer 192.0.2.10\n}\n";
     assertThat(load(own).diagnostics())

@@ -181,12 +181,12 @@ final class DisabledScriptTest {
   private static LoadResult parse(String text) {
     FakeEnvironment machine = new FakeEnvironment();
     machine.script("/opt/check").script("/usr/bin/true");
-    machine.files.put(Path.of("/opt"), FileFacts.safeDirectory());
-    machine.files.put(Path.of("/opt/folder"), FileFacts.safeDirectory());
+    machine.files.put(Path.of("/opt"), FileSecurityFacts.safeDirectory());
+    machine.files.put(Path.of("/opt/folder"), FileSecurityFacts.safeDirectory());
     machine.files.put(
-        Path.of("/opt/plain"), new FileFacts(true, true, false, false, false, true, false));
+        Path.of("/opt/plain"), new FileSecurityFacts(true, true, false, false, false, true, false));
     machine.files.put(
-        Path.of("/opt/open"), new FileFacts(true, true, false, true, false, true, true));
+        Path.of("/opt/open"), new FileSecurityFacts(true, true, false, true, false, true, true));
     return ConfigLoader.parse("x", text, machine);
   }
 

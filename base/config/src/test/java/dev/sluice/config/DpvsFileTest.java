@@ -112,8 +112,8 @@ final class DpvsFileTest {
     var tuned =
         new FakeEnvironment() {
           @Override
-          public PortRange fullNatPorts() {
-            return PortRange.of("1024\t65000");
+          public FullNatPortRange fullNatPorts() {
+            return FullNatPortRange.of("1024\t65000");
           }
         };
     LoadResult result =

@@ -22,7 +22,7 @@ class EditedFileTest {
   }
 
   private static ConfigFile.Reading read(ConfigFile file) {
-    LoadResult _ = file.read(ConfigEnvironment.ofThisMachine());
+    LoadResult _ = file.read(ConfigEnvironment.ofThisHost());
     return file.lastReading();
   }
 
@@ -30,15 +30,15 @@ class EditedFileTest {
   void contentsCountAndTimesDoNot(@TempDir Path folder) throws IOException {
     Path main = write(folder.resolve("sluice.conf"), TEXT);
     ConfigFile.Reading reading = read(new ConfigFile(main));
-    assertThat(reading.edited()).isEmpty();
+    assertThat(reading.editedFiles()).isEmpty();
 
     write(main, TEXT);
-    assertThat(reading.edited()).isEmpty();
+    assertThat(reading.editedFiles()).isEmpty();
     write(main, "include *.old\n");
-    assertThat(reading.edited()).containsExactly(main);
-    assertThat(reading.edited()).containsExactly(main);
+    assertThat(reading.editedFiles()).containsExactly(main);
+    assertThat(reading.editedFiles()).containsExactly(main);
     write(main, TEXT);
-    assertThat(reading.edited()).isEmpty();
+    assertThat(reading.editedFiles()).isEmpty();
   }
 
   @Test
@@ -53,7 +53,7 @@ class EditedFileTest {
     write(folder.resolve("c.txt"), "# not included\n");
     Path added = write(folder.resolve("c.inc"), "# c\n");
 
-    assertThat(reading.edited()).containsExactly(changed, gone, added);
-    assertThat(read(file).edited()).isEmpty();
+    assertThat(reading.editedFiles()).containsExactly(changed, gone, added);
+    assertThat(read(file).editedFiles()).isEmpty();
   }
 }

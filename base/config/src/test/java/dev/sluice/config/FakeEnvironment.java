@@ -15,14 +15,14 @@ public class FakeEnvironment implements ConfigEnvironment {
   final Set<String> users = new HashSet<>(List.of("root", "nobody"));
   final Set<String> groups = new HashSet<>(List.of("root", "nogroup"));
   final Map<String, String> variables = new HashMap<>();
-  final Map<Path, FileFacts> files = new HashMap<>();
+  final Map<Path, FileSecurityFacts> files = new HashMap<>();
   final Map<String, List<InetAddress>> addresses = new HashMap<>();
   String configId = "director";
 
   public FakeEnvironment() {}
 
   public FakeEnvironment script(String path) {
-    files.put(Path.of(path), FileFacts.safeExecutable());
+    files.put(Path.of(path), FileSecurityFacts.safeExecutable());
     return this;
   }
 
@@ -37,15 +37,15 @@ public class FakeEnvironment implements ConfigEnvironment {
   }
 
   @Override
-  public List<OwnAddress> ownAddresses() {
+  public List<HostAddress> hostAddresses() {
     return addresses.entrySet().stream()
         .flatMap(
-            link -> link.getValue().stream().map(own -> new OwnAddress(link.getKey(), own, 24)))
+            link -> link.getValue().stream().map(own -> new HostAddress(link.getKey(), own, 24)))
         .toList();
   }
 
   @Override
-  public boolean isOwn(InetAddress address) {
+  public boolean isHostAddress(InetAddress address) {
     return addresses.values().stream().anyMatch(own -> own.contains(address));
   }
 
@@ -75,8 +75,8 @@ public class FakeEnvironment implements ConfigEnvironment {
   }
 
   @Override
-  public FileFacts file(Path path) {
-    return files.getOrDefault(path, FileFacts.absent());
+  public FileSecurityFacts file(Path path) {
+    return files.getOrDefault(path, FileSecurityFacts.absent());
   }
 
   @Override
@@ -92,7 +92,7 @@ public class FakeEnvironment implements ConfigEnvironment {
   }
 
   @Override
-  public Optional<Integer> routeName(RouteDirectories directories, String kind, String name) {
+  public Optional<Integer> routeName(Iproute2Directories directories, String kind, String name) {
     return kind.equals("rt_tables") && name.equals("main") ? Optional.of(254) : Optional.empty();
   }
 }

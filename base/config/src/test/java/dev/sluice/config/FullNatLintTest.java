@@ -121,7 +121,7 @@ final class FullNatLintTest {
     FakeEnvironment machine =
         new FakeEnvironment() {
           @Override
-          public String beginning(Path script) {
+          public String readScriptPrefix(Path script) {
             return """
             #!/bin/sh
             # iptables -j SNAT was here

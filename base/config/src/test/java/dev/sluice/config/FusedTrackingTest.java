@@ -30,7 +30,7 @@ class FusedTrackingTest {
         }
         """
             .formatted(blocks),
-        ConfigEnvironment.ofThisMachine("test"));
+        ConfigEnvironment.ofThisHost("test"));
   }
 
   @Test

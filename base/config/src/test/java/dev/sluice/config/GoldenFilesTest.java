@@ -59,12 +59,12 @@ final class GoldenFilesTest {
     FakeEnvironment machine = new FakeEnvironment();
     machine.script("/usr/bin/true").script("/opt/check").script("/opt/notify");
     machine.files.put(
-        Path.of("/opt/open"), new FileFacts(true, true, false, true, false, true, true));
+        Path.of("/opt/open"), new FileSecurityFacts(true, true, false, true, false, true, true));
     machine.script("/srv/open/check").variables.put("ROLE", "blue");
     machine.files.put(
-        Path.of("/opt/plain"), new FileFacts(true, true, false, false, false, true, false));
+        Path.of("/opt/plain"), new FileSecurityFacts(true, true, false, false, false, true, false));
     machine.files.put(
-        Path.of("/srv/open"), new FileFacts(true, false, true, true, false, true, true));
+        Path.of("/srv/open"), new FileSecurityFacts(true, false, true, true, false, true, true));
     return machine;
   }
 

@@ -56,13 +56,14 @@ class IpvsLintTest {
           assertThat(d.message()).contains("192.0.2.10", words);
           assertThat(d.remedy()).contains("lvs_plane xdp");
         });
-    assertThat(loaded.beyondIpvs().isPresent()).isEqualTo(code.equals(LoadResult.UNSERVED_BY_IPVS));
+    assertThat(loaded.firstIpvsLimitation().isPresent())
+        .isEqualTo(code.equals(LoadResult.UNSERVED_BY_IPVS));
     assertThat(loaded.forIpvs().verdict().exitStatus())
         .isEqualTo(code.equals(LoadResult.UNSERVED_BY_IPVS) ? 5 : loaded.verdict().exitStatus());
   }
 
   @Test
-  void fullNatToServersThatAreLookedUp() {
+  void fullNatToDiscoveredServers() {
     String text = service("lb_kind FNAT").replace("192.0.2.21 80", "dns web.example 80");
     assertThat(load(text).onIpvs())
         .extracting(Diagnostic::code)
@@ -85,7 +86,7 @@ class IpvsLintTest {
     assertThat(load(instance + service("")).onIpvs())
         .singleElement()
         .satisfies(d -> assertThat(d.message()).contains("192.0.2.10", "web", "no_accept"));
-    assertThat(load(instance + service("")).beyondIpvs()).isPresent();
+    assertThat(load(instance + service("")).firstIpvsLimitation()).isPresent();
     assertThat(load(instance.replace("no_accept", "") + service("")).onIpvs()).isEmpty();
     assertThat(load(instance.replace(".10", ".11") + service("")).onIpvs()).isEmpty();
   }
@@ -126,7 +127,7 @@ class IpvsLintTest {
         .extracting(d -> String.valueOf(d.position()))
         .containsExactlyInAnyOrder(
             "test.conf:2:3", "test.conf:3:3", "test.conf:5:1", "test.conf:9:1");
-    assertThat(load(text).beyondIpvs().orElseThrow().message()).contains("has match");
+    assertThat(load(text).firstIpvsLimitation().orElseThrow().message()).contains("has match");
   }
 
   @Test

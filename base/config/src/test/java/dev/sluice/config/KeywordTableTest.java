@@ -2,9 +2,9 @@ package dev.sluice.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.read.Language;
-import dev.sluice.config.table.Block;
+import dev.sluice.config.read.ConfigLanguage;
 import dev.sluice.config.table.Keyword;
+import dev.sluice.config.table.KeywordTable;
 import dev.sluice.config.table.ValueType;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,18 +31,18 @@ final class KeywordTableTest {
   @TestFactory
   Stream<DynamicTest> rows() {
     List<DynamicTest> tests = new ArrayList<>();
-    collect(Language.root(), List.of(), tests);
+    collect(ConfigLanguage.root(), List.of(), tests);
     return tests.stream();
   }
 
-  private static void collect(Block<?> block, List<String> path, List<DynamicTest> tests) {
+  private static void collect(KeywordTable<?> block, List<String> path, List<DynamicTest> tests) {
     for (Keyword<?> row : block.rows()) {
       ValueType<?> type = row.type();
       if (type != null && row.dialect().isEmpty()) {
         String name = String.join(" ", path) + " " + row.name();
         tests.add(DynamicTest.dynamicTest(name.strip(), () -> check(row, type, path)));
       }
-      Block<?> inner = row.block();
+      KeywordTable<?> inner = row.block();
       // The checks of a program are those of a real server.
       if (inner != null && !path.contains("vrrp_track_program")) {
         List<String> deeper = new ArrayList<>(path);
@@ -53,12 +53,12 @@ final class KeywordTableTest {
   }
 
   private static void check(Keyword<?> row, ValueType<?> type, List<String> path) {
-    for (String value : type.accepted()) {
+    for (String value : type.validExamples()) {
       assertThat(errors(row.name() + " " + value, path))
           .as("%s %s is accepted", row.name(), value)
           .isEmpty();
     }
-    for (String value : type.refused()) {
+    for (String value : type.invalidExamples()) {
       assertThat(errors(row.name() + " " + value, path))
           .as("%s %s is reported once", row.name(), value)
           .hasSize(1);
@@ -76,9 +76,9 @@ final class KeywordTableTest {
 
   /** What the table calls the default makes the same model as leaving the line out. */
   private static void defaultHolds(Keyword<?> row, ValueType<?> type, List<String> path) {
-    String standard = row.standard();
+    String standard = row.defaultText();
     boolean value =
-        type.words().contains(standard) || standard.matches("-?\\d+(\\.\\d+)?|0177|\\d+-\\d+");
+        type.choices().contains(standard) || standard.matches("-?\\d+(\\.\\d+)?|0177|\\d+-\\d+");
     if (!value || UNLIKE.contains(row.name())) {
       return;
     }

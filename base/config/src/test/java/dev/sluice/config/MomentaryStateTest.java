@@ -52,12 +52,12 @@ class MomentaryStateTest {
     ConfigFile file = ConfigFile.ofText("test.conf", TEXT);
     assertThat(file.read(machine).verdict().startable()).isTrue();
     machine.interfaces.remove("eth1");
-    file.moved();
+    file.onNamespaceChanged();
     assertThat(file.read(machine).verdict().startable()).isFalse();
   }
 
   @Test
-  void aMailServerThatNobodyFindsNowIsLookedForAgain() {
+  void anUnresolvedMailServerIsResolvedAgain() {
     String text = "global_defs {\n  smtp_server mail.example.net 2525\n}\n";
     LoadResult loaded = ConfigFile.ofText("test.conf", text).read(machine);
     assertThat(loaded.diagnostics()).extracting(Diagnostic::code).contains("unknown-host");

@@ -76,8 +76,8 @@ final class MutationTest {
                 LoadResult result = ConfigLoader.parse("mutant.conf", text, Corpus.machine());
                 result.diagnostics().forEach(printer::format);
                 assertThat(codes(result)).doesNotContain("internal");
-                String formatted = Formatter.format(text);
-                assertThat(Formatter.format(formatted)).isEqualTo(formatted);
+                String formatted = ConfigFormatter.format(text);
+                assertThat(ConfigFormatter.format(formatted)).isEqualTo(formatted);
               })
           .as("seed %d, round %d:\n%s", seed, round, text)
           .doesNotThrowAnyException();
@@ -115,14 +115,14 @@ final class MutationTest {
   }
 
   @Test
-  void aDefinitionOfItselfEnds() {
+  void aRecursiveDefinitionTerminates() {
     LoadResult result =
         ConfigLoader.parse("x", "$A=${A}a\nrouter $A\n${A}\n", new FakeEnvironment());
     assertThat(codes(result)).contains("expansion-too-long");
   }
 
   @Test
-  void definitionsThatDoubleEnd() {
+  void exponentialDefinitionsTerminate() {
     StringBuilder text = new StringBuilder("$A0=xxxxxxxxxxxxxxxx\n");
     for (int i = 1; i < 60; i++) {
       text.append("$A")
@@ -139,7 +139,7 @@ final class MutationTest {
   }
 
   @Test
-  void linesThatDoubleEnd() {
+  void exponentialLineExpansionTerminates() {
     StringBuilder text = new StringBuilder("$L0=\\\n foo\\\n bar\\\n\n");
     for (int i = 1; i < 40; i++) {
       text.append("$L").append(i).append("=\\\n");

@@ -32,7 +32,7 @@ class NameLintTest {
   }
 
   @Test
-  void aMachineHasItsNameInEveryService() {
+  void aHostHasItsNameInEveryService() {
     assertThat(codes("name web1", "", "name web1")).isEmpty();
     assertThat(codes("name web1", "", "")).containsExactly("missing-name");
     assertThat(codes("name web1", "", "name web-1")).containsExactly("other-name");

@@ -56,7 +56,7 @@ final class ObjectionsTest {
     "1, sorry_server_inhibit, no-sorry-server",
     "3, bindto 2001:db8::1, bind-family"
   })
-  void isToldWithStatus5(int block, String line, String code) throws IOException {
+  void isReportedWithStatus5(int block, String line, String code) throws IOException {
     LoadResult result = load(block, line);
     assertThat(result.verdict()).isEqualTo(new LoadVerdict(5, true));
     assertThat(result.diagnostics()).extracting(Diagnostic::code).containsExactly(code);

@@ -39,7 +39,7 @@ class PeerLintTest {
   }
 
   @Test
-  void theOtherMachinesFileCopiedAsItIs() {
+  void theOtherHostsFileCopiedAsItIs() {
     assertThat(complaints("own-peer", "10.0.0.1", ""))
         .containsExactly("unicast_peer 10.0.0.1 is this machine's own address");
     assertThat(complaints("own-peer", "10.0.0.2", "")).isEmpty();

@@ -28,7 +28,7 @@ class ProcessSearchLintTest {
     var machine =
         new FakeEnvironment() {
           @Override
-          public String beginning(Path script) {
+          public String readScriptPrefix(Path script) {
             return texts.getOrDefault(script.toString(), "");
           }
 
@@ -88,7 +88,7 @@ class ProcessSearchLintTest {
   }
 
   @Test
-  void whatWorksOrLooksForOthersIsLeftAlone() {
+  void workingOrUnrelatedSearchesGetNoWarning() {
     assertThat(remedies("process_name keepalived", "killall -0 keepalived")).isEmpty();
     assertThat(remedies("process_name keepalived", "pgrep -x keepalived")).isEmpty();
     assertThat(remedies("", "pgrep -f sluice")).isEmpty();

@@ -18,8 +18,8 @@ class RoutingKeywordsTest {
     FakeEnvironment machine =
         new FakeEnvironment() {
           @Override
-          public Optional<Integer> routeName(RouteDirectories in, String kind, String name) {
-            return ConfigEnvironment.ofThisMachine("test").routeName(in, kind, name);
+          public Optional<Integer> routeName(Iproute2Directories in, String kind, String name) {
+            return ConfigEnvironment.ofThisHost("test").routeName(in, kind, name);
           }
 
           @Override

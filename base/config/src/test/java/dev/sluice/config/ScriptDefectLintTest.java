@@ -53,7 +53,7 @@ class ScriptDefectLintTest {
   }
 
   private static LoadResult parse(String text) {
-    return ConfigLoader.parse("test.conf", text, ConfigEnvironment.ofThisMachine());
+    return ConfigLoader.parse("test.conf", text, ConfigEnvironment.ofThisHost());
   }
 
   @Test

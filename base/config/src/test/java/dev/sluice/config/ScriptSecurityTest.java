@@ -43,10 +43,10 @@ class ScriptSecurityTest {
             """
                 .formatted(script),
             new FakeEnvironment() {
-              private final ConfigEnvironment real = ConfigEnvironment.ofThisMachine();
+              private final ConfigEnvironment real = ConfigEnvironment.ofThisHost();
 
               @Override
-              public FileFacts file(Path path) {
+              public FileSecurityFacts file(Path path) {
                 return real.file(path);
               }
 

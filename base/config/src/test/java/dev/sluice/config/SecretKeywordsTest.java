@@ -71,7 +71,7 @@ final class SecretKeywordsTest {
     return KeywordDocs.all().stream()
         .filter(entry -> entry.secrecy() != Secrecy.NONE)
         .map(entry ->
-            DynamicTest.dynamicTest(entry.place() + " " + entry.keyword(), () -> check(entry)));
+            DynamicTest.dynamicTest(entry.blockPath() + " " + entry.keyword(), () -> check(entry)));
   }
 
   private static void check(Entry entry) {
@@ -147,9 +147,9 @@ final class SecretKeywordsTest {
   @Test
   void anEchoIsHidden() {
     var script = new Script(List.of("/bin/x", "haproxy", "--key=0123456789"), null);
-    assertThat(EchoedSecrets.hide(script, "haproxy: bad key 0123456789"))
+    assertThat(EchoedSecretMasker.hide(script, "haproxy: bad key 0123456789"))
         .isEqualTo("haproxy: bad key ***");
     var url = new Checker.Url("/a?b=1&key=0123456789", null, new BitSet(), null);
-    assertThat(EchoedSecrets.hide(url, "'GET /a?b=1&key=012345…'")).isEqualTo("'GET /a?***…'");
+    assertThat(EchoedSecretMasker.hide(url, "'GET /a?b=1&key=012345…'")).isEqualTo("'GET /a?***…'");
   }
 }

@@ -82,7 +82,7 @@ class ServerSourceTest {
     "DNS web.test, real_server dns ",
     "dns web.test nameserver 192.0.2.53:8600, nameserver ADDRESS [PORT]"
   })
-  void aNearMissIsToldWhatToWrite(String words, String remedy) {
+  void aNearMissGetsASuggestion(String words, String remedy) {
     assertThat(load("192.0.2.10 80", "real_server " + words + " {\n}").diagnostics().toString())
         .contains(remedy);
   }

@@ -83,7 +83,7 @@ final class ShellSyntaxTest {
         "/bin/sh -c /bin/true && /bin/false",
         "/bin/true &"
       })
-  void everyPlaceTellsIt(String command) {
+  void shellSyntaxIsReportedEverywhere(String command) {
     List<Diagnostic> told = told(command);
     assertThat(told).hasSize(12);
     assertThat(told).extracting(Diagnostic::remedy).allMatch(r -> r.contains("\"/bin/sh -c '"));
@@ -113,7 +113,7 @@ final class ShellSyntaxTest {
         "/usr/bin/find /tmp -name x -exec rm {} ;",
         "/usr/bin/ssh host a | b"
       })
-  void whatWorksAsItStandsIsNotTold(String command) {
+  void aWorkingCommandIsNotReported(String command) {
     assertThat(told(command)).isEmpty();
   }
 }

@@ -98,7 +98,7 @@ final class UnservedClientsTest {
 
   /** Not also that quorum 1 is reduced to 1; the status is that of keepalived 2.2.7. */
   @Test
-  void aServiceWithoutAnyWeightIsToldOnce() {
+  void aServiceWithoutAnyWeightIsReportedOnce() {
     LoadResult result =
         read(
             """

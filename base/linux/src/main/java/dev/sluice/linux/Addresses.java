@@ -5,7 +5,10 @@ import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 
-/** Converts addresses, their bytes and their text; nothing here asks a name server. */
+/**
+ * Converts IP addresses between {@link InetAddress}, bytes, integers and text. All of sluice
+ * formats addresses here, in the compressed form of RFC 5952. No method queries DNS.
+ */
 public final class Addresses {
   private Addresses() {}
 
@@ -31,7 +34,10 @@ public final class Addresses {
     return of(bytes);
   }
 
-  /** The address of 4 or 16 bytes; a mapped one stays IPv6, as the kernel means it. */
+  /**
+   * Returns the address that consists of these 4 or 16 bytes. An IPv4-mapped address stays an IPv6
+   * address, as it does in the kernel.
+   */
   public static InetAddress of(byte[] bytes) {
     try {
       return bytes.length == 16
@@ -47,22 +53,22 @@ public final class Addresses {
     return address instanceof Inet4Address ? Sockaddr.AF_INET : Sockaddr.AF_INET6;
   }
 
-  /** 32 or 128. */
+  /** Returns the length of the address in bits, which is 32 or 128. */
   public static int width(InetAddress address) {
     return address instanceof Inet4Address ? 32 : 128;
   }
 
   /**
-   * As RFC 5952 wants addresses written: {@code 2001:db8::1}, lower case, the longest run of two or
-   * more zero groups as {@code ::}; a mapped IPv4 address as {@code ::ffff:10.0.0.1}. No host name,
-   * no scope.
+   * Formats an address as RFC 5952 prescribes, such as {@code 2001:db8::1}: in lowercase, and with
+   * the longest run of two or more zero groups as {@code ::}. An IPv4-mapped address becomes {@code
+   * ::ffff:10.0.0.1}. The text has no host name and no scope.
    */
   public static String text(InetAddress address) {
     byte[] bytes = address.getAddress();
     if (bytes.length == 4) {
       return dotted(bytes, 0);
     }
-    int groups = mapped(bytes) ? 6 : 8;
+    int groups = isIpv4Mapped(bytes) ? 6 : 8;
     int start = -1;
     int length = 1;
     for (int i = 0; i < groups; i++) {
@@ -93,26 +99,27 @@ public final class Addresses {
     return text.toString();
   }
 
-  /** With a port: {@code 192.0.2.1:80}, {@code [2001:db8::1]:80}. */
+  /** Formats an address with a port, such as {@code 192.0.2.1:80} or {@code [2001:db8::1]:80}. */
   public static String endpoint(InetAddress address, int port) {
     String text = text(address);
     return (text.indexOf(':') < 0 ? text : "[" + text + "]") + ":" + port;
   }
 
-  /** Address and port, for an address that is text already; IPv6 gets brackets. */
+  /** Appends a port to an address that is already text. An IPv6 address gets brackets. */
   public static String endpoint(String address, int port) {
     return (address.contains(":") ? "[" + address + "]" : address) + ":" + port;
   }
 
   /**
-   * With all eight groups, as Java writes it: {@code 2001:db8:0:0:0:0:0:1}. Only for names and keys
-   * that are kept in this form on machines where sluice runs; all else has {@link #text}.
+   * Formats an address as Java does, with all eight groups of IPv6: {@code 2001:db8:0:0:0:0:0:1}.
+   * Use this only for names and keys that existing installations keep in this form. Everything else
+   * uses {@link #text}.
    */
-  public static String kept(InetAddress address) {
+  public static String uncompressedText(InetAddress address) {
     return address.getHostAddress();
   }
 
-  private static boolean mapped(byte[] bytes) {
+  private static boolean isIpv4Mapped(byte[] bytes) {
     for (int i = 0; i < 5; i++) {
       if (group(bytes, i) != 0) {
         return false;

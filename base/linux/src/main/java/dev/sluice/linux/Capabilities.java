@@ -7,24 +7,31 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 
-/** The effective capabilities of the calling thread. */
+/**
+ * Reads the effective Linux capabilities (capabilities(7)) of the calling thread from /proc.
+ * Callers use it to find a missing privilege, such as CAP_NET_ADMIN, before the kernel refuses an
+ * operation.
+ */
 public final class Capabilities {
   private static final String EFFECTIVE = "CapEff:";
   private static final Path STATUS = Path.of("/proc/thread-self/status");
 
   private Capabilities() {}
 
-  /** Whether the calling thread has it. */
+  /** Returns whether the calling thread has the capability. Returns false if /proc is missing. */
   public static boolean has(Capability capability) {
     return capability.in(effective());
   }
 
-  /** Whether the calling thread certainly lacks it; without /proc nothing is known. */
+  /**
+   * Returns whether the calling thread certainly lacks the capability. Like {@link #has}, it
+   * returns false if /proc is missing.
+   */
   public static boolean lacks(Capability capability) {
     return Files.isReadable(STATUS) && !has(capability);
   }
 
-  /** The capabilities of our list that the calling thread has. */
+  /** Returns the values of {@link Capability} that the calling thread has. */
   public static Set<Capability> all() {
     long set = effective();
     EnumSet<Capability> all = EnumSet.noneOf(Capability.class);
@@ -40,11 +47,14 @@ public final class Capabilities {
     try {
       return effective(Files.readAllLines(STATUS));
     } catch (IOException e) {
-      return 0; // without /proc we cannot know: the kernel refuses what is not permitted
+      return 0; // Without /proc the set is unknown. The kernel still refuses what is not permitted.
     }
   }
 
-  /** The mask in the lines of /proc/PID/status; 0 when it is missing. */
+  /**
+   * Parses the capability mask from the lines of /proc/PID/status. Returns 0 if the line is
+   * missing.
+   */
   static long effective(List<String> status) {
     for (String line : status) {
       if (line.startsWith(EFFECTIVE)) {

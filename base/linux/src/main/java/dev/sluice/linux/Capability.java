@@ -1,6 +1,9 @@
 package dev.sluice.linux;
 
-/** The privileges of capabilities(7) that sluice uses, with their bit. */
+/**
+ * The Linux capabilities (capabilities(7)) that sluice uses, each with its bit in the kernel's
+ * capability mask.
+ */
 public enum Capability {
   CHOWN(0),
   DAC_OVERRIDE(1),

@@ -1,6 +1,9 @@
 package dev.sluice.linux;
 
-/** The kernel's error numbers by name and in words (errno(3), x86-64 and arm64 agree). */
+/**
+ * The Linux error numbers (errno(3)), with their symbolic names and their descriptions for
+ * messages. The numbers are the same on x86-64 and arm64.
+ */
 public final class Errno {
   private Errno() {}
 
@@ -38,14 +41,18 @@ public final class Errno {
   public static final int ESTALE = 116;
 
   /**
-   * Whether a call that needs no permission is unknown to the kernel, or to a container's filter,
-   * which may answer EPERM then.
+   * Returns whether this errno means that a system call is unavailable. Use it only for calls that
+   * need no permission: an old kernel returns ENOSYS, and a container's seccomp filter may return
+   * EPERM for a call that it does not know.
    */
-  public static boolean unknownCall(int errno) {
+  public static boolean isUnsupportedSyscall(int errno) {
     return errno == ENOSYS || errno == EPERM;
   }
 
-  /** {@code EAGAIN} for 11; {@code errno 4001} for a number without a name. */
+  /**
+   * Returns the symbolic name, such as {@code EAGAIN} for 11, or a text such as {@code errno 4001}
+   * for an unknown number.
+   */
   public static String name(int errno) {
     return switch (errno) {
       case 1 -> "EPERM";
@@ -182,7 +189,7 @@ public final class Errno {
     };
   }
 
-  /** The C library's sentence, without its capital. */
+  /** Returns the C library's description of an error number, with a lowercase first letter. */
   public static String text(int errno) {
     return switch (errno) {
       case 1 -> "operation not permitted";

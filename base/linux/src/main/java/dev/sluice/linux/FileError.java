@@ -9,18 +9,19 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
 /**
- * Says in words why a file could not be read or written. The JDK's messages for the commonest
- * reasons are the file's name and nothing else.
+ * Turns an {@link IOException} into a readable reason why a file could not be read or written. For
+ * the most common errors, such as a missing file, the JDK's message is only the file's name.
  */
 public final class FileError {
   private FileError() {}
 
   /**
-   * Call it before opening a file of ours: opening a pipe would wait for its other end.
+   * Checks that a path is a regular file or does not exist. Call this before opening one of
+   * sluice's files, because opening a named pipe would block until its other end is opened.
    *
-   * @throws FileSystemException when there is something else of this name
+   * @throws FileSystemException if something other than a regular file has this name
    */
-  public static void demandRegular(Path file) throws FileSystemException {
+  public static void requireRegularFile(Path file) throws FileSystemException {
     if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)
         && !Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
       throw new FileSystemException(file.toString(), null, "it is not a regular file");

@@ -13,7 +13,10 @@ import java.lang.foreign.StructLayout;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** The name of this machine. */
+/**
+ * Provides the name of this host, either as the kernel has it or fully qualified through
+ * getaddrinfo(3). Both methods run on the calling thread, and the second may block on DNS.
+ */
 public final class HostName {
   private static final int AI_CANONNAME = 2;
 
@@ -30,11 +33,13 @@ public final class HostName {
           ADDRESS.withName("ai_canonname"),
           ADDRESS.withName("ai_next"));
 
-  private static final int LONGEST = 1025; // NI_MAXHOST
+  private static final int MAX_NAME_BYTES = 1025; // NI_MAXHOST
 
   private HostName() {}
 
-  /** The kernel's name for it, without asking a name server; mostly without a domain. */
+  /**
+   * Returns the host name that the kernel stores, without querying DNS. It usually has no domain.
+   */
   public static String ofKernel() {
     try {
       String name = Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
@@ -45,11 +50,11 @@ public final class HostName {
   }
 
   /**
-   * With its domain, as {@code hostname --fqdn} says it; the kernel's name where nobody knows more.
-   * Asks name servers: not for a loop.
+   * Returns the name with its domain, as {@code hostname --fqdn} prints it, or the kernel's name if
+   * it cannot be resolved. This may query DNS, so do not call it on an event loop.
    */
-  public static String full() {
-    String own = ofKernel();
+  public static String fullyQualified() {
+    String kernelName = ofKernel();
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment hints = arena.allocate(ADDRINFO);
       hints.set(JAVA_INT, 0, AI_CANONNAME);
@@ -57,22 +62,26 @@ public final class HostName {
       int error =
           Calls.GETADDRINFO.call(
               Sys.CallState.in(arena),
-              address(arena.allocateFrom(own)),
+              address(arena.allocateFrom(kernelName)),
               0,
               address(hints),
               address(result));
       if (error != 0) {
-        return own;
+        return kernelName;
       }
       MemorySegment first = result.get(ADDRESS, 0).reinterpret(ADDRINFO.byteSize());
       MemorySegment name = first.get(ADDRESS, ADDRINFO.byteOffset(groupElement("ai_canonname")));
-      String full = name.address() == 0 ? own : name.reinterpret(LONGEST).getString(0);
+      String full =
+          name.address() == 0 ? kernelName : name.reinterpret(MAX_NAME_BYTES).getString(0);
       int _ = Calls.FREEADDRINFO.call(Sys.CallState.in(arena), first.address());
       return full;
     }
   }
 
-  /** Linked when {@link #full} is called first. */
+  /**
+   * A holder class, so that these functions are linked only when {@link #fullyQualified} is first
+   * called.
+   */
   private static final class Calls {
     static final CFunction GETADDRINFO = Sys.bind("getaddrinfo");
     static final CFunction FREEADDRINFO = Sys.bind("freeaddrinfo");

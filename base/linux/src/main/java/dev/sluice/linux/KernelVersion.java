@@ -7,13 +7,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The release of a kernel. For messages, and for sparing newer ones a trial: whether a feature is
- * there is found out by trying it, as distributions port features back.
+ * The version of a Linux kernel, such as 6.1.0. It appears in messages, and lets callers skip a
+ * feature probe on kernels that are new enough. On an older kernel a feature is detected by trying
+ * it, because distributions backport features.
  */
 public record KernelVersion(int major, int minor, int patch) implements Comparable<KernelVersion> {
   private static final Pattern RELEASE = Pattern.compile("(\\d+)\\.(\\d+)(?:\\.(\\d+))?.*");
 
-  /** The running kernel's. */
+  /** Returns the version of the running kernel, or 0.0.0 if it cannot be read. */
   public static KernelVersion current() {
     try {
       return parse(Files.readString(Path.of("/proc/sys/kernel/osrelease")).strip());
@@ -22,7 +23,10 @@ public record KernelVersion(int major, int minor, int patch) implements Comparab
     }
   }
 
-  /** Reads "6.1.0-18-amd64"; 0.0.0 for what does not begin with a version. */
+  /**
+   * Parses a release such as "6.1.0-18-amd64". Returns 0.0.0 if the text does not begin with a
+   * version.
+   */
   public static KernelVersion parse(String release) {
     Matcher matcher = RELEASE.matcher(release);
     if (!matcher.matches()) {

@@ -20,9 +20,9 @@ public record MacAddress(long bits) {
   }
 
   /**
-   * The address of six bytes.
+   * Creates an address from its bytes.
    *
-   * @throws IllegalArgumentException for another number of them
+   * @throws IllegalArgumentException if there are not exactly six bytes
    */
   public static MacAddress of(byte[] bytes) {
     if (bytes.length != 6) {
@@ -48,7 +48,7 @@ public record MacAddress(long bits) {
     }
   }
 
-  /** The six bytes, a fresh array. */
+  /** Returns the six bytes in a new array. */
   public byte[] bytes() {
     byte[] bytes = new byte[6];
     for (int i = 0; i < 6; i++) {

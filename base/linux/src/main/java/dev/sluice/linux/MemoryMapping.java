@@ -5,7 +5,11 @@ import static dev.sluice.linux.Sys.address;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 
-/** Memory by mmap(2), mostly what the kernel shares with us behind a descriptor. */
+/**
+ * Maps memory with mmap(2) and returns it as a {@link MemorySegment} that is unmapped when its
+ * arena closes. Its main use is memory that the kernel shares through a file descriptor, such as a
+ * BPF array or ring buffer. Any thread may call it.
+ */
 public final class MemoryMapping {
   private static final int PROT_READ = 1;
   private static final int PROT_READ_WRITE = 3;
@@ -20,30 +24,36 @@ public final class MemoryMapping {
 
   private MemoryMapping() {}
 
-  /** The first so many bytes, until the arena closes. */
+  /**
+   * Maps the first {@code bytes} bytes of a descriptor for reading and writing, until the arena
+   * closes.
+   */
   public static MemorySegment of(int fd, long bytes, Arena arena, String what) {
     return map(fd, 0, bytes, PROT_READ_WRITE, MAP_SHARED, arena, what);
   }
 
-  /** So many bytes from a page's beginning on, which only the kernel writes. */
+  /** Maps a region that only the kernel writes. The offset must be a multiple of the page size. */
   public static MemorySegment readOnly(int fd, long offset, long bytes, Arena arena, String what) {
     return map(fd, offset, bytes, PROT_READ, MAP_SHARED, arena, what).asReadOnly();
   }
 
-  /** Zeros, until the arena closes. Only the pages that are written take memory. */
+  /**
+   * Maps anonymous, zero-filled memory until the arena closes. Only pages that are written use
+   * physical memory.
+   */
   public static MemorySegment zeros(long bytes, Arena arena, String what) {
     int flags = MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE;
     return map(-1, 0, bytes, PROT_READ_WRITE, flags, arena, what);
   }
 
-  /** Bytes of a page. */
+  /** Returns the page size in bytes. */
   public static int pageBytes() {
-    return GETPAGESIZE.call(ThreadBuffers.mine().errno);
+    return GETPAGESIZE.call(ThreadBuffers.current().errno);
   }
 
   private static MemorySegment map(
       int fd, long offset, long bytes, int protection, int flags, Arena arena, String what) {
-    Sys.CallState errno = ThreadBuffers.mine().errno;
+    Sys.CallState errno = ThreadBuffers.current().errno;
     long address = MMAP.pointer(errno, 0, bytes, protection, flags, fd, offset);
     if (address == -1) {
       throw new SyscallException("mmap", errno.errno(), "map the memory of " + what);
@@ -52,6 +62,6 @@ public final class MemoryMapping {
   }
 
   private static void unmap(MemorySegment segment) {
-    int _ = MUNMAP.call(ThreadBuffers.mine().errno, address(segment), segment.byteSize());
+    int _ = MUNMAP.call(ThreadBuffers.current().errno, address(segment), segment.byteSize());
   }
 }

@@ -2,7 +2,10 @@ package dev.sluice.linux;
 
 import org.jspecify.annotations.Nullable;
 
-/** The C library's heap, which is not the JVM's. */
+/**
+ * Returns free memory of the C library's heap (malloc), which the JVM's garbage collector does not
+ * manage, to the kernel. The daemon calls it after loading the data plane.
+ */
 public final class NativeHeap {
   private static final @Nullable CFunction TRIM = Sys.bindIfPresent("malloc_trim");
 
@@ -11,7 +14,7 @@ public final class NativeHeap {
   /** Gives free memory back to the kernel: malloc_trim(3), where the C library has it. */
   public static void trim() {
     if (TRIM != null) {
-      int _ = TRIM.call(ThreadBuffers.mine().errno, 0);
+      int _ = TRIM.call(ThreadBuffers.current().errno, 0);
     }
   }
 }

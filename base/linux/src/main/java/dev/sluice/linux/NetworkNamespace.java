@@ -9,8 +9,12 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 
 /**
- * Network namespaces. A thread is in one: sockets, {@code /proc/sys/net} and rtnetlink are those of
- * the thread that opens them, and stay so. A thread that is started is where its starter is.
+ * Identifies and enters Linux network namespaces.
+ *
+ * <p>A network namespace is a property of a thread, and a new thread inherits it from the thread
+ * that starts it. Sockets, including netlink sockets, and files under {@code /proc/sys/net} belong
+ * to the namespace of the thread that opens them, and stay there. Code can therefore open a socket
+ * with {@link #in} and use it from any other thread.
  */
 public final class NetworkNamespace {
   private static final int CLONE_NEWNET = 0x40000000;
@@ -23,7 +27,7 @@ public final class NetworkNamespace {
     return inode(Path.of("/proc/thread-self/ns/net"));
   }
 
-  /** The number of the namespace that a file stands for. */
+  /** Returns the inode of a namespace file, which identifies the namespace. */
   public static long inode(Path nsFile) {
     try {
       return ((Number) Files.getAttribute(nsFile, "unix:ino")).longValue();
@@ -38,8 +42,8 @@ public final class NetworkNamespace {
   }
 
   /**
-   * Moves the calling platform thread into a namespace, for good. Needs CAP_SYS_ADMIN. Give it a
-   * thread of its own.
+   * Moves the calling platform thread into a namespace permanently, so use a dedicated thread.
+   * Requires CAP_SYS_ADMIN.
    */
   public static void enter(Path nsFile) {
     if (Thread.currentThread().isVirtual()) {
@@ -47,7 +51,7 @@ public final class NetworkNamespace {
     }
     String attempt = "enter the network namespace " + nsFile;
     int fd = Fd.Open.file(nsFile.toString(), Fd.O_RDONLY, attempt);
-    Sys.CallState errno = ThreadBuffers.mine().errno;
+    Sys.CallState errno = ThreadBuffers.current().errno;
     try {
       int result = SETNS.call(errno, fd, CLONE_NEWNET);
       long _ = errno.orThrow(result, "setns", attempt);
@@ -57,9 +61,9 @@ public final class NetworkNamespace {
   }
 
   /**
-   * Runs something inside a namespace, on a platform thread of its own, and waits for it.
+   * Runs a task inside a namespace, on a new platform thread, and waits for its result.
    *
-   * @throws Exception what the task threw
+   * @throws Exception if the task throws it
    */
   public static <T> T in(Path nsFile, Callable<T> task) throws Exception {
     FutureTask<T> inside =

@@ -4,11 +4,15 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The optional names of services and real servers. A name is never an identity: it selects all
- * objects that have it, and whatever is stored or sent to a peer uses addresses.
+ * Validates and formats the optional names that an operator can give to services and real servers,
+ * such as {@code web1}. A name is not an identity: it selects all objects that have it, and stored
+ * state and messages to peers always use addresses.
  */
 public final class ObjectNames {
-  /** Room for a Kubernetes namespace, a slash and a DNS name. */
+  /**
+   * The maximum length of a name, which is enough for a Kubernetes namespace, a slash and a DNS
+   * name.
+   */
   private static final int MAX_LENGTH = 320;
 
   private static final Pattern SYNTAX = Pattern.compile("\\w[\\w./-]*");
@@ -16,8 +20,8 @@ public final class ObjectNames {
 
   private ObjectNames() {}
 
-  /** Why a text cannot be a name; null: it can. */
-  public static @Nullable String fault(String text) {
+  /** Returns why a text is not a valid name, or null if it is valid. */
+  public static @Nullable String validationError(String text) {
     if (text.length() > MAX_LENGTH) {
       return "a name has at most " + MAX_LENGTH + " characters";
     }
@@ -29,12 +33,14 @@ public final class ObjectNames {
         : null;
   }
 
-  /** Whether a typed text is a name, and therefore no address. */
+  /** Returns whether a text is a valid name. A valid name can never be read as an address. */
   public static boolean isName(String text) {
-    return fault(text) == null;
+    return validationError(text) == null;
   }
 
-  /** {@code web1 (192.0.2.21:80)}, or the address alone. */
+  /**
+   * Formats a label such as {@code web1 (192.0.2.21:80)}, or only the address if the name is null.
+   */
   public static String label(@Nullable String name, Object address) {
     return name == null ? address.toString() : name + " (" + address + ")";
   }

@@ -14,11 +14,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Regular expressions by the system's PCRE2, which keepalived uses. The library is loaded at the
- * first call. A pattern is compiled for each search, so nothing native outlives a call.
+ * Matches regular expressions with the system's PCRE2 library, which keepalived also uses, so that
+ * the patterns of HTTP health checks behave the same. The library is loaded on first use. A pattern
+ * is compiled for each search, so no native memory outlives a call. Any thread may search; searches
+ * run one at a time.
  *
- * <p>PCRE2's match limit starts again at each position of the subject. So the positions are tried
- * in slices, with a look at the thread's CPU time between them.
+ * <p>PCRE2's match limit starts again at each start position in the subject, and so does not bound
+ * a whole search. This class therefore tries the start positions in slices, and checks the thread's
+ * CPU time between two slices.
  */
 public final class Pcre2 {
   /** The compile options of pcre2.h, by keepalived's names. */
@@ -65,12 +68,15 @@ public final class Pcre2 {
   private static final int ERROR_JIT_STACKLIMIT = -46;
   private static final int ERROR_MATCHLIMIT = -47;
 
-  /** The steps of one slice; PCRE2's default for one position. */
+  /**
+   * The limit of matching steps for a whole slice. PCRE2 allows this many for each start position
+   * by default.
+   */
   private static final int MATCH_LIMIT = 10_000_000;
 
-  private static final int SLICE = 256;
-  private static final long CPU_NANOS = 200_000_000;
-  private static final int HEAP_KIB = 32 * 1024;
+  private static final int MAX_SLICE_POSITIONS = 256;
+  private static final long MAX_CPU_NANOS = 200_000_000;
+  private static final int MAX_HEAP_KIB = 32 * 1024;
   private static final int MESSAGE_BYTES = 256;
 
   private static @Nullable Pcre2 loaded;
@@ -122,8 +128,8 @@ public final class Pcre2 {
   }
 
   private Result compileAndMatch(Arena arena, String source, int flags, byte[] subject, int from) {
-    byte[] pattern = ByteText.bytes(source);
-    Sys.CallState state = ThreadBuffers.mine().errno;
+    byte[] pattern = LosslessUtf8.bytes(source);
+    Sys.CallState state = ThreadBuffers.current().errno;
     MemorySegment error = arena.allocate(JAVA_INT);
     MemorySegment offset = arena.allocate(JAVA_LONG);
     long code =
@@ -149,12 +155,12 @@ public final class Pcre2 {
       if (data == 0 || context == 0) {
         return new Result.TooCostly();
       }
-      int _ = function("set_heap_limit").call(state, context, HEAP_KIB);
-      // Where this fails, the interpreter matches.
+      int _ = function("set_heap_limit").call(state, context, MAX_HEAP_KIB);
+      // If JIT compilation fails, PCRE2's interpreter does the matching.
       int _ = from > subject.length ? 0 : function("jit_compile").call(state, code, JIT_COMPLETE);
       // Verbs such as (*COMMIT), and \G, depend on where a search begins.
-      boolean whole = source.contains("(*") || source.contains("\\G");
-      int status = match(arena, new Matching(code, data, context), whole, subject, from);
+      boolean unsliced = source.contains("(*") || source.contains("\\G");
+      int status = match(arena, new Matching(code, data, context), unsliced, subject, from);
       if (status >= 0) {
         long offsets = function("get_ovector_pointer").pointer(state, data);
         return new Result.Found(
@@ -171,19 +177,20 @@ public final class Pcre2 {
   /** The addresses of a compiled pattern, its match data and its match context. */
   private record Matching(long code, long data, long context) {}
 
-  private int match(Arena arena, Matching with, boolean whole, byte[] given, int from) {
-    Sys.CallState state = ThreadBuffers.mine().errno;
-    int options = info(arena, with.code, INFO_ALLOPTIONS);
+  private int match(Arena arena, Matching matching, boolean unsliced, byte[] given, int from) {
+    Sys.CallState state = ThreadBuffers.current().errno;
+    int options = info(arena, matching.code, INFO_ALLOPTIONS);
     boolean utf = (options & UTF) != 0;
-    boolean once = whole || (options & (ANCHORED | FIRSTLINE)) != 0;
-    boolean byLine = info(arena, with.code, INFO_FIRSTCODETYPE) == STARTS_LINE;
-    // A stray byte, or a character that was cut off, must not decide a check.
+    boolean once = unsliced || (options & (ANCHORED | FIRSTLINE)) != 0;
+    boolean byLine = info(arena, matching.code, INFO_FIRSTCODETYPE) == STARTS_LINE;
+    // Replace invalid UTF-8, because a stray byte or a truncated character must not decide a health
+    // check.
     byte[] subject =
         utf ? new String(given, StandardCharsets.UTF_8).getBytes(StandardCharsets.UTF_8) : given;
     long text = copy(arena, subject);
-    long deadline = Clock.threadCpuNanos() + CPU_NANOS;
+    long deadline = KernelClocks.threadCpuNanos() + MAX_CPU_NANOS;
     int flags = NO_UTF_CHECK;
-    int width = once ? 1 : SLICE;
+    int width = once ? 1 : MAX_SLICE_POSITIONS;
     int start = from;
     while (start <= subject.length) {
       if (utf && start < subject.length && (subject[start] & 0xc0) == 0x80) {
@@ -192,16 +199,26 @@ public final class Pcre2 {
       }
       int last = once ? subject.length : Math.min(subject.length, start + width - 1);
       while (byLine && last < subject.length && subject[last] != '\n') {
-        last++; // else a leading .* would scan its line again for each slice
+        // Extend the slice to the end of the line, or a leading .* would rescan the line for each
+        // slice.
+        last++;
       }
-      int _ = function("set_offset_limit").call(state, with.context, last);
-      int _ = function("set_match_limit").call(state, with.context, MATCH_LIMIT / width);
+      int _ = function("set_offset_limit").call(state, matching.context, last);
+      int _ = function("set_match_limit").call(state, matching.context, MATCH_LIMIT / width);
       int status =
           function("match")
-              .call(state, with.code, text, subject.length, start, flags, with.data, with.context);
+              .call(
+                  state,
+                  matching.code,
+                  text,
+                  subject.length,
+                  start,
+                  flags,
+                  matching.data,
+                  matching.context);
       if (status == ERROR_NOMATCH) {
         start = last + 1;
-        width = Math.min(SLICE, 2 * width);
+        width = Math.min(MAX_SLICE_POSITIONS, 2 * width);
       } else if (status == ERROR_JIT_STACKLIMIT) {
         flags |= NO_JIT;
       } else if (status == ERROR_MATCHLIMIT && width > 1) {
@@ -209,7 +226,7 @@ public final class Pcre2 {
       } else {
         return status;
       }
-      if (start <= subject.length && Clock.threadCpuNanos() > deadline) {
+      if (start <= subject.length && KernelClocks.threadCpuNanos() > deadline) {
         return ERROR_MATCHLIMIT;
       }
     }
@@ -217,9 +234,10 @@ public final class Pcre2 {
   }
 
   private int info(Arena arena, long code, int what) {
-    MemorySegment answer = arena.allocate(JAVA_INT);
-    int _ = function("pattern_info").call(ThreadBuffers.mine().errno, code, what, address(answer));
-    return answer.get(JAVA_INT, 0);
+    MemorySegment result = arena.allocate(JAVA_INT);
+    int _ =
+        function("pattern_info").call(ThreadBuffers.current().errno, code, what, address(result));
+    return result.get(JAVA_INT, 0);
   }
 
   private CFunction function(String name) {

@@ -17,8 +17,10 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 
 /**
- * Loads the parts of sluice that bring large libraries, when a configuration first asks for them
- * (docs/development/packaging.md#plugins). Nobody else opens their jars.
+ * Loads the optional parts of sluice that depend on large libraries, such as the Kubernetes client
+ * and the cloud providers' APIs (docs/development/packaging.md#plugins). Each plugin is a directory
+ * of jars with its own class loader. No jar is opened until a configuration needs the plugin.
+ * Thread-safe.
  */
 public final class Plugins {
   private static final Map<String, ClassLoader> LOADERS = new HashMap<>();
@@ -26,12 +28,12 @@ public final class Plugins {
   private Plugins() {}
 
   /**
-   * Creates an object of a plugin's class, by its constructor without parameters. The calling
-   * thread gets the plugin's context class loader, in which libraries look for their providers; so
-   * call this on a thread of the plugin's own.
+   * Instantiates a plugin's class through its no-argument constructor. This sets the calling
+   * thread's context class loader to the plugin's loader, because libraries find their service
+   * providers there. Call it only on a thread that belongs to the plugin.
    *
-   * @param plugin the name of its folder
-   * @throws IOException the plugin is not installed, incomplete, or of another version
+   * @param plugin the name of the plugin's directory
+   * @throws IOException if the plugin is not installed, is incomplete, or has another version
    */
   public static <T> T create(String plugin, String className, Class<T> type) throws IOException {
     ClassLoader loader = loader(plugin);
@@ -68,35 +70,39 @@ public final class Plugins {
     } catch (IOException e) {
       throw unreadable(folder, e);
     }
-    try (InputStream own = Plugins.class.getResourceAsStream("/" + buildOf("sluice-linux"))) {
+    try (InputStream buildProperties =
+        Plugins.class.getResourceAsStream("/" + pomPropertiesPath("sluice-linux"))) {
       // Classes outside a jar have no version.
-      if (own != null) {
-        demandVersion(folder, version(own));
+      if (buildProperties != null) {
+        requireVersion(folder, version(buildProperties));
       }
     }
     jars.sort(Comparator.comparing(URL::toString));
     return jars.toArray(URL[]::new);
   }
 
-  /** A daemon that an upgrade has left running finds the plugins of the new version. */
-  static void demandVersion(Path folder, String own) throws IOException {
+  /**
+   * Checks that an installed plugin has the version of this process. The versions differ when a
+   * package upgrade has replaced the plugins while the old daemon is still running.
+   */
+  static void requireVersion(Path folder, String runningVersion) throws IOException {
     String name = "sluice-" + folder.getFileName();
     String installed;
     try (var jar = new ZipFile(folder.resolve(name + ".jar").toFile())) {
-      ZipEntry build = jar.getEntry(buildOf(name));
+      ZipEntry build = jar.getEntry(pomPropertiesPath(name));
       installed = build == null ? "unknown" : version(jar.getInputStream(build));
     } catch (IOException e) {
       throw unreadable(folder, e);
     }
-    if (!installed.equals(own)) {
+    if (!installed.equals(runningVersion)) {
       throw new IOException(
           "the plugin %s has version %s, but this process has %s; restart sluice to finish the upgrade"
-              .formatted(folder, installed, own));
+              .formatted(folder, installed, runningVersion));
     }
   }
 
-  /** Where Maven describes the build in a jar. */
-  private static String buildOf(String artifact) {
+  /** Returns the path inside a jar at which Maven records the artifact's version. */
+  private static String pomPropertiesPath(String artifact) {
     return "META-INF/maven/dev.sluice/" + artifact + "/pom.properties";
   }
 

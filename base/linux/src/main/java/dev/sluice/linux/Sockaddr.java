@@ -17,7 +17,9 @@ import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Socket addresses of the families we speak: each writer answers the length that the kernel wants.
+ * Encodes and decodes the C {@code sockaddr} structures for IPv4, IPv6, packet, netlink and Unix
+ * sockets in native memory, usually {@link ThreadBuffers#address}. Each method that writes an
+ * address returns the address length to pass to the system call.
  */
 public final class Sockaddr {
   public static final int AF_UNSPEC = 0;
@@ -85,7 +87,7 @@ public final class Sockaddr {
 
   private Sockaddr() {}
 
-  /** IPv4: the address as its 32 bits. */
+  /** Writes a {@code sockaddr_in} for an IPv4 address that is given as its 32 bits. */
   public static int ipv4(MemorySegment at, int address, int port) {
     clear(at, IN);
     at.set(JAVA_SHORT_UNALIGNED, 0, (short) AF_INET);
@@ -94,7 +96,10 @@ public final class Sockaddr {
     return (int) IN.byteSize();
   }
 
-  /** IPv4 or IPv6; a link-local address brings its scope along. */
+  /**
+   * Writes a {@code sockaddr_in} or a {@code sockaddr_in6}, including the scope of a link-local
+   * address.
+   */
   public static int internet(MemorySegment at, InetAddress address, int port) {
     if (address instanceof Inet4Address v4) {
       return ipv4(at, Addresses.bits(v4), port);
@@ -103,7 +108,7 @@ public final class Sockaddr {
     return ipv6(at, address.getAddress(), port, scope);
   }
 
-  /** The address in one of IPv4 or IPv6, without scope. */
+  /** Reads the IP address from a {@code sockaddr_in} or {@code sockaddr_in6}, without its scope. */
   public static InetAddress internet(MemorySegment at) {
     boolean v4 = at.get(JAVA_SHORT_UNALIGNED, 0) == AF_INET;
     return Addresses.of(at.asSlice(v4 ? IN_ADDR : IN6_ADDR, v4 ? 4 : 16).toArray(JAVA_BYTE));
@@ -114,7 +119,10 @@ public final class Sockaddr {
     return Short.toUnsignedInt(at.get(NET_SHORT, IN_PORT));
   }
 
-  /** IPv6: 16 bytes, and the interface of a link-local address or group. */
+  /**
+   * Writes a {@code sockaddr_in6}. The scope is the interface index of a link-local address or
+   * multicast group.
+   */
   public static int ipv6(MemorySegment at, byte[] address, int port, int scope) {
     clear(at, IN6);
     at.set(JAVA_SHORT_UNALIGNED, 0, (short) AF_INET6);
@@ -124,7 +132,7 @@ public final class Sockaddr {
     return (int) IN6.byteSize();
   }
 
-  /** A packet socket's: an interface and an EtherType (0 for none). */
+  /** Writes the {@code sockaddr_ll} of a packet socket. An EtherType of 0 means none. */
   public static int packet(MemorySegment at, int ifindex, int etherType) {
     clear(at, LL);
     at.set(JAVA_SHORT_UNALIGNED, 0, (short) AF_PACKET);
@@ -133,7 +141,10 @@ public final class Sockaddr {
     return (int) LL.byteSize();
   }
 
-  /** Netlink: our own port chosen by the kernel, and a mask of the first 32 groups. */
+  /**
+   * Writes a {@code sockaddr_nl} with port ID 0 and a mask of the first 32 multicast groups.
+   * Binding to port ID 0 lets the kernel choose one.
+   */
   public static int netlink(MemorySegment at, int groups) {
     clear(at, NL);
     at.set(JAVA_SHORT_UNALIGNED, 0, (short) AF_NETLINK);
@@ -141,14 +152,15 @@ public final class Sockaddr {
     return (int) NL.byteSize();
   }
 
-  /** The sender of a netlink datagram; 0 is the kernel. */
+  /** Reads the port ID of the sender of a netlink datagram. The kernel has the ID 0. */
   public static int netlinkPort(MemorySegment at) {
     return at.get(JAVA_INT_UNALIGNED, NL_PID);
   }
 
   /**
-   * A Unix socket's: a path, or with a leading {@code @} an abstract name. The length counts no
-   * trailing NUL, which an abstract name would otherwise contain.
+   * Writes a {@code sockaddr_un} for a path, or for an abstract name if the name begins with
+   * {@code @}. The returned length excludes the trailing NUL, which would otherwise become part of
+   * an abstract name.
    */
   public static int unix(MemorySegment at, String name) {
     byte[] path = name.getBytes(StandardCharsets.UTF_8);

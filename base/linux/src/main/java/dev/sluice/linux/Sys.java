@@ -15,26 +15,32 @@ import java.lang.ref.Reference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one place that talks to the linker. Public for the sibling package only: the module exports
- * nothing that needs it.
+ * The gateway to native code. It binds C functions as {@link CFunction} objects, and is the only
+ * class that uses the JDK's {@link Linker}. It is public only for the other packages of this
+ * module; no exported API requires it.
  *
- * <p><b>One shape for all functions.</b> Linking a new combination of argument types takes the JDK
- * 4 to 35 ms, one that it knows next to nothing. So every function is called with seven longs and
- * answers with one. The calling conventions of x86-64 (System V) and AArch64 permit it: a function
- * looks at none but its own arguments, reads an {@code int} from the lower half of its register and
- * leaves its result there; with variadic functions it is the same on Linux.
+ * <p><b>One signature for all functions.</b> The JDK needs 4 to 35 ms to link a new combination of
+ * argument types, and almost no time for one that it already knows. Every function is therefore
+ * called with seven longs and returns one long. The calling conventions of x86-64 (System V) and
+ * AArch64 permit this: a function ignores surplus arguments, reads an {@code int} from the lower
+ * half of its register, and returns an {@code int} in the same way. On Linux this also holds for
+ * variadic functions.
  *
- * <p><b>Memory.</b> A call keeps the arena of its {@link CallState} open and reachable, and nothing
- * else: an address is a number. So memory of a call that may wait while another thread closes it
- * comes from the arena of the call's state. Other memory is closed by the thread that calls; where
- * the garbage collector may free it, {@link #keeping} holds it.
+ * <p><b>Memory.</b> Pointers are passed as plain numbers, so the JDK does not protect the memory
+ * behind them. A call keeps only the arena of its {@link CallState} open and reachable. If a call
+ * may block while another thread closes its memory, that memory must come from the same arena as
+ * the call state. Any other memory must be closed by the calling thread. If the garbage collector
+ * could free the memory, wrap the call in {@link #keepReachable}.
  */
 public final class Sys {
   private static final Linker LINKER = Linker.nativeLinker();
   private static final StructLayout STATE = Linker.Option.captureStateLayout();
   private static final VarHandle ERRNO = STATE.varHandle(groupElement("errno"));
 
-  /** (address of the function, call state, seven arguments). */
+  /**
+   * The downcall handle for all functions. Its arguments are the function's address, the call
+   * state, and seven longs.
+   */
   private static final MethodHandle CALL =
       LINKER.downcallHandle(
           FunctionDescriptor.of(
@@ -45,11 +51,11 @@ public final class Sys {
   private Sys() {}
 
   /**
-   * The memory in which a thread's calls leave errno: one per owner (a loop, a socket), never one
-   * per call.
+   * The native memory in which a call stores errno. Each owner, such as a thread, an event loop or
+   * a socket, allocates one and reuses it for all calls.
    */
   public record CallState(MemorySegment state) {
-    /** A fresh one that lives as long as the arena. */
+    /** Allocates a call state that lives as long as the arena. */
     public static CallState in(Arena arena) {
       return new CallState(arena.allocate(STATE));
     }
@@ -59,12 +65,18 @@ public final class Sys {
       return (int) ERRNO.get(state, 0L);
     }
 
-    /** The kernel's own convention: a result, or {@code -errno}. */
-    public long or(long result) {
+    /**
+     * Returns the result, or {@code -errno} if the result is negative, which is the kernel's own
+     * convention.
+     */
+    public long orNegativeErrno(long result) {
       return result < 0 ? -errno() : result;
     }
 
-    /** A result, or the exception that names the call. */
+    /**
+     * Returns the result, or throws a {@link SyscallException} that names the call if the result is
+     * negative.
+     */
     public long orThrow(long result, String call, String attempt) {
       if (result < 0) {
         throw new SyscallException(call, errno(), attempt);
@@ -73,26 +85,26 @@ public final class Sys {
     }
   }
 
-  /** A function of the C library. */
+  /** Binds a function of the C library. */
   public static CFunction bind(String name) {
     return bind(LINKER.defaultLookup(), name);
   }
 
-  /** A function that not every C library has; null: this one does not. */
+  /** Binds a function that not every C library has. Returns null if the function is missing. */
   public static @Nullable CFunction bindIfPresent(String name) {
     return LINKER.defaultLookup().find(name).map(CFunction::new).orElse(null);
   }
 
-  /** A function of another library. */
+  /** Binds a function of another library. */
   public static CFunction bind(SymbolLookup library, String name) {
     return new CFunction(library.findOrThrow(name));
   }
 
   /**
-   * The address of memory, for a call.
+   * Returns the address of native memory, to pass as a pointer argument.
    *
-   * @throws IllegalArgumentException it is on Java's heap
-   * @throws IllegalStateException its arena is closed
+   * @throws IllegalArgumentException if the memory is on the Java heap
+   * @throws IllegalStateException if the memory's arena is closed
    */
   public static long address(MemorySegment memory) {
     if (!memory.isNative()) {
@@ -104,8 +116,11 @@ public final class Sys {
     return memory.address();
   }
 
-  /** A call's result; the memory that it used was reachable until now. */
-  public static int keeping(MemorySegment memory, int result) {
+  /**
+   * Returns the result of a call unchanged, and keeps the garbage collector from freeing the call's
+   * memory before this point.
+   */
+  public static int keepReachable(MemorySegment memory, int result) {
     try {
       return result;
     } finally {
@@ -113,7 +128,7 @@ public final class Sys {
     }
   }
 
-  /** The result register of the function at this address. */
+  /** Calls the function at this address and returns its result register. */
   static long call(
       MemorySegment code, CallState errno, long a, long b, long c, long d, long e, long f, long g) {
     try {
@@ -125,7 +140,10 @@ public final class Sys {
     }
   }
 
-  /** A Java method as a C function pointer; an exception in it would end the JVM. */
+  /**
+   * Wraps a Java method as a C function pointer. The method must not throw, because an exception
+   * would terminate the JVM.
+   */
   public static MemorySegment upcall(MethodHandle target, FunctionDescriptor type, Arena arena) {
     return LINKER.upcallStub(target, type, arena);
   }

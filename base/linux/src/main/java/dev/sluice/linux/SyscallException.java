@@ -1,7 +1,9 @@
 package dev.sluice.linux;
 
 /**
- * The kernel refused. The message names the call, the errno by name, and what was being attempted.
+ * Thrown when a system call or a netlink request fails. The message is written for the operator: it
+ * names what was attempted, the call, and the errno. Callers test for expected errors with {@link
+ * #is}.
  */
 public final class SyscallException extends RuntimeException {
   private static final long serialVersionUID = 1L;
@@ -9,9 +11,11 @@ public final class SyscallException extends RuntimeException {
   private final int errno;
 
   /**
-   * @param call the C function, without parentheses
-   * @param errno positive
-   * @param attempt what was being done, in the operator's words: "add 10.0.0.1/32 to eth0"
+   * Creates an exception for a failed call.
+   *
+   * @param call the name of the C function, without parentheses
+   * @param errno the positive error number
+   * @param attempt the operation in the operator's words, such as "add 10.0.0.1/32 to eth0"
    */
   public SyscallException(String call, int errno, String attempt) {
     super(
@@ -27,9 +31,10 @@ public final class SyscallException extends RuntimeException {
   }
 
   /**
-   * A refusal with words that explain more than the errno does.
+   * Creates an exception whose message explains more than the errno does.
    *
-   * @param details what the kernel (or we) can add: "Device does not allow enslaving to a bridge"
+   * @param details an explanation from the kernel or from sluice, such as "Device does not allow
+   *     enslaving to a bridge"
    */
   public SyscallException(String call, int errno, String attempt, String details) {
     super(

@@ -11,21 +11,24 @@ import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 
 /**
- * Kernel settings, by the names of sysctl(8). What lies under {@code net.} is that of the calling
- * thread's network namespace.
+ * Reads and writes kernel settings in /proc/sys, by the names that sysctl(8) uses. Settings under
+ * {@code net.} are those of the calling thread's network namespace. {@link TemporarySysctls} is for
+ * changes that must be undone when the daemon stops.
  *
- * <p>A name's parts are separated by dots: {@code net.ipv4.conf.eth0.arp_ignore}; a slash inside a
- * part stands for a dot: {@code net.ipv4.conf.eth0/100.arp_ignore}. When the first separator is a
- * slash, slashes separate and dots are dots: {@code net/ipv4/conf/eth0.100/arp_ignore}.
+ * <p>Dots separate the parts of a name, as in {@code net.ipv4.conf.eth0.arp_ignore}, and a slash
+ * inside a part stands for a dot, as in {@code net.ipv4.conf.eth0/100.arp_ignore}. If the first
+ * separator is a slash, then slashes separate the parts and dots are literal: {@code
+ * net/ipv4/conf/eth0.100/arp_ignore}.
  */
 public final class Sysctl {
   private static final Path ROOT = Path.of("/proc/sys");
 
   private Sysctl() {}
 
-  /** The value without its line end; empty when the kernel has no such setting. */
+  /** Returns the value without its line end, or empty if the kernel has no such setting. */
   public static Optional<String> read(String name) {
-    // In one read: what comes after the first one is lost for settings of several numbers.
+    // Use a single read. For a setting that consists of several numbers, later reads return
+    // nothing.
     ByteBuffer value = ByteBuffer.allocate(4096);
     try (var file = Files.newByteChannel(path(name))) {
       int _ = file.read(value);
@@ -37,7 +40,6 @@ public final class Sysctl {
     }
   }
 
-  /** Sets it. */
   public static void write(String name, String value) {
     try {
       Path _ =
@@ -47,14 +49,19 @@ public final class Sysctl {
     }
   }
 
-  /** The name of an interface's setting, whatever its name contains. */
+  /**
+   * Returns the name of a per-interface setting in the slash form, which is valid even if the
+   * device name contains dots.
+   */
   public static String of(String family, String device, String setting) {
     return "net/" + family + "/conf/" + device + "/" + setting;
   }
 
-  /** The same name as people write it for sysctl(8). */
+  /**
+   * Returns the name of a per-interface setting in the dotted form that people use with sysctl(8).
+   */
   public static String dotted(String family, String device, String setting) {
-    return swap(of(family, device, setting));
+    return swapDotsAndSlashes(of(family, device, setting));
   }
 
   /** The file of a setting. */
@@ -62,7 +69,7 @@ public final class Sysctl {
     int dot = name.indexOf('.');
     int slash = name.indexOf('/');
     boolean dotted = dot >= 0 && (slash < 0 || dot < slash);
-    String relative = dotted ? swap(name) : name;
+    String relative = dotted ? swapDotsAndSlashes(name) : name;
     Path path = ROOT.resolve(relative).normalize();
     if (relative.startsWith("/") || !path.startsWith(ROOT) || path.equals(ROOT)) {
       throw new IllegalArgumentException("not the name of a sysctl: " + name);
@@ -70,7 +77,7 @@ public final class Sysctl {
     return path;
   }
 
-  private static String swap(String name) {
+  private static String swapDotsAndSlashes(String name) {
     return name.replace('.', '\0').replace('/', '.').replace('\0', '/');
   }
 
@@ -79,7 +86,7 @@ public final class Sysctl {
         switch (e) {
           case NoSuchFileException _ -> Errno.ENOENT;
           case AccessDeniedException _ -> Errno.EACCES;
-          default -> Errno.EINVAL; // what /proc/sys answers to a value that it does not like
+          default -> Errno.EINVAL; // /proc/sys rejects an invalid value with EINVAL
         };
     String reason = e.getMessage();
     SyscallException failure =

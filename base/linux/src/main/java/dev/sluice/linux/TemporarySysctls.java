@@ -1,9 +1,9 @@
 package dev.sluice.linux;
 
 import dev.sluice.linux.state.AtomicFile;
-import dev.sluice.linux.state.Checksum;
-import dev.sluice.linux.state.LostState;
+import dev.sluice.linux.state.DamagedStateFiles;
 import dev.sluice.linux.state.StateFile;
+import dev.sluice.linux.state.StateFileChecksum;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,24 +14,29 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sysctls that this process changes for as long as it runs. Their former values are kept in a file,
- * too: a process that is killed restores nothing, so its successor does. A value that somebody else
- * has set meanwhile stays. Thread-safe.
+ * Changes sysctls for the lifetime of the daemon, and restores their original values afterward. The
+ * drivers and data planes set what they need, such as {@code arp_ignore}, and the daemon calls
+ * {@link #revertAll} when it stops.
+ *
+ * <p>A killed process cannot restore anything, so the original values are also stored in a file,
+ * from which the next daemon takes them over. A setting that somebody else has changed in the
+ * meantime is not restored. Thread-safe.
  */
 public final class TemporarySysctls {
   private static final System.Logger LOG = System.getLogger("dev.sluice.linux");
-  private static final String BOOT = "kernel.random.boot_id";
-  private static final String LOSS = "sysctls that a killed daemon changed cannot be restored";
+  private static final String BOOT_ID_SYSCTL = "kernel.random.boot_id";
+  private static final String LOSS_CONSEQUENCE =
+      "sysctls that a killed daemon changed cannot be restored";
   private static final String TITLE = "sluice sysctls 1 ";
   private static final String SEPARATOR = "\t";
 
   /** The changed settings, in the order of their changes. */
-  private static final Map<Key, Loan> LOANS = new LinkedHashMap<>();
+  private static final Map<Key, Change> CHANGES = new LinkedHashMap<>();
 
   private static @Nullable Path file;
 
-  /** Whether the file could not be written, so that it lacks changes. */
-  private static boolean behind;
+  /** Whether the last write of the file failed, so that the file lacks some changes. */
+  private static boolean fileOutdated;
 
   private TemporarySysctls() {}
 
@@ -39,22 +44,23 @@ public final class TemporarySysctls {
   private record Key(long namespace, String name) {}
 
   /**
-   * A changed setting.
+   * A setting that this process has changed.
    *
-   * @param before the machine's value
-   * @param ours what we wrote
+   * @param original the value before the change
+   * @param applied the value that this process wrote
    */
-  private record Loan(String before, String ours) {}
+  private record Change(String original, String applied) {}
 
   /**
-   * From now on former values are kept in this file. What a killed process left there counts as
-   * changed by this one, unless the machine has been restarted since.
+   * Stores the original values in this file from now on. Changes that a killed process has recorded
+   * there are adopted, unless the host has rebooted since.
    */
-  public static synchronized void keepIn(Path kept) {
-    file = kept;
-    StateFile.load(kept, Checksum.SECOND_LINE, LOSS, TemporarySysctls::lines)
+  public static synchronized void persistTo(Path stateFile) {
+    file = stateFile;
+    StateFile.load(
+            stateFile, StateFileChecksum.SECOND_LINE, LOSS_CONSEQUENCE, TemporarySysctls::lines)
         .filter(lines -> lines.getFirst().equals(title()))
-        .ifPresent(lines -> restore(kept, lines.subList(1, lines.size())));
+        .ifPresent(lines -> loadChanges(stateFile, lines.subList(1, lines.size())));
   }
 
   private static List<String> lines(String text) {
@@ -64,24 +70,24 @@ public final class TemporarySysctls {
     return text.lines().toList();
   }
 
-  private static void restore(Path kept, List<String> lines) {
-    boolean whole = true;
+  private static void loadChanges(Path stateFile, List<String> lines) {
+    boolean allValid = true;
     for (String line : lines) {
-      whole &= read(line.split(SEPARATOR, -1));
+      allValid &= parseChange(line.split(SEPARATOR, -1));
     }
-    if (!whole) {
-      LostState.setAside(kept, LOSS, "a line is not valid");
-      write();
+    if (!allValid) {
+      DamagedStateFiles.setAside(stateFile, LOSS_CONSEQUENCE, "a line is not valid");
+      saveStateFile();
     }
   }
 
-  private static boolean read(String[] words) {
-    if (words.length != 4) {
+  private static boolean parseChange(String[] fields) {
+    if (fields.length != 4) {
       return false;
     }
     try {
-      var _ = Sysctl.path(words[1]);
-      LOANS.put(new Key(Long.parseLong(words[0]), words[1]), new Loan(words[2], words[3]));
+      var _ = Sysctl.path(fields[1]);
+      CHANGES.put(new Key(Long.parseLong(fields[0]), fields[1]), new Change(fields[2], fields[3]));
       return true;
     } catch (IllegalArgumentException _) {
       return false;
@@ -89,31 +95,33 @@ public final class TemporarySysctls {
   }
 
   /**
-   * Changes a setting; one that this kernel has not, or that has the value, is left alone.
+   * Changes a setting and remembers its original value. Does nothing if the kernel has no such
+   * setting, or if the setting already has this value.
    *
-   * @param name as {@link Sysctl} has it
-   * @throws SyscallException when it may not be changed
+   * @param name the name in the syntax of {@link Sysctl}
+   * @throws SyscallException if the kernel refuses the change
    */
-  public static synchronized void borrow(String name, String value) {
-    borrow(Map.of(name, value));
+  public static synchronized void set(String name, String value) {
+    set(Map.of(name, value));
   }
 
   /**
    * Changes several settings, in the map's order.
    *
-   * @throws SyscallException the first refusal, when the others are changed
+   * @throws SyscallException the first failure, after all other settings have been tried
    */
-  public static synchronized void borrow(Map<String, String> values) {
+  public static synchronized void set(Map<String, String> values) {
     Map<String, String> changes = new LinkedHashMap<>();
     values.forEach((name, value) -> {
-      if (lend(name, value)) {
+      if (recordOriginal(name, value)) {
         changes.put(name, value);
       }
     });
     if (changes.isEmpty()) {
       return;
     }
-    write(); // first: we may be killed between the two
+    // Save the original values first, because the process may be killed after changing a setting.
+    saveStateFile();
     List<SyscallException> refusals = new ArrayList<>();
     changes.forEach((name, value) -> {
       try {
@@ -127,71 +135,73 @@ public final class TemporarySysctls {
     }
   }
 
-  /** Notes the former value; false where nothing is to be changed. */
-  private static boolean lend(String name, String value) {
-    String present = Sysctl.read(name).map(TemporarySysctls::plain).orElse(null);
+  /** Records the original value of a setting. Returns false if the setting needs no change. */
+  private static boolean recordOriginal(String name, String value) {
+    String present = Sysctl.read(name).map(TemporarySysctls::normalizeTabs).orElse(null);
     if (present == null) {
       return false;
     }
     var key = new Key(NetworkNamespace.currentInode(), name);
-    Loan known = LOANS.get(key);
-    if (known != null && !known.ours().equals(present)) {
-      LOANS.remove(key); // somebody else's by now
+    Change known = CHANGES.get(key);
+    if (known != null && !known.applied().equals(present)) {
+      CHANGES.remove(key); // Somebody else has changed the setting since.
       known = null;
     }
     if (present.equals(value)) {
       return false;
     }
-    LOANS.put(key, new Loan(known == null ? present : known.before(), value));
+    CHANGES.put(key, new Change(known == null ? present : known.original(), value));
     return true;
   }
 
-  /** Gives a setting its former value, if it was changed here. */
-  public static synchronized void giveBack(String name) {
-    giveBack(List.of(name));
+  /** Restores the original value of a setting, if this class changed it. */
+  public static synchronized void revert(String name) {
+    revert(List.of(name));
   }
 
-  /** Gives several settings their former values, in this order. */
-  public static synchronized void giveBack(List<String> names) {
+  /** Restores the original values of several settings, in the given order. */
+  public static synchronized void revert(List<String> names) {
     long here = NetworkNamespace.currentInode();
     boolean any = false;
     for (String name : names) {
-      any |= giveBack(new Key(here, name));
+      any |= revert(new Key(here, name));
     }
     if (any) {
-      write();
+      saveStateFile();
     }
   }
 
   /**
-   * Gives all settings of the calling thread's network namespace their former values, the last
-   * change first.
+   * Restores all changed settings of the calling thread's network namespace, starting with the
+   * latest change.
    */
-  public static synchronized void giveBackAll() {
+  public static synchronized void revertAll() {
     long here = NetworkNamespace.currentInode();
-    List<Key> all = LOANS.keySet().stream().filter(key -> key.namespace() == here).toList();
-    all.reversed().forEach(TemporarySysctls::giveBack);
+    List<Key> all = CHANGES.keySet().stream().filter(key -> key.namespace() == here).toList();
+    all.reversed().forEach(TemporarySysctls::revert);
     if (!all.isEmpty()) {
-      write();
+      saveStateFile();
     }
   }
 
-  /** Housekeeping: a disk that was full may have room by now. */
+  /** Retries a failed write of the file, because a full disk may have space again. */
   public static synchronized void tick() {
-    if (behind) {
-      write();
+    if (fileOutdated) {
+      saveStateFile();
     }
   }
 
-  private static boolean giveBack(Key key) {
-    Loan loan = LOANS.remove(key);
-    if (loan == null) {
+  private static boolean revert(Key key) {
+    Change change = CHANGES.remove(key);
+    if (change == null) {
       return false;
     }
     try {
-      // Its device may be gone.
-      if (Sysctl.read(key.name()).filter(v -> plain(v).equals(loan.ours())).isPresent()) {
-        Sysctl.write(key.name(), loan.before());
+      // The setting may no longer exist, because its device may have been removed.
+      if (Sysctl.read(key.name())
+          .filter(v -> normalizeTabs(v).equals(change.applied()))
+          .isPresent()) {
+        Sysctl.write(key.name(), change.original());
       }
     } catch (SyscallException e) {
       LOG.log(System.Logger.Level.WARNING, "{0} stays changed: {1}", key.name(), e.getMessage());
@@ -199,30 +209,31 @@ public final class TemporarySysctls {
     return true;
   }
 
-  private static void write() {
+  private static void saveStateFile() {
     Path to = file;
     if (to == null) {
       return;
     }
     try {
-      if (LOANS.isEmpty()) {
+      if (CHANGES.isEmpty()) {
         Files.deleteIfExists(to);
-        behind = false;
+        fileOutdated = false;
         return;
       }
       var lines = new ArrayList<>(List.of(title()));
-      LOANS.forEach((key, loan) ->
+      CHANGES.forEach((key, change) ->
           lines.add(
               String.join(
                   SEPARATOR,
                   Long.toString(key.namespace()),
                   key.name(),
-                  loan.before(),
-                  loan.ours())));
-      AtomicFile.write(to, Checksum.SECOND_LINE.add(String.join("\n", lines) + "\n"), "rw-r--r--");
-      behind = false;
+                  change.original(),
+                  change.applied())));
+      AtomicFile.write(
+          to, StateFileChecksum.SECOND_LINE.add(String.join("\n", lines) + "\n"), "rw-r--r--");
+      fileOutdated = false;
     } catch (IOException e) {
-      if (!behind) {
+      if (!fileOutdated) {
         LOG.log(
             System.Logger.Level.WARNING,
             "if the daemon is killed, the sysctls that it changed will not be restored: cannot write {0}: {1}; it is"
@@ -230,16 +241,19 @@ public final class TemporarySysctls {
             to,
             FileError.reason(e));
       }
-      behind = true;
+      fileOutdated = true;
     }
   }
 
   private static String title() {
-    return TITLE + Sysctl.read(BOOT).orElse("");
+    return TITLE + Sysctl.read(BOOT_ID_SYSCTL).orElse("");
   }
 
-  /** Values of several numbers have tabulators between them. */
-  private static String plain(String value) {
+  /**
+   * Replaces the tabs with which the kernel separates the numbers of a multi-value setting by
+   * spaces.
+   */
+  private static String normalizeTabs(String value) {
     return value.replace('\t', ' ');
   }
 }

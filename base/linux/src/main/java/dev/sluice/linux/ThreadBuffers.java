@@ -4,17 +4,19 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 
 /**
- * A thread's own bit of native memory: errno, one option value, one socket address. Per thread, so
- * that no socket needs an arena and no call allocates; nothing in it survives a call.
+ * Per-thread native scratch memory for system calls: errno, one socket option value, and one socket
+ * address. Because each thread has its own, sockets need no arena and calls do not allocate. The
+ * contents are valid only for the current operation, since the thread's next call may overwrite
+ * them.
  */
 public final class ThreadBuffers {
-  private static final ThreadLocal<ThreadBuffers> MINE =
+  private static final ThreadLocal<ThreadBuffers> CURRENT =
       ThreadLocal.withInitial(ThreadBuffers::new);
 
   /** The errno that this thread's calls leave. */
   public final Sys.CallState errno;
 
-  /** 64 bytes for an option, a time, a length. */
+  /** A 64-byte buffer for small arguments, such as a socket option, a timespec or a length. */
   public final MemorySegment option;
 
   /** 128 bytes: {@code struct sockaddr_storage}. */
@@ -31,8 +33,8 @@ public final class ThreadBuffers {
     addressLength = arena.allocate(8, 8);
   }
 
-  /** The calling thread's. */
-  public static ThreadBuffers mine() {
-    return MINE.get();
+  /** Returns the buffers of the calling thread. */
+  public static ThreadBuffers current() {
+    return CURRENT.get();
   }
 }

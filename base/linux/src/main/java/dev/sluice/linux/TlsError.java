@@ -5,8 +5,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Says in words why TLS with another machine failed: the JDK's messages name its own classes, and
- * alerts as the protocol writes them.
+ * Turns a failed TLS handshake into a readable reason, for health checks and for connections
+ * between directors. The JDK's messages contain its own class names and the protocol's raw alert
+ * names.
  */
 public final class TlsError {
   private static final Pattern ALERT = Pattern.compile("fatal alert: (\\w+)");
@@ -17,36 +18,36 @@ public final class TlsError {
 
   private TlsError() {}
 
-  /** The reason alone, about "it", the other machine. */
+  /** Returns only the reason. In the text, "it" means the remote host, which the caller names. */
   public static String reason(Throwable fault) {
     var all = new StringBuilder();
     for (Throwable t = fault; t != null; t = t.getCause()) {
       all.append(t.getClass().getSimpleName()).append(' ').append(t.getMessage()).append(' ');
     }
-    String said = all.toString();
-    Matcher alert = ALERT.matcher(said);
+    String messages = all.toString();
+    Matcher alert = ALERT.matcher(messages);
     if (alert.find()) {
       return "it sent the TLS alert '"
           + alert.group(1).toLowerCase(Locale.ROOT).replace('_', ' ')
           + "'";
     }
-    if (said.contains("unrecognized SSL message") || said.contains("not an SSL")) {
+    if (messages.contains("unrecognized SSL message") || messages.contains("not an SSL")) {
       return "it does not speak TLS on this port";
     }
-    if (said.contains("subject field is empty") || said.contains("DN not allowed")) {
+    if (messages.contains("subject field is empty") || messages.contains("DN not allowed")) {
       return "its certificate has an empty subject or issuer, which Java cannot read: reissue it"
           + " with a subject such as /CN=NAME, or check the server with curl in a MISC_CHECK";
     }
-    if (said.contains("CertificateExpired")) {
+    if (messages.contains("CertificateExpired")) {
       return "its certificate has expired";
     }
-    if (said.contains("CertificateNotYetValid")) {
+    if (messages.contains("CertificateNotYetValid")) {
       return "its certificate is not valid yet; do both clocks agree?";
     }
-    if (said.contains("PKIX") || said.contains("trustAnchors")) {
+    if (messages.contains("PKIX") || messages.contains("trustAnchors")) {
       return "its certificate is not signed by a CA that this machine trusts";
     }
-    if (said.contains("terminated the handshake")) {
+    if (messages.contains("terminated the handshake")) {
       return "it closed the connection";
     }
     String message = fault.getMessage();

@@ -13,8 +13,12 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Where a path leads, as far as only root and the calling user decide that. In a folder that
- * another user may write to, what a name stands for can change between any two looks.
+ * Resolves a path and verifies that only root and the calling user control every component of it.
+ * This protects a privileged process against symlink and rename attacks: in a directory that
+ * another user may write to, a name can be replaced between checking it and using it.
+ *
+ * <p>The daemon checks its runtime directory this way, and the command line checks files that it
+ * installs for use at boot. The methods read the file system on the calling thread.
  */
 public final class TrustedPath {
   private static final Path TOP = Path.of("/");
@@ -22,12 +26,12 @@ public final class TrustedPath {
   private static final int WRITABLE_BY_ALL = 02;
   private static final int WRITABLE_BY_GROUP = 020;
 
-  /** The most symbolic links that the kernel follows (path_resolution(7)). */
-  private static final int MOST_LINKS = 40;
+  /** The maximum number of symbolic links that the kernel follows (path_resolution(7)). */
+  private static final int MAX_SYMLINKS = 40;
 
   private TrustedPath() {}
 
-  /** Somebody else decides where a path leads. */
+  /** Thrown when another user controls a component of a path. */
   public static final class ForeignPathException extends IOException {
     private static final long serialVersionUID = 1L;
 
@@ -37,72 +41,76 @@ public final class TrustedPath {
   }
 
   /**
-   * Follows a path as the kernel does. What does not exist yet belongs to nobody. Groups must not
-   * write to it either, but for those that are a trusted user's own.
+   * Resolves a path as the kernel does, and checks each component. Components that do not exist yet
+   * are accepted. Write permission for a group is accepted only for the private group of a trusted
+   * user.
    *
-   * @return without links
-   * @throws ForeignPathException names the part and its owner: "/tmp/a belongs to bob"
+   * @return the path without symbolic links
+   * @throws ForeignPathException with the offending component and its owner, such as "/tmp/a
+   *     belongs to bob"
    */
   public static Path of(Path path) throws IOException {
     return follow(TOP, path, true);
   }
 
   /**
-   * Follows a path for a process with another root directory. The members of its groups are not
-   * known here, so groups may write.
+   * Resolves and checks a path for a process that has another root directory. Write permission for
+   * a group is accepted, because the members of that system's groups are unknown here.
    *
-   * @param root what the path and absolute links in it begin at
-   * @return below {@code root}
+   * @param root the directory at which the path and any absolute symbolic links start
+   * @return the resolved path, which is below {@code root}
    */
   public static Path of(Path root, Path path) throws IOException {
     return follow(root, path, false);
   }
 
-  private static Path follow(Path root, Path path, boolean groups) throws IOException {
-    // In a user namespace, root of the machine may have no number but that of "nobody".
-    Set<Object> trusted = Set.copyOf(List.of(0, Accounts.effectiveUid(), owner(TOP)));
-    Deque<Path> ahead = new ArrayDeque<>();
-    path.toAbsolutePath().forEach(ahead::add);
+  private static Path follow(Path root, Path path, boolean checkGroupWrite) throws IOException {
+    // In a user namespace, the host's root may appear as "nobody", so the owner of / is trusted
+    // too.
+    Set<Object> trusted = Set.copyOf(List.of(0, UnixAccounts.effectiveUid(), owner(TOP)));
+    Deque<Path> remaining = new ArrayDeque<>();
+    path.toAbsolutePath().forEach(remaining::add);
     Path at = root;
     int links = 0;
-    while (!ahead.isEmpty()) {
-      Path name = ahead.pop();
+    while (!remaining.isEmpty()) {
+      Path name = remaining.pop();
       if (name.toString().equals("..")) {
         Path above = at.equals(root) ? null : at.getParent();
         at = above == null ? root : above;
         continue;
       }
       Path next = at.resolve(name).normalize();
-      Map<String, Object> facts;
+      Map<String, Object> attributes;
       try {
-        facts = Files.readAttributes(next, "unix:uid,mode", LinkOption.NOFOLLOW_LINKS);
+        attributes = Files.readAttributes(next, "unix:uid,mode", LinkOption.NOFOLLOW_LINKS);
       } catch (NoSuchFileException e) {
         at = next;
         continue;
       }
-      if (!trusted.contains(facts.get("uid"))) {
+      if (!trusted.contains(attributes.get("uid"))) {
         throw new ForeignPathException(
             next + " belongs to " + Files.getOwner(next, LinkOption.NOFOLLOW_LINKS).getName());
       }
       if (Files.isSymbolicLink(next)) {
-        if (++links > MOST_LINKS) {
+        if (++links > MAX_SYMLINKS) {
           throw new IOException("too many symbolic links in " + path);
         }
         Path target = Files.readSymbolicLink(next);
         at = target.isAbsolute() ? root : at;
         for (int i = target.getNameCount() - 1; i >= 0; i--) {
-          ahead.push(target.getName(i));
+          remaining.push(target.getName(i));
         }
         continue;
       }
-      int mode = facts.get("mode") instanceof Integer bits ? bits : 0;
-      // Others cannot replace in a sticky folder what is not theirs.
-      boolean passed = !ahead.isEmpty() && (mode & STICKY) != 0;
-      if ((mode & WRITABLE_BY_ALL) != 0 && !passed) {
+      int mode = attributes.get("mode") instanceof Integer bits ? bits : 0;
+      // A writable parent directory is safe if it is sticky, because users cannot replace each
+      // other's entries there.
+      boolean stickyAncestor = !remaining.isEmpty() && (mode & STICKY) != 0;
+      if ((mode & WRITABLE_BY_ALL) != 0 && !stickyAncestor) {
         throw new ForeignPathException("every user may write to " + next);
       }
-      if (groups && (mode & WRITABLE_BY_GROUP) != 0 && !passed) {
-        demandPrivateGroup(next, trusted);
+      if (checkGroupWrite && (mode & WRITABLE_BY_GROUP) != 0 && !stickyAncestor) {
+        requirePrivateGroup(next, trusted);
       }
       at = next;
     }
@@ -110,15 +118,18 @@ public final class TrustedPath {
   }
 
   /**
-   * Where each user has a group of his own, it has his name, and a umask that lets it write is
-   * usual (pam_umask(8)).
+   * Checks that a path's group is the private group of a trusted user. On systems where each user
+   * has a private group, that group has the user's name, and a umask that allows group writes is
+   * common (pam_umask(8)).
    */
-  private static void demandPrivateGroup(Path path, Set<Object> trusted) throws IOException {
+  private static void requirePrivateGroup(Path path, Set<Object> trusted) throws IOException {
     Object gid = Files.getAttribute(path, "unix:gid");
     String name = Files.readAttributes(path, PosixFileAttributes.class).group().getName();
-    // Without an entry, as in containers, the number is the name.
+    // A group without a database entry, as in containers, has its GID as its name.
     Object namesake =
-        name.equals(gid.toString()) ? gid : Accounts.user(name).map(Accounts.User::uid).orElse(-1);
+        name.equals(gid.toString())
+            ? gid
+            : UnixAccounts.user(name).map(UnixAccounts.User::uid).orElse(-1);
     if (!trusted.contains(namesake)) {
       throw new ForeignPathException("group " + name + " may write to " + path);
     }

@@ -13,6 +13,6 @@ class HostNameTest {
     String name =
         new String(hostname.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
     Assumptions.assumeTrue(hostname.waitFor() == 0, "hostname --fqdn knows no name here");
-    assertThat(HostName.full()).isEqualTo(name);
+    assertThat(HostName.fullyQualified()).isEqualTo(name);
   }
 }

@@ -14,7 +14,7 @@ class Ipv6DefaultRoutesTest {
   }
 
   @Test
-  void learnedOnesAreToldFromThoseOfTheAdministrator() {
+  void learnedRoutesAreDistinguishedFromStaticOnes() {
     String reject = route("00200200", "lo");
     String subnet =
         route("00450003", "eth9").replaceFirst("0{32} 00", "2001" + "0".repeat(28) + " 40");

@@ -16,16 +16,16 @@ class PluginsTest {
   void aPluginOfAnotherVersionIsRefused(@TempDir Path plugins) throws IOException {
     Path folder = Files.createDirectory(plugins.resolve("cloud"));
     assertThatIOException()
-        .isThrownBy(() -> Plugins.demandVersion(folder, "0.3.0"))
+        .isThrownBy(() -> Plugins.requireVersion(folder, "0.3.0"))
         .withMessageEndingWith("reinstall sluice");
     try (var jar = new ZipOutputStream(Files.newOutputStream(folder.resolve("sluice-cloud.jar")))) {
       jar.putNextEntry(new ZipEntry("META-INF/maven/dev.sluice/sluice-cloud/pom.properties"));
       jar.write("version=0.3.0\n".getBytes(StandardCharsets.US_ASCII));
     }
 
-    Plugins.demandVersion(folder, "0.3.0");
+    Plugins.requireVersion(folder, "0.3.0");
     assertThatIOException()
-        .isThrownBy(() -> Plugins.demandVersion(folder, "0.2.0"))
+        .isThrownBy(() -> Plugins.requireVersion(folder, "0.2.0"))
         .withMessageContaining("has version 0.3.0, but this process has 0.2.0; restart sluice");
   }
 }

@@ -3,7 +3,7 @@ package dev.sluice.linux;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.sluice.linux.process.RealTime;
+import dev.sluice.linux.process.ThreadScheduling;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -26,12 +26,12 @@ class SmallFacilitiesTest {
     for (int first = 0x80; first < 0x100; first++) {
       for (int second : new int[] {0, 'a', 0x80, 0xbf, 0xc3, 0xff}) {
         byte[] bytes = {'s', (byte) first, (byte) second, 'd'};
-        assertThat(ByteText.bytes(ByteText.of(bytes))).isEqualTo(bytes);
+        assertThat(LosslessUtf8.bytes(LosslessUtf8.of(bytes))).isEqualTo(bytes);
       }
     }
-    String latin = ByteText.of("süd – 5\u00a0€".getBytes(Charset.forName("windows-1252")));
-    assertThat(ByteText.shown(latin)).isEqualTo("süd – 5\u00a0€");
-    assertThat(ByteText.of("süd".getBytes(StandardCharsets.UTF_8))).isEqualTo("süd");
+    String latin = LosslessUtf8.of("süd – 5\u00a0€".getBytes(Charset.forName("windows-1252")));
+    assertThat(LosslessUtf8.forDisplay(latin)).isEqualTo("süd – 5\u00a0€");
+    assertThat(LosslessUtf8.of("süd".getBytes(StandardCharsets.UTF_8))).isEqualTo("süd");
   }
 
   @Test
@@ -65,17 +65,18 @@ class SmallFacilitiesTest {
     assertThat(Capability.SYS_ADMIN.in(mask)).isFalse();
     assertThat(Capabilities.effective(List.of("none"))).isZero();
     assertThat(Capability.NET_RAW.kernelName()).isEqualTo("CAP_NET_RAW");
-    if (Accounts.effectiveUid() != 0) {
+    if (UnixAccounts.effectiveUid() != 0) {
       assertThat(Capabilities.has(Capability.SYS_ADMIN)).isFalse();
     }
   }
 
   @Test
   void accounts() {
-    assertThat(Accounts.user("root").orElseThrow()).isEqualTo(new Accounts.User("root", 0, 0));
-    assertThat(Accounts.group("root")).hasValue(0);
-    assertThat(Accounts.user("slc-nobody-has-this-name")).isEmpty();
-    assertThat(Accounts.group("slc-nobody-has-this-name")).isEmpty();
+    assertThat(UnixAccounts.user("root").orElseThrow())
+        .isEqualTo(new UnixAccounts.User("root", 0, 0));
+    assertThat(UnixAccounts.group("root")).hasValue(0);
+    assertThat(UnixAccounts.user("slc-nobody-has-this-name")).isEmpty();
+    assertThat(UnixAccounts.group("slc-nobody-has-this-name")).isEmpty();
   }
 
   @Test
@@ -84,8 +85,8 @@ class SmallFacilitiesTest {
     Thread thread =
         Thread.ofPlatform()
             .start(() -> {
-              permitted[0] = RealTime.roundRobin(1);
-              RealTime.timerSlack(1);
+              permitted[0] = ThreadScheduling.roundRobin(1);
+              ThreadScheduling.timerSlack(1);
             });
     thread.join();
     if (Capabilities.has(Capability.SYS_NICE)) {

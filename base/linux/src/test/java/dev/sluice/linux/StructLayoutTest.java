@@ -6,14 +6,14 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.sluice.linux.loop.Epoll;
 import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.linux.netlink.Neighbour;
-import dev.sluice.linux.netlink.Rtnetlink;
-import dev.sluice.linux.netlink.RuleCodec;
-import dev.sluice.linux.process.RealTime;
+import dev.sluice.linux.netlink.RoutingRuleCodec;
+import dev.sluice.linux.netlink.RtnetlinkConstants;
+import dev.sluice.linux.process.ThreadScheduling;
 import dev.sluice.linux.socket.DatagramBatch;
-import dev.sluice.linux.socket.MessageHeader;
+import dev.sluice.linux.socket.NativeMsghdr;
 import dev.sluice.linux.socket.PacketBuffer;
 import dev.sluice.linux.socket.RawIpSocket;
-import dev.sluice.linux.socket.Sockets;
+import dev.sluice.linux.socket.SocketSyscalls;
 import java.io.File;
 import java.io.IOException;
 import java.lang.foreign.MemoryLayout;
@@ -42,21 +42,21 @@ class StructLayoutTest {
           Sockaddr.UN,
           RawIpSocket.MREQN,
           RawIpSocket.MREQ6,
-          MessageHeader.MSGHDR,
-          MessageHeader.IOVEC,
+          NativeMsghdr.MSGHDR,
+          NativeMsghdr.IOVEC,
           DatagramBatch.MMSGHDR,
-          MessageHeader.CMSGHDR,
-          RealTime.SCHED_PARAM,
-          Accounts.PASSWD,
-          Accounts.GROUP,
-          Rtnetlink.NLMSGHDR,
-          Rtnetlink.RTATTR,
-          Rtnetlink.IFINFOMSG,
-          Rtnetlink.IFADDRMSG,
-          Rtnetlink.NDMSG,
-          Rtnetlink.RTMSG,
-          Rtnetlink.RTNEXTHOP,
-          RuleCodec.HEADER);
+          NativeMsghdr.CMSGHDR,
+          ThreadScheduling.SCHED_PARAM,
+          UnixAccounts.PASSWD,
+          UnixAccounts.GROUP,
+          RtnetlinkConstants.NLMSGHDR,
+          RtnetlinkConstants.RTATTR,
+          RtnetlinkConstants.IFINFOMSG,
+          RtnetlinkConstants.IFADDRMSG,
+          RtnetlinkConstants.NDMSG,
+          RtnetlinkConstants.RTMSG,
+          RtnetlinkConstants.RTNEXTHOP,
+          RoutingRuleCodec.HEADER);
 
   /** Constants that we write as numbers, by their C names. */
   private static final List<Constant> CONSTANTS =
@@ -73,20 +73,20 @@ class StructLayoutTest {
           new Constant("O_CLOEXEC", Fd.O_CLOEXEC),
           new Constant("EPOLL_CLOEXEC", Fd.O_CLOEXEC),
           new Constant("EFD_NONBLOCK", Fd.O_NONBLOCK),
-          new Constant("SOCK_NONBLOCK", Sockets.SOCK_NONBLOCK),
-          new Constant("SOCK_CLOEXEC", Sockets.SOCK_CLOEXEC),
+          new Constant("SOCK_NONBLOCK", SocketSyscalls.SOCK_NONBLOCK),
+          new Constant("SOCK_CLOEXEC", SocketSyscalls.SOCK_CLOEXEC),
           new Constant("AF_PACKET", Sockaddr.AF_PACKET),
           new Constant("AF_NETLINK", Sockaddr.AF_NETLINK),
           new Constant("AF_INET6", Sockaddr.AF_INET6),
-          new Constant("SOL_SOCKET", Sockets.SOL_SOCKET),
-          new Constant("SO_ERROR", Sockets.SO_ERROR),
-          new Constant("SO_RCVBUF", Sockets.SO_RCVBUF),
-          new Constant("SO_PRIORITY", Sockets.SO_PRIORITY),
-          new Constant("SO_LINGER", Sockets.SO_LINGER),
-          new Constant("SO_RCVTIMEO", Sockets.SO_RCVTIMEO),
-          new Constant("SO_BINDTODEVICE", Sockets.SO_BINDTODEVICE),
-          new Constant("SO_RCVBUFFORCE", Sockets.SO_RCVBUFFORCE),
-          new Constant("SO_MARK", Sockets.SO_MARK),
+          new Constant("SOL_SOCKET", SocketSyscalls.SOL_SOCKET),
+          new Constant("SO_ERROR", SocketSyscalls.SO_ERROR),
+          new Constant("SO_RCVBUF", SocketSyscalls.SO_RCVBUF),
+          new Constant("SO_PRIORITY", SocketSyscalls.SO_PRIORITY),
+          new Constant("SO_LINGER", SocketSyscalls.SO_LINGER),
+          new Constant("SO_RCVTIMEO", SocketSyscalls.SO_RCVTIMEO),
+          new Constant("SO_BINDTODEVICE", SocketSyscalls.SO_BINDTODEVICE),
+          new Constant("SO_RCVBUFFORCE", SocketSyscalls.SO_RCVBUFFORCE),
+          new Constant("SO_MARK", SocketSyscalls.SO_MARK),
           new Constant("IP_ADD_MEMBERSHIP", 35),
           new Constant("IP_DROP_MEMBERSHIP", 36),
           new Constant("IP_MULTICAST_IF", 32),
@@ -96,8 +96,8 @@ class StructLayoutTest {
           new Constant("IP_HDRINCL", 3),
           new Constant("IP_FREEBIND", 15),
           new Constant("IP_TRANSPARENT", 19),
-          new Constant("SO_TIMESTAMPNS", Sockets.SO_TIMESTAMPNS),
-          new Constant("MSG_TRUNC", Sockets.MSG_TRUNC),
+          new Constant("SO_TIMESTAMPNS", SocketSyscalls.SO_TIMESTAMPNS),
+          new Constant("MSG_TRUNC", SocketSyscalls.MSG_TRUNC),
           new Constant("SOL_IPV6", RawIpSocket.SOL_IPV6),
           new Constant("IP_PKTINFO", PacketBuffer.IP_PKTINFO),
           new Constant("IPV6_CHECKSUM", 7),
@@ -117,37 +117,37 @@ class StructLayoutTest {
           new Constant("IPV6_TCLASS", PacketBuffer.IPV6_TCLASS),
           new Constant("IPV6_TRANSPARENT", 75),
           new Constant("IPV6_FREEBIND", 78),
-          new Constant("IFLA_LINKINFO", Rtnetlink.IFLA_LINKINFO),
-          new Constant("IFLA_OPERSTATE", Rtnetlink.IFLA_OPERSTATE),
-          new Constant("IFLA_LINK_NETNSID", Rtnetlink.IFLA_LINK_NETNSID),
-          new Constant("IFA_FLAGS", Rtnetlink.IFA_FLAGS),
+          new Constant("IFLA_LINKINFO", RtnetlinkConstants.IFLA_LINKINFO),
+          new Constant("IFLA_OPERSTATE", RtnetlinkConstants.IFLA_OPERSTATE),
+          new Constant("IFLA_LINK_NETNSID", RtnetlinkConstants.IFLA_LINK_NETNSID),
+          new Constant("IFA_FLAGS", RtnetlinkConstants.IFA_FLAGS),
           new Constant("IFA_F_NOPREFIXROUTE", InterfaceAddress.NOPREFIXROUTE),
           new Constant("IFA_F_NODAD", InterfaceAddress.NODAD),
-          new Constant("RTA_MULTIPATH", Rtnetlink.RTA_MULTIPATH),
-          new Constant("RTA_TABLE", Rtnetlink.RTA_TABLE),
-          new Constant("RTA_VIA", Rtnetlink.RTA_VIA),
-          new Constant("NTF_USE", Rtnetlink.NTF_USE),
+          new Constant("RTA_MULTIPATH", RtnetlinkConstants.RTA_MULTIPATH),
+          new Constant("RTA_TABLE", RtnetlinkConstants.RTA_TABLE),
+          new Constant("RTA_VIA", RtnetlinkConstants.RTA_VIA),
+          new Constant("NTF_USE", RtnetlinkConstants.NTF_USE),
           new Constant("NUD_PERMANENT", Neighbour.PERMANENT),
-          new Constant("NLM_F_DUMP", Rtnetlink.NLM_F_DUMP),
-          new Constant("NLM_F_DUMP_INTR", Rtnetlink.NLM_F_DUMP_INTR),
-          new Constant("RTM_GETNEIGH", Rtnetlink.GETNEIGH),
-          new Constant("RTM_NEWRULE", Rtnetlink.NEWRULE),
-          new Constant("NLM_F_APPEND", Rtnetlink.NLM_F_APPEND),
-          new Constant("RTA_METRICS", Rtnetlink.RTA_METRICS),
-          new Constant("RTA_FLOW", Rtnetlink.RTA_FLOW),
-          new Constant("RTA_PREF", Rtnetlink.RTA_PREF),
-          new Constant("RTA_ENCAP_TYPE", Rtnetlink.RTA_ENCAP_TYPE),
-          new Constant("RTA_ENCAP", Rtnetlink.RTA_ENCAP),
-          new Constant("RTA_EXPIRES", Rtnetlink.RTA_EXPIRES),
-          new Constant("RTA_TTL_PROPAGATE", Rtnetlink.RTA_TTL_PROPAGATE),
+          new Constant("NLM_F_DUMP", RtnetlinkConstants.NLM_F_DUMP),
+          new Constant("NLM_F_DUMP_INTR", RtnetlinkConstants.NLM_F_DUMP_INTR),
+          new Constant("RTM_GETNEIGH", RtnetlinkConstants.GETNEIGH),
+          new Constant("RTM_NEWRULE", RtnetlinkConstants.NEWRULE),
+          new Constant("NLM_F_APPEND", RtnetlinkConstants.NLM_F_APPEND),
+          new Constant("RTA_METRICS", RtnetlinkConstants.RTA_METRICS),
+          new Constant("RTA_FLOW", RtnetlinkConstants.RTA_FLOW),
+          new Constant("RTA_PREF", RtnetlinkConstants.RTA_PREF),
+          new Constant("RTA_ENCAP_TYPE", RtnetlinkConstants.RTA_ENCAP_TYPE),
+          new Constant("RTA_ENCAP", RtnetlinkConstants.RTA_ENCAP),
+          new Constant("RTA_EXPIRES", RtnetlinkConstants.RTA_EXPIRES),
+          new Constant("RTA_TTL_PROPAGATE", RtnetlinkConstants.RTA_TTL_PROPAGATE),
           new Constant("RTAX_FASTOPEN_NO_COOKIE", 17),
           new Constant("RTAX_CC_ALGO", 16),
           new Constant("RTAX_RTO_MIN", 13),
           new Constant("FRA_DPORT_RANGE", 24),
           new Constant("FRA_L3MDEV", 19),
           new Constant("FRA_SUPPRESS_PREFIXLEN", 14),
-          new Constant("IFA_CACHEINFO", Rtnetlink.IFA_CACHEINFO),
-          new Constant("RTM_NEWROUTE", Rtnetlink.NEWROUTE));
+          new Constant("IFA_CACHEINFO", RtnetlinkConstants.IFA_CACHEINFO),
+          new Constant("RTM_NEWROUTE", RtnetlinkConstants.NEWROUTE));
 
   private record Constant(String name, int value) {}
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
-import dev.sluice.linux.state.LostState;
+import dev.sluice.linux.state.DamagedStateFiles;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -34,11 +34,11 @@ class TemporarySysctlsTest {
       Path file = folder.resolve("sysctls");
       String range = Sysctl.read(RANGE).orElseThrow();
       Sysctl.write(ONE, "0");
-      TemporarySysctls.keepIn(file);
-      TemporarySysctls.borrow(ONE, "1");
-      TemporarySysctls.borrow(RANGE, "0 7");
+      TemporarySysctls.persistTo(file);
+      TemporarySysctls.set(ONE, "1");
+      TemporarySysctls.set(RANGE, "0 7");
       String left = Files.readString(file);
-      TemporarySysctls.giveBackAll();
+      TemporarySysctls.revertAll();
       assertThat(Sysctl.read(ONE)).contains("0");
       assertThat(Sysctl.read(RANGE)).contains(range);
       assertThat(file).doesNotExist();
@@ -46,11 +46,11 @@ class TemporarySysctlsTest {
       // As after a kill.
       Sysctl.write(ONE, "1");
       Files.writeString(file, left);
-      TemporarySysctls.keepIn(file);
-      TemporarySysctls.borrow(ONE, "1");
-      TemporarySysctls.giveBack(ONE);
+      TemporarySysctls.persistTo(file);
+      TemporarySysctls.set(ONE, "1");
+      TemporarySysctls.revert(ONE);
       assertThat(Sysctl.read(ONE)).contains("0");
-      TemporarySysctls.giveBackAll();
+      TemporarySysctls.revertAll();
       return null;
     });
   }
@@ -68,8 +68,8 @@ class TemporarySysctlsTest {
               here + "/x\t0\t1",
               "x" + here + ONE + "\t0\t1",
               here + ONE + "\t0\t1"));
-      TemporarySysctls.keepIn(file);
-      TemporarySysctls.giveBackAll();
+      TemporarySysctls.persistTo(file);
+      TemporarySysctls.revertAll();
       assertThat(Sysctl.read(ONE)).contains("0");
       return null;
     });
@@ -80,14 +80,14 @@ class TemporarySysctlsTest {
     alone(() -> {
       Path file = folder.resolve("sysctls");
       Sysctl.write(ONE, "0");
-      TemporarySysctls.keepIn(file);
-      TemporarySysctls.borrow(ONE, "1");
+      TemporarySysctls.persistTo(file);
+      TemporarySysctls.set(ONE, "1");
       String whole = Files.readString(file);
-      TemporarySysctls.giveBackAll();
+      TemporarySysctls.revertAll();
       for (int length = 0; length < whole.length(); length++) {
         Files.writeString(file, whole.substring(0, length));
-        TemporarySysctls.keepIn(file);
-        assertThat(LostState.warnings(folder)).as("%d bytes", length).hasSize(1);
+        TemporarySysctls.persistTo(file);
+        assertThat(DamagedStateFiles.warnings(folder)).as("%d bytes", length).hasSize(1);
         Files.delete(folder.resolve("sysctls.damaged"));
       }
       return null;
@@ -98,7 +98,7 @@ class TemporarySysctlsTest {
   void aPipeInPlaceOfTheFileIsNotWaitedFor(@TempDir Path folder) throws Exception {
     Path pipe = folder.resolve("sysctls");
     assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor()).isZero();
-    assertTimeoutPreemptively(Duration.ofSeconds(30), () -> TemporarySysctls.keepIn(pipe));
+    assertTimeoutPreemptively(Duration.ofSeconds(30), () -> TemporarySysctls.persistTo(pipe));
   }
 
   /** A folder in its place stands for a full disk: the new file cannot take its name. */
@@ -108,14 +108,14 @@ class TemporarySysctlsTest {
       Path file = folder.resolve("sysctls");
       Path obstacle = Files.createDirectories(file.resolve("obstacle"));
       Sysctl.write(ONE, "0");
-      TemporarySysctls.keepIn(file);
-      TemporarySysctls.borrow(ONE, "1");
+      TemporarySysctls.persistTo(file);
+      TemporarySysctls.set(ONE, "1");
       assertThat(folder).isDirectoryNotContaining("glob:**.new");
       Files.delete(obstacle);
       Files.delete(file);
       TemporarySysctls.tick();
       assertThat(file).content().contains(ONE);
-      TemporarySysctls.giveBackAll();
+      TemporarySysctls.revertAll();
       return null;
     });
   }
@@ -123,15 +123,15 @@ class TemporarySysctlsTest {
   @Test
   void whatTheAdministratorSetIsHis(@TempDir Path folder) throws Exception {
     alone(() -> {
-      TemporarySysctls.keepIn(folder.resolve("sysctls"));
+      TemporarySysctls.persistTo(folder.resolve("sysctls"));
       Sysctl.write(ONE, "1");
-      TemporarySysctls.borrow(ONE, "1");
-      TemporarySysctls.giveBack(ONE);
+      TemporarySysctls.set(ONE, "1");
+      TemporarySysctls.revert(ONE);
       assertThat(Sysctl.read(ONE)).as("had the value before").contains("1");
-      TemporarySysctls.borrow(ONE, "0");
+      TemporarySysctls.set(ONE, "0");
       Sysctl.write(ONE, "1");
-      TemporarySysctls.borrow(ONE, "1");
-      TemporarySysctls.giveBackAll();
+      TemporarySysctls.set(ONE, "1");
+      TemporarySysctls.revertAll();
       assertThat(Sysctl.read(ONE)).as("set meanwhile").contains("1");
       return null;
     });
@@ -141,17 +141,17 @@ class TemporarySysctlsTest {
   void oneThatIsRefusedDoesNotKeepTheOthers(@TempDir Path folder) throws Exception {
     alone(() -> {
       Path file = folder.resolve("sysctls");
-      TemporarySysctls.keepIn(file);
+      TemporarySysctls.persistTo(file);
       Sysctl.write(ONE, "0");
       String range = Sysctl.read(RANGE).orElseThrow();
       Map<String, String> values = new LinkedHashMap<>();
       values.put(RANGE, "no range");
       values.put(ONE, "1");
-      assertThatThrownBy(() -> TemporarySysctls.borrow(values))
+      assertThatThrownBy(() -> TemporarySysctls.set(values))
           .isInstanceOf(SyscallException.class)
           .hasMessageContaining("ping_group_range");
       assertThat(Sysctl.read(ONE)).contains("1");
-      TemporarySysctls.giveBack(List.of(ONE, RANGE));
+      TemporarySysctls.revert(List.of(ONE, RANGE));
       assertThat(Sysctl.read(ONE)).contains("0");
       assertThat(Sysctl.read(RANGE)).contains(range);
       assertThat(file).doesNotExist();

@@ -26,7 +26,7 @@ class TrustedPathTest {
   }
 
   private static Path give(Path path) throws IOException {
-    assumeTrue(Accounts.effectiveUid() == 0, "gives files away: needs root");
+    assumeTrue(UnixAccounts.effectiveUid() == 0, "gives files away: needs root");
     return Files.setAttribute(path, "unix:uid", NOBODY, LinkOption.NOFOLLOW_LINKS);
   }
 
@@ -80,9 +80,9 @@ class TrustedPathTest {
     Path shared = Files.createDirectory(folder.resolve("shared"));
     Path ours = Files.createDirectory(shared.resolve("ours"));
     Files.setPosixFilePermissions(shared, PosixFilePermissions.fromString("rwxrwxr-x"));
-    assumeTrue(Accounts.effectiveUid() == 0, "gives folders to groups: needs root");
+    assumeTrue(UnixAccounts.effectiveUid() == 0, "gives folders to groups: needs root");
     assertThat(TrustedPath.of(ours)).isEqualTo(ours);
-    Files.setAttribute(shared, "unix:gid", Accounts.group("users").orElseThrow());
+    Files.setAttribute(shared, "unix:gid", UnixAccounts.group("users").orElseThrow());
     refused(shared, shared);
     refused(ours, shared);
     Files.setAttribute(shared, "unix:mode", 02755);
@@ -90,7 +90,7 @@ class TrustedPathTest {
   }
 
   @Test
-  void aCircle() throws IOException {
+  void aSymlinkLoop() throws IOException {
     Path link = folder.resolve("link");
     Files.createSymbolicLink(link, link);
     assertThatThrownBy(() -> TrustedPath.of(link)).isInstanceOf(IOException.class);

@@ -2,16 +2,16 @@ package dev.sluice.director;
 
 import dev.sluice.announce.RouteClass;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.director.catalog.ServiceSources;
+import dev.sluice.director.catalog.ServiceSourceMerger;
 import dev.sluice.director.peer.PeerProblems;
-import dev.sluice.director.port.Effect;
-import dev.sluice.director.port.Environment;
-import dev.sluice.director.port.Input;
-import dev.sluice.director.port.Moment;
-import dev.sluice.director.port.Options;
-import dev.sluice.director.port.Order;
-import dev.sluice.director.port.Outbox;
-import dev.sluice.director.readiness.Hold;
+import dev.sluice.director.port.ClockReading;
+import dev.sluice.director.port.DirectorEffect;
+import dev.sluice.director.port.DirectorEnvironment;
+import dev.sluice.director.port.DirectorInput;
+import dev.sluice.director.port.DirectorOptions;
+import dev.sluice.director.port.EffectOutbox;
+import dev.sluice.director.port.HandoverCommand;
+import dev.sluice.director.readiness.ReadinessHold;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.vrrp.VrrpStatus;
 import java.net.InetAddress;
@@ -22,165 +22,190 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All decisions of one load balancer: which services run, which addresses it serves and is ready
- * for, and what it tells the other directors. Facts go in, effects come out. It has no clock and
- * does no I/O, so the daemon and the simulator run the very same. For one thread.
+ * The decision-making core of one load balancer host. It decides which services run, which virtual
+ * addresses (VIPs) this host serves and is ready for, and what it reports to its peers, the other
+ * directors of the cluster.
+ *
+ * <p>The caller passes each fact to {@link #on} as a {@link DirectorInput}, and then calls {@link
+ * #reconcile}, which returns the {@link DirectorEffect}s to carry out. The state is kept in the
+ * {@link DirectorComponents}; this class routes the inputs to them and runs them in a fixed order.
+ * The director reads no clock and does no I/O, so the daemon and the simulator run exactly the same
+ * code.
+ *
+ * <p>This class is not thread-safe. In the daemon, {@code DirectorLoop} calls it on the core
+ * thread.
  */
 public final class Director {
-  private final Options options;
-  private final Outbox out = new Outbox();
-  private final Parts parts;
+  private final DirectorOptions options;
+  private final EffectOutbox out = new EffectOutbox();
+  private final DirectorComponents parts;
   private final DirectorView view;
 
-  /** The order of all effects. An effect whose result is needed ends the round. */
-  private final List<Consumer<Moment>> steps;
+  /**
+   * The steps of one round of {@link #reconcile}. Their order is the order of the effects. A step
+   * ends the round early if it needs the result of an effect; the next round starts again with the
+   * first step.
+   */
+  private final List<Consumer<ClockReading>> steps;
 
   private @Nullable Configuration configuration;
   private String hostName = "";
 
-  /** What the peers call this director. */
-  private String name = "";
+  /** The name by which the peers know this director: the configured name, or else the host name. */
+  private String directorName = "";
 
   private PeerProblems problems = PeerProblems.UNKNOWN;
+
+  /** Whether a configuration has arrived whose services have not been resolved yet. */
   private boolean reloaded;
-  private long tickAt;
-  private long stoppingSince = Moment.NEVER;
+
+  private long nextTickNanos;
+  private long stoppingSinceNanos = ClockReading.NEVER;
   private boolean stopped;
 
   /**
-   * Creates a director that does nothing until it is {@link Input.Configured}.
+   * Creates a director that does nothing until it receives {@link DirectorInput.Configured}.
    *
-   * @param seed a number that no other director has
+   * @param seed a number that is unique among the directors; it identifies this process in shared
+   *     changes and requests
    */
-  public Director(Options options, long seed) {
+  public Director(DirectorOptions options, long seed) {
     this.options = options;
-    this.parts = Parts.of(options, seed, this::running, out);
-    this.view = new DirectorView(parts, () -> stoppingSince);
+    this.parts = DirectorComponents.create(options, seed, this::activeConfiguration, out);
+    this.view = new DirectorView(parts, () -> stoppingSinceNanos);
     this.steps =
         List.of(
             this::tick,
             _ -> parts.instances().configureBfd(),
-            this::callProviders,
+            this::reconcileFloatingAddresses,
             _ -> parts.peers().reconcile(),
             parts.revisions()::reconcile,
             parts.changes()::apply,
             this::resolveServices,
-            _ -> parts.kubernetes().compare(),
-            this::startWithoutPlane,
+            _ -> parts.kubernetes().compareWithPeers(),
+            this::startVrrpWithoutPlane,
             parts.loader()::reconcile,
-            // The plane has to be right before VRRP, routers or peers are told that it is.
-            now -> parts.services().drainedSites(parts.otherSites().drainedNetworks(), now),
+            // The data plane must have its table before VRRP, routers or peers learn that this
+            // director is ready.
+            now -> parts.services().setDrainedNetworks(parts.otherSites().drainedNetworks(), now),
             parts.services()::applyPlan,
             _ -> parts.localServers().reconcile(),
             _ -> parts.addresses().reconcile(),
-            parts.services()::judgeServers,
+            parts.services()::evaluateServers,
             _ -> parts.services().readHandshakes(),
             _ -> parts.pauses().reconcile(),
             parts.services()::applyTable,
             _ -> parts.services().readPlacement(),
-            parts.changes()::confirm,
+            parts.changes()::commitOrRollBack,
             this::protectConnections,
             parts.quorums()::reconcile,
-            now -> parts.fitness().reconcile(parts.handover().question(), now),
-            this::tellVrrp,
+            now -> parts.preemptionGuard().reconcile(parts.handover().healthRequestId(), now),
+            this::updateVrrp,
             parts.announcements()::reconcile,
-            parts.site()::reconcile,
+            parts.siteHealth()::reconcile,
             _ ->
                 parts
-                    .survey()
-                    .reconcile(parts.handover().isBusy() || parts.fitness().question() != 0),
-            this::handOver,
-            parts.servers()::reconcile,
+                    .healthReporter()
+                    .reconcile(
+                        parts.handover().isBusy()
+                            || parts.preemptionGuard().healthRequestId() != 0),
+            this::reconcileHandover,
+            parts.serverDrains()::reconcile,
             parts.siteClients()::reconcile,
             parts.drift()::reconcile,
-            this::allocate,
-            _ -> tellPeers());
+            this::reconcileKubernetesAllocator,
+            _ -> publishSummary());
   }
 
-  private Configuration running() {
+  private Configuration activeConfiguration() {
     return Objects.requireNonNull(configuration);
   }
 
-  /** Records a fact. What follows from it comes out of {@link #reconcile}. */
-  public void on(Input input, Moment now) {
+  /** Records an input. The next call of {@link #reconcile} returns the resulting effects. */
+  public void on(DirectorInput input, ClockReading now) {
     switch (input) {
-      case Input.Restored restored -> {
+      case DirectorInput.Restored restored -> {
         parts.drains().on(restored);
         parts.instances().on(restored);
-        parts.handover().afterRestart().on(restored);
+        parts.handover().automaticUndrain().on(restored);
       }
-      case Input.Configured configured -> configure(configured, now);
-      case Input.Kubernetes found -> {
-        if (parts.changes().cluster(found) && configuration != null && !isStopping()) {
+      case DirectorInput.Configured configured -> configure(configured, now);
+      case DirectorInput.Kubernetes found -> {
+        if (parts.changes().onKubernetes(found) && configuration != null && !isStopping()) {
           configureAddresses(Map.of());
         }
       }
-      case Input.OfChanges fact -> parts.changes().on(fact);
-      case Input.OfRevision fact -> parts.revisions().on(fact);
-      case Input.ManualServices made -> parts.sources().manual(made.services());
-      case Input.PlaneOpened opened -> {
+      case DirectorInput.ChangeInput update -> parts.changes().on(update);
+      case DirectorInput.RevisionInput update -> parts.revisions().on(update);
+      case DirectorInput.ManualServices manual -> parts.sources().manualServices(manual.services());
+      case DirectorInput.PlaneOpened opened -> {
         parts.loader().on(opened);
         parts.services().refresh();
       }
-      case Input.PlaneFailed failed -> parts.loader().on(failed, now);
-      case Input.KernelFault fault -> parts.plane().fault(Diagnosis.of(fault.text()));
-      case Input.TableApplied applied -> parts.services().on(applied, now);
-      case Input.Placement placement -> parts.plane().on(placement.status());
-      case Input.Handshakes counted -> parts.services().on(counted, now);
-      case Input.Counters counted -> {
-        parts.survey().on(counted);
-        parts.siteClients().on(counted, now);
+      case DirectorInput.PlaneFailed failed -> parts.loader().on(failed, now);
+      case DirectorInput.KernelFault fault -> parts.plane().reportFault(Diagnosis.of(fault.text()));
+      case DirectorInput.TableApplied applied -> parts.services().on(applied, now);
+      case DirectorInput.Placement placement -> parts.plane().on(placement.status());
+      case DirectorInput.Handshakes counters -> parts.services().on(counters, now);
+      case DirectorInput.Counters counters -> {
+        parts.healthReporter().on(counters);
+        parts.siteClients().on(counters, now);
       }
-      case Input.ServerCounters counted -> parts.servers().on(counted);
-      case Input.Watched wait -> parts.servers().on(wait, now);
-      case Input.Unusable found -> parts.services().on(found, now);
-      case Input.LocalAddresses local -> parts.addresses().on(local.addresses());
-      case Input.Obstacles found -> parts.plane().on(found);
-      case Input.NetworkChanged _ -> parts.addresses().reread();
-      case Input.Looping found -> parts.services().on(found);
-      case Input.Checked checked -> {
+      case DirectorInput.ServerCounters counters -> parts.serverDrains().on(counters);
+      case DirectorInput.ServersAwaited awaited -> parts.serverDrains().on(awaited, now);
+      case DirectorInput.Unusable found -> parts.services().on(found, now);
+      case DirectorInput.LocalAddresses local -> parts.addresses().on(local.addresses());
+      case DirectorInput.HostFaults found -> parts.plane().on(found);
+      case DirectorInput.NetworkChanged _ -> parts.addresses().requestRead();
+      case DirectorInput.LoopingServers found -> parts.services().on(found);
+      case DirectorInput.Checked checked -> {
         parts.services().on(checked.result());
-        parts.datagrams().on(checked.result(), now);
+        parts.refusedDatagrams().on(checked.result(), now);
       }
-      case Input.DatagramRefused refused -> parts.datagrams().on(refused, now);
-      case Input.HandshakesFailed failed -> parts.pauses().on(failed);
-      case Input.Probed probed -> parts.pauses().on(probed.report());
-      case Input.Redispatched moved -> parts.redispatches().on(moved, now);
-      case Input.Rechecked done -> {
-        parts.waits().on(done);
-        parts.services().hurry();
+      case DirectorInput.DatagramRefused refused -> parts.refusedDatagrams().on(refused, now);
+      case DirectorInput.HandshakesFailed failed -> parts.pauses().on(failed);
+      case DirectorInput.Probed probed -> parts.pauses().on(probed.report());
+      case DirectorInput.Redispatched redispatched -> parts.redispatches().on(redispatched, now);
+      case DirectorInput.Rechecked rechecked -> {
+        parts.timedHolds().on(rechecked);
+        parts.services().cancelBackoff();
       }
-      case Input.BfdSession session -> parts.services().on(session);
-      case Input.Vrrp vrrp -> hear(vrrp.status(), now);
-      case Input.Peers peers -> {
+      case DirectorInput.BfdSession session -> parts.services().on(session);
+      case DirectorInput.Vrrp vrrp -> onVrrpStatus(vrrp.status(), now);
+      case DirectorInput.Peers peers -> {
         parts.peers().on(peers, now);
-        parts.drains().hear(parts.peers().all());
-        parts.instances().hear(parts.peers().ofElection());
+        parts.drains().onPeers(parts.peers().all());
+        parts.instances().onPeers(parts.peers().electionPeers());
         parts.services().on(peers);
-        parts.waits().peersChanged();
-        parts.servers().peersChanged();
-        parts.otherSites().hear(parts.peers().all());
+        parts.timedHolds().onPeersChanged();
+        parts.serverDrains().peersChanged();
+        parts.otherSites().onPeers(parts.peers().all());
       }
-      case Input.RoutesAnnounced result -> parts.announcements().on(result);
-      case Input.RoutingDaemon router -> {
+      case DirectorInput.RoutesAnnounced result -> parts.announcements().on(result);
+      case DirectorInput.RoutingDaemon router -> {
         parts.announcements().on(router.view());
-        parts.waits().on(router.view());
+        parts.timedHolds().on(router.view());
       }
-      case Input.OwnProblems own ->
-          problems = PeerProblems.of(own.version(), own.worst(), own.count());
-      case Input.OwnFiles files -> parts.drift().files().on(files);
-      case Input.CompareServices asked -> parts.drift().on(asked);
-      case Input.ProviderAnswered answer -> parts.floating().on(answer, now);
-      case Input.Ordered order when isStopping() || parts.stop().isRequested() ->
-          out.add(new Effect.Answer(order.number(), Order.Failed.STOPS));
-      case Input.Ordered order -> parts.handover().on(order);
-      case Input.StopRequested(boolean mayHandOver) -> {
+      case DirectorInput.LocalProblems localProblems ->
+          problems =
+              PeerProblems.of(
+                  localProblems.version(), localProblems.worst(), localProblems.count());
+      case DirectorInput.LocalFiles files -> parts.drift().files().on(files);
+      case DirectorInput.CompareServices request -> parts.drift().on(request);
+      case DirectorInput.ProviderResponded response -> parts.floating().on(response, now);
+      case DirectorInput.CommandReceived command
+          when isStopping() || parts.stopRules().isRequested() ->
+          out.add(
+              new DirectorEffect.RespondToCommand(
+                  command.commandId(), HandoverCommand.Failed.DAEMON_STOPPING));
+      case DirectorInput.CommandReceived command -> parts.handover().enqueue(command);
+      case DirectorInput.StopRequested(boolean mayHandOver) -> {
         parts.handover().abort();
-        parts.stop().request(mayHandOver, now);
+        parts.stopRules().request(mayHandOver, now);
       }
-      case Input.Stopping _ -> beginToStop(now);
-      case Input.AddressesReleased _ -> parts.stop().onReleased(now);
-      case Input.Stopped _ -> {
+      case DirectorInput.Stopping _ -> beginStop(now);
+      case DirectorInput.AddressesReleased _ -> parts.stopRules().onAddressesReleased(now);
+      case DirectorInput.Stopped _ -> {
         boolean flush = configuration != null && configuration.global().lvs().flushesOnStop();
         parts.services().stop(flush, now);
         stopped = true;
@@ -188,122 +213,138 @@ public final class Director {
     }
   }
 
-  private void configure(Input.Configured input, Moment now) {
+  private void configure(DirectorInput.Configured input, ClockReading now) {
     Configuration next = input.configuration();
-    Environment machine = input.environment();
-    parts.peers().configure(next, machine.canShare());
+    DirectorEnvironment environment = input.environment();
+    parts.peers().configure(next, environment.canSync());
     if (configuration == null) {
-      tickAt = now.nanos() + Moment.SECOND;
-      if (parts.peers().runs() || machine.predecessor().adoptable()) {
+      nextTickNanos = now.nanos() + ClockReading.SECOND;
+      if (parts.peers().isSyncRunning() || environment.predecessor().adoptable()) {
         parts.services().skipAlphaWarmup();
       }
-      // connection_sync has a wait of its own.
-      if (machine.predecessor().otherKind() && next.hasSyncDaemon() && !parts.peers().runs()) {
-        parts.waits().relearn(now);
+      // The previous data plane was of the other kind (eBPF or IPVS), so its connections are lost
+      // until lvs_sync_daemon repeats them. connection_sync has its own wait for this.
+      if (environment.predecessor().otherKind()
+          && next.hasSyncDaemon()
+          && !parts.peers().isSyncRunning()) {
+        parts.timedHolds().startRelearning(now);
       }
     }
-    hostName = machine.hostName();
-    name = hostName;
+    hostName = environment.hostName();
+    directorName = hostName;
     reloaded = true;
     configuration = next;
-    parts.sources().cluster().configure(next, options.services());
-    parts.sources().file(input.plan());
+    parts.sources().kubernetes().configure(next, options.services());
+    parts.sources().filePlan(input.plan());
     parts.sources().discovered(input.discovered());
-    parts.loader().configure(machine.predecessor());
+    parts.loader().configure(environment.predecessor());
     boolean nativeXdp = options.nativeXdp() || !next.lvs().nativeXdp().isEmpty();
     parts.loader().nativeXdp(options.services() && nativeXdp);
 
-    name = next.directorName().orElse(hostName);
-    parts.shared().configure(next, options.services(), name);
+    directorName = next.directorName().orElse(hostName);
+    parts.sharedOverrides().configure(next, options.services(), directorName);
     parts.changes().recompute();
     parts.drains().configure(options.services() ? next.site() : null);
     parts.readiness().configure(next);
     parts.drift().configure(next);
     parts.quorums().configure(next);
 
-    configureAddresses(machine.announced());
+    configureAddresses(environment.inheritedRoutes());
     parts.floating().configure(next, now);
   }
 
-  /** Applies what depends on the virtual addresses, which Kubernetes changes without a reload. */
-  private void configureAddresses(Map<InetAddress, RouteClass> leftAnnounced) {
-    Configuration next = parts.sources().cluster().configuration();
+  /**
+   * Applies the parts of the configuration that depend on the VIPs. Kubernetes can change the VIPs
+   * without a reload.
+   *
+   * @param inheritedRoutes the routes that a killed daemon left announced
+   */
+  private void configureAddresses(Map<InetAddress, RouteClass> inheritedRoutes) {
+    Configuration next = parts.sources().kubernetes().configuration();
     configuration = next;
-    parts.plane().configure(next, parts.sources().spec());
-    parts.tables().configure(next);
+    parts.plane().configure(next, parts.sources().planeSpec());
+    parts.maglevSync().configure(next);
     parts.instances().configure(next);
-    parts.announcements().configure(options.services() ? next.announce() : null, leftAnnounced);
+    parts.announcements().configure(options.services() ? next.announce() : null, inheritedRoutes);
   }
 
-  private void hear(VrrpStatus status, Moment now) {
-    // Instances that end with the daemon end no switchover, and their connections are still sent.
+  private void onVrrpStatus(VrrpStatus status, ClockReading now) {
+    // VRRP updates are ignored during a stop. An instance that ends with the daemon must not end a
+    // stored switchover, and its connections must still be sent to the peers.
     if (!isStopping()) {
       parts.addresses().on(status);
       parts.instances().on(status);
-      parts.contest().on(status, now);
-      parts.waits().on(status);
+      parts.dualMaster().on(status, now);
+      parts.timedHolds().on(status);
       parts.floating().on(status, now);
     }
   }
 
-  private void beginToStop(Moment now) {
-    stoppingSince = now.nanos();
-    parts.stop().onStopping(now);
+  private void beginStop(ClockReading now) {
+    stoppingSinceNanos = now.nanos();
+    parts.stopRules().onStopping(now);
     parts.handover().abort();
     parts.announcements().configure(null, Map.of());
-    parts.tables().stop();
+    parts.maglevSync().stop();
     parts.changes().stop();
   }
 
   private boolean isStopping() {
-    return stoppingSince != Moment.NEVER;
+    return stoppingSinceNanos != ClockReading.NEVER;
   }
 
   /**
-   * What has to be done now, in this order. To be called again until it returns nothing; the result
-   * of an {@link Effect.Immediate} has to come in between.
+   * Runs one round of steps, and returns the effects to carry out, in order. The caller must repeat
+   * the call until the list is empty, and must pass the result of each {@link
+   * DirectorEffect.Immediate} to {@link #on} before the next call.
    */
-  public List<Effect> reconcile(Moment now) {
+  public List<DirectorEffect> reconcile(ClockReading now) {
     if (configuration != null && !stopped) {
-      for (int i = 0; i < steps.size() && !out.isEnded(); i++) {
+      for (int i = 0; i < steps.size() && !out.isRoundEnded(); i++) {
         steps.get(i).accept(now);
       }
     }
-    List<Effect> effects = out.take();
+    List<DirectorEffect> effects = out.takeAll();
     if (effects.isEmpty()) {
-      parts.services().turnEnded();
-      parts.changes().turnEnded();
+      parts.services().onIterationEnd();
+      parts.changes().onIterationEnd();
     }
     return effects;
   }
 
-  private void tick(Moment now) {
-    if (now.nanos() >= tickAt) {
-      tickAt = now.nanos() + Moment.SECOND;
+  /** Triggers the periodic work of the parts, once a second. */
+  private void tick(ClockReading now) {
+    if (now.nanos() >= nextTickNanos) {
+      nextTickNanos = now.nanos() + ClockReading.SECOND;
       parts.services().tick(now);
       parts.pauses().tick();
-      parts.datagrams().tick(now);
+      parts.refusedDatagrams().tick(now);
       parts.redispatches().tick(now);
-      parts.tables().tick();
+      parts.maglevSync().tick();
       parts.drift().tick();
       parts.quorums().tick();
     }
   }
 
-  /** Before the services, whose table may take long: the plane forwards on a backup already. */
-  private void callProviders(Moment now) {
+  /**
+   * Asks cloud providers to move floating addresses. This step runs before the service table is
+   * built, which can take long. It need not wait for the table, because the data plane already
+   * forwards on a backup.
+   */
+  private void reconcileFloatingAddresses(ClockReading now) {
     if (!isStopping()) {
       parts.floating().reconcile(now);
       parts.floatingRules().publishHolds();
     }
   }
 
-  private void resolveServices(Moment now) {
-    ServiceSources sources = parts.sources();
+  private void resolveServices(ClockReading now) {
+    ServiceSourceMerger sources = parts.sources();
     if (parts.changes().resolve(now)) {
       parts.addresses().configure(sources.plan(), sources.addresses());
-      // A cluster's first Service shall not wait for the plane.
-      parts.loader().need(sources.cluster().isConfigured() || !sources.isEmpty(), now);
+      // Load the data plane as soon as Kubernetes is configured, so that the first Service does not
+      // have to wait for it.
+      parts.loader().updateDemand(sources.kubernetes().isConfigured() || !sources.isEmpty(), now);
       parts.services().planChanged(reloaded);
       parts.redispatches().planChanged();
       parts.instances().servicesChanged();
@@ -312,80 +353,98 @@ public final class Director {
     parts.plane().reconcile();
   }
 
-  /** VRRP need not wait for the plane; instances with services do so by themselves. */
-  private void startWithoutPlane(Moment now) {
-    if (parts.loader().isAwaited() || !parts.loader().isWanted()) {
-      parts.waits().reconcile(parts.shared().isBehind(), now);
-      tellVrrp(now);
+  /**
+   * Starts VRRP early while the data plane is still loading, or if none is wanted. Instances that
+   * have services wait for the data plane by themselves.
+   */
+  private void startVrrpWithoutPlane(ClockReading now) {
+    if (parts.loader().isFirstLoadPending() || !parts.loader().isWanted()) {
+      parts.timedHolds().reconcile(parts.sharedOverrides().isBehind(), now);
+      updateVrrp(now);
     }
-  }
-
-  private void protectConnections(Moment now) {
-    parts.waits().onResumed(parts.services().takeResumedChecks());
-    parts.waits().reconcile(parts.shared().isBehind(), now);
-    parts.contest().reconcile(parts.waits().caused().contains(Hold.RECHECK), now);
-    parts.tables().reconcile(now);
-    parts.sharing().reconcile(view.isHandingOver(), parts.waits().awaitsResumedChecks());
-  }
-
-  private void tellVrrp(Moment now) {
-    if (!isStopping()) {
-      parts.instances().reconcile();
-      parts.returning().reconcile(now);
-    }
-  }
-
-  private void handOver(Moment now) {
-    if (isStopping()) {
-      parts.stop().reconcileSending(now);
-    } else {
-      if (parts.stop().endsPreparation(now)) {
-        parts.handover().abort();
-      }
-      parts.handover().reconcile(view.isHandingOver(), now);
-      parts.stop().reconcile(!parts.handover().isBusy() && parts.floatingRules().haveLeft(), now);
-      // The peers must not hear that addresses change hands before we act accordingly.
-      parts.sharing().reconcile(view.isHandingOver(), parts.waits().awaitsResumedChecks());
-    }
-  }
-
-  private void allocate(Moment now) {
-    if (isStopping()) {
-      parts.kubernetes().stop();
-    } else {
-      parts.kubernetes().reconcile(view.instances(), name, view.isReady(), now);
-    }
-  }
-
-  private void tellPeers() {
-    if (parts.peers().runs()) {
-      out.set(
-          new Effect.Tell(
-              OwnSummary.of(parts, name, problems, view.isHandingOver(), isStopping())));
-    }
-  }
-
-  /** When {@link #reconcile} is due, if no input comes before. */
-  public long nextDeadline() {
-    if (configuration == null || stopped) {
-      return Moment.NEVER;
-    }
-    long deadline = Math.min(tickAt, parts.loader().nextDeadline());
-    deadline = Math.min(deadline, parts.services().nextDeadline());
-    deadline = Math.min(deadline, parts.changes().nextDeadline());
-    deadline = Math.min(deadline, parts.waits().nextDeadline());
-    deadline = Math.min(deadline, parts.servers().nextDeadline());
-    deadline = Math.min(deadline, parts.siteClients().nextDeadline());
-    deadline = Math.min(deadline, parts.contest().nextDeadline());
-    deadline = Math.min(deadline, parts.announcements().nextDeadline());
-    deadline = Math.min(deadline, parts.stop().nextDeadline());
-    long unlessStopping =
-        Math.min(parts.handover().nextDeadline(), parts.floating().nextDeadline());
-    return isStopping() ? deadline : Math.min(deadline, unlessStopping);
   }
 
   /**
-   * Has all that follows from the facts worked out again. If it was kept right, nothing changes.
+   * Runs the parts that keep connections alive when VIPs move: the timed holds, the dual-master
+   * tracking and the rules for connection sync.
+   */
+  private void protectConnections(ClockReading now) {
+    parts.timedHolds().onResumed(parts.services().takeResumedChecks());
+    parts.timedHolds().reconcile(parts.sharedOverrides().isBehind(), now);
+    parts
+        .dualMaster()
+        .reconcile(parts.timedHolds().withCause().contains(ReadinessHold.RECHECK), now);
+    parts.maglevSync().reconcile(now);
+    parts.syncPolicy().reconcile(view.isHandingOver(), parts.timedHolds().awaitsResumedChecks());
+  }
+
+  private void updateVrrp(ClockReading now) {
+    if (!isStopping()) {
+      parts.instances().reconcile();
+      parts.garpRefresher().reconcile(now);
+    }
+  }
+
+  private void reconcileHandover(ClockReading now) {
+    if (isStopping()) {
+      parts.stopRules().reconcileFinalSync(now);
+    } else {
+      if (parts.stopRules().shouldAbortPreparation(now)) {
+        parts.handover().abort();
+      }
+      parts.handover().reconcile(view.isHandingOver(), now);
+      parts
+          .stopRules()
+          .reconcile(!parts.handover().isBusy() && parts.floatingRules().haveAddressesMoved(), now);
+      // Update the sync scope again: the peers must not learn of a handover before this director
+      // acts on it.
+      parts.syncPolicy().reconcile(view.isHandingOver(), parts.timedHolds().awaitsResumedChecks());
+    }
+  }
+
+  private void reconcileKubernetesAllocator(ClockReading now) {
+    if (isStopping()) {
+      parts.kubernetes().stop();
+    } else {
+      parts.kubernetes().reconcile(view.instances(), directorName, view.isReady(), now);
+    }
+  }
+
+  private void publishSummary() {
+    if (parts.peers().isSyncRunning()) {
+      out.addIfChanged(
+          new DirectorEffect.PublishSummary(
+              DirectorSummaryBuilder.build(
+                  parts, directorName, problems, view.isHandingOver(), isStopping())));
+    }
+  }
+
+  /**
+   * Returns the monotonic time at which {@link #reconcile} must be called even if no input arrives,
+   * or {@link ClockReading#NEVER}.
+   */
+  public long nextDeadline() {
+    if (configuration == null || stopped) {
+      return ClockReading.NEVER;
+    }
+    long deadline = Math.min(nextTickNanos, parts.loader().nextDeadline());
+    deadline = Math.min(deadline, parts.services().nextDeadline());
+    deadline = Math.min(deadline, parts.changes().nextDeadline());
+    deadline = Math.min(deadline, parts.timedHolds().nextDeadline());
+    deadline = Math.min(deadline, parts.serverDrains().nextDeadline());
+    deadline = Math.min(deadline, parts.siteClients().nextDeadline());
+    deadline = Math.min(deadline, parts.dualMaster().nextDeadline());
+    deadline = Math.min(deadline, parts.announcements().nextDeadline());
+    deadline = Math.min(deadline, parts.stopRules().nextDeadline());
+    long handoverDeadline =
+        Math.min(parts.handover().nextDeadline(), parts.floating().nextDeadline());
+    return isStopping() ? deadline : Math.min(deadline, handoverDeadline);
+  }
+
+  /**
+   * Invalidates the derived state, so that the next {@link #reconcile} computes it again from the
+   * recorded inputs. The simulator uses this to verify the incremental updates: if they were
+   * correct, no effect results.
    */
   public void recompute() {
     parts.changes().recompute();
@@ -393,7 +452,7 @@ public final class Director {
     parts.instances().servicesChanged();
   }
 
-  /** What the director knows, for reports. */
+  /** Returns the read-only view of this director's state, for reports. */
   public DirectorView view() {
     return view;
   }

@@ -11,23 +11,23 @@ import dev.sluice.api.status.Serving;
 import dev.sluice.api.status.SiteReport;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.director.announce.AnnounceReports;
-import dev.sluice.director.catalog.Pause;
-import dev.sluice.director.override.ChangeScope;
-import dev.sluice.director.override.DrainedMachines;
-import dev.sluice.director.override.Overrides;
-import dev.sluice.director.plan.NameLookup;
+import dev.sluice.director.announce.AnnounceReporter;
+import dev.sluice.director.catalog.ServerPauseReason;
+import dev.sluice.director.override.ChangeSharingContext;
+import dev.sluice.director.override.DrainedDirectorHosts;
+import dev.sluice.director.override.RuntimeOverrides;
 import dev.sluice.director.plan.ServiceGroups;
+import dev.sluice.director.plan.ServiceNameLookup;
 import dev.sluice.director.plan.ServicePlan;
-import dev.sluice.director.plan.TableResult;
-import dev.sluice.director.readiness.Held;
-import dev.sluice.director.readiness.Hold;
-import dev.sluice.director.readiness.Purpose;
+import dev.sluice.director.plan.ServiceTableApplyResult;
+import dev.sluice.director.readiness.GatedAction;
+import dev.sluice.director.readiness.ReadinessHold;
+import dev.sluice.director.readiness.ReadinessHoldStatus;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.pool.ServicePool;
-import dev.sluice.sync.ServerUse;
+import dev.sluice.sync.DrainedServerUsage;
 import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.vrrp.VrrpStatus;
 import java.net.InetAddress;
@@ -42,359 +42,448 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a director knows, for those who report it. To be asked on the director's thread; the answers
- * are values that any thread may keep, but for {@link #all}.
+ * Read-only queries about the state of a {@link Director}, for the status, metrics, commands and
+ * the daemon's stop sequence. Most methods delegate to the part that owns the state.
+ *
+ * <p>Call the methods only on the director's thread, which is the daemon's core thread. Any thread
+ * may keep the results, except for the pools, such as those of {@link #pools}, which are live
+ * objects. A <em>pool</em> is the set of real servers of one {@code virtual_server} block, with
+ * their health. It backs either one service or all entries of a {@code virtual_server_group}.
  */
 public final class DirectorView {
-  private final Parts parts;
+  private final DirectorComponents parts;
 
-  private final LongSupplier stoppingSince;
+  private final LongSupplier stoppingSinceNanos;
 
-  DirectorView(Parts parts, LongSupplier stoppingSince) {
+  DirectorView(DirectorComponents parts, LongSupplier stoppingSinceNanos) {
     this.parts = parts;
 
-    this.stoppingSince = stoppingSince;
+    this.stoppingSinceNanos = stoppingSinceNanos;
   }
 
   // --- services ----------------------------------------------------------------------------------
 
-  /** The services that are to run, but for those of ipvsadm. */
+  /** Returns the services that should run, except for those created with ipvsadm. */
   public ServicePlan plan() {
     return parts.sources().plan();
   }
 
-  /** The names of the services that run, and of their servers. */
-  public NameLookup names() {
-    return new NameLookup(plan());
+  /** Returns a lookup for the configured names of the running services and their servers. */
+  public ServiceNameLookup names() {
+    return new ServiceNameLookup(plan());
   }
 
-  /** The plan without the runtime overrides. */
+  /** Returns the service plan as it would be without the runtime overrides. */
   public ServicePlan planWithoutOverrides() {
     return parts.sources().withoutOverrides();
   }
 
-  /** The runtime overrides. */
-  public Overrides overrides() {
+  /** Returns the runtime overrides: the changes made by commands, such as drains and weights. */
+  public RuntimeOverrides overrides() {
     return parts.sources().overrides();
   }
 
-  /** Where changes of them go. */
-  public ChangeScope changeScope() {
-    return parts.shared().scope();
+  /**
+   * Returns the scope of new runtime overrides: whether they are shared with the peers, and for
+   * which site.
+   */
+  public ChangeSharingContext changeScope() {
+    return parts.sharedOverrides().scope();
   }
 
-  /** Counts accepted configurations and changes of services. */
+  /** Returns the generation, which rises with each accepted configuration or change of services. */
   public long generation() {
     return parts.changes().generation();
   }
 
-  /** The revision of the configuration files, and those that this director has missed. */
+  /**
+   * Returns the revision of the configuration files, and the revisions that this director has
+   * missed.
+   */
   public KnownRevisions revisions() {
     return parts.revisions().known();
   }
 
-  /** The pools, in the order of the configuration. */
-  public Collection<ServicePool> all() {
+  /**
+   * Returns all pools in configuration order. The pools are live objects, and must not be used on
+   * another thread.
+   */
+  public Collection<ServicePool> pools() {
     return parts.catalog().all();
   }
 
-  /** The pool with this key; null: there is none. */
+  /** Returns the pool with this key, or null if there is none. */
   public @Nullable ServicePool pool(VirtualServer.Key key) {
     return parts.catalog().pool(key);
   }
 
-  /** The running configuration, with the addresses of Kubernetes. */
+  /** Returns the active configuration, including the addresses of Kubernetes Services. */
   public Configuration configuration() {
-    return parts.sources().cluster().configuration();
+    return parts.sources().kubernetes().configuration();
   }
 
-  /** The services of a pool: itself, or the entries of its group. */
+  /**
+   * Returns the services that a pool backs: the pool's own service, or the entries of its group.
+   */
   public List<VirtualServer.Key> members(VirtualServer.Key pool) {
     return groups().members(pool);
   }
 
-  /** The address and port of a pool's server for one of its services. */
-  public RealKey place(VirtualServer.Key pool, VirtualServer.Key member, RealKey server) {
-    return groups().place(pool, member, server);
+  /** Returns the address and port that a pool's server has in one of the pool's services. */
+  public RealKey serverForMember(VirtualServer.Key pool, VirtualServer.Key member, RealKey server) {
+    return groups().serverEndpoint(pool, member, server);
   }
 
   private ServiceGroups groups() {
     return parts.catalog().plan().groups();
   }
 
-  /** The services of ipvsadm that are in the table. */
-  public List<ServiceTable.Service> byHand() {
-    return parts.catalog().manual();
+  /** Returns the services in the table that were created with ipvsadm. */
+  public List<ServiceTable.Service> manualServices() {
+    return parts.catalog().manualServices();
   }
 
-  /** The pool of a service, which may be an entry of a group; null: it has none. */
+  /**
+   * Returns the pool of a service, which may be an entry of a group, or null if the service has no
+   * pool.
+   */
   public @Nullable ServicePool poolOf(VirtualServer.Key service) {
     return parts.catalog().poolOf(service);
   }
 
-  /** Whether the running configuration has this service. */
-  public boolean configured(VirtualServer.Key key) {
+  /** Returns whether the active configuration contains this service. */
+  public boolean isConfigured(VirtualServer.Key key) {
     return parts.catalog().isConfigured(key);
   }
 
-  /** Whether the configuration has this server of a service, alive or not. */
-  public boolean has(VirtualServer.Key service, RealKey server) {
+  /**
+   * Returns whether the configuration gives the service this server, whether or not the server is
+   * healthy.
+   */
+  public boolean hasServer(VirtualServer.Key service, RealKey server) {
     ServicePool pool = parts.catalog().poolOf(service);
-    return pool != null && groups().has(pool, service, server);
+    return pool != null && groups().hasServer(pool, service, server);
   }
 
-  /** Whether a service does not exist here or lacks this server; those of ipvsadm count, too. */
-  public boolean lacks(VirtualServer.Key service, RealKey server) {
-    return parts.catalog().lacks(service, server);
+  /**
+   * Returns whether the service does not exist here or does not have this server. Services created
+   * with ipvsadm are considered, too.
+   */
+  public boolean lacksServer(VirtualServer.Key service, RealKey server) {
+    return parts.catalog().lacksServer(service, server);
   }
 
-  /** Whether only the site of a peer is meant to have this server of a service. */
-  public boolean isForeign(InetAddress peer, VirtualServer.Key service, RealKey server) {
-    return parts.sites().isForeign(peer, service, server);
+  /**
+   * Returns whether this server of a service is missing here by design, because it is meant only
+   * for the peer's site.
+   */
+  public boolean isOtherSiteServer(InetAddress peer, VirtualServer.Key service, RealKey server) {
+    return parts.sites().isOtherSiteServer(peer, service, server);
   }
 
-  /** The servers of a service that are down, and get clients by {@code fail_open}. */
-  public Set<RealKey> failedOpen(VirtualServer.Key service) {
+  /**
+   * Returns the servers of a service that are down but still get clients because of {@code
+   * fail_open}.
+   */
+  public Set<RealKey> failOpenServers(VirtualServer.Key service) {
     ServicePool pool = parts.catalog().poolOf(service);
     return pool == null ? Set.of() : groups().failedOpen(pool, service);
   }
 
-  /** A service's servers whose BFD session is down, with the reason. */
-  public Map<RealKey, Diagnosis> lostToBfd(VirtualServer service) {
-    return parts.services().lostToBfd(service);
+  /** Returns the servers of a service whose BFD session is down, each with the reason. */
+  public Map<RealKey, Diagnosis> bfdDownServers(VirtualServer service) {
+    return parts.services().serversDownByBfd(service);
   }
 
-  /** The servers of a pool that {@code redispatch} has paused, with the reasons. */
-  public Map<RealKey, Pause> paused(VirtualServer.Key pool) {
+  /** Returns the servers of a pool that {@code redispatch} has paused, each with the reason. */
+  public Map<RealKey, ServerPauseReason> pausedServers(VirtualServer.Key pool) {
     return parts.catalog().paused(pool);
   }
 
-  /** The connections that {@code redispatch} has moved away from a server. */
-  public long redispatched(VirtualServer.Key service, RealKey server) {
+  /** Returns the number of connections that {@code redispatch} has moved away from a server. */
+  public long redispatchedCount(VirtualServer.Key service, RealKey server) {
     return parts.redispatches().total(service, server);
   }
 
-  /** Whether {@code passive_check} keeps new clients of a service from this server. */
-  public boolean silent(VirtualServer.Key service, RealKey server) {
-    return parts.catalog().isSilent(service, server);
+  /** Returns whether {@code passive_check} keeps new clients of a service away from this server. */
+  public boolean isExcludedByPassiveCheck(VirtualServer.Key service, RealKey server) {
+    return parts.catalog().isEjected(service, server);
   }
 
-  /** Whether this server gets no clients, because it sends their packets back. */
-  public boolean returning(VirtualServer.Key service, RealKey server) {
+  /**
+   * Returns whether this server gets no clients because it sends their packets back to the
+   * director.
+   */
+  public boolean isLooping(VirtualServer.Key service, RealKey server) {
     return parts.catalog().isLooping(service, server);
   }
 
-  /** Whether one of the two is true of some server of a service. */
-  public boolean keepsClients(VirtualServer.Key service) {
-    return parts.catalog().keepsClients(service);
+  /**
+   * Returns whether {@link #isExcludedByPassiveCheck} or {@link #isLooping} is true for any server
+   * of the service.
+   */
+  public boolean hasExcludedServers(VirtualServer.Key service) {
+    return parts.catalog().hasExcludedServers(service);
   }
 
-  /** How far the drain of a pool's server is; null: no operator has taken it out. */
-  public @Nullable ServerDrain drain(VirtualServer.Key pool, RealKey server) {
-    ServerDrain drain = parts.servers().drain(pool, server);
+  /**
+   * Returns the progress of a server's drain, or null if no operator has taken the server out of
+   * service.
+   */
+  public @Nullable ServerDrain serverDrain(VirtualServer.Key pool, RealKey server) {
+    ServerDrain drain = parts.serverDrains().drainStatus(pool, server);
     return drain == null
         ? null
-        : drain.on(DrainedMachines.ofServer(configuration(), server.address()));
+        : drain.on(DrainedDirectorHosts.ofServer(configuration(), server.address()));
   }
 
-  /** How far servers are that an operator waits for, after {@link Input.Watched}. */
-  public ServerWaitAnswer awaited(ServerWait.Until until, List<ServerUse.ServerId> servers) {
-    return parts.servers().answer(until, servers, changeScope().shared());
+  /**
+   * Returns the state of servers that an operator waits for. {@link DirectorInput.ServersAwaited}
+   * must have registered the servers.
+   */
+  public ServerWaitAnswer serverWaitStatus(
+      ServerWait.Until until, List<DrainedServerUsage.ServerId> servers) {
+    return parts.serverDrains().buildWaitResponse(until, servers, changeScope().shared());
   }
 
-  /** Whether the clients have left a drained site. */
-  public ServerWaitAnswer awaitedSite(String site) {
-    return parts.siteClients().answer(site);
+  /** Returns whether the clients have left a drained site, as a response to a waiting operator. */
+  public ServerWaitAnswer siteWaitStatus(String site) {
+    return parts.siteClients().buildWaitResponse(site);
   }
 
-  /** Since when an operator drains this director; null: nobody does. */
+  /** Returns the time at which an operator drained this director, or null if it is not drained. */
   public @Nullable Instant drainedSince() {
-    return parts.standing().drainedSince();
+    return parts.drainStatus().drainedSince();
   }
 
-  /** The sites that are drained, and since when. */
+  /** Returns the drained sites by name, each with the time of its drain. */
   public Map<String, Instant> drainedSites() {
     Map<String, Instant> sites = new TreeMap<>();
     parts
         .drains()
-        .orders()
+        .siteCommands()
         .bySite()
-        .forEach((name, order) -> {
-          if (order.drained()) {
-            sites.put(name, Instant.ofEpochMilli(order.millis()));
+        .forEach((name, command) -> {
+          if (command.drained()) {
+            sites.put(name, Instant.ofEpochMilli(command.millis()));
           }
         });
     return sites;
   }
 
-  /** The rules that say which packets have a firewall mark. */
+  /** Returns the rules that assign firewall marks to packets. */
   public List<ServiceTable.MarkRule> markRules() {
     return parts.catalog().plan().rules();
   }
 
   // --- the plane ---------------------------------------------------------------------------------
 
-  /** The plane's last table. */
-  public ServiceTable inForce() {
-    return parts.services().inForce();
+  /** Returns the service table that was last given to the data plane. */
+  public ServiceTable activeTable() {
+    return parts.services().activeTable();
   }
 
-  /** The same; without a plane the one that it would get. */
-  public ServiceTable given() {
+  /**
+   * Returns the {@link #activeTable active table}. Without a data plane, returns the table that a
+   * data plane would get.
+   */
+  public ServiceTable effectiveTable() {
     return parts.services().table();
   }
 
-  /** What the plane made of the last change of services. */
-  public TableResult tableResult() {
+  /** Returns the result of applying the last change of services to the data plane. */
+  public ServiceTableApplyResult tableResult() {
     return parts.services().result();
   }
 
-  /** Why the plane does not have the whole table; empty: it does. */
+  /**
+   * Returns why the data plane lacks part of the table, or an empty string if it has the complete
+   * table.
+   */
   public String planeFault() {
     return parts.plane().faults();
   }
 
-  /** Why the plane could not be loaded the last time; empty: it was, or none is wanted. */
-  public String planeFailure() {
+  /**
+   * Returns why the last attempt to load the data plane failed. The string is empty if the attempt
+   * succeeded or no data plane is wanted.
+   */
+  public String planeLoadFailure() {
     Diagnosis failure = parts.loader().failure();
     return failure == null ? "" : failure.sentence();
   }
 
-  /** Why the plane does not forward; null: it does. */
-  public @Nullable String planeNote() {
-    return parts.plane().note();
+  /** Returns why the data plane does not forward, or null if it forwards. */
+  public @Nullable String notForwardingReason() {
+    return parts.plane().notForwardingReason();
   }
 
-  /** Why this director cannot forward a service; null: it can. */
-  public @Nullable String unforwarded(VirtualServer.Key service) {
-    // With --plane none something else may forward.
-    return parts.loader().isWanted() ? parts.plane().unforwarded(service) : null;
+  /** Returns why this director cannot forward a service, or null if it can. */
+  public @Nullable String unforwardedReason(VirtualServer.Key service) {
+    // With --plane none, another program may do the forwarding.
+    return parts.loader().isWanted() ? parts.plane().unforwardedReason(service) : null;
   }
 
-  /** What keeps {@code /healthz} from counting a service; null: nothing does. */
-  public @Nullable Hold healthHold(VirtualServer.Key service) {
-    return parts.readiness().of(service).stream()
-        .filter(hold -> hold.counts(Purpose.HEALTH))
-        .filter(hold -> hold != Hold.PLANE || parts.loader().isWanted())
+  /**
+   * Returns the hold (a reason for not being ready) that makes a service unhealthy for {@code
+   * /healthz}, or null if there is none.
+   */
+  public @Nullable ReadinessHold healthHold(VirtualServer.Key service) {
+    return parts.readiness().holdsOf(service).stream()
+        .filter(hold -> hold.blocks(GatedAction.HEALTH))
+        .filter(hold -> hold != ReadinessHold.PLANE || parts.loader().isWanted())
         .findFirst()
         .orElse(null);
   }
 
   // --- addresses ---------------------------------------------------------------------------------
 
-  /** Whether clients of this service come to this director, and why. */
+  /** Returns whether the clients of this service come to this director, and why. */
   public Serving serving(VirtualServer.Key service) {
     return parts.addresses().serving(service);
   }
 
-  /** The addresses of all services. */
+  /** Returns the addresses of all services. */
   public Set<InetAddress> virtualAddresses() {
-    return parts.addresses().virtual();
+    return parts.addresses().serviceAddresses();
   }
 
-  /** The virtual addresses that this machine holds. */
-  public Set<InetAddress> held() {
-    return parts.addresses().held();
+  /**
+   * Returns the VIPs that are currently assigned to an interface of this host other than the
+   * loopback.
+   */
+  public Set<InetAddress> ownedAddresses() {
+    return parts.addresses().ownedAddresses();
   }
 
-  /** Addresses of services that no client can reach here: neither VRRP nor the machine has them. */
-  public List<InetAddress> missing() {
-    return parts.loader().isOpen() ? parts.addresses().missing() : List.of();
+  /**
+   * Returns the service addresses that no client can reach here, because neither a VRRP instance
+   * nor the host has them.
+   */
+  public List<InetAddress> unreachableAddresses() {
+    return parts.loader().isOpen() ? parts.addresses().unreachableAddresses() : List.of();
   }
 
-  /** The VRRP instances that have an address. */
+  /** Returns the names of the VRRP instances that are configured with an address. */
   public Set<String> instancesOf(InetAddress address) {
     return parts.addresses().owners().of(address);
   }
 
-  /** The holds that keep this director from something at an address. */
-  public List<Held> holds(InetAddress address, Purpose purpose) {
-    return parts.readiness().active(address, purpose);
+  /** Returns the active holds that block an action, such as preempting, for an address. */
+  public List<ReadinessHoldStatus> holds(InetAddress address, GatedAction action) {
+    return parts.readiness().activeHolds(address, action);
   }
 
-  /** The announced addresses; null: the configuration has none. */
-  public @Nullable AnnounceReports announced() {
-    return parts.announcements().reports();
+  /**
+   * Returns the state of the addresses that are announced to routers, or null if the configuration
+   * announces none.
+   */
+  public @Nullable AnnounceReporter announceReporter() {
+    return parts.announcements().reporter();
   }
 
-  /** The floating addresses. */
+  /** Returns the state of the floating addresses. */
   public List<FloatingReport> floating() {
     return parts.floating().reports();
   }
 
-  /** The site; null: the configuration has none. */
+  /** Returns the state of this director's site, or null if no site is configured. */
   public @Nullable SiteReport site() {
     return parts.sites().report();
   }
 
   // --- the director ------------------------------------------------------------------------------
 
-  /** Whether the start is complete, so that the next director can be restarted. */
+  /**
+   * Returns whether the start is complete, so that a rolling restart may go on to the next
+   * director.
+   */
   public boolean isReady() {
     return parts.readiness().isReady();
   }
 
-  /** Whether a service comes from Kubernetes. */
-  public boolean isFromCluster(VirtualServer.Key service) {
-    return parts.sources().cluster().has(service);
+  /** Returns whether a service comes from Kubernetes. */
+  public boolean isFromKubernetes(VirtualServer.Key service) {
+    return parts.sources().kubernetes().containsService(service);
   }
 
-  /** Whether this is the director that gives addresses to the Services of Kubernetes. */
+  /** Returns whether this is the director that allocates addresses to Kubernetes Services. */
   public boolean allocatesAddresses() {
-    return parts.kubernetes().allocates();
+    return parts.kubernetes().isAllocator();
   }
 
-  /** Whether addresses leave this director or come to it, or have a moment ago. */
+  /** Returns whether VIPs are moving to or from this director, or have just moved. */
   public boolean isHandingOver() {
-    return parts.handover().handsOver()
+    return parts.handover().isHandingOver()
         || parts.announcements().isJoining()
-        || !parts.contest().lost().isEmpty()
-        || parts.floating().isLeaving();
+        || !parts.dualMaster().lostAddresses().isEmpty()
+        || parts.floating().mayStillGetClients();
   }
 
-  /** After {@link Input.StopRequested}: whether the wait for peers and providers is over. */
+  /**
+   * Returns whether the wait for peers and providers that follows {@link
+   * DirectorInput.StopRequested} is over.
+   */
   public boolean mayStop() {
-    return parts.stop().mayStop();
+    return parts.stopRules().mayStop();
   }
 
-  /** From then on: how long masters that end wait for a successor; zero: it is no handover. */
+  /**
+   * Returns how long stopping masters wait for a successor, or zero if the stop is not a handover.
+   * The value is valid once {@link #mayStop} is true.
+   */
   public Duration successorWait() {
-    return parts.stop().successorWait();
+    return parts.stopRules().successorTimeout();
   }
 
-  /** After {@link Input.Stopping}: whether the peers have the withheld and the last connections. */
-  public boolean hasSharedAll() {
-    return parts.stop().hasSentAll()
-        && parts.tables().areShared(SyncSnapshot.Peer::giving, stoppingSince.getAsLong());
+  /**
+   * Returns whether the peers have received the last connections after {@link
+   * DirectorInput.Stopping}, including those that were exempt from connection sync.
+   */
+  public boolean hasSyncedAllConnections() {
+    return parts.stopRules().isFinalSyncDone()
+        && parts
+            .maglevSync()
+            .areWithheldConnectionsSynced(
+                SyncSnapshot.Peer::outbound, stoppingSinceNanos.getAsLong());
   }
 
-  /** The services that have differed from a peer's for a while; null: they cannot be compared. */
-  public @Nullable List<String> drifted(InetAddress peer) {
-    return parts.drift().drifted(peer);
+  /**
+   * Returns the services that have differed from a peer's for a while, or null if the services
+   * cannot be compared.
+   */
+  public @Nullable List<String> driftedServices(InetAddress peer) {
+    return parts.drift().driftedServices(peer);
   }
 
-  /** Whether the peers have answered the {@link Input.CompareServices} with this number. */
-  public boolean haveAnswered(long question) {
-    return parts.drift().isAnswered(question);
+  /**
+   * Returns whether the peers have responded to the {@link DirectorInput.CompareServices} request
+   * with this ID.
+   */
+  public boolean havePeersResponded(long requestId) {
+    return parts.drift().haveAllResponded(requestId);
   }
 
-  /** The differences to the peers, by their answers to it. */
-  public DriftAnswer differences(long question) {
-    return parts.drift().differences(question);
+  /**
+   * Returns how the peers' services differ from ours, according to their responses to the request
+   * with this ID.
+   */
+  public DriftAnswer differences(long requestId) {
+    return parts.drift().differences(requestId);
   }
 
-  /** The VRRP instances, as they were heard of last. */
+  /** Returns the last reported states of the VRRP instances. */
   public List<VrrpStatus.Instance> instances() {
     return parts.instances().all();
   }
 
-  /** Whether the clients of any service come to this director. */
+  /** Returns whether the clients of any service come to this director. */
   public boolean hasClients() {
-    return new DirectorProblems(parts).servedHere().findAny().isPresent();
+    return new DirectorProblemCollector(parts).locallyServedServices().findAny().isPresent();
   }
 
-  /** The problems that the director knows of, in no order. */
+  /** Returns the problems that the director knows of, in no particular order. */
   public List<Problem> problems() {
-    return new DirectorProblems(parts).all(missing());
+    return new DirectorProblemCollector(parts).collect(unreachableAddresses());
   }
 }

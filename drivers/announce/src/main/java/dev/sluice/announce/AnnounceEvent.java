@@ -3,14 +3,18 @@ package dev.sluice.announce;
 import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 
-/** What happens to announced addresses. The names of these records are part of the API. */
+/**
+ * An event about the VIPs that this director announces to routers, or about the routing daemon
+ * (BIRD or FRR) that exports them. The daemon writes these events to its journal. The names of the
+ * records are part of the API.
+ */
 public sealed interface AnnounceEvent {
   /**
-   * An address has another class.
+   * The route class of an address has changed.
    *
-   * @param from null: it was withdrawn
-   * @param to null: it is withdrawn
-   * @param troubled whether a condition is the cause, and not an order
+   * @param from the previous class, or null if the address was withdrawn
+   * @param to the new class, or null if the address is withdrawn
+   * @param troubled whether an unmet condition caused the change, and not an operator's command
    */
   record Changed(
       InetAddress address,
@@ -21,12 +25,12 @@ public sealed interface AnnounceEvent {
       implements AnnounceEvent {}
 
   /**
-   * The routing daemon does not do its part.
+   * The routing daemon is unreachable, has no working session, or does not export an address.
    *
-   * @param text with the remedy
+   * @param text the problem and its fix
    */
   record RouterTrouble(String text) implements AnnounceEvent {}
 
-  /** Such a trouble is over. */
+  /** The problem of an earlier {@link RouterTrouble} has ended. */
   record RouterRecovered(String text) implements AnnounceEvent {}
 }

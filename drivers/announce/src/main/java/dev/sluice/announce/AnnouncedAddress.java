@@ -1,6 +1,6 @@
 package dev.sluice.announce;
 
-import dev.sluice.announce.Condition.Effect;
+import dev.sluice.announce.AnnounceCondition.Effect;
 import dev.sluice.config.model.address.Announce;
 import java.time.Duration;
 import java.time.Instant;
@@ -11,115 +11,138 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One address: what was decided, what the kernel made of it, and the words for both. It touches
- * nothing; {@code now} is nanoseconds of any monotonic clock.
+ * Tracks one VIP that this director announces to routers: its {@link RouteClass}, the reason for
+ * that class, and its recent changes.
+ *
+ * <p>The director uses it in two steps, on the core thread. {@link #decide} computes the desired
+ * class from the current {@link AnnounceCondition}s. {@link #onApplied} then records whether the
+ * kernel has accepted the address, and reports any change. The class does no I/O; {@code now} is in
+ * nanoseconds of any monotonic clock.
  */
 public final class AnnouncedAddress {
-  /** The name of the condition that is the operator's order. */
+  /** The name of the condition that represents an operator's drain command. */
   static final String DRAIN = "drain";
 
-  private static final int HISTORY = 10;
+  private static final int MAX_HISTORY = 10;
 
-  private Standing standing;
-  private List<Condition> conditions = List.of();
-  private Announcement told;
+  private RouteClassState state;
+  private List<AnnounceCondition> conditions = List.of();
+  private AnnouncementStatus published;
 
   /**
-   * Begins with what the kernel has.
+   * Starts from the state that the kernel has.
    *
-   * @param found null: nothing
+   * @param found the class in which a previous daemon left the address, or null if the kernel does
+   *     not have the address
    */
   public AnnouncedAddress(
       Announce.Address address, @Nullable RouteClass found, long now, Instant at) {
-    standing = found == null ? Standing.WITHDRAWN : Standing.adopted(found, now);
-    told = new Announcement(address.address(), found, at, List.of(), null, List.of());
+    state = found == null ? RouteClassState.WITHDRAWN : RouteClassState.adopted(found, now);
+    published = new AnnouncementStatus(address.address(), found, at, List.of(), null, List.of());
   }
 
   /**
-   * Decides on the class; null: none.
+   * Returns the class that the address should have, or null if it should be withdrawn.
    *
-   * @param drained the operator's order in words; null: there is none
+   * @param drained a description of the operator's drain command, or null if this director is not
+   *     drained
    */
   public @Nullable RouteClass decide(
       Announce.Address address,
-      List<Condition> given,
+      List<AnnounceCondition> given,
       @Nullable String drained,
       Duration holdUp,
       long now) {
-    RouteClass own = address.backup() ? RouteClass.BACKUP : RouteClass.UP;
-    standing = standing.next(given, own, drained != null, holdUp, now);
+    RouteClass configuredClass = address.backup() ? RouteClass.BACKUP : RouteClass.UP;
+    state = state.next(given, configuredClass, drained != null, holdUp, now);
     conditions = new ArrayList<>(given);
     conditions.add(
         drained != null
-            ? new Condition(DRAIN, Effect.WEAKENS, drained)
-            : new Condition(DRAIN, Effect.HOLDS, "this director is not drained"));
-    conditions.add(steady(holdUp, holdsFor(now)));
-    return standing.announced();
+            ? new AnnounceCondition(DRAIN, Effect.DEGRADED, drained)
+            : new AnnounceCondition(DRAIN, Effect.MET, "this director is not drained"));
+    conditions.add(holdUpCondition(holdUp, holdUpRemainingNanos(now)));
+    return state.announced();
   }
 
-  private Condition steady(Duration holdUp, long left) {
+  private AnnounceCondition holdUpCondition(Duration holdUp, long left) {
     String text = "steady for " + seconds(holdUp.toNanos());
     return left > 0
-        ? new Condition("hold_up", Effect.WAITS, "not yet " + text + ": " + seconds(left) + " left")
-        : new Condition(
+        ? new AnnounceCondition(
+            "hold_up", Effect.PENDING, "not yet " + text + ": " + seconds(left) + " left")
+        : new AnnounceCondition(
             "hold_up",
-            Effect.HOLDS,
-            standing.soundAt() == null ? "starts when the conditions above are met" : text);
+            Effect.MET,
+            state.soundAt() == null ? "starts when the conditions above are met" : text);
   }
 
   private static String seconds(long nanos) {
     return String.format(Locale.ROOT, "%.1f s", nanos / 1e9);
   }
 
-  /** Nanoseconds until {@code hold_up} next ends; 0: it does not run. */
-  public long holdsFor(long now) {
-    return standing.holdsFor(now);
+  /** Returns the nanoseconds until the next {@code hold_up} delay ends, or 0 if none is running. */
+  public long holdUpRemainingNanos(long now) {
+    return state.holdUpRemainingNanos(now);
   }
 
   /**
-   * Takes what came of the decision, and reports a change.
+   * Records the result of applying the last decision to the kernel, and emits an event if the class
+   * has changed.
    *
-   * @param refusal why the kernel does not have the address; null: it is as decided
+   * @param refusal why the kernel does not have the address, or null if the decision was applied
    */
-  public Announcement settled(
+  public AnnouncementStatus onApplied(
       @Nullable String refusal, Instant at, Consumer<AnnounceEvent> events) {
-    RouteClass is = refusal == null ? standing.announced() : null;
+    RouteClass actualClass = refusal == null ? state.announced() : null;
     if (refusal != null) {
-      conditions.add(new Condition("kernel", Effect.FAILS, refusal));
+      conditions.add(new AnnounceCondition("kernel", Effect.FAILED, refusal));
     }
-    var now =
-        new Announcement(
-            told.address(), is, told.since(), conditions, decisive(is), told.history());
-    if (is != told.announced()) {
+    var updated =
+        new AnnouncementStatus(
+            published.address(),
+            actualClass,
+            published.since(),
+            conditions,
+            findDecisiveCondition(actualClass),
+            published.history());
+    if (actualClass != published.announced()) {
       var change =
           new AnnounceEvent.Changed(
-              now.address(), told.announced(), is, now.reason().sentence(), now.troubled());
+              updated.address(),
+              published.announced(),
+              actualClass,
+              updated.reason().sentence(),
+              updated.troubled());
 
       var history =
           new ArrayList<>(
-              List.of(new Announcement.Change(at, told.announced(), is, now.reason().fact())));
-      told.history().stream().limit(HISTORY - 1).forEach(history::add);
-      now = new Announcement(now.address(), is, at, conditions, now.decisive(), history);
+              List.of(
+                  new AnnouncementStatus.Change(
+                      at, published.announced(), actualClass, updated.reason().fact())));
+      published.history().stream().limit(MAX_HISTORY - 1).forEach(history::add);
+      updated =
+          new AnnouncementStatus(
+              updated.address(), actualClass, at, conditions, updated.decisive(), history);
       events.accept(change);
     }
-    told = now;
-    return now;
+    published = updated;
+    return updated;
   }
 
-  /** Reports that the address is given up. */
-  public void ended(String cause, Consumer<AnnounceEvent> events) {
-    if (told.announced() != null) {
+  /** Emits a withdrawal event for an address that is no longer to be announced. */
+  public void onRemoved(String cause, Consumer<AnnounceEvent> events) {
+    if (published.announced() != null) {
       events.accept(
-          new AnnounceEvent.Changed(told.address(), told.announced(), null, cause, false));
+          new AnnounceEvent.Changed(
+              published.address(), published.announced(), null, cause, false));
     }
   }
 
-  private @Nullable Condition decisive(@Nullable RouteClass is) {
+  private @Nullable AnnounceCondition findDecisiveCondition(@Nullable RouteClass actualClass) {
     List<Effect> causes =
-        switch (is) {
-          case null -> List.of(Effect.FAILS, Effect.WAITS);
-          case LAST -> List.of(Effect.EXHAUSTS, Effect.WAITS);
-          case DRAIN -> List.of(Effect.WEAKENS, Effect.WAITS);
+        switch (actualClass) {
+          case null -> List.of(Effect.FAILED, Effect.PENDING);
+          case LAST -> List.of(Effect.EXHAUSTED, Effect.PENDING);
+          case DRAIN -> List.of(Effect.DEGRADED, Effect.PENDING);
           case UP, BACKUP -> List.of();
         };
     return causes.stream()

@@ -8,8 +8,8 @@ import dev.sluice.linux.TemporarySysctls;
 import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.linux.netlink.Link;
 import dev.sluice.linux.netlink.LinkNetlink;
-import dev.sluice.linux.netlink.RouteBatch;
-import dev.sluice.linux.netlink.RouteNetlink;
+import dev.sluice.linux.netlink.RtnetlinkBatch;
+import dev.sluice.linux.netlink.RtnetlinkClient;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -23,62 +23,70 @@ import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The devices of the classes and their addresses, which have a lifetime: the kernel takes back what
- * a dead daemon announced. It remembers nothing, so start, change, renewal and repair are the same
- * comparison with the kernel. Every method throws {@link SyscallException}.
+ * Programs announced VIPs into the kernel through netlink. Each {@link RouteClass} has its own
+ * network device, and a VIP is assigned to the device of its class. The addresses have a lifetime
+ * (a lease), so the kernel removes what a dead daemon has announced.
+ *
+ * <p>The class is stateless: start, change, renewal and repair are all the same comparison with the
+ * kernel. {@link RouteAnnouncer} calls it. Every method may throw {@link SyscallException}.
  */
 final class LeasedAddresses {
-  /** No mark: VRRP would take addresses with its own for leftovers. */
+  /** The addresses carry no marker, because VRRP treats addresses with its marker as leftovers. */
   private static final int UNMARKED = 0;
 
-  /** After so many, what is left waits for the next second. */
-  private static final int MOST_ROUNDS = 10;
+  /**
+   * Limits the netlink batches of one call. Remaining work waits for the next renewal, a second
+   * later.
+   */
+  private static final int MAX_ROUNDS = 10;
 
   private static final long ROUND_NANOS = 1_000_000;
 
   private LeasedAddresses() {}
 
-  /** What the devices hold; of an address on two of them the better class. */
-  static Map<InetAddress, RouteClass> found() {
-    try (var netlink = RouteNetlink.open()) {
+  /**
+   * Returns the addresses on the class devices. An address on two devices gets the better class.
+   */
+  static Map<InetAddress, RouteClass> readFromKernel() {
+    try (var netlink = RtnetlinkClient.open()) {
       Map<InetAddress, RouteClass> found = new HashMap<>();
       List<InterfaceAddress> all = netlink.addresses();
-      for (RouteClass of : RouteClass.values()) {
-        int index = netlink.link(of.device()).map(Link::index).orElse(0);
+      for (RouteClass routeClass : RouteClass.values()) {
+        int index = netlink.link(routeClass.device()).map(Link::index).orElse(0);
         all.stream()
             .filter(a -> a.ifindex() == index)
-            .forEach(a -> found.putIfAbsent(a.address(), of));
+            .forEach(a -> found.putIfAbsent(a.address(), routeClass));
       }
       return found;
     }
   }
 
   /**
-   * What a comparison with the kernel has found.
+   * The result of {@link LeasedAddresses#reconcile}.
    *
-   * @param routed the addresses that had a route before it
-   * @param refusals those that the kernel refused, with its reason
+   * @param routed the addresses that already had a route before the call
+   * @param refusals the addresses that the kernel refused, with its reason
    */
-  record Settled(Set<InetAddress> routed, Map<InetAddress, String> refusals) {}
+  record ReconcileResult(Set<InetAddress> routed, Map<InetAddress, String> refusals) {}
 
   /** Makes the devices hold these addresses and no others. */
-  static Settled settle(
-      Map<InetAddress, RouteClass> wanted, Announce settings, RemovedAddresses removed) {
-    try (var netlink = RouteNetlink.open()) {
+  static ReconcileResult reconcile(
+      Map<InetAddress, RouteClass> wanted, Announce settings, RemovedAddressMonitor removed) {
+    try (var netlink = RtnetlinkClient.open()) {
       Map<RouteClass, Integer> devices = new EnumMap<>(RouteClass.class);
       Set<Integer> down = new HashSet<>();
-      for (RouteClass of : RouteClass.values()) {
-        Link link = netlink.link(of.device()).orElseGet(() -> create(of.device()));
-        devices.put(of, link.index());
+      for (RouteClass routeClass : RouteClass.values()) {
+        Link link = netlink.link(routeClass.device()).orElseGet(() -> create(routeClass.device()));
+        devices.put(routeClass, link.index());
         if (!link.up()) {
           down.add(link.index());
           netlink.setUp(link.index(), true);
         }
       }
       hideFromArp();
-      Map<InetAddress, List<InterfaceAddress>> held = held(netlink, devices);
+      Map<InetAddress, List<InterfaceAddress>> assigned = readAssigned(netlink, devices);
       Set<InetAddress> routed = new HashSet<>();
-      held.values().stream()
+      assigned.values().stream()
           .flatMap(List::stream)
           .filter(a -> !down.contains(a.ifindex()))
           .forEach(a -> routed.add(a.address()));
@@ -90,74 +98,82 @@ final class LeasedAddresses {
       }
       Map<InetAddress, String> refusals = new HashMap<>();
       for (int round = 1;
-          !round(netlink, devices, held, wanted, addAgain, settings, refusals)
-              && round < MOST_ROUNDS;
+          !sendChanges(netlink, devices, assigned, wanted, addAgain, settings, refusals)
+              && round < MAX_ROUNDS;
           round++) {
         LockSupport.parkNanos((round - 1) * ROUND_NANOS);
-        held = held(netlink, devices);
+        assigned = readAssigned(netlink, devices);
       }
-      return new Settled(routed, refusals);
+      return new ReconcileResult(routed, refusals);
     }
   }
 
-  private static Map<InetAddress, List<InterfaceAddress>> held(
-      RouteNetlink netlink, Map<RouteClass, Integer> devices) {
-    Map<InetAddress, List<InterfaceAddress>> held = new HashMap<>();
+  private static Map<InetAddress, List<InterfaceAddress>> readAssigned(
+      RtnetlinkClient netlink, Map<RouteClass, Integer> devices) {
+    Map<InetAddress, List<InterfaceAddress>> assigned = new HashMap<>();
     for (InterfaceAddress a : netlink.addresses()) {
       if (devices.containsValue(a.ifindex()) && !a.address().isLinkLocalAddress()) {
-        held.computeIfAbsent(a.address(), _ -> new ArrayList<>()).add(a);
+        assigned.computeIfAbsent(a.address(), _ -> new ArrayList<>()).add(a);
       }
     }
-    return held;
+    return assigned;
   }
 
-  /** Sends the difference; false: an address is still on its old device, too. */
-  private static boolean round(
-      RouteNetlink netlink,
+  /**
+   * Sends one batch of changes. Returns false if a moved address is still on its old device, so
+   * that another batch is needed.
+   */
+  private static boolean sendChanges(
+      RtnetlinkClient netlink,
       Map<RouteClass, Integer> devices,
-      Map<InetAddress, List<InterfaceAddress>> held,
+      Map<InetAddress, List<InterfaceAddress>> assigned,
       Map<InetAddress, RouteClass> wanted,
       Set<InetAddress> addAgain,
       Announce settings,
       Map<InetAddress, String> refusals) {
-    RouteBatch batch = netlink.batch();
+    RtnetlinkBatch batch = netlink.batch();
     Map<Integer, InetAddress> added = new HashMap<>();
-    boolean whole = true;
-    for (Map.Entry<InetAddress, RouteClass> one : wanted.entrySet()) {
+    boolean complete = true;
+    for (Map.Entry<InetAddress, RouteClass> entry : wanted.entrySet()) {
       InterfaceAddress next =
-          leased(devices.getOrDefault(one.getValue(), 0), one.getKey(), settings);
-      List<InterfaceAddress> is = held.getOrDefault(one.getKey(), List.of());
-      boolean again = addAgain.contains(one.getKey());
-      List<InterfaceAddress> stale = is.stream().filter(a -> again || !a.samePlace(next)).toList();
-      // FRR takes both changes as one, and would stay with the old device of an address that was
-      // on two. BIRD must have heard of the new place first.
+          leased(devices.getOrDefault(entry.getValue(), 0), entry.getKey(), settings);
+      List<InterfaceAddress> existing = assigned.getOrDefault(entry.getKey(), List.of());
+      boolean again = addAgain.contains(entry.getKey());
+      List<InterfaceAddress> stale =
+          existing.stream().filter(a -> again || !a.sameAddressAndInterface(next)).toList();
+      // When an address moves, FRR needs the removal and the addition together: it would keep the
+      // old device of an address that was on two. BIRD must learn of the new device before the
+      // removal.
       if (settings.routingDaemon() == Announce.RoutingDaemon.FRR
-          || refusals.containsKey(one.getKey())
-          || is.stream().anyMatch(a -> a.samePlace(next) && a.usable())) {
+          || refusals.containsKey(entry.getKey())
+          || existing.stream().anyMatch(a -> a.sameAddressAndInterface(next) && a.usable())) {
         stale.forEach(batch::delete);
       } else {
-        whole &= stale.isEmpty();
+        complete &= stale.isEmpty();
       }
-      if (again || is.stream().noneMatch(a -> a.samePlace(next) && isFresh(a, next))) {
-        added.put(batch.size(), one.getKey());
-        RouteBatch _ = batch.replace(next);
+      if (again
+          || existing.stream()
+              .noneMatch(a -> a.sameAddressAndInterface(next) && isFresh(a, next))) {
+        added.put(batch.size(), entry.getKey());
+        RtnetlinkBatch _ = batch.replace(next);
         if (next.address() instanceof Inet6Address) {
-          // The kernel tells of a new one later (addrconf_dad_work), of a changed one at once.
-          RouteBatch _ = batch.replace(next);
+          // Sent twice, because the kernel reports a new IPv6 address late (addrconf_dad_work), but
+          // a changed one at once.
+          RtnetlinkBatch _ = batch.replace(next);
         }
       }
     }
-    held.keySet().removeAll(wanted.keySet());
-    held.values().forEach(unwanted -> unwanted.forEach(batch::delete));
+    assigned.keySet().removeAll(wanted.keySet());
+    assigned.values().forEach(unwanted -> unwanted.forEach(batch::delete));
     refusals.putAll(refusals(batch.send(), added));
-    return whole;
+    return complete;
   }
 
   private static Map<InetAddress, String> refusals(
-      List<RouteBatch.Outcome> outcomes, Map<Integer, InetAddress> added) {
+      List<RtnetlinkBatch.Outcome> outcomes, Map<Integer, InetAddress> added) {
     Map<InetAddress, String> refusals = new HashMap<>();
-    added.forEach((place, address) -> {
-      SyscallException failure = outcomes.get(place).failure();
+    added.forEach((index, address) -> {
+      SyscallException failure = outcomes.get(index).failure();
       if (failure != null) {
         refusals.put(address, String.valueOf(failure.getMessage()));
       }
@@ -165,15 +181,19 @@ final class LeasedAddresses {
     return refusals;
   }
 
-  /** A lease is renewed when a fifth of it is gone: the rest is what a restart may take. */
-  private static boolean isFresh(InterfaceAddress is, InterfaceAddress next) {
-    return is.validSeconds() <= next.validSeconds()
-        && is.validSeconds() * 5 > next.validSeconds() * 4;
+  /**
+   * Returns whether a lease needs no renewal yet. A lease is renewed when a fifth of it has
+   * elapsed, which leaves the other four fifths for a restart of the daemon.
+   */
+  private static boolean isFresh(InterfaceAddress existing, InterfaceAddress next) {
+    return existing.validSeconds() <= next.validSeconds()
+        && existing.validSeconds() * 5 > next.validSeconds() * 4;
   }
 
   /**
-   * One of IPv6 is deprecated, so that the kernel does not choose it as a source (RFC 6724 5, rule
-   * 3): the answer to a check might go to another director.
+   * Builds an address with its lease. An IPv6 address is marked as deprecated, so that the kernel
+   * does not choose it as a source (RFC 6724 5, rule 3). Otherwise the response to a health check
+   * might go to another director.
    */
   private static InterfaceAddress leased(int device, InetAddress address, Announce settings) {
     boolean ipv6 = address instanceof Inet6Address;
@@ -191,36 +211,40 @@ final class LeasedAddresses {
 
   private static Link create(String name) {
     try (var links = LinkNetlink.open()) {
-      return links.createHolder(name);
+      return links.createDummyDevice(name);
     }
   }
 
-  /** Several machines have these addresses: none shall answer or ask by ARP in their name. */
+  /**
+   * Keeps the kernel from using the VIPs in ARP requests and replies, because several hosts have
+   * them.
+   */
   private static void hideFromArp() {
-    atLeast("net.ipv4.conf.all.arp_ignore", "1");
-    atLeast("net.ipv4.conf.all.arp_announce", "2");
+    setIfZero("net.ipv4.conf.all.arp_ignore", "1");
+    setIfZero("net.ipv4.conf.all.arp_announce", "2");
   }
 
-  private static void atLeast(String name, String value) {
+  private static void setIfZero(String name, String value) {
     if (Sysctl.read(name).equals(Optional.of("0"))) {
       try {
-        TemporarySysctls.borrow(name, value);
+        TemporarySysctls.set(name, value);
       } catch (SyscallException _) {
-        // As in a container. Routers find the addresses by their routes, and not by ARP.
+        // The sysctl may be read-only, as in a container. Routers find the addresses by their
+        // routes, and not by ARP.
       }
     }
   }
 
   /** Removes the devices, and the addresses with them. */
   static void remove() {
-    try (var netlink = RouteNetlink.open();
+    try (var netlink = RtnetlinkClient.open();
         var links = LinkNetlink.open()) {
       List<Integer> devices = new ArrayList<>();
-      for (RouteClass of : RouteClass.values()) {
-        netlink.link(of.device()).ifPresent(link -> devices.add(link.index()));
+      for (RouteClass routeClass : RouteClass.values()) {
+        netlink.link(routeClass.device()).ifPresent(link -> devices.add(link.index()));
       }
-      // First, because the removal of each device takes many milliseconds.
-      RouteBatch batch = netlink.batch();
+      // Remove the addresses first, because the removal of each device takes many milliseconds.
+      RtnetlinkBatch batch = netlink.batch();
       netlink.addresses().stream()
           .filter(a -> devices.contains(a.ifindex()))
           .forEach(batch::delete);

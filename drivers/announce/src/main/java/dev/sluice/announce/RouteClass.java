@@ -4,17 +4,24 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How much routers shall prefer this director for an address, the best first. The device that holds
- * the address is its class: the routing daemon needs no other word from us.
+ * How strongly routers should prefer this director's route to a VIP, best class first. Each class
+ * has its own network device, such as {@code sluice-up}. The routing daemon derives the route's
+ * metric from the device that has the address, so sluice needs no other channel to it.
  */
 public enum RouteClass {
-  /** Clients are wanted. */
+  /** The normal class, in which this director attracts clients. */
   UP(0),
-  /** Only while nobody announces the address as {@link #UP}. */
+  /** The route is used only while no director announces the address as {@link #UP}. */
   BACKUP(100),
-  /** Only while nobody wants the clients: better than an address that nobody carries. */
+  /**
+   * The route is used only while no director announces the address as {@link #UP} or {@link
+   * #BACKUP}. That is better than having no route.
+   */
   DRAIN(200),
-  /** Only while no director has a living server for them: the sorry server, {@code fail_open}. */
+  /**
+   * The last resort, used only while no director has a healthy server. The clients get the sorry
+   * server, or {@code fail_open} applies.
+   */
   LAST(300);
 
   private final int metric;
@@ -23,23 +30,26 @@ public enum RouteClass {
     this.metric = metric;
   }
 
-  /** BGP's MULTI_EXIT_DISC (RFC 4271 5.1.4): routers prefer the lowest, without a rule for it. */
+  /**
+   * Returns BGP's MULTI_EXIT_DISC (RFC 4271 5.1.4). Routers prefer the lowest value without any
+   * extra policy.
+   */
   public int metric() {
     return metric;
   }
 
-  /** Whether the director wants clients, and does not just put up with them. */
+  /** Returns whether the director wants clients, as opposed to serving them as a last resort. */
   public boolean wantsClients() {
     return this == UP || this == BACKUP;
   }
 
-  /** In reports, {@code up}; of an address without a class {@code withdrawn}. */
-  public static String word(@Nullable RouteClass of) {
+  /** Returns the name used in reports, such as {@code up}, or {@code withdrawn} for null. */
+  public static String wireName(@Nullable RouteClass of) {
     return of == null ? "withdrawn" : of.name().toLowerCase(Locale.ROOT);
   }
 
-  /** The device with the addresses of this class. */
+  /** Returns the name of the network device that has the addresses of this class. */
   public String device() {
-    return "sluice-" + word(this);
+    return "sluice-" + wireName(this);
   }
 }

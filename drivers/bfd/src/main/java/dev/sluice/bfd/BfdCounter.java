@@ -1,7 +1,8 @@
 package dev.sluice.bfd;
 
 /**
- * Everything a session counts; those up to {@link #AUTH_SEQUENCE} are packets that were dropped.
+ * The statistics counters of a BFD session. The constants up to {@link #AUTH_SEQUENCE} count
+ * dropped packets, and also serve as the reason for a drop. The constants' names appear in reports.
  */
 public enum BfdCounter {
   VERSION("BFD version is not 1"),
@@ -42,17 +43,17 @@ public enum BfdCounter {
     this.meaning = meaning;
   }
 
-  /** Whether it counts packets that were dropped. */
-  public boolean dropped() {
+  /** Returns whether this counter counts dropped packets. */
+  public boolean isDropReason() {
     return compareTo(AUTH_SEQUENCE) <= 0;
   }
 
-  /** Whether the packets were dropped for their authentication. */
-  public boolean authentication() {
-    return compareTo(AUTH_UNEXPECTED) >= 0 && dropped();
+  /** Returns whether this counter counts packets that failed authentication. */
+  public boolean isAuthenticationFailure() {
+    return compareTo(AUTH_UNEXPECTED) >= 0 && isDropReason();
   }
 
-  /** One line for help texts and metrics. */
+  /** Returns a one-line description for help texts and metrics. */
   public String meaning() {
     return meaning;
   }

@@ -1,6 +1,9 @@
 package dev.sluice.bfd;
 
-/** Why a session last left Up, as one end reports it to the other (RFC 5880 4.1). */
+/**
+ * The diagnostic code of a BFD control packet (RFC 5880 4.1), by which one end reports to the other
+ * why the session last left the state Up.
+ */
 public enum BfdDiagnostic {
   NONE(0, "no diagnostic"),
   TIMED_OUT(1, "control detection time expired"),
@@ -11,31 +14,31 @@ public enum BfdDiagnostic {
   CONCATENATED_PATH_DOWN(6, "concatenated path down"),
   ADMIN_DOWN(7, "administratively down"),
   REVERSE_PATH_DOWN(8, "reverse concatenated path down"),
-  /** 9 to 31: reserved, and tolerated. */
+  /** Any of the codes 9 to 31, which the RFC reserves. They are tolerated in received packets. */
   RESERVED(9, "reserved diagnostic");
 
   private static final BfdDiagnostic[] ALL = values();
 
   private final int wire;
-  private final String words;
+  private final String description;
 
-  BfdDiagnostic(int wire, String words) {
+  BfdDiagnostic(int wire, String description) {
     this.wire = wire;
-    this.words = words;
+    this.description = description;
   }
 
-  /** The diagnostic that a number from 0 to 31 means. */
+  /** Returns the diagnostic for a code from 0 to 31. */
   public static BfdDiagnostic of(int wire) {
     return ALL[Math.min(wire, RESERVED.wire)];
   }
 
-  /** The diagnostic's number in packets. */
+  /** Returns the code that represents this diagnostic in packets. */
   public int wire() {
     return wire;
   }
 
-  /** For people. */
-  public String words() {
-    return words;
+  /** Returns the text for logs and reports. */
+  public String description() {
+    return description;
   }
 }

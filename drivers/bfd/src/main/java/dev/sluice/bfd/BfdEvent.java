@@ -4,84 +4,96 @@ import java.net.InetAddress;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** An event of the BFD thread. */
+/**
+ * An event that the BFD driver reports to its {@link BfdListener}: a session came up or went down,
+ * a packet was dropped, or a socket cannot be opened. The records' names become the kinds of
+ * journal events, and are therefore part of the API.
+ */
 public sealed interface BfdEvent {
 
   /**
-   * The session that an event is about.
+   * Identifies the session that an event is about.
    *
-   * @param name its settings'; of a caller its address and interface: "10.0.0.2%eth0"
-   * @param caller a peer that is not configured and called us, see {@link BfdDesired.Callers}
+   * @param name the configured name; for a caller, its address and interface, such as
+   *     "10.0.0.2%eth0"
+   * @param caller whether the peer started the session without being configured, see {@link
+   *     BfdDesiredState.UnsolicitedPolicy}
    */
   record Party(String name, InetAddress peer, boolean caller) {}
 
-  /** The session is Up: both ends hear each other. */
+  /** The session is Up: each end receives the other's packets. */
   record Up(Party party) implements BfdEvent {}
 
-  /** A session that was Up no longer is. */
+  /** A session has left the state Up. */
   sealed interface Down extends BfdEvent {
-    /** The session. */
+    /** Returns the session that went down. */
     Party party();
   }
 
   /**
-   * The peer was silent for the detection time: it or the path has failed. Our packet that says so
-   * has been sent, should the peer still hear us.
+   * No packet arrived for the detection time, so the peer or the path has failed. Our Down packet
+   * has already been sent, in case the peer still receives.
    *
-   * @param atNanos when, on the scale of {@link System#nanoTime}: its answer comes later
+   * @param atNanos the time of the timeout, on the scale of {@link System#nanoTime}; any response
+   *     to our Down packet arrives later
    */
   record TimedOut(Party party, Duration silence, long atNanos) implements Down {}
 
   /**
-   * The peer says Down.
+   * The peer has signaled Down.
    *
-   * @param diagnostic its reason: with {@link BfdDiagnostic#TIMED_OUT} it no longer hears us, with
-   *     {@link BfdDiagnostic#NONE} it has mostly restarted
+   * @param diagnostic the peer's reason: {@link BfdDiagnostic#TIMED_OUT} means that our packets no
+   *     longer arrive, and {@link BfdDiagnostic#NONE} usually that the peer has restarted
    */
   record PeerSaidDown(Party party, BfdDiagnostic diagnostic) implements Down {}
 
-  /** The peer's administrator took the session down: no failure (RFC 5882 3.2). */
+  /** The peer's administrator took the session down. This is not a failure (RFC 5882 3.2). */
   record PeerAdminDown(Party party) implements Down {}
 
-  /** Our settings hold the session down. */
+  /** The local configuration keeps the session in AdminDown. */
   record AdminDown(Party party) implements Down {}
 
   /**
-   * We stood still for longer than the peer waits, so that it has given us up. Says nothing about
-   * the peer.
+   * This daemon stalled for longer than the peer's detection time, so the peer has declared the
+   * session down. This is not a failure of the peer.
    */
   record StoodStill(Party party) implements Down {}
 
-  /** A peer that is not configured is no longer heard, and its place free. */
+  /** The session of an unconfigured peer has timed out, and was removed. */
   record CallerLeft(Party party) implements BfdEvent {}
 
   /**
-   * A packet was dropped for its authentication: password, key or sequence number. Reported once
-   * per session, reason and state period; the counters count all.
+   * A packet failed authentication because of its password, key or sequence number. Each reason is
+   * reported once per session until the state changes; the counters count every packet.
    */
   record AuthenticationFailed(Party party, BfdCounter reason) implements BfdEvent {}
 
   /**
-   * A packet was dropped for another reason. Reported once per session, reason and state period.
+   * A packet was dropped for a reason other than authentication. Each reason is reported once per
+   * session until the state changes.
    *
-   * @param party null: no session could be found for it
+   * @param party the packet's session, or null if it matches none
    */
   record PacketRejected(@Nullable Party party, BfdCounter reason, InetAddress sender)
       implements BfdEvent {}
 
   /**
-   * Another program has the port, so that no session of this kind can run; tried again each second.
+   * Another program has bound the UDP port, so no session that needs it can run. The driver retries
+   * every second.
    *
-   * @param holder "bfdd (process 123)"; empty: not to be found out
+   * @param holder the program, such as "bfdd (process 123)", or empty if it is unknown
    */
   record PortHeld(int port, String holder) implements BfdEvent {}
 
-  /** The port is ours now, after it was held. */
+  /** The port of an earlier {@link PortHeld} has been bound successfully. */
   record PortFree(int port) implements BfdEvent {}
 
-  /** A session cannot run, for want of its interface or address; tried again each second. */
+  /**
+   * A session cannot run, because its interface or address is missing. The driver retries every
+   * second.
+   */
   record SessionWaits(Party party, String reason) implements BfdEvent {}
 
-  /** Something an operator should know. */
+  /** A warning for the operator. */
   record Warning(String text) implements BfdEvent {}
 }

@@ -1,8 +1,10 @@
 package dev.sluice.bfd;
 
-/** Hears what happens, on the BFD thread: must not wait for anything, nor throw. */
+/**
+ * Receives the {@link BfdEvent}s of the BFD driver. It is called on the real-time BFD thread, so it
+ * must neither block nor throw.
+ */
 @FunctionalInterface
 public interface BfdListener {
-  /** Something happened. */
   void on(BfdEvent event);
 }

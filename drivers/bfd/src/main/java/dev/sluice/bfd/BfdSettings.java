@@ -6,141 +6,160 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A wanted session.
+ * The immutable configuration of one BFD session.
  *
- * @param name for people and events; another one does not disturb the session
- * @param passive says nothing before the peer was heard
- * @param adminDown held in AdminDown: the peer learns that this is no failure
+ * @param name the name in reports and events; renaming a session does not disturb it
+ * @param passive whether the session sends nothing until it has received a packet from the peer
+ * @param adminDown whether the session is kept in AdminDown, which the peer does not treat as a
+ *     failure
  */
 public record BfdSettings(
     String name,
-    Ends ends,
-    Pace pace,
+    Endpoints ends,
+    Timing timing,
     Hops hops,
     boolean passive,
     boolean adminDown,
     BfdAuthentication authentication) {
-  /** RFC 5880 6.8.3: no session that is not Up sends more often. */
-  public static final Duration SLOWEST = Duration.ofSeconds(1);
+  /** The minimum transmit interval of a session that is not Up (RFC 5880 6.8.3). */
+  public static final Duration MIN_IDLE_TX_INTERVAL = Duration.ofSeconds(1);
 
-  private static final long MOST_MICROS = 0xffff_ffffL;
+  private static final long MAX_MICROS = 0xffff_ffffL;
 
   /**
-   * The two ends; with other ends it is another session.
+   * The endpoints, which identify a session.
    *
-   * @param local our source address; null: the kernel's choice
-   * @param device the interface to send and receive by; null: any. IPv6 link-local peers need it
-   * @param vrf the VRF device whose tables count; null: none, or that of {@code device}
-   * @param multihop by UDP port 4784 (RFC 5883), not 3784
+   * @param local our source address, or null to let the kernel choose
+   * @param device the interface for sending and receiving, or null for any; IPv6 link-local peers
+   *     require one
+   * @param vrf the VRF device whose routing tables apply, or null for none or that of {@code
+   *     device}
+   * @param multihop whether the session uses UDP port 4784 (RFC 5883) instead of 3784
    */
-  public record Ends(
+  public record Endpoints(
       InetAddress peer,
       @Nullable InetAddress local,
       @Nullable String device,
       @Nullable String vrf,
       boolean multihop) {
-    /** A peer on a link of ours, wherever the routing table finds it. */
-    public static Ends to(InetAddress peer) {
-      return new Ends(peer, null, null, null, false);
+    /**
+     * Returns the endpoints for a directly connected peer. The routing table chooses the interface
+     * and the source address.
+     */
+    public static Endpoints to(InetAddress peer) {
+      return new Endpoints(peer, null, null, null, false);
     }
   }
 
   /**
-   * How often packets are exchanged.
+   * The packet intervals and the detection multiplier.
    *
-   * @param minTx between packets that we send while Up
-   * @param minRx between packets that we can take
-   * @param idleTx between packets that we send while not Up; a second at least
-   * @param multiplier after so many lost packets of ours the peer gives us up; 1 to 255
-   * @param minEchoRx between echo packets that we return; zero: we return none. Has effect only
-   *     where the kernel forwards packets, for that is how echo is returned
+   * @param minTx the minimum interval between our packets while Up
+   * @param minRx the minimum interval at which we can receive packets
+   * @param idleTx the interval between our packets while not Up, at least one second
+   * @param multiplier the number of our packets that may be lost until the peer declares the
+   *     session down, 1 to 255
+   * @param minEchoRx the minimum interval of echo packets that we return, or zero for no echo. It
+   *     applies only where the kernel forwards packets, because forwarding is what returns them
    */
-  public record Pace(
+  public record Timing(
       Duration minTx, Duration minRx, Duration idleTx, int multiplier, Duration minEchoRx) {
     /**
-     * Checks the intervals and the multiplier.
+     * Validates the intervals and the multiplier.
      *
-     * @throws IllegalArgumentException a value that no packet can carry
+     * @throws IllegalArgumentException if a value is out of range
      */
-    public Pace {
-      demand(within(minTx, 1) && within(minRx, 0), "min_tx or min_rx", minTx + ", " + minRx);
-      demand(within(idleTx, 1) && idleTx.compareTo(SLOWEST) >= 0, "idle_tx", idleTx);
-      demand(within(minEchoRx, 0), "the echo interval", minEchoRx);
-      demand(multiplier > 0 && multiplier < 256, "the multiplier", multiplier);
+    public Timing {
+      require(within(minTx, 1) && within(minRx, 0), "min_tx or min_rx", minTx + ", " + minRx);
+      require(within(idleTx, 1) && idleTx.compareTo(MIN_IDLE_TX_INTERVAL) >= 0, "idle_tx", idleTx);
+      require(within(minEchoRx, 0), "the echo interval", minEchoRx);
+      require(multiplier > 0 && multiplier < 256, "the multiplier", multiplier);
     }
 
-    private static boolean within(Duration interval, long leastMicros) {
-      long micros = interval.toSeconds() > MOST_MICROS ? -1 : interval.toNanos() / 1000;
-      return micros >= leastMicros && micros <= MOST_MICROS;
+    private static boolean within(Duration interval, long minMicros) {
+      long micros = interval.toSeconds() > MAX_MICROS ? -1 : interval.toNanos() / 1000;
+      return micros >= minMicros && micros <= MAX_MICROS;
     }
 
-    /** One interval both ways, a second while not Up, no echo. */
-    public static Pace every(Duration interval, int multiplier) {
-      return new Pace(interval, interval, SLOWEST, multiplier, Duration.ZERO);
+    /**
+     * Returns a timing with the same interval in both directions, one second while not Up, and no
+     * echo.
+     */
+    public static Timing every(Duration interval, int multiplier) {
+      return new Timing(interval, interval, MIN_IDLE_TX_INTERVAL, multiplier, Duration.ZERO);
     }
   }
 
   /**
-   * TTL or hop limit.
+   * The TTL or hop limit of the session's packets.
    *
-   * @param sent of what we send, 1 to 255
-   * @param least of what we take; 0: not checked
+   * @param sent the TTL of the packets that we send, 1 to 255
+   * @param minReceived the lowest TTL that we accept; 0 disables the check
    */
-  public record Hops(int sent, int least) {
-    /** RFC 5881 5: nobody beyond the link can send such packets. */
+  public record Hops(int sent, int minReceived) {
+    /**
+     * The TTLs of a single-hop session. Only a host on the same link can deliver a packet with TTL
+     * 255 (RFC 5881 5).
+     */
     public static final Hops SINGLE = new Hops(255, 255);
 
     /**
-     * Checks the TTLs.
+     * Validates the TTLs.
      *
-     * @throws IllegalArgumentException a number that no packet can carry
+     * @throws IllegalArgumentException if a TTL is out of range
      */
     public Hops {
-      demand(sent > 0 && sent < 256 && least >= 0 && least < 256, "the TTL", sent + ", " + least);
+      require(
+          sent > 0 && sent < 256 && minReceived >= 0 && minReceived < 256,
+          "the TTL",
+          sent + ", " + minReceived);
     }
   }
 
-  private static void demand(boolean fits, String what, Object value) {
+  private static void require(boolean fits, String what, Object value) {
     if (!fits) {
       throw new IllegalArgumentException("BFD: " + what + " cannot be " + value);
     }
   }
 
-  /** An active session without authentication: TTL 255 sent, and demanded unless multihop. */
-  public static BfdSettings of(String name, Ends ends, Pace pace) {
+  /**
+   * Returns the settings of an active session without authentication. It sends TTL 255, and
+   * requires that TTL from the peer unless it is multihop.
+   */
+  public static BfdSettings of(String name, Endpoints ends, Timing timing) {
     Hops hops = ends.multihop() ? new Hops(255, 0) : Hops.SINGLE;
     return new BfdSettings(
         name,
         ends,
-        pace,
+        timing,
         hops,
         /* passive= */ false,
         /* adminDown= */ false,
         BfdAuthentication.none());
   }
 
-  /** With other intervals. */
-  public BfdSettings with(Pace other) {
+  /** Returns a copy with the given timing. */
+  public BfdSettings with(Timing other) {
     return new BfdSettings(name, ends, other, hops, passive, adminDown, authentication);
   }
 
-  /** With other TTLs. */
+  /** Returns a copy with the given TTLs. */
   public BfdSettings with(Hops other) {
-    return new BfdSettings(name, ends, pace, other, passive, adminDown, authentication);
+    return new BfdSettings(name, ends, timing, other, passive, adminDown, authentication);
   }
 
-  /** With authentication. */
+  /** Returns a copy with the given authentication. */
   public BfdSettings with(BfdAuthentication other) {
-    return new BfdSettings(name, ends, pace, hops, passive, adminDown, other);
+    return new BfdSettings(name, ends, timing, hops, passive, adminDown, other);
   }
 
-  /** In the passive role, or not. */
+  /** Returns a copy with the passive role turned on or off. */
   public BfdSettings passive(boolean yes) {
-    return new BfdSettings(name, ends, pace, hops, yes, adminDown, authentication);
+    return new BfdSettings(name, ends, timing, hops, yes, adminDown, authentication);
   }
 
-  /** In AdminDown, or no longer. */
+  /** Returns a copy with AdminDown turned on or off. */
   public BfdSettings adminDown(boolean yes) {
-    return new BfdSettings(name, ends, pace, hops, passive, yes, authentication);
+    return new BfdSettings(name, ends, timing, hops, passive, yes, authentication);
   }
 }

@@ -7,11 +7,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of all sessions at one moment; immutable.
+ * An immutable snapshot of all BFD sessions, which the driver creates for reports and for the
+ * daemon.
  *
- * @param realTime whether the thread has the real-time class
- * @param unmatched packets that no session could be found for
- * @param heldPorts ports that another program has, with its name
+ * @param realTime whether the BFD thread has real-time priority
+ * @param unmatched the counters of dropped packets that belong to no session
+ * @param heldPorts the UDP ports that other programs have bound, with the program's name
  */
 public record BfdSnapshot(
     List<Session> sessions,
@@ -24,26 +25,29 @@ public record BfdSnapshot(
     heldPorts = Map.copyOf(heldPorts);
   }
 
-  /** The snapshot before anything runs. */
+  /** Returns a snapshot without sessions, for use before the driver starts. */
   public static BfdSnapshot empty() {
     return new BfdSnapshot(List.of(), false, Map.of(), Map.of());
   }
 
   /**
-   * A session.
+   * The state of one session.
    *
-   * @param since of the last change of state
-   * @param diagnostic why it left Up last
-   * @param peerDiagnostic what the peer says of that
-   * @param discriminator ours
-   * @param peerDiscriminator 0: not known
-   * @param txInterval between our packets, as negotiated
-   * @param rxInterval between the peer's, as negotiated; zero: it was not heard
-   * @param detection so long a silence counts as failure; zero: the peer was not heard
-   * @param heardAgo since the peer's last packet; null: none of this session came yet
-   * @param counters every counter, also those at 0
-   * @param waitsFor why it cannot run; empty: it runs
-   * @param dropping why the peer's packets are dropped, of a session that is Down; null: none come
+   * @param since the time of the last state change
+   * @param diagnostic why the session last left Up
+   * @param peerDiagnostic the diagnostic in the peer's last packet
+   * @param discriminator the local discriminator
+   * @param peerDiscriminator the remote discriminator, or 0 if it is unknown
+   * @param txInterval the negotiated interval between our packets
+   * @param rxInterval the negotiated interval between the peer's packets, or zero if the peer is
+   *     unknown
+   * @param detection the silence that counts as a failure, or zero if the peer is unknown
+   * @param sinceLastPacket the time since the peer's last packet, or null if this session has
+   *     received none
+   * @param counters every counter, including those at 0
+   * @param waitsFor why the session cannot run, or empty if it runs
+   * @param dropping why the peer's packets are being dropped while the session is Down, or null if
+   *     none was dropped recently
    */
   public record Session(
       BfdEvent.Party party,
@@ -58,7 +62,7 @@ public record BfdSnapshot(
       Duration txInterval,
       Duration rxInterval,
       Duration detection,
-      @Nullable Duration heardAgo,
+      @Nullable Duration sinceLastPacket,
       Map<BfdCounter, Long> counters,
       String waitsFor,
       @Nullable BfdCounter dropping) {
@@ -66,7 +70,7 @@ public record BfdSnapshot(
       counters = Map.copyOf(counters);
     }
 
-    /** A counter's value. */
+    /** Returns the value of a counter. */
     public long count(BfdCounter counter) {
       return counters.getOrDefault(counter, 0L);
     }

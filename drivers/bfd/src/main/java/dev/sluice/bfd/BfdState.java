@@ -1,25 +1,28 @@
 package dev.sluice.bfd;
 
-/** The state of a session (RFC 5880 4.1). */
+/**
+ * The state of a BFD session, as carried in control packets (RFC 5880 4.1). {@code BfdStateMachine}
+ * lists the transitions.
+ */
 public enum BfdState {
-  /** Held down by its administrator, which says nothing about the path. */
+  /** The administrator keeps the session down. This says nothing about the path. */
   ADMIN_DOWN(0, "AdminDown"),
-  /** No session, or it has just failed. */
+  /** The session is not established yet, or has failed. */
   DOWN(1, "Down"),
-  /** The peer is heard, but does not say yet that it hears us. */
+  /** The peer's packets arrive, but the peer has not yet confirmed that ours do. */
   INIT(2, "Init"),
-  /** Both hear each other. */
+  /** Each end receives the other's packets. */
   UP(3, "Up");
 
   private final int wire;
-  private final String words;
+  private final String label;
 
-  BfdState(int wire, String words) {
+  BfdState(int wire, String label) {
     this.wire = wire;
-    this.words = words;
+    this.label = label;
   }
 
-  /** The state that the lowest two bits of a number mean. */
+  /** Decodes a state from the lowest two bits of the value. */
   public static BfdState of(int wire) {
     return switch (wire & 3) {
       case 0 -> ADMIN_DOWN;
@@ -29,18 +32,21 @@ public enum BfdState {
     };
   }
 
-  /** The state's number in packets. */
+  /** Returns the code that represents this state in packets. */
   public int wire() {
     return wire;
   }
 
-  /** Whether the peer is heard: Init or Up. */
-  public boolean hears() {
+  /**
+   * Returns whether this is Init or Up, the states in which a session is receiving its peer's
+   * packets.
+   */
+  public boolean isInitOrUp() {
     return this == INIT || this == UP;
   }
 
-  /** As the RFC writes it. */
-  public String words() {
-    return words;
+  /** Returns the state's name as the RFC spells it. */
+  public String label() {
+    return label;
   }
 }

@@ -1,95 +1,108 @@
 package dev.sluice.check;
 
-import dev.sluice.check.conversation.DnsExchange;
-import dev.sluice.check.conversation.EchoExchange;
-import dev.sluice.check.conversation.Exchange;
-import dev.sluice.check.conversation.UdpExchange;
+import dev.sluice.check.conversation.DatagramCheckProtocol;
+import dev.sluice.check.conversation.DnsCheckProtocol;
+import dev.sluice.check.conversation.PingCheckProtocol;
+import dev.sluice.check.conversation.UdpCheckProtocol;
 import dev.sluice.check.protocol.AgentConversation;
 import dev.sluice.check.protocol.SmtpConversation;
-import dev.sluice.check.tls.TlsSession;
+import dev.sluice.check.tls.TlsResumptionState;
 import dev.sluice.config.model.check.Checker;
 import dev.sluice.config.model.script.ScriptUser;
 import dev.sluice.linux.loop.EventLoop;
-import dev.sluice.linux.socket.ConnectedDatagram;
+import dev.sluice.linux.socket.ConnectedDatagramSocket;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
-/** Makes the attempt of a checker: which protocol, over which socket. */
+/**
+ * Creates the {@link CheckAttempt} for a configured checker, by combining a transport (TCP,
+ * datagram, script or file) with the protocol to speak. {@link RunningCheck} calls it on the check
+ * thread before each attempt.
+ */
 final class AttemptFactory {
   private AttemptFactory() {}
 
   /**
-   * Makes the next try.
+   * Creates the next attempt.
    *
-   * @param history null unless it is a half-open check of a tracked program
-   * @param url the index of the URL or mail host to ask
-   * @param number identifies its echo request
+   * @param history null unless this is a half-open check of a tracked program
+   * @param url the index of the URL or mail host to check
+   * @param number the sequence number for an ICMP echo request
    */
-  static Attempt of(
-      CheckResources tools,
+  static CheckAttempt of(
+      CheckResources resources,
       CheckDefinition definition,
-      TlsSession session,
-      ListenerAttempt.@Nullable History history,
+      TlsResumptionState session,
+      HalfOpenProgramAttempt.@Nullable History history,
       int url,
       int number) {
-    EventLoop loop = tools.loop();
+    EventLoop loop = resources.loop();
     return switch (definition.checker()) {
       case Checker.Tcp tcp -> {
         if (history != null) {
-          yield new ListenerAttempt(tools, tcp, history);
+          yield new HalfOpenProgramAttempt(resources, tcp, history);
         }
         yield tcp.virtual().isEmpty()
-            ? new ConnectionAttempt(loop, tools.scratch(), tcp)
-            : new ProgramAttempt(loop, tools.scratch(), tcp);
+            ? new TcpCheckAttempt(loop, resources.scratch(), tcp)
+            : new AnyAnswerProgramAttempt(loop, resources.scratch(), tcp);
       }
-      case Checker.Http http -> new WebAttempt(loop, tools, http, http.urls().get(url), session);
-      case Checker.Greeting greeting -> GreetingAttempts.attempt(loop, tools, greeting, session);
+      case Checker.Http http ->
+          new HttpCheckAttempt(loop, resources, http, http.urls().get(url), session);
+      case Checker.Greeting greeting ->
+          HandshakeAttemptFactory.attempt(loop, resources, greeting, session);
       case Checker.Agent agent ->
-          new ConnectionAttempt(
+          new TcpCheckAttempt(
               loop,
-              tools.scratch(),
+              resources.scratch(),
               agent.connection(),
               new AgentConversation(agent.send()),
               4 * agent.connection().timeout().toNanos());
       case Checker.Misc misc -> script(loop, definition, misc);
       case Checker.Smtp smtp -> {
         Checker.Connection host = smtp.hosts().get(url);
-        long whole = Math.max(4 * host.timeout().toNanos(), smtp.pace().delayLoop().toNanos());
-        yield new ConnectionAttempt(
-            loop, tools.scratch(), host, new SmtpConversation(smtp.heloName()), whole);
+        long totalTimeoutNanos =
+            Math.max(4 * host.timeout().toNanos(), smtp.pace().delayLoop().toNanos());
+        yield new TcpCheckAttempt(
+            loop,
+            resources.scratch(),
+            host,
+            new SmtpConversation(smtp.heloName()),
+            totalTimeoutNanos);
       }
       case Checker.Dns dns -> {
-        var exchange = new DnsExchange(dns, ThreadLocalRandom.current().nextInt(1 << 16));
-        yield udp(tools, dns.connection(), exchange);
+        var exchange = new DnsCheckProtocol(dns, ThreadLocalRandom.current().nextInt(1 << 16));
+        yield udp(resources, dns.connection(), exchange);
       }
-      case Checker.Udp udp -> udp(tools, udp.connection(), new UdpExchange(udp));
+      case Checker.Udp udp -> udp(resources, udp.connection(), new UdpCheckProtocol(udp));
       case Checker.Ping ping -> {
         InetAddress to = ping.connection().address();
-        yield new DatagramAttempt(
+        yield new DatagramCheckAttempt(
             loop,
-            tools.scratch(),
+            resources.scratch(),
             ping.connection(),
-            options -> EchoSockets.open(to, options),
-            new EchoExchange(to instanceof Inet6Address, number));
+            options -> PingSocketFactory.open(to, options),
+            new PingCheckProtocol(to instanceof Inet6Address, number));
       }
-      case Checker.FileValue file -> new FileAttempt(loop, file);
+      case Checker.FileValue file -> new FileCheckAttempt(loop, file);
     };
   }
 
-  private static Attempt script(EventLoop loop, CheckDefinition definition, Checker.Misc misc) {
-    CheckDefinition.OfScript as = definition.script();
+  private static CheckAttempt script(
+      EventLoop loop, CheckDefinition definition, Checker.Misc misc) {
+    CheckDefinition.ScriptContext as = definition.script();
     ScriptUser user = as == null ? null : as.user();
-    return new ScriptAttempt(loop, misc, user, as != null && as.groups());
+    return new ScriptCheckAttempt(loop, misc, user, as != null && as.groups());
   }
 
-  private static Attempt udp(CheckResources tools, Checker.Connection to, Exchange exchange) {
-    return new DatagramAttempt(
-        tools.loop(),
-        tools.scratch(),
+  private static CheckAttempt udp(
+      CheckResources resources, Checker.Connection to, DatagramCheckProtocol exchange) {
+    return new DatagramCheckAttempt(
+        resources.loop(),
+        resources.scratch(),
         to,
-        options -> ConnectedDatagram.udp(to.address(), to.port(), options),
+        options -> ConnectedDatagramSocket.udp(to.address(), to.port(), options),
         exchange);
   }
 }

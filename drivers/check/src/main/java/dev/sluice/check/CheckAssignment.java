@@ -15,23 +15,28 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Assigns checks to the checkers of real servers: equal definitions are one check with several
- * readers, an unchanged check stays, and a changed one takes over the verdict of its predecessor.
- * Immutable.
+ * An immutable mapping from the configured checkers of real servers to the checks that actually
+ * run. Checkers with equal {@link CheckDefinition}s share one running check, and are called its
+ * <em>subscribers</em>.
  *
- * @param <C> a running check, compared by identity
+ * <p>{@link #next} computes the difference to a new configuration. An unchanged check keeps
+ * running, and a changed one inherits the up or down state of its predecessor. {@link CheckEngine}
+ * and the simulator apply that difference.
+ *
+ * @param <C> the type of a running check, compared by identity
  */
 public final class CheckAssignment<C> {
-  /** A checker of a server, and the check that makes its tries. */
+  /** A configured checker of a real server, with the running check that serves it. */
   public record ServerCheck<C>(CheckId id, CheckDefinition definition, C check) {}
 
-  /** Makes a check that does not run yet. */
+  /** Creates checks, without starting them. */
   @FunctionalInterface
   public interface Factory<C> {
     /**
-     * A new check.
+     * Creates a check.
      *
-     * @param predecessor the check whose verdict it takes over until it has its own; null: none
+     * @param predecessor the check whose up or down state the new one uses until it has its own, or
+     *     null
      */
     C create(CheckDefinition definition, @Nullable C predecessor);
   }
@@ -39,17 +44,17 @@ public final class CheckAssignment<C> {
   /**
    * The difference between an assignment and the next.
    *
-   * @param fresh checks that have to be started
-   * @param ended checks that no server has any more
-   * @param reported servers' checks that are new, or another check now: their state is reported
-   * @param readers the ids of each check
+   * @param started the new checks, which the caller must start
+   * @param ended the checks that no server uses any longer
+   * @param reported the checkers of new or changed servers, whose current state must be reported
+   * @param subscribers for each check, the IDs of the checkers that share it
    */
   public record Change<C>(
       CheckAssignment<C> next,
-      List<C> fresh,
+      List<C> started,
       List<C> ended,
       List<ServerCheck<C>> reported,
-      Map<C, List<CheckId>> readers) {}
+      Map<C, List<CheckId>> subscribers) {}
 
   private final Map<VirtualServer.Key, List<CheckTarget>> targets;
   private final Map<CheckDefinition, C> checks;
@@ -60,23 +65,23 @@ public final class CheckAssignment<C> {
     checks = HashMap.newHashMap(size);
   }
 
-  /** No checks. */
+  /** Returns an assignment without checks. */
   public static <C> CheckAssignment<C> none() {
     return new CheckAssignment<>(Map.of(), 0);
   }
 
-  /** The checks by their definitions. */
+  /** Returns the running checks by their definitions. */
   public Map<CheckDefinition, C> checks() {
     return checks;
   }
 
-  /** The checks by service, each in the order of the configuration. */
+  /** Returns the checks of each service, in the order of the configuration. */
   Map<VirtualServer.Key, List<ServerCheck<C>>> services() {
     return services;
   }
 
-  /** The checks that have one of these readers. */
-  public List<C> readBy(Set<CheckId> ids) {
+  /** Returns the running checks that serve any of these checkers. */
+  public List<C> checksFor(Set<CheckId> ids) {
     return ids.stream()
         .map(CheckId::service)
         .distinct()
@@ -103,9 +108,9 @@ public final class CheckAssignment<C> {
       }
       all.computeIfAbsent(service, _ -> new ArrayList<>(0)).addAll(desired.subList(from, to));
     }
-    all.replaceAll((service, its) -> {
+    all.replaceAll((service, group) -> {
       List<CheckTarget> known = before.get(service);
-      return known != null && its.equals(known) ? known : distinct(its);
+      return known != null && group.equals(known) ? known : distinct(group);
     });
     return all;
   }
@@ -121,8 +126,9 @@ public final class CheckAssignment<C> {
   }
 
   /**
-   * The assignment for another result of {@link #byService}. Services that have not changed cost
-   * little: in a Kubernetes cluster one of thousands changes all the time.
+   * Computes the assignment for a new result of {@link #byService}. Unchanged services are cheap to
+   * process. That matters in a Kubernetes cluster, where one of thousands of services is always
+   * changing.
    */
   public Change<C> next(Map<VirtualServer.Key, List<CheckTarget>> desired, Factory<C> factory) {
     var next =
@@ -134,13 +140,13 @@ public final class CheckAssignment<C> {
             HashMap.newHashMap(checks.size()));
     desired.forEach((service, wanted) -> {
       List<ServerCheck<C>> old = services.getOrDefault(service, List.of());
-      List<ServerCheck<C>> now =
-          wanted.equals(targets.get(service)) ? old : service(old, wanted, next, factory);
-      next.next.services.put(service, now);
-      now.forEach(check -> read(check, next));
+      List<ServerCheck<C>> assigned =
+          wanted.equals(targets.get(service)) ? old : assignService(old, wanted, next, factory);
+      next.next.services.put(service, assigned);
+      assigned.forEach(check -> addSubscriber(check, next));
     });
     for (Map.Entry<CheckDefinition, C> e : checks.entrySet()) {
-      if (!next.readers.containsKey(e.getValue())) {
+      if (!next.subscribers.containsKey(e.getValue())) {
         next.ended.add(e.getValue());
       }
     }
@@ -148,31 +154,32 @@ public final class CheckAssignment<C> {
   }
 
   /** Assigns the checks of a service that is new or has changed. */
-  private List<ServerCheck<C>> service(
+  private List<ServerCheck<C>> assignService(
       List<ServerCheck<C>> before, List<CheckTarget> desired, Change<C> to, Factory<C> factory) {
     var servers = new HashMap<CheckId, List<ServerCheck<C>>>();
     for (ServerCheck<C> check : before) {
-      servers.computeIfAbsent(first(check.id()), _ -> new ArrayList<>(1)).add(check);
+      servers.computeIfAbsent(serverKey(check.id()), _ -> new ArrayList<>(1)).add(check);
     }
     var wanted = new LinkedHashMap<CheckId, List<CheckTarget>>();
     for (CheckTarget t : desired) {
-      wanted.computeIfAbsent(first(t.id()), _ -> new ArrayList<>(1)).add(t);
+      wanted.computeIfAbsent(serverKey(t.id()), _ -> new ArrayList<>(1)).add(t);
     }
     var all = new ArrayList<ServerCheck<C>>(desired.size());
-    wanted.forEach((id, its) -> {
-      its.sort(Comparator.comparingInt(t -> t.id().index()));
+    wanted.forEach((id, group) -> {
+      group.sort(Comparator.comparingInt(t -> t.id().index()));
       List<ServerCheck<C>> old = servers.getOrDefault(id, List.of());
-      all.addAll(same(old, its) ? old : server(old, its, to, factory));
+      all.addAll(isUnchanged(old, group) ? old : assignServer(old, group, to, factory));
     });
     return all;
   }
 
-  private static CheckId first(CheckId id) {
+  // Returns the ID with index 0, which serves as the key of the checker's server.
+  private static CheckId serverKey(CheckId id) {
     return id.index() == 0 ? id : new CheckId(id.service(), id.address(), id.port(), 0);
   }
 
-  /** Whether a server's checkers are unchanged. */
-  private static <C> boolean same(List<ServerCheck<C>> old, List<CheckTarget> targets) {
+  /** Returns whether a server's checkers are unchanged. */
+  private static <C> boolean isUnchanged(List<ServerCheck<C>> old, List<CheckTarget> targets) {
     boolean same = old.size() == targets.size();
     for (int i = 0; same && i < targets.size(); i++) {
       CheckTarget target = targets.get(i);
@@ -183,23 +190,23 @@ public final class CheckAssignment<C> {
     return same;
   }
 
-  private static <C> void read(ServerCheck<C> by, Change<C> to) {
-    List<CheckId> others = to.readers.get(by.check());
+  private static <C> void addSubscriber(ServerCheck<C> by, Change<C> to) {
+    List<CheckId> others = to.subscribers.get(by.check());
     if (others == null) {
-      to.readers.put(by.check(), List.of(by.id()));
+      to.subscribers.put(by.check(), List.of(by.id()));
       to.next.checks.put(by.definition(), by.check());
     } else if (others instanceof ArrayList<CheckId> several) {
       several.add(by.id());
     } else {
-      to.readers.put(by.check(), new ArrayList<>(List.of(others.getFirst(), by.id())));
+      to.subscribers.put(by.check(), new ArrayList<>(List.of(others.getFirst(), by.id())));
     }
   }
 
   /** Assigns the checks of a server that is new or has changed. */
-  private List<ServerCheck<C>> server(
+  private List<ServerCheck<C>> assignServer(
       List<ServerCheck<C>> old, List<CheckTarget> wanted, Change<C> to, Factory<C> factory) {
-    int[] from = old.isEmpty() ? nobody(wanted.size()) : predecessors(old, wanted);
-    var now = new ArrayList<ServerCheck<C>>(from.length);
+    int[] from = old.isEmpty() ? noPredecessors(wanted.size()) : predecessors(old, wanted);
+    var assigned = new ArrayList<ServerCheck<C>>(from.length);
     for (int i = 0; i < from.length; i++) {
       CheckDefinition definition = CheckDefinition.of(wanted.get(i));
       C check = to.next.checks.get(definition);
@@ -208,14 +215,14 @@ public final class CheckAssignment<C> {
       }
       if (check == null) {
         check = factory.create(definition, from[i] < 0 ? null : old.get(from[i]).check());
-        to.fresh.add(check);
+        to.started.add(check);
         to.next.checks.put(definition, check);
       }
       var next = new ServerCheck<>(wanted.get(i).id(), definition, check);
-      now.add(next);
+      assigned.add(next);
       to.reported.add(next);
     }
-    return List.copyOf(now);
+    return List.copyOf(assigned);
   }
 
   private static <C> int[] predecessors(List<ServerCheck<C>> old, List<CheckTarget> wanted) {
@@ -224,7 +231,7 @@ public final class CheckAssignment<C> {
     return CheckerPairing.pair(before, after);
   }
 
-  private static int[] nobody(int size) {
+  private static int[] noPredecessors(int size) {
     int[] from = new int[size];
     Arrays.fill(from, -1);
     return from;

@@ -6,26 +6,31 @@ import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Identifies a check by what it does: equal definitions give equal results, so they are tried once
- * for all servers that have them, and a result survives a reload exactly when its definition does.
+ * The key that identifies a health check by what it does. Equal definitions give equal results, so
+ * the check runs once for all servers that have it. Its state survives a reload exactly if its
+ * definition does.
  *
- * @param script the server and the user of a script, whose command line does not show them; null:
- *     no script
+ * @param script for a script check, the server and the user, which the command line does not show;
+ *     otherwise null
  */
-public record CheckDefinition(Checker checker, @Nullable OfScript script) {
+public record CheckDefinition(Checker checker, @Nullable ScriptContext script) {
   /** The server that a script checks, and the user that it runs as. */
-  public record OfScript(InetSocketAddress server, @Nullable ScriptUser user, boolean groups) {}
+  public record ScriptContext(
+      InetSocketAddress server, @Nullable ScriptUser user, boolean groups) {}
 
   static CheckDefinition of(CheckTarget target) {
     if (target.checker() instanceof Checker.Misc) {
       var server = new InetSocketAddress(target.id().address(), target.id().port());
-      var script = new OfScript(server, target.scriptUser(), target.supplementaryGroups());
+      var script = new ScriptContext(server, target.scriptUser(), target.supplementaryGroups());
       return new CheckDefinition(target.checker(), script);
     }
     return new CheckDefinition(target.checker(), null);
   }
 
-  /** The address and port that limits apply to; null: none. */
+  /**
+   * Returns the address and port to which the per-target concurrency limit applies, or null for a
+   * script or file.
+   */
   @Nullable InetSocketAddress target() {
     Checker.Connection to =
         switch (checker) {

@@ -1,9 +1,9 @@
 package dev.sluice.check;
 
-import dev.sluice.check.tls.TlsAlgorithms;
+import dev.sluice.check.tls.LegacyTlsAlgorithms;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.loop.EventLoop;
-import dev.sluice.linux.process.RealTime;
+import dev.sluice.linux.process.ThreadScheduling;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -16,34 +16,44 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Runs all health checks in one thread with one event loop: timers, non-blocking sockets, TLS
- * driven by hand, scripts as child processes. Given the whole desired set, it computes its own
- * difference: an unchanged check keeps its state and its timers, a changed one starts over in its
- * old verdict, a dropped one ends at once. Checks with equal definitions are one check with several
- * readers.
+ * Runs all health checks on one event loop thread named {@code check}, with non-blocking sockets,
+ * TLS through {@code SSLEngine}, and scripts as child processes. The daemon has one engine for real
+ * servers and another for tracked programs. Results go to a {@link CheckListener} on the engine's
+ * thread; the public methods may be called from any thread.
+ *
+ * <p>{@link #apply} takes the complete desired set of checks, and the engine computes the
+ * difference. An unchanged check keeps its state and timers, a changed one restarts but keeps its
+ * up or down state, and a removed one ends at once. Checks with equal definitions run only once, as
+ * one {@link RunningCheck}.
  */
 public final class CheckEngine implements AutoCloseable {
-  /** Nice steps that give three times the processor share of the JVM's other threads. */
-  static final int AHEAD = 5;
+  /**
+   * The amount by which the thread's nice value is lowered. It gives the thread three times the CPU
+   * share of the JVM's other threads.
+   */
+  static final int NICE_BOOST = 5;
 
-  /** With very many answers the loop handles those of a millisecond together. */
-  private static final long TURN_NANOS = 1_000_000;
+  /**
+   * The minimum duration of a loop iteration under load, so that the responses of one millisecond
+   * are handled together.
+   */
+  private static final long MIN_ITERATION_NANOS = 1_000_000;
 
-  private static final int TURNS_WITHOUT_REST = 16;
+  private static final int BURST_ITERATIONS = 16;
 
   private final EventLoop loop = EventLoop.open("check");
-  private final CheckResources tools;
+  private final CheckResources resources;
   private final CheckLimits limits;
   private final Thread thread;
 
   private volatile CheckAssignment<RunningCheck> checks = CheckAssignment.none();
-  private Map<InetSocketAddress, Gate.Target> targets = Map.of();
+  private Map<InetSocketAddress, AttemptLimiter.Limit> targets = Map.of();
   private volatile Applied applied = new Applied(0, 0, 0, 0);
 
-  /** Whether a try of all checks that are down is scheduled. */
-  private final AtomicBoolean triesAgain = new AtomicBoolean();
+  /** Whether a task that retries all down checks is already queued on the loop. */
+  private final AtomicBoolean retryScheduled = new AtomicBoolean();
 
-  /** Callers of {@link #recheck} that the loop has not taken yet. */
+  /** The callbacks of {@link #recheck} calls that the loop has not processed yet. */
   private final Queue<Runnable> rechecks = new ConcurrentLinkedQueue<>();
 
   /** The last argument of {@link #apply}. */
@@ -51,29 +61,29 @@ public final class CheckEngine implements AutoCloseable {
 
   private CheckEngine(CheckLimits limits, CheckListener listener) {
     this.limits = limits;
-    loop.pace(TURNS_WITHOUT_REST, TURN_NANOS);
-    this.tools = new CheckResources(loop, limits, listener);
+    loop.rateLimit(BURST_ITERATIONS, MIN_ITERATION_NANOS);
+    this.resources = new CheckResources(loop, limits, listener);
     this.thread = Thread.ofPlatform().name("check").daemon(true).unstarted(this::run);
   }
 
   private void run() {
-    // At ten thousand servers the collector and the compiler want the same processor for a tenth of
-    // a second now and then: half of it is not enough for the checks of that time.
-    boolean _ = RealTime.ahead(AHEAD);
+    // With ten thousand servers, the garbage collector and the JIT compiler sometimes compete for
+    // this CPU for 100 ms. Half of the CPU is not enough for the checks due in that time.
+    boolean _ = ThreadScheduling.lowerNiceBy(NICE_BOOST);
     loop.runSupervised();
   }
 
   /**
-   * Starts an engine without checks. Its sockets are made in the network namespace of the calling
-   * thread.
+   * Starts an engine without checks. Its sockets are created in the network namespace of the
+   * calling thread.
    *
-   * @param listener gets the result of every try, in the engine's thread
+   * @param listener receives the result of every attempt, on the engine's thread
    */
   public static CheckEngine start(CheckListener listener) {
     return start(CheckLimits.ofProcess(), listener);
   }
 
-  /** Starts an engine with certain limits. */
+  /** Starts an engine with the given concurrency limits. */
   public static CheckEngine start(CheckLimits limits, CheckListener listener) {
     var engine = new CheckEngine(limits, listener);
     engine.thread.start();
@@ -83,25 +93,25 @@ public final class CheckEngine implements AutoCloseable {
   /**
    * The changes that {@link #apply} made.
    *
-   * @param kept checks that go on untouched
-   * @param started new definitions
-   * @param ended definitions that no server has any more
-   * @param reported servers' checks that are new, or another check now
+   * @param kept the number of checks that continue unchanged
+   * @param started the number of new checks
+   * @param ended the number of checks that no server uses any longer
+   * @param reported the number of checkers of new or changed servers, whose state was reported
    */
   public record Applied(int kept, int started, int ended, int reported) {}
 
   /**
-   * Runs exactly these checks; from any thread, later calls win. After it has been applied the
-   * listener gets once the state of every check that is new or changed, with {@code changed} false.
+   * Replaces the set of checks; later calls win. Once the set is applied, the listener receives the
+   * state of every new or changed check, with {@code changed} false.
    *
-   * @throws IllegalArgumentException when an id occurs twice
+   * @throws IllegalArgumentException if an ID occurs twice
    */
   public synchronized void apply(List<CheckTarget> desired) {
     Map<VirtualServer.Key, List<CheckTarget>> targets = CheckAssignment.byService(desired, latest);
     if (List.copyOf(targets.values()).equals(List.copyOf(latest.values()))) {
       // The usual case after a reload: a hundred thousand checks need not be assigned again.
       loop.execute(() -> {
-        forget();
+        invalidateCaches();
         applied = new Applied(checks.checks().size(), 0, 0, 0);
       });
       return;
@@ -112,77 +122,86 @@ public final class CheckEngine implements AutoCloseable {
   }
 
   /**
-   * As {@link #tryDownAgain}, after this machine itself was cut off, so that the servers may be
-   * alive. From any thread; calls may overlap.
+   * Retries the checks that are down or running, after this host was cut off from the network and
+   * may have wrongly seen servers fail. Calls may overlap.
    *
-   * @param done runs once, in the engine's thread, when no doubted check is left and the listener
-   *     has their results; without waiting if there is none
+   * @param done runs once on the engine's thread, when those checks have finished and the listener
+   *     has their results; it runs without delay if there are none
    */
   public void recheck(Runnable done) {
     rechecks.add(done);
-    tryDownAgain();
+    retryDownChecks();
   }
 
-  /** The same, and also waits for a try of these checks, as {@link #verify} starts it. */
+  /**
+   * Like {@link #recheck(Runnable)}, but also runs the given checks as {@link #verify} does, and
+   * waits for them.
+   */
   public void recheck(Set<CheckId> also, Runnable done) {
     if (also.isEmpty()) {
       recheck(done);
       return;
     }
     loop.execute(() -> {
-      checks.checks().values().forEach(check -> check.cycle().onReturn());
-      checks.readBy(also).forEach(RunningCheck::verify);
-      tools.doubts().whenSettled(List.of(done));
-      tools.doubts().settle();
+      checks.checks().values().forEach(check -> check.cycle().onRejoin());
+      checks.checksFor(also).forEach(RunningCheck::verify);
+      resources.rechecks().whenDone(List.of(done));
+      resources.rechecks().notifyIfDone();
     });
   }
 
   /**
-   * Runs these checks at once, without their warmup and whatever their verdicts, and reports their
-   * results even if nothing changes. From any thread.
+   * Runs these checks immediately, skipping any warmup, and reports their results even if nothing
+   * changes.
    */
   public void verify(Set<CheckId> ids) {
-    // In the loop, so that it comes after the apply that has brought these checks.
-    loop.execute(() -> checks.readBy(ids).forEach(RunningCheck::verify));
+    // Run on the loop, so that an earlier apply() has already created these checks.
+    loop.execute(() -> checks.checksFor(ids).forEach(RunningCheck::verify));
   }
 
-  /** Calls {@link CheckCycle#probe} of these checks. From any thread. */
+  /**
+   * Requests a prompt report on whether the servers of these checks respond; see {@link
+   * CheckScheduler#probe}.
+   */
   public void probe(Set<CheckId> ids) {
-    loop.execute(() -> checks.readBy(ids).forEach(check -> check.cycle().probe()));
+    loop.execute(() -> checks.checksFor(ids).forEach(check -> check.cycle().probe()));
   }
 
-  /** Calls {@link CheckCycle#expedite} of these checks. From any thread. */
+  /** Runs the next regular attempt of these checks now; see {@link CheckScheduler#expedite}. */
   public void expedite(Set<CheckId> ids) {
-    loop.execute(() -> checks.readBy(ids).forEach(check -> check.cycle().expedite()));
+    loop.execute(() -> checks.checksFor(ids).forEach(check -> check.cycle().expedite()));
   }
 
-  /** Tries checks that are down at once, because a possible cause has changed. From any thread. */
-  public void tryDownAgain() {
-    // Once for all changes until then: there may be a thousand VRRP instances and a hundred
-    // thousand checks.
-    if (!triesAgain.getAndSet(true)) {
+  /**
+   * Retries the checks that are down immediately, because a possible cause of their failure has
+   * changed.
+   */
+  public void retryDownChecks() {
+    // Coalesce the calls that arrive before the task runs: there may be a thousand VRRP instances
+    // and a hundred thousand checks.
+    if (!retryScheduled.getAndSet(true)) {
       loop.execute(() -> {
-        // First, so that a change from now on is not lost with this round.
-        triesAgain.set(false);
+        // Clear the flag first, so that a later call schedules another round.
+        retryScheduled.set(false);
         List<Runnable> callers = new ArrayList<>();
         for (Runnable done = rechecks.poll(); done != null; done = rechecks.poll()) {
           callers.add(done);
         }
         checks.checks().values().stream()
             .map(RunningCheck::cycle)
-            .forEach(callers.isEmpty() ? CheckCycle::retry : CheckCycle::onReturn);
-        tools.doubts().whenSettled(callers);
-        tools.doubts().settle();
+            .forEach(callers.isEmpty() ? CheckScheduler::retry : CheckScheduler::onRejoin);
+        resources.rechecks().whenDone(callers);
+        resources.rechecks().notifyIfDone();
       });
     }
   }
 
-  /** The present state of every check; from any thread. */
+  /** Returns the current state of every check. */
   public List<CheckSnapshot> snapshot() {
     return checks.services().keySet().stream().flatMap(s -> snapshot(s).stream()).toList();
   }
 
-  /** The present state of a service's checks; from any thread. */
+  /** Returns the current state of a service's checks. */
   public List<CheckSnapshot> snapshot(VirtualServer.Key service) {
     var of = checks.services().get(service);
     if (of == null) {
@@ -195,29 +214,29 @@ public final class CheckEngine implements AutoCloseable {
     return snapshots;
   }
 
-  /** The changes of the last {@link #apply} that is complete; from any thread. */
+  /** Returns the changes of the last completed {@link #apply}. */
   public Applied applied() {
     return applied;
   }
 
-  /** The durations of each service's tries; from any thread. */
+  /** Returns a histogram of attempt durations for each service. */
   public Map<VirtualServer.Key, DurationHistogram> durations() {
-    return tools.durations().all();
+    return resources.durations().all();
   }
 
-  /** Counters and present load; from any thread, a moment old. */
-  public EngineLoad load() {
-    long[] lateness = tools.lateness().copy();
-    Gate gate = tools.gate();
-    return new EngineLoad(
+  /** Returns the engine's counters and current load, which may be slightly stale. */
+  public CheckEngineLoad load() {
+    long[] lateness = resources.startLatency().copy();
+    AttemptLimiter gate = resources.gate();
+    return new CheckEngineLoad(
         applied.kept() + applied.started(),
-        gate.inside(),
+        gate.running(),
         gate.queued(),
         gate.peak(),
-        limits.inAll(),
+        limits.total(),
         Arrays.stream(lateness).sum(),
-        gate.wants(),
-        tools.lateness().sumNanos(),
+        gate.descriptorShortages(),
+        resources.startLatency().sumNanos(),
         Arrays.stream(lateness).boxed().toList());
   }
 
@@ -227,10 +246,10 @@ public final class CheckEngine implements AutoCloseable {
     loop.execute(() -> {
       try {
         reconcile(Map.of());
-        tools.files().close();
-        tools.workers().close();
-        tools.listeners().close();
-        tools.scratch().path().close();
+        resources.files().close();
+        resources.workers().close();
+        resources.listeners().close();
+        resources.scratch().path().close();
       } finally {
         loop.stop();
       }
@@ -250,12 +269,12 @@ public final class CheckEngine implements AutoCloseable {
   }
 
   private void reconcile(Map<VirtualServer.Key, List<CheckTarget>> desired) {
-    var next = new HashMap<InetSocketAddress, Gate.Target>();
+    var next = new HashMap<InetSocketAddress, AttemptLimiter.Limit>();
     CheckAssignment.Change<RunningCheck> change =
         checks.next(
             desired,
             (definition, before) ->
-                new RunningCheck(tools, definition, target(definition, next), before));
+                new RunningCheck(resources, definition, target(definition, next), before));
     change
         .next()
         .checks()
@@ -266,39 +285,49 @@ public final class CheckEngine implements AutoCloseable {
           }
         });
     change.ended().forEach(RunningCheck::cancel);
-    change.readers().forEach((check, ids) -> check.cycle().readers(ids));
+    change.subscribers().forEach((check, ids) -> check.cycle().subscribers(ids));
     checks = change.next();
     targets = next;
-    tools.durations().keepOnly(checks.services().keySet());
-    forget();
-    change.fresh().forEach(RunningCheck::start);
+    resources.durations().keepOnly(checks.services().keySet());
+    invalidateCaches();
+    change.started().forEach(RunningCheck::start);
     change.reported().forEach(p -> p.check().cycle().report(p.id()));
-    int fresh = change.fresh().size();
+    int fresh = change.started().size();
     applied =
         new Applied(
             checks.checks().size() - fresh, fresh, change.ended().size(), change.reported().size());
-    tools.doubts().settle();
+    resources.rechecks().notifyIfDone();
   }
 
-  /** Reads the files that checks use again, because they may have changed. */
-  private void forget() {
-    tools.scratch().path().forget();
-    tools.tls().forget();
-    tools.shared().forget();
+  /**
+   * Discards the cached routes, TLS contexts and expired shared results, because a reload may have
+   * changed what they depend on.
+   */
+  private void invalidateCaches() {
+    resources.scratch().path().clearCache();
+    resources.tls().invalidate();
+    resources.shared().removeExpired();
   }
 
-  /** The limit for a definition's target, which all checks that go there share. */
-  private Gate.Target target(CheckDefinition definition, Map<InetSocketAddress, Gate.Target> next) {
+  /**
+   * Returns the concurrency limit for a definition's target address, which all checks of that
+   * address share.
+   */
+  private AttemptLimiter.Limit target(
+      CheckDefinition definition, Map<InetSocketAddress, AttemptLimiter.Limit> next) {
     InetSocketAddress to = definition.target();
     if (to == null) {
-      return tools.gate().target();
+      return resources.gate().newTargetLimit();
     }
-    Gate.Target known = targets.get(to);
-    return next.computeIfAbsent(to, _ -> known != null ? known : tools.gate().target());
+    AttemptLimiter.Limit known = targets.get(to);
+    return next.computeIfAbsent(to, _ -> known != null ? known : resources.gate().newTargetLimit());
   }
 
-  /** Sets the TLS properties of the process; to be called before anything in it uses TLS. */
+  /**
+   * Sets the TLS properties of the process. It must be called before anything in the process uses
+   * TLS.
+   */
   public static void prepareTls() {
-    TlsAlgorithms.allow();
+    LegacyTlsAlgorithms.allow();
   }
 }

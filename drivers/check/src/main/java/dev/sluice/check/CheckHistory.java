@@ -4,24 +4,24 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The past verdicts and results of a check. An immutable value; times are on the scale of {@link
- * System#nanoTime}.
+ * The immutable history of one health check, for status reports: when and why it went up or down.
+ * {@link CheckScheduler} maintains it. Times are on the scale of {@link System#nanoTime}.
  *
- * @param changes the verdicts and why, oldest first; the newest {@link #KEPT}
- * @param inARow number of tries in a row with the result of the last one
- * @param downNanos how long it was down in all, up to the last change
+ * @param changes the last {@link #MAX_CHANGES} transitions, oldest first
+ * @param inARow the number of consecutive attempts that had the same result as the last one
+ * @param downNanos the total time for which the check was down, up to the last transition
  */
 public record CheckHistory(List<Change> changes, long inARow, long downNanos) {
-  /** The number of changes that are remembered. */
-  public static final int KEPT = 16;
+  /** The maximum number of transitions that are kept. */
+  public static final int MAX_CHANGES = 16;
 
-  /** The history before the first try. */
+  /** The history before the first attempt. */
   public static final CheckHistory EMPTY = new CheckHistory(List.of(), 0, 0);
 
   /**
-   * A verdict that was reached or turned over.
+   * A transition to up or down, or the check's first decision.
    *
-   * @param evidence the result of the try that decided
+   * @param evidence the result of the attempt that caused it
    */
   public record Change(long atNanos, boolean up, String evidence) {}
 
@@ -30,15 +30,15 @@ public record CheckHistory(List<Change> changes, long inARow, long downNanos) {
   }
 
   /**
-   * The history after a try.
+   * Returns the history after another attempt.
    *
-   * @param same whether it ended like the one before it
+   * @param same whether the attempt had the same result as the previous one
    */
-  CheckHistory tried(boolean same) {
+  CheckHistory afterAttempt(boolean same) {
     return new CheckHistory(changes, same ? inARow + 1 : 1, downNanos);
   }
 
-  /** The history after a new verdict. */
+  /** Returns the history with another transition. */
   CheckHistory with(Change change) {
     var next = new ArrayList<>(changes);
     long down = downNanos;
@@ -46,13 +46,13 @@ public record CheckHistory(List<Change> changes, long inARow, long downNanos) {
       down += change.atNanos() - next.getLast().atNanos();
     }
     next.add(change);
-    if (next.size() > KEPT) {
+    if (next.size() > MAX_CHANGES) {
       next.removeFirst();
     }
     return new CheckHistory(next, inARow, down);
   }
 
-  /** The time for which it was down in all, until now. */
+  /** Returns the total time for which the check has been down, up to the given time. */
   public long downNanos(long nowNanos) {
     boolean down = !changes.isEmpty() && !changes.getLast().up();
     return down ? downNanos + nowNanos - changes.getLast().atNanos() : downNanos;

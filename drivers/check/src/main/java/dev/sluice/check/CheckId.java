@@ -4,7 +4,7 @@ import dev.sluice.config.model.service.VirtualServer;
 import java.net.InetAddress;
 
 /**
- * The identity of a checker: its service, its real server, and its place among the server's
- * checkers.
+ * Identifies one configured checker, such as an {@code HTTP_GET} block: by its service, the address
+ * and port of its real server, and its index among that server's checkers.
  */
 public record CheckId(VirtualServer.Key service, InetAddress address, int port, int index) {}

@@ -1,19 +1,25 @@
 package dev.sluice.check;
 
-/** Gets the result of every try. Called in the check loop's thread: it must not block. */
+/**
+ * Receives the results of health checks from a {@link CheckEngine}. It is called on the check
+ * thread, so it must not block.
+ */
 @FunctionalInterface
 public interface CheckListener {
-  /** A try ended, or a configuration was applied that has a new check: this is its state. */
+  /**
+   * Receives a check's state after an attempt, or after a configuration has added or changed the
+   * check.
+   */
   void result(CheckResult result);
 
   /**
-   * A try passed like the one before it: only its duration is new. At ten thousand servers nearly
-   * every try is like that.
+   * Receives a passed attempt that changes nothing but the measured duration. Nearly all attempts
+   * are like this, so a listener with ten thousand servers can skip them here.
    */
   default void routine(CheckResult result) {
     result(result);
   }
 
-  /** News after {@link CheckCycle#probe}. */
+  /** Receives the progress of an attempt that {@link CheckScheduler#probe} has requested. */
   default void probed(ProbeReport report) {}
 }

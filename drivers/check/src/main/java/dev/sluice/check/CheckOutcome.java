@@ -1,22 +1,23 @@
 package dev.sluice.check;
 
-import dev.sluice.config.PlainText;
+import dev.sluice.config.TextSanitizer;
 import dev.sluice.config.model.check.WeightReport;
 import dev.sluice.linux.Errno;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of one try.
+ * The result of a single {@link CheckAttempt} of a health check. {@link CheckScheduler} combines
+ * successive outcomes into the up or down state of a {@link CheckResult}.
  *
- * @param passed whether it counts as a success
- * @param dynamicWeight the weight a {@code misc_dynamic} script asks for; null: none
- * @param evidence the answer and the expected one, in words: "HTTP 503, expected 200-299"; control
- *     characters are removed here, for all users
- * @param connectNanos until the connection was established; -1: never, or there is none
- * @param firstByteNanos until the first byte of the answer; -1: none came
- * @param totalNanos until the verdict
- * @param failure how it failed, as far as rules depend on that
- * @param report what the server has said of its weight in this try
+ * @param passed whether the attempt counts as a success
+ * @param dynamicWeight the weight that a {@code misc_dynamic} script requests, or null
+ * @param evidence a description for people, such as "HTTP 503, expected 200-299"; the constructor
+ *     removes control characters
+ * @param connectNanos the time until the connection was established, or -1 if there was none
+ * @param firstByteNanos the time until the first byte of the response, or -1 if none arrived
+ * @param totalNanos the duration of the whole attempt
+ * @param failure the kind of failure, as far as rules depend on it
+ * @param report the weight and state that the server reported in this attempt
  */
 public record CheckOutcome(
     boolean passed,
@@ -28,18 +29,21 @@ public record CheckOutcome(
     Failure failure,
     WeightReport report) {
 
-  /** How the evidence begins if connecting timed out; {@code sluice why} looks for it. */
+  /**
+   * The prefix of the evidence for a connect timeout. {@code sluice why} recognizes such failures
+   * by it.
+   */
   public static final String CONNECT_TIMEOUT = "no connection within ";
 
-  /** The kinds of failure that rules tell apart. */
+  /** The kinds of failure that are handled differently. */
   public enum Failure {
     /** Nothing listens on the port. */
     REFUSED,
     /** A firewall refuses a TCP connection. It may block established ones too. */
     REJECTED,
-    /** Nothing came over an established connection. */
+    /** The connection was established, but no data arrived. */
     SILENT,
-    /** Another failure, or none. */
+    /** Any other failure. Attempts that passed have this value too. */
     OTHER;
 
     static Failure of(int errno) {
@@ -48,10 +52,10 @@ public record CheckOutcome(
   }
 
   public CheckOutcome {
-    evidence = PlainText.line(evidence);
+    evidence = TextSanitizer.line(evidence);
   }
 
-  /** One without a report. */
+  /** Creates an outcome without a weight report. */
   public CheckOutcome(
       boolean passed,
       @Nullable Integer dynamicWeight,
@@ -71,7 +75,7 @@ public record CheckOutcome(
         WeightReport.NONE);
   }
 
-  /** One that passed, or failed in a way that no rule tells apart. */
+  /** Creates an outcome that passed, or whose failure is of the kind {@link Failure#OTHER}. */
   public CheckOutcome(
       boolean passed,
       @Nullable Integer dynamicWeight,
@@ -82,38 +86,46 @@ public record CheckOutcome(
     this(passed, dynamicWeight, evidence, connectNanos, firstByteNanos, totalNanos, Failure.OTHER);
   }
 
-  /** A failed try without times of a connection. */
+  /** Returns a failed outcome without connect and first-byte times. */
   static CheckOutcome failed(String evidence, long totalNanos) {
     return new CheckOutcome(false, null, evidence, -1, -1, totalNanos);
   }
 
-  /** Whether it failed because nothing listens on the port. */
+  /** Returns whether the attempt failed because nothing listens on the port. */
   boolean refused() {
     return failure == Failure.REFUSED;
   }
 
-  /** Whether it failed without a connection, and without a refusal from the machine. */
+  /**
+   * Returns whether the attempt failed although the host neither accepted nor refused the
+   * connection.
+   */
   public boolean unanswered() {
     return !passed && connectNanos < 0 && failure == Failure.OTHER;
   }
 
-  /** Whether it failed because nothing came over an established connection. */
+  /** Returns whether the attempt failed because no data arrived on an established connection. */
   boolean silent() {
     return failure == Failure.SILENT;
   }
 
-  /** A passed try of the same duration, with this report. */
-  CheckOutcome reporting(WeightReport said, String words) {
+  /**
+   * Returns a passed outcome with the same timings, and with the given weight report and evidence.
+   */
+  CheckOutcome passedWithReport(WeightReport weightReport, String text) {
     return new CheckOutcome(
-        true, null, words, connectNanos, firstByteNanos, totalNanos, Failure.OTHER, said);
+        true, null, text, connectNanos, firstByteNanos, totalNanos, Failure.OTHER, weightReport);
   }
 
-  /** The same, but a failure passes: an agent says nothing about its server by failing. */
+  /**
+   * Returns this outcome with a failure turned into a pass, because a failed agent says nothing
+   * about its server.
+   */
   CheckOutcome ignoringFailure() {
-    return passed ? this : reporting(WeightReport.NONE, "ignored: " + evidence);
+    return passed ? this : passedWithReport(WeightReport.NONE, "ignored: " + evidence);
   }
 
-  /** The same, but a refused connection passes with weight 0. */
+  /** Returns this outcome with a refused connection turned into a pass with weight 0. */
   CheckOutcome toleratingClosedPort() {
     return refused() || failure == Failure.REJECTED
         ? new CheckOutcome(

@@ -1,26 +1,29 @@
 package dev.sluice.check;
 
-/** The state of a checker, in the words of the status display. */
+/** The state of a health check as status reports show it. {@link CheckerState#phase} derives it. */
 public enum CheckPhase {
-  /** No verdict yet. */
+  /** The check has not yet decided between up and down. */
   UNCHECKED("unchecked"),
-  /** All tries pass. */
+  /** The server is up, and the last attempt passed. */
   UP("up"),
-  /** It counts as up, but the last try failed and is being retried. */
+  /** The server counts as up, but the last attempt failed and is being retried. */
   GOING_DOWN("going_down"),
-  /** All its tries failed. */
+  /** The server is down, because an attempt and all its retries failed. */
   DOWN("down"),
-  /** It counts as down; the URL that failed passes again, the others are still to be tried. */
+  /**
+   * The server counts as down. The URL that failed passes again, but further attempts must still
+   * pass.
+   */
   GOING_UP("going_up");
 
-  private final String word;
+  private final String wireName;
 
-  CheckPhase(String word) {
-    this.word = word;
+  CheckPhase(String wireName) {
+    this.wireName = wireName;
   }
 
-  /** The word shown to users. */
-  public String word() {
-    return word;
+  /** Returns the name that is shown to users. */
+  public String wireName() {
+    return wireName;
   }
 }

@@ -1,36 +1,41 @@
 package dev.sluice.check;
 
-import dev.sluice.check.tls.TlsContexts;
+import dev.sluice.check.tls.CheckTlsContextCache;
 import dev.sluice.linux.loop.EventLoop;
 
-/** Resources that all checks of an engine share. The loop's thread only, but for the counters. */
+/**
+ * The objects that all checks of one {@link CheckEngine} share: the event loop, concurrency limits,
+ * buffers, caches and statistics. The engine passes it to each {@link RunningCheck}. It is used on
+ * the check thread; other threads read the statistics, and worker threads use the {@link
+ * ListeningSocketLookup}.
+ */
 final class CheckResources {
   private final EventLoop loop;
-  private final Gate gate;
+  private final AttemptLimiter gate;
   private final CheckListener listener;
-  private final SharedBuffer scratch = new SharedBuffer();
-  private final WatchedFiles files;
-  private final ServiceDurations durations = new ServiceDurations();
-  private final WorkerThreads workers;
-  private final TlsContexts tls = new TlsContexts();
-  private final SharedAnswers shared = new SharedAnswers();
-  private final StartLatency lateness = new StartLatency();
-  private final Doubts doubts = new Doubts();
-  private final ListenerTable listeners = new ListenerTable();
+  private final CheckIoBuffer scratch = new CheckIoBuffer();
+  private final CheckFileWatcher files;
+  private final CheckDurationsByService durations = new CheckDurationsByService();
+  private final CheckWorkerPool workers;
+  private final CheckTlsContextCache tls = new CheckTlsContextCache();
+  private final SshAttemptCoalescer shared = new SshAttemptCoalescer();
+  private final StartDelayHistogram startLatency = new StartDelayHistogram();
+  private final RecheckTracker rechecks = new RecheckTracker();
+  private final ListeningSocketLookup listeners = new ListeningSocketLookup();
 
   CheckResources(EventLoop loop, CheckLimits limits, CheckListener listener) {
     this.loop = loop;
     this.listener = listener;
-    gate = new Gate(loop, limits);
-    files = new WatchedFiles(loop);
-    workers = new WorkerThreads(loop);
+    gate = new AttemptLimiter(loop, limits);
+    files = new CheckFileWatcher(loop);
+    workers = new CheckWorkerPool(loop);
   }
 
   EventLoop loop() {
     return loop;
   }
 
-  Gate gate() {
+  AttemptLimiter gate() {
     return gate;
   }
 
@@ -38,44 +43,44 @@ final class CheckResources {
     return listener;
   }
 
-  SharedBuffer scratch() {
+  CheckIoBuffer scratch() {
     return scratch;
   }
 
-  WatchedFiles files() {
+  CheckFileWatcher files() {
     return files;
   }
 
-  WorkerThreads workers() {
+  CheckWorkerPool workers() {
     return workers;
   }
 
-  ListenerTable listeners() {
+  ListeningSocketLookup listeners() {
     return listeners;
   }
 
-  TlsContexts tls() {
+  CheckTlsContextCache tls() {
     return tls;
   }
 
-  SharedAnswers shared() {
+  SshAttemptCoalescer shared() {
     return shared;
   }
 
-  ServiceDurations durations() {
+  CheckDurationsByService durations() {
     return durations;
   }
 
-  StartLatency lateness() {
-    return lateness;
+  StartDelayHistogram startLatency() {
+    return startLatency;
   }
 
-  Doubts doubts() {
-    return doubts;
+  RecheckTracker rechecks() {
+    return rechecks;
   }
 
-  /** Counts a try that begins, this long after it was due. */
-  void began(long lateNanos) {
-    lateness.add(lateNanos);
+  /** Records that an attempt has started this long after it was due. */
+  void recordStartLatency(long lateNanos) {
+    startLatency.add(lateNanos);
   }
 }

@@ -5,21 +5,24 @@ import dev.sluice.config.model.check.WeightReport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of a checker after a try, or after a configuration was applied.
+ * The state of one configured checker, as reported to the {@link CheckListener} after an attempt or
+ * a configuration change. Unlike a {@link CheckOutcome}, it takes retries into account.
  *
- * @param checker the definition that it was reached with; after a reload the id may mean another
- * @param phase the state in one word
- * @param decided whether there is a verdict at all
- * @param up the verdict; before the first one what the server counts as
- * @param changed whether this try made or turned over the verdict
- * @param dynamicWeight the weight that a script asks for; null: the configured one
- * @param failures failed tries in a row that are still being retried
- * @param outcome the result of the last try; null: there was none yet
- * @param atNanos when, on the scale of {@link System#nanoTime}
- * @param verifiedNanos when the last check began that reached or confirmed the verdict: a pass of
- *     all URLs, or a failure with no retry left; {@link #NEVER}: there was none
- * @param refusing it is down, and the port is closed while the machine answers
- * @param report what the server has said of its weight in all tries so far
+ * @param checker the definition that produced the result; after a reload, the ID may refer to
+ *     another one
+ * @param phase the state for status reports
+ * @param decided whether the check has ever decided between up and down
+ * @param up whether the server is up; before the first decision, the state that is assumed
+ * @param changed whether this attempt made the first decision, or reversed the previous one
+ * @param dynamicWeight the weight that a script requests, or null for the configured weight
+ * @param failures the number of consecutive failed attempts that are still being retried
+ * @param outcome the result of the last attempt, or null if there was none
+ * @param atNanos the time of this state, on the scale of {@link System#nanoTime}
+ * @param verifiedNanos the start time of the last check that decided or confirmed the state, by
+ *     passing all URLs or by failing with no retry left; {@link #NEVER} if there was none
+ * @param refusing whether the server is down because its port is closed, while its host still
+ *     responds
+ * @param report the weight and state that the server has reported, accumulated over all attempts
  */
 public record CheckResult(
     CheckId id,
@@ -35,10 +38,10 @@ public record CheckResult(
     long verifiedNanos,
     boolean refusing,
     WeightReport report) {
-  /** Earlier than any time. */
+  /** The time of something that has not happened. It is less than any real time. */
   public static final long NEVER = Long.MIN_VALUE;
 
-  /** One that is not refusing, and has no report. */
+  /** Creates a result for a server that is not refusing connections and has reported no weight. */
   public CheckResult(
       CheckId id,
       Checker checker,
@@ -67,18 +70,21 @@ public record CheckResult(
         WeightReport.NONE);
   }
 
-  /** The last try in words; empty before the first one. */
+  /**
+   * Returns a description of the last attempt's result, or an empty string before the first
+   * attempt.
+   */
   public String evidence() {
     return outcome == null ? "" : outcome.evidence();
   }
 
-  /** The duration of the last try; 0 before the first one. */
+  /** Returns the duration of the last attempt, or 0 before the first one. */
   public long durationNanos() {
     return outcome == null ? 0 : outcome.totalNanos();
   }
 
-  /** Whether the checker fails its retries while up, or is about to come up. */
-  public boolean turning() {
+  /** Returns whether the check is up but retrying a failure, or down but passing again. */
+  public boolean isTransitioning() {
     return phase == CheckPhase.GOING_DOWN || phase == CheckPhase.GOING_UP;
   }
 }

@@ -1,15 +1,16 @@
 package dev.sluice.check;
 
 /**
- * A check at one moment.
+ * The state and statistics of one configured checker, as {@link CheckEngine#snapshot} returns them
+ * for status reports.
  *
- * @param last its present state
- * @param sinceNanos when the verdict was reached (or the check began), on the scale of {@link
+ * @param last the current state
+ * @param sinceNanos when the check last went up or down, or was created, on the scale of {@link
  *     System#nanoTime}
- * @param runs tries so far
- * @param failed failed tries so far
- * @param running whether a try is under way
- * @param history its past verdicts
+ * @param runs the number of attempts so far
+ * @param failed the number of failed attempts so far
+ * @param running whether an attempt is running
+ * @param history the past transitions
  */
 public record CheckSnapshot(
     CheckResult last,
@@ -18,7 +19,6 @@ public record CheckSnapshot(
     long failed,
     boolean running,
     CheckHistory history) {
-  /** The id of the check. */
   public CheckId id() {
     return last.id();
   }

@@ -5,15 +5,16 @@ import dev.sluice.config.model.script.ScriptUser;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A check to run.
+ * One health check that {@link CheckEngine#apply} is asked to run: a configured checker, and the
+ * real server that it belongs to.
  *
- * @param scriptUser the user of a script that names none; null: the user we run as
+ * @param scriptUser the user for a script that names none, or null for the daemon's own user
  * @param supplementaryGroups whether scripts get all groups of their user
  */
 public record CheckTarget(
     CheckId id, Checker checker, @Nullable ScriptUser scriptUser, boolean supplementaryGroups) {
 
-  /** A check without a default user for scripts. */
+  /** Creates a target without a default user for scripts. */
   public CheckTarget(CheckId id, Checker checker) {
     this(id, checker, null, false);
   }

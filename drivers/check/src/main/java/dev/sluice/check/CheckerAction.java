@@ -1,18 +1,21 @@
 package dev.sluice.check;
 
-/** An action that a checker's state machine asks for. */
+/**
+ * An output of the state machine {@link CheckerState}. {@link CheckScheduler} performs the actions
+ * in order.
+ */
 public sealed interface CheckerAction {
 
   /**
-   * Make one try now.
+   * Requests one attempt now.
    *
-   * @param url which URL, 0 for checkers without URLs
+   * @param url the index of the URL to check, or 0 for a checker without URLs
    */
   record Run(int url) implements CheckerAction {}
 
-  /** Send {@link CheckerEvent.Due} at this moment. */
+  /** Requests a {@link CheckerEvent.Due} at the given time. */
   record Wake(long atNanos) implements CheckerAction {}
 
-  /** The verdict was reached for the first time or turned over. */
-  record Verdict(boolean up) implements CheckerAction {}
+  /** The check has decided between up and down for the first time, or has reversed its decision. */
+  record HealthChanged(boolean up) implements CheckerAction {}
 }

@@ -2,26 +2,31 @@ package dev.sluice.check;
 
 import org.jspecify.annotations.Nullable;
 
-/** An event for a checker's state machine. */
+/**
+ * An input of the state machine {@link CheckerState}: the start of a check, its timer, or the
+ * result of an attempt.
+ */
 public sealed interface CheckerEvent {
 
   /**
-   * The checker begins.
+   * The check starts.
    *
-   * @param warmupNanos how long until the first try: a random part of the configured warmup
+   * @param warmupNanos the delay before the first attempt, which is a random part of the configured
+   *     warmup
    */
   record Start(long warmupNanos) implements CheckerEvent {}
 
-  /** The moment asked for by {@link CheckerAction.Wake} has come. */
+  /** The timer that {@link CheckerAction.Wake} requested has expired. */
   record Due() implements CheckerEvent {}
 
   /**
-   * The try succeeded.
+   * The attempt has passed.
    *
-   * @param dynamicWeight the weight that a {@code misc_dynamic} script asks for; null: none
+   * @param dynamicWeight the weight that a {@code misc_dynamic} script requests, or null if there
+   *     is none
    */
   record Passed(@Nullable Integer dynamicWeight) implements CheckerEvent {}
 
-  /** The try failed. */
+  /** The attempt has failed. */
   record Failed() implements CheckerEvent {}
 }

@@ -7,41 +7,46 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The pure state machine of one checker, as keepalived paces its checkers.
+ * The immutable state machine that decides whether a health check is up or down, and when it runs
+ * next. It follows keepalived's rules. {@link CheckScheduler} passes each event to {@link #on}, and
+ * performs the returned actions.
+ *
+ * <p>A check may have several URLs or mail hosts. Each attempt tests one of them, and a
+ * <em>complete pass</em> is a success of all of them in order.
  *
  * <pre>
- *   event   while                         then
- *   Start   -                             Wake after the warmup
- *   Due     -                             Run the current URL
- *   Passed  only one URL, or the last of
- *           a complete pass               up; Verdict when that is new; Wake after delay_loop
- *   Passed  the URL that had failed       all URLs from the first one; Wake after delay_loop
- *   Passed  a URL before the last         the next URL; Wake after delay_loop
- *   Failed  up or no verdict, tries left  Wake after delay_before_retry
- *   Failed  up or no verdict, no try left down; Verdict; Wake after delay_loop
- *   Passed  a complete pass, down, fewer
- *           than rise of them in a row    going up; Wake after delay_rising
- *   Failed  down                          Wake after delay_down, else delay_loop
- *   Failed  down, on a later URL of the   as when up: retries, then the URL counts as the failed
- *           pass that would bring it up   one and the pass starts over
+ *   event   condition                      result
+ *   Start   -                              Wake after the warmup
+ *   Due     -                              Run the current URL
+ *   Passed  it completes a pass            up; HealthChanged if new; Wake after delay_loop
+ *   Passed  the URL that had failed        restart at the first URL; Wake after delay_loop
+ *   Passed  a URL before the last          the next URL; Wake after delay_loop
+ *   Passed  it completes a pass, but down
+ *           and fewer than rise in a row   going up; Wake after delay_rising
+ *   Failed  up or undecided, retries left  Wake after delay_before_retry
+ *   Failed  up or undecided, none left     down; HealthChanged; Wake after delay_loop
+ *   Failed  down                           Wake after delay_down, else delay_loop
+ *   Failed  down, on a later URL of the    retries as when up; then this URL counts as the
+ *           pass that would bring it up    failed one, and the pass starts over
  * </pre>
  *
- * <p>Until the first verdict, a URL after the first gets no retries: one failure decides. With
- * {@code fast_recovery} the waits between the URLs of a pass are dropped before the first verdict
- * and while recovering. A script's waits count from the start of its last run, all others from the
- * end of the last try. After a failure HTTP waits at least {@code delay_before_retry}.
+ * <p>Until the first decision, a URL after the first gets no retries. With {@code fast_recovery},
+ * there are no waits between the URLs of a pass before the first decision and during recovery. A
+ * script's waits count from the start of its last run, and all others from the end of the last
+ * attempt. After a failure, HTTP waits at least {@code delay_before_retry}.
  *
- * <p>One deviation from keepalived 2.4: with a single URL the success that clears the failed URL is
- * already the complete pass, so the server is up after one success, not after two.
+ * <p>There is one deviation from keepalived 2.4. With a single URL, the success that clears the
+ * failed URL is already the complete pass, so the server is up after one success instead of two.
  *
- * @param up the verdict; before the first one the state that the server counts as (alpha: down)
- * @param decided whether a verdict was ever reached
- * @param failures failed tries in a row of the current URL that were not yet a verdict
- * @param url which URL is next
- * @param urlFailed the current URL is the one that brought the checker down
- * @param startedNanos when the last try began
- * @param dynamicWeight the weight that the script asked for last; null: the configured weight
- * @param passes complete passes in a row that did not yet bring it up
+ * @param up whether the server is up; before the first decision, the assumed state, which is down
+ *     with {@code alpha}
+ * @param decided whether the check has ever decided between up and down
+ * @param failures the consecutive failures of the current URL that are still being retried
+ * @param url the index of the next URL
+ * @param urlFailed whether the current URL is the one that brought the check down
+ * @param startedNanos when the last attempt started
+ * @param dynamicWeight the weight that the script last requested, or null for the configured weight
+ * @param passes the consecutive complete passes that have not yet brought the check up
  */
 public record CheckerState(
     boolean up,
@@ -53,7 +58,7 @@ public record CheckerState(
     @Nullable Integer dynamicWeight,
     int passes) {
 
-  /** A state without passes. */
+  /** Creates a state with no passes counted toward {@code rise}. */
   public CheckerState(
       boolean up,
       boolean decided,
@@ -72,7 +77,7 @@ public record CheckerState(
     }
   }
 
-  /** A checker that never ran. */
+  /** Returns the state of a check that has never run. */
   public static CheckerState initial(Checker checker) {
     return new CheckerState(
         !checker.pace().alpha(),
@@ -85,9 +90,9 @@ public record CheckerState(
   }
 
   /**
-   * The state in which a checker goes on when its definition has changed: the verdict stays until
-   * the new definition reaches its own, and a server that is down is going up: the check that took
-   * it out no longer runs.
+   * Returns the state in which a check continues after its definition has changed. It stays up or
+   * down until the new definition decides. A check that is down is shown as going up, because the
+   * definition that failed no longer runs.
    */
   public CheckerState restarted(Checker checker) {
     if (!decided) {
@@ -98,12 +103,15 @@ public record CheckerState(
         up, true, 0, 0, false, startedNanos, dynamic && up ? dynamicWeight : null);
   }
 
-  /** Whether the other state means the same for everyone outside. */
+  /**
+   * Returns whether the other state has the same phase and weight, so that listeners would see no
+   * change.
+   */
   boolean samePhase(CheckerState other) {
     return phase() == other.phase() && Objects.equals(dynamicWeight, other.dynamicWeight);
   }
 
-  /** The state of the checker, for people. */
+  /** Returns the state as status reports show it. */
   public CheckPhase phase() {
     if (!decided) {
       return up && failures > 0 ? CheckPhase.GOING_DOWN : CheckPhase.UNCHECKED;
@@ -114,7 +122,7 @@ public record CheckerState(
     return urlFailed ? CheckPhase.DOWN : CheckPhase.GOING_UP;
   }
 
-  /** Handles an event. */
+  /** Returns the next state and the actions for an event. */
   public Step on(Checker checker, CheckerEvent event, long nowNanos) {
     return switch (event) {
       case CheckerEvent.Start start ->
@@ -130,7 +138,7 @@ public record CheckerState(
   }
 
   private Step passed(Checker checker, @Nullable Integer weight, long nowNanos) {
-    int urls = places(checker);
+    int urls = stepCount(checker);
     boolean complete = urls == 1 || (!urlFailed && url == urls - 1);
     Checker.Rhythm rhythm = checker.pace().rhythm();
     if (complete && rhythm != null && !up && passes + 1 < rhythm.rise()) {
@@ -166,17 +174,17 @@ public record CheckerState(
       int nextUrl = urlFailed ? 0 : url + 1;
       next = new CheckerState(up, decided, 0, nextUrl, false, startedNanos, dynamicWeight, passes);
     }
-    boolean hurry =
+    boolean skipDelay =
         checker instanceof Checker.Http http
             && http.fastRecovery()
             && !complete
             && (!next.decided || !next.up);
     var wake =
-        hurry
+        skipDelay
             ? new CheckerAction.Wake(nowNanos)
             : next.wakeAfter(checker, checker.pace().delayLoop(), nowNanos);
     return complete && (!up || !decided)
-        ? new Step(next, List.of(new CheckerAction.Verdict(true), wake))
+        ? new Step(next, List.of(new CheckerAction.HealthChanged(true), wake))
         : new Step(next, List.of(wake));
   }
 
@@ -185,11 +193,12 @@ public record CheckerState(
     if (decided && !up && urlFailed) {
       return new Step(this, List.of(wakeAfter(checker, downDelay(checker), nowNanos)));
     }
-    // In the very first pass one URL has already shown that the server answers: no retries.
-    // A file is not read again: its number would be the same.
-    boolean once = (!decided && url > 0) || checker instanceof Checker.FileValue;
-    int tries = once ? 0 : pace.retry();
-    // A server that must pass several times in a row falls back at once.
+    // Two cases get no retries. Before the first decision, an earlier URL has already shown that
+    // the server responds. A file would only yield the same number again.
+    boolean noRetries = (!decided && url > 0) || checker instanceof Checker.FileValue;
+    int tries = noRetries ? 0 : pace.retry();
+    // A server that is still collecting the passes that 'rise' requires falls back to down at its
+    // first failure.
     boolean rising = decided && !up && pace.rhythm() != null && pace.rhythm().rise() > 1;
     if (failures < tries && !rising) {
       var next =
@@ -207,12 +216,12 @@ public record CheckerState(
             /* dynamicWeight= */ null);
     var wake = wakeAfter(checker, downDelay(checker), nowNanos);
     return up || !decided
-        ? new Step(next, List.of(new CheckerAction.Verdict(false), wake))
+        ? new Step(next, List.of(new CheckerAction.HealthChanged(false), wake))
         : new Step(next, List.of(wake));
   }
 
-  /** The number of places that are tried one after another: URLs, mail hosts. */
-  private static int places(Checker checker) {
+  /** Returns the number of URLs or mail hosts that one complete pass tests. */
+  private static int stepCount(Checker checker) {
     return switch (checker) {
       case Checker.Http http -> Math.max(1, http.urls().size());
       case Checker.Smtp smtp -> smtp.hosts().size();

@@ -3,14 +3,12 @@ package dev.sluice.check;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * A histogram of durations, in fixed buckets of half a decade from 100 µs to 30 s. One thread adds,
- * every thread may read.
+ * A histogram of the durations of health check attempts, for metrics. It has fixed buckets from 100
+ * µs to 30 s, two for each power of ten. Only the check thread writes, and any thread may read.
  */
 public final class DurationHistogram {
-  /**
-   * Upper ends of the buckets in nanoseconds, inclusive; what is longer has a bucket of its own.
-   */
-  private static final long[] UPPER = {
+  /** The inclusive upper bounds of the buckets. One more bucket counts all longer durations. */
+  private static final long[] UPPER_BOUNDS_NANOS = {
     100_000L,
     300_000L,
     1_000_000L,
@@ -25,40 +23,40 @@ public final class DurationHistogram {
     30_000_000_000L
   };
 
-  /** The buckets, then the sum in nanoseconds. */
-  private final AtomicLongArray counts = new AtomicLongArray(UPPER.length + 2);
+  /** The count of each bucket, followed by the sum of all durations in nanoseconds. */
+  private final AtomicLongArray counts = new AtomicLongArray(UPPER_BOUNDS_NANOS.length + 2);
 
   DurationHistogram() {}
 
-  /** The number of buckets; the last one has no upper end. */
+  /** Returns the number of buckets, including the last one, which has no upper bound. */
   public static int buckets() {
-    return UPPER.length + 1;
+    return UPPER_BOUNDS_NANOS.length + 1;
   }
 
-  /** The upper end of a bucket in nanoseconds; {@link Long#MAX_VALUE} for the last one. */
+  /** Returns the upper bound of a bucket, or {@link Long#MAX_VALUE} for the last one. */
   public static long upperNanos(int bucket) {
-    return bucket < UPPER.length ? UPPER[bucket] : Long.MAX_VALUE;
+    return bucket < UPPER_BOUNDS_NANOS.length ? UPPER_BOUNDS_NANOS[bucket] : Long.MAX_VALUE;
   }
 
   void add(long nanos) {
     int bucket = 0;
-    while (bucket < UPPER.length && nanos > UPPER[bucket]) {
+    while (bucket < UPPER_BOUNDS_NANOS.length && nanos > UPPER_BOUNDS_NANOS[bucket]) {
       bucket++;
     }
     raise(bucket, 1);
-    raise(UPPER.length + 1, nanos);
+    raise(UPPER_BOUNDS_NANOS.length + 1, nanos);
   }
 
   private void raise(int index, long by) {
     counts.setRelease(index, counts.getPlain(index) + by);
   }
 
-  /** The count of a bucket. */
+  /** Returns the number of durations in a bucket. */
   public long count(int bucket) {
     return counts.getAcquire(bucket);
   }
 
-  /** The count of all buckets. */
+  /** Returns the number of durations in all buckets. */
   public long count() {
     long all = 0;
     for (int i = 0; i < buckets(); i++) {
@@ -67,8 +65,8 @@ public final class DurationHistogram {
     return all;
   }
 
-  /** The sum of all durations, in nanoseconds. */
+  /** Returns the sum of all durations. */
   public long sumNanos() {
-    return counts.getAcquire(UPPER.length + 1);
+    return counts.getAcquire(UPPER_BOUNDS_NANOS.length + 1);
   }
 }

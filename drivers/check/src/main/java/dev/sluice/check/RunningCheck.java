@@ -1,6 +1,6 @@
 package dev.sluice.check;
 
-import dev.sluice.check.tls.TlsSession;
+import dev.sluice.check.tls.TlsResumptionState;
 import dev.sluice.config.model.check.Checker;
 import dev.sluice.linux.loop.EventLoop;
 import java.nio.file.InvalidPathException;
@@ -9,56 +9,68 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A check in the loop: the timer, the place at the gate and the attempts of a {@link CheckCycle}.
- * Only the loop's thread touches it.
+ * Runs one health check on the event loop. {@link CheckScheduler} decides when to check and what
+ * the outcomes mean. This class is its driver: it owns the timers, waits for a slot at the {@link
+ * AttemptLimiter}, starts each {@link CheckAttempt}, and passes the outcome back. {@link
+ * CheckEngine} creates one for each distinct {@link CheckDefinition}. Confined to the check thread.
  */
-final class RunningCheck implements Gate.Waiter, CheckCycle.Driver {
+final class RunningCheck implements AttemptLimiter.Waiter, CheckScheduler.Driver {
   private static final System.Logger LOG = System.getLogger(RunningCheck.class.getName());
 
-  private final CheckResources tools;
+  private final CheckResources resources;
 
   private final CheckDefinition definition;
   private final Checker checker;
-  private final Gate.Target target;
+  private final AttemptLimiter.Limit target;
   private final EventLoop.Timer timer;
-  private final CheckCycle cycle;
-  private EventLoop.@Nullable Timer alarm;
+  private final CheckScheduler cycle;
+  private EventLoop.@Nullable Timer probeTimer;
 
-  /** Whether the last try said nothing about the server, because this machine lacked something. */
+  /**
+   * Whether the last attempt failed for lack of local resources, and so said nothing about the
+   * server.
+   */
   private boolean inconclusive;
 
   private @Nullable Runnable fileChanged;
 
-  /** The URL to ask when the gate opens; negative: not waiting. */
+  /**
+   * The index of the URL to check once the limiter admits this check, or negative if it is not
+   * waiting.
+   */
   private int nextUrl = -1;
 
-  private boolean inside;
-  private final TlsSession session;
-  private final ListenerAttempt.@Nullable History listener;
-  private @Nullable Attempt attempt;
+  private boolean holdsSlot;
+  private final TlsResumptionState session;
+  private final HalfOpenProgramAttempt.@Nullable History halfOpenHistory;
+  private @Nullable CheckAttempt attempt;
 
   /**
-   * Creates a check that has not begun.
+   * Creates a check that has not started.
    *
-   * @param target shared with the other checks that go there
-   * @param before the check whose verdict it takes over until it has its own; null: none
+   * @param target the concurrency limit that all checks of the same address and port share
+   * @param before the check whose up or down state this one uses until it has its own, or null
    */
   RunningCheck(
-      CheckResources tools,
+      CheckResources resources,
       CheckDefinition definition,
-      Gate.Target target,
+      AttemptLimiter.Limit target,
       @Nullable RunningCheck before) {
-    this.tools = tools;
+    this.resources = resources;
 
     this.definition = definition;
     this.checker = definition.checker();
     this.target = target;
     this.cycle =
-        new CheckCycle(
-            checker, before == null ? null : before.cycle, this, tools.listener(), tools.doubts());
-    this.timer = tools.loop().timer(cycle::onDue);
-    this.session = overTls(checker) ? new TlsSession() : TlsSession.NONE;
-    this.listener = ListenerAttempt.History.of(checker);
+        new CheckScheduler(
+            checker,
+            before == null ? null : before.cycle,
+            this,
+            resources.listener(),
+            resources.rechecks());
+    this.timer = resources.loop().timer(cycle::onDue);
+    this.session = overTls(checker) ? new TlsResumptionState() : TlsResumptionState.NONE;
+    this.halfOpenHistory = HalfOpenProgramAttempt.History.of(checker);
   }
 
   void start() {
@@ -72,9 +84,9 @@ final class RunningCheck implements Gate.Waiter, CheckCycle.Driver {
 
   private void watch(Checker.FileValue file, Runnable changed) {
     try {
-      tools.files().add(path(file), changed);
+      resources.files().add(path(file), changed);
     } catch (InvalidPathException e) {
-      fileChanged = null; // its tries say so
+      fileChanged = null; // Each attempt reports the invalid path.
     }
   }
 
@@ -82,30 +94,33 @@ final class RunningCheck implements Gate.Waiter, CheckCycle.Driver {
     return Path.of(file.file()).toAbsolutePath().normalize();
   }
 
-  CheckCycle cycle() {
+  CheckScheduler cycle() {
     return cycle;
   }
 
-  /** As {@link CheckCycle#verify}; an answer that another check got earlier will not do. */
+  /**
+   * Calls {@link CheckScheduler#verify}, after discarding any cached result that another check has
+   * shared.
+   */
   void verify() {
     if (checker instanceof Checker.Greeting greeting) {
-      tools.shared().expire(greeting.connection());
+      resources.shared().expire(greeting.connection());
     }
     cycle.verify();
   }
 
   void cancel() {
     if (checker instanceof Checker.FileValue file && fileChanged != null) {
-      tools.files().remove(path(file), fileChanged);
+      resources.files().remove(path(file), fileChanged);
     }
     timer.cancel();
-    if (alarm != null) {
-      alarm.cancel();
+    if (probeTimer != null) {
+      probeTimer.cancel();
     }
     cycle.stop();
     if (nextUrl >= 0) {
       nextUrl = -1;
-      tools.gate().gone(this);
+      resources.gate().onCancelled(this);
     }
     cancelAttempt();
     session.end();
@@ -113,7 +128,7 @@ final class RunningCheck implements Gate.Waiter, CheckCycle.Driver {
   }
 
   private void cancelAttempt() {
-    Attempt running = attempt;
+    CheckAttempt running = attempt;
     if (running != null) {
       attempt = null;
       running.cancel();
@@ -126,16 +141,16 @@ final class RunningCheck implements Gate.Waiter, CheckCycle.Driver {
   }
 
   @Override
-  public void wakeAt(long nanos) {
+  public void setAttemptTimer(long nanos) {
     timer.at(nanos);
   }
 
   @Override
-  public void alarmAt(long nanos) {
-    if (alarm == null) {
-      alarm = tools.loop().timer(cycle::onAlarm);
+  public void setProbeTimer(long nanos) {
+    if (probeTimer == null) {
+      probeTimer = resources.loop().timer(cycle::onProbeTimer);
     }
-    alarm.at(nanos);
+    probeTimer.at(nanos);
   }
 
   @Override
@@ -146,7 +161,7 @@ final class RunningCheck implements Gate.Waiter, CheckCycle.Driver {
   @Override
   public void run(int url) {
     nextUrl = url;
-    tools.gate().enter(this);
+    resources.gate().enter(this);
   }
 
   @Override
@@ -156,21 +171,21 @@ final class RunningCheck implements Gate.Waiter, CheckCycle.Driver {
   }
 
   @Override
-  public boolean waiting() {
+  public boolean isWaiting() {
     return nextUrl >= 0;
   }
 
   @Override
-  public Gate.Target target() {
+  public AttemptLimiter.Limit target() {
     return target;
   }
 
   @Override
-  public Gate.@Nullable Target kind() {
+  public AttemptLimiter.@Nullable Limit kind() {
     if (checker instanceof Checker.Misc) {
-      return tools.gate().scripts;
+      return resources.gate().scripts;
     }
-    return overTls(checker) ? tools.gate().handshakes : null;
+    return overTls(checker) ? resources.gate().handshakes : null;
   }
 
   private static boolean overTls(Checker checker) {
@@ -179,72 +194,76 @@ final class RunningCheck implements Gate.Waiter, CheckCycle.Driver {
   }
 
   @Override
-  public void admitted() {
+  public void onAdmitted() {
     int url = nextUrl;
     nextUrl = -1;
-    inside = true;
-    cycle.onBegun();
-    tools.began(cycle.isExtraTry() ? 0 : System.nanoTime() - timer.deadlineNanos());
-    Attempt next;
+    holdsSlot = true;
+    cycle.onAttemptStarted();
+    resources.recordStartLatency(
+        cycle.isProbeAttempt() ? 0 : System.nanoTime() - timer.deadlineNanos());
+    CheckAttempt next;
     try {
-      next = AttemptFactory.of(tools, definition, session, listener, url, (int) cycle.runs());
+      next =
+          AttemptFactory.of(
+              resources, definition, session, halfOpenHistory, url, (int) cycle.runs());
     } catch (RuntimeException | Error e) {
-      ended(Attempt.End.broken(e, 0));
+      onAttemptEnded(CheckAttempt.End.fromException(e, 0));
       return;
     }
     attempt = next;
-    next.start(this::ended);
+    next.start(this::onAttemptEnded);
   }
 
   private void leave() {
-    if (inside) {
-      inside = false;
-      tools.gate().leave(this);
+    if (holdsSlot) {
+      holdsSlot = false;
+      resources.gate().leave(this);
     }
   }
 
-  private void ended(Attempt.End end) {
+  private void onAttemptEnded(CheckAttempt.End end) {
     attempt = null;
-    if (end instanceof Attempt.End.Exhausted(String reason)) {
+    if (end instanceof CheckAttempt.End.Exhausted(String reason)) {
       nextUrl = cycle.onRequeued();
-      inside = false;
-      tools.gate().exhausted(this, reason);
+      holdsSlot = false;
+      resources.gate().exhausted(this, reason);
       return;
     }
     try {
-      judge(end);
+      handleResult(end);
     } finally {
       leave();
-      tools.doubts().settle();
+      resources.rechecks().notifyIfDone();
     }
   }
 
-  private void judge(Attempt.End end) {
+  private void handleResult(CheckAttempt.End end) {
     switch (end) {
-      case Attempt.End.Judged(CheckOutcome result) -> {
+      case CheckAttempt.End.Completed(CheckOutcome result) -> {
         inconclusive = false;
 
         if (!result.passed()) {
-          session.forget();
+          session.forceFullHandshake();
         }
-        for (CheckId reader : cycle.readers()) {
-          tools.durations().add(reader.service(), result.totalNanos());
+        for (CheckId subscriber : cycle.subscribers()) {
+          resources.durations().add(subscriber.service(), result.totalNanos());
         }
         cycle.onEnded(result);
       }
-      case Attempt.End.Inconclusive(String reason) -> {
+      case CheckAttempt.End.Inconclusive(String reason) -> {
         if (!inconclusive) {
-          inconclusive = true; // ten thousand checks must not say so every second
+          // Log only once in a row, so that ten thousand checks do not flood the log.
+          inconclusive = true;
           LOG.log(
               System.Logger.Level.WARNING,
               "cannot run {0} for {1}; keeping the last result: {2}",
               checker.getClass().getSimpleName(),
-              cycle.readers(),
+              cycle.subscribers(),
               reason);
         }
         cycle.onInconclusive();
       }
-      case Attempt.End.Exhausted(String reason) ->
+      case CheckAttempt.End.Exhausted(String reason) ->
           throw new IllegalStateException("queued for a file descriptor: " + reason);
     }
   }

@@ -71,7 +71,7 @@ class AnyAnswerTest {
   }
 
   @Test
-  void aProgramIsAlsoLookedForAtTheVirtualAddress() throws IOException {
+  void aProgramIsAlsoProbedAtTheVirtualAddress() throws IOException {
     try (var server = new ServerSocket(0, 50, VIP);
         var _ = start(check("127.0.0.2", server.getLocalPort(), HOUR, VIP))) {
       server.accept().close();
@@ -92,7 +92,7 @@ class AnyAnswerTest {
     var silence =
         new CheckOutcome(
             false, null, "no answer within 0.7 s", 1, -1, 2, CheckOutcome.Failure.SILENT);
-    SilenceFilter filter = SilenceFilter.of(check("127.0.0.1", 80, HOUR));
+    SilentProgramFilter filter = SilentProgramFilter.of(check("127.0.0.1", 80, HOUR));
     assertThat(
             List.of(silence, answer, silence, answer, silence, answer, answer, silence).stream()
                 .map(outcome -> filter.apply(outcome).passed()))

@@ -82,7 +82,7 @@ class AutomaticChecksTest {
   /**
    * Whether the last of these tries counts as a failure; + passes, - is refused, ? fails otherwise.
    */
-  private static boolean fails(AdvisoryFilter filter, String tries) {
+  private static boolean fails(AdvisoryCheckFilter filter, String tries) {
     boolean passed = true;
     for (int i = 0; i < tries.length(); i++) {
       char c = tries.charAt(i);
@@ -92,8 +92,8 @@ class AutomaticChecksTest {
     return !passed;
   }
 
-  private static AdvisoryFilter filter(Advisory kind) {
-    return Objects.requireNonNull(AdvisoryFilter.of(advisory(53, kind), null));
+  private static AdvisoryCheckFilter filter(Advisory kind) {
+    return Objects.requireNonNull(AdvisoryCheckFilter.of(advisory(53, kind), null));
   }
 
   @Test
@@ -106,20 +106,20 @@ class AutomaticChecksTest {
 
   @Test
   void noSilenceArmsTheCheckOfADirectServerThatRefusedFirst() {
-    AdvisoryFilter refused = filter(Advisory.DIRECT);
+    AdvisoryCheckFilter refused = filter(Advisory.DIRECT);
     assertThat(fails(refused, "+-" + "+".repeat(1000) + "-")).isFalse();
     for (Advisory kind : List.of(Advisory.DIRECT, Advisory.ON)) {
-      AdvisoryFilter next = AdvisoryFilter.of(advisory(53, kind), refused);
+      AdvisoryCheckFilter next = AdvisoryCheckFilter.of(advisory(53, kind), refused);
       assertThat(fails(Objects.requireNonNull(next), "++-")).isEqualTo(kind == Advisory.ON);
     }
   }
 
   @Test
   void aChangedCheckKeepsThePassesOfItsPort() {
-    AdvisoryFilter passed = filter(Advisory.ON);
+    AdvisoryCheckFilter passed = filter(Advisory.ON);
     assertThat(fails(passed, "++")).isFalse();
     for (int port : List.of(53, 54)) {
-      AdvisoryFilter next = AdvisoryFilter.of(advisory(port, Advisory.ON), passed);
+      AdvisoryCheckFilter next = AdvisoryCheckFilter.of(advisory(port, Advisory.ON), passed);
       assertThat(fails(Objects.requireNonNull(next), "-")).isEqualTo(port == 53);
     }
   }

@@ -48,9 +48,9 @@ class BrokenChecksTest {
   @Test
   void whatThrowsLater() {
     try (var loop = dev.sluice.linux.loop.EventLoop.open("test")) {
-      var ends = new java.util.ArrayList<Attempt.End>();
+      var ends = new java.util.ArrayList<CheckAttempt.End>();
       var attempt =
-          new LoopAttempt(loop) {
+          new AbstractCheckAttempt(loop) {
             @Override
             void begin() {
               loop.timer(
@@ -71,7 +71,7 @@ class BrokenChecksTest {
       assertThat(ends)
           .singleElement()
           .isInstanceOfSatisfying(
-              Attempt.End.Judged.class,
+              CheckAttempt.End.Completed.class,
               judged ->
                   assertThat(judged.outcome().evidence())
                       .isEqualTo("the check cannot be made: IllegalStateException: later"));

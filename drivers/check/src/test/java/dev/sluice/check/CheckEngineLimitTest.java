@@ -50,7 +50,7 @@ class CheckEngineLimitTest {
       engine.apply(silent(socket.getLocalPort()));
       everyOneIsJudged(recorder);
       assertThat(engine.load().peak()).isEqualTo(40);
-      assertThat(engine.load().wants()).isZero();
+      assertThat(engine.load().descriptorShortages()).isZero();
     }
   }
 

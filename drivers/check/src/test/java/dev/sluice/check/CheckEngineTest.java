@@ -88,7 +88,7 @@ class CheckEngineTest {
 
   /** VRRP waits for it: nobody takes over while dead servers may be alive. */
   @Test
-  void tellsWhetherDeadServersMayBeAlive() throws Exception {
+  void reportsWhetherDeadServersMayBeAlive() throws Exception {
     var tries = new AtomicInteger();
     var asked = new CountDownLatch(1);
     var answer = new CountDownLatch(1);
@@ -147,9 +147,9 @@ class CheckEngineTest {
       var forever = Duration.ofHours(1);
       run(Checks.http(Checks.to(server.port(), forever), hourly, Checks.url("/", null)));
       recorder.await(r -> r.changed() && !r.up());
-      engine.tryDownAgain();
+      engine.retryDownChecks();
       asked.await();
-      engine.tryDownAgain();
+      engine.retryDownChecks();
       recorder.await(r -> r.changed() && r.up());
     } finally {
       end.countDown();
@@ -396,7 +396,7 @@ class CheckEngineTest {
   }
 
   @Test
-  void aDroppedCheckIsNeverHeardOfAgain() {
+  void aRemovedCheckReportsNoMoreResults() {
     try (var server = new LoopbackServer(LoopbackServer::waitForEnd)) {
       run(Checks.tcp(server.port(), Checks.quick()));
       recorder.first();

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
-import dev.sluice.check.tls.TlsAlgorithms;
+import dev.sluice.check.tls.LegacyTlsAlgorithms;
 import dev.sluice.config.model.check.Checker;
 import dev.sluice.config.model.check.ClientCertificate;
 import java.io.IOException;
@@ -59,7 +59,7 @@ class CheckEngineTlsTest {
   /** An expired certificate for another name: the check must not care. */
   @BeforeAll
   static void certificate() throws Exception {
-    TlsAlgorithms.allow(); // as in a daemon, where nothing of TLS is loaded before the checks
+    LegacyTlsAlgorithms.allow(); // as in a daemon, where nothing of TLS is loaded before the checks
     Path store = dir.resolve("store.p12");
     String keytool = Path.of(System.getProperty("java.home"), "bin", "keytool").toString();
     Process process =

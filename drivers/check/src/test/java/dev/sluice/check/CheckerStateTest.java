@@ -41,13 +41,13 @@ class CheckerStateTest {
       wake = wake(step);
       String verdict = "";
       for (CheckerAction a : step.actions()) {
-        if (a instanceof CheckerAction.Verdict(boolean up)) {
+        if (a instanceof CheckerAction.HealthChanged(boolean up)) {
           verdict = up ? "+" : "-";
         }
       }
       String weight = state.dynamicWeight() == null ? "" : "w" + state.dynamicWeight();
       reported.add(
-          url + ">" + (wake - now) / 1_000_000 + ":" + state.phase().word() + weight + verdict);
+          url + ">" + (wake - now) / 1_000_000 + ":" + state.phase().wireName() + weight + verdict);
     }
     return String.join(" ", reported);
   }

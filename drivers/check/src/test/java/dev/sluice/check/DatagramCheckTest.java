@@ -3,10 +3,10 @@ package dev.sluice.check;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.sluice.check.conversation.DnsExchange;
-import dev.sluice.check.conversation.EchoExchange;
+import dev.sluice.check.conversation.DnsCheckProtocol;
+import dev.sluice.check.conversation.PingCheckProtocol;
 import dev.sluice.config.model.check.Checker;
-import dev.sluice.linux.Accounts;
+import dev.sluice.linux.UnixAccounts;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
@@ -151,7 +151,7 @@ class DatagramCheckTest {
   }
 
   @Test
-  void dnsAsksAndJudgesTheCode() throws IOException {
+  void dnsQueriesAndEvaluatesTheResponseCode() throws IOException {
     try (var good = new Responder(q -> answered(q, 0));
         var refusing = new Responder(q -> answered(q, 5));
         var echoing = new Responder(q -> q);
@@ -179,7 +179,7 @@ class DatagramCheckTest {
 
   @Test
   void theQuestionIsTheOneThatWasConfigured() {
-    byte[] query = new DnsExchange(dns(53, LONG), 0x1234).request();
+    byte[] query = new DnsCheckProtocol(dns(53, LONG), 0x1234).request();
     assertThat(HexFormat.of().formatHex(query))
         .startsWith("1234010000010000000000")
         .contains("0377777707" + "6578616d706c65" + "03636f6d00" + "00010001");
@@ -187,7 +187,7 @@ class DatagramCheckTest {
 
   @Test
   void loopbackAnswersAnEcho() {
-    assumeTrue(Accounts.effectiveUid() == 0, "opens an ICMP socket: needs root");
+    assumeTrue(UnixAccounts.effectiveUid() == 0, "opens an ICMP socket: needs root");
     CheckResult r = result(new Checker.Ping(Checks.to(0, LONG), Checks.quick()));
     assertThat(r.evidence()).isEqualTo("echo reply");
     assertThat(r.up()).isTrue();
@@ -195,12 +195,12 @@ class DatagramCheckTest {
 
   @Test
   void anotherSequenceIsNoAnswer() {
-    var exchange = new EchoExchange(false, 7);
+    var exchange = new PingCheckProtocol(false, 7);
     byte[] reply = exchange.request();
     reply[0] = 0;
     assertThat(exchange.received(reply)).isNotNull();
     reply[7]++;
     assertThat(exchange.received(reply)).isNull();
-    assertThat(new EchoExchange(true, 7).request()[0]).isEqualTo((byte) 128);
+    assertThat(new PingCheckProtocol(true, 7).request()[0]).isEqualTo((byte) 128);
   }
 }

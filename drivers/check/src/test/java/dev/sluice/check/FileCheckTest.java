@@ -70,7 +70,7 @@ class FileCheckTest {
   })
   void weightZeroMakesTheFileASwitch(String number, boolean reverse, boolean up) {
     CheckOutcome outcome =
-        FileAttempt.outcome(check(Path.of("/f"), 0, reverse), FileNumber.of("/f", number), 0);
+        FileCheckAttempt.outcome(check(Path.of("/f"), 0, reverse), FileNumber.of("/f", number), 0);
     assertThat(outcome.passed()).isEqualTo(up);
     assertThat(outcome.evidence()).contains("holds " + number, up ? "up" : "down", "weight 0");
   }
@@ -79,10 +79,11 @@ class FileCheckTest {
   void reverseAndExtremesStayInRange() {
     Path file = Path.of("/f");
     assertThat(
-            FileAttempt.outcome(check(file, 3, true), FileNumber.of("/f", "2"), 0).dynamicWeight())
+            FileCheckAttempt.outcome(check(file, 3, true), FileNumber.of("/f", "2"), 0)
+                .dynamicWeight())
         .isEqualTo(-6);
     assertThat(
-            FileAttempt.outcome(
+            FileCheckAttempt.outcome(
                     check(file, 2_000_000_000, false), FileNumber.of("/f", "99999999999"), 0)
                 .dynamicWeight())
         .isEqualTo(Integer.MAX_VALUE);

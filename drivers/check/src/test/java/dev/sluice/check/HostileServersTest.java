@@ -35,7 +35,7 @@ class HostileServersTest {
   private static final Duration PATIENT = Duration.ofSeconds(10);
 
   /** Limit of bytes that a server can send: a megabyte is read, the rest fills socket buffers. */
-  private static final long MOST_SENT = 32L << 20;
+  private static final long MAX_SENT_BYTES = 32L << 20;
 
   private static final int GOOD = 1;
   private static final int HOSTILE = 2;
@@ -362,7 +362,7 @@ class HostileServersTest {
     long deadline = System.nanoTime() + 30_000_000_000L;
     long median;
     do {
-      EngineLoad before = engine.load();
+      CheckEngineLoad before = engine.load();
       long runs = engine.snapshot().getFirst().runs();
       recorder.await(_ -> engine.snapshot().getFirst().runs() > runs + 20);
       median = engine.load().latenessNanos(before, 0.5);
@@ -386,7 +386,7 @@ class HostileServersTest {
       judged(checker(kind, server.port(), timeout), evidence);
     }
     if (kind != Kind.HTTP_DIGEST) {
-      assertThat(SENT.get() / connections.get()).as(name).isLessThan(MOST_SENT);
+      assertThat(SENT.get() / connections.get()).as(name).isLessThan(MAX_SENT_BYTES);
     }
   }
 

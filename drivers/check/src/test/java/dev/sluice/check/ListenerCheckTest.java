@@ -114,13 +114,16 @@ class ListenerCheckTest {
   void aFullProgramIsNeverFrozen(String state) throws IOException {
     int port = startProgram(state);
     try (var _ = new Socket(VIP, port);
-        var table = new ListenerTable()) {
+        var table = new ListeningSocketLookup()) {
       try (var _ = check("127.0.0.1", port)) {
         assertThat(recorder.await(result -> result.evidence().contains("waiting")).up()).isTrue();
       }
-      var detector = new FreezeDetector();
+      var detector = new FrozenProgramDetector();
       for (int sample = 0; sample < 20; sample++) {
-        assertThat(detector.examine(table.on(port), sample * FreezeDetector.IDLE_NANOS)).isNull();
+        assertThat(
+                detector.examine(
+                    table.listenersOn(port), sample * FrozenProgramDetector.IDLE_NANOS))
+            .isNull();
       }
     }
   }

@@ -54,7 +54,7 @@ final class Recorder implements CheckListener {
 
   private String summary() {
     return results.stream()
-        .map(r -> r.phase().word() + (r.changed() ? "! " : " ") + r.evidence())
+        .map(r -> r.phase().wireName() + (r.changed() ? "! " : " ") + r.evidence())
         .collect(Collectors.joining("\n"));
   }
 }

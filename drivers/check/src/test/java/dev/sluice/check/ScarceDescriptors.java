@@ -35,8 +35,8 @@ final class ScarceDescriptors {
       lower(highest() + 30);
       engine.apply(CheckEngineLimitTest.silent(socket.getLocalPort()));
       CheckEngineLimitTest.everyOneIsJudged(recorder);
-      System.out.println("wants: " + engine.load().wants());
-      Runtime.getRuntime().halt(engine.load().wants() > 0 ? 0 : 3);
+      System.out.println("wants: " + engine.load().descriptorShortages());
+      Runtime.getRuntime().halt(engine.load().descriptorShortages() > 0 ? 0 : 3);
     }
   }
 

@@ -39,9 +39,9 @@ final class SimulatedDirector {
   private record Event(long atNanos, long number, Runnable what) {}
 
   /** A check that runs. */
-  private final class Check implements CheckCycle.Driver {
+  private final class Check implements CheckScheduler.Driver {
     final CheckDefinition definition;
-    final CheckCycle cycle;
+    final CheckScheduler cycle;
 
     /** Increased when a waiting timer or try is no longer valid. */
     int turn;
@@ -49,12 +49,12 @@ final class SimulatedDirector {
     Check(CheckDefinition definition, @Nullable Check before) {
       this.definition = definition;
       this.cycle =
-          new CheckCycle(
+          new CheckScheduler(
               definition.checker(),
               before == null ? null : before.cycle,
               this,
               SimulatedDirector.this::onResult,
-              new Doubts());
+              new RecheckTracker());
     }
 
     @Override
@@ -63,19 +63,19 @@ final class SimulatedDirector {
     }
 
     @Override
-    public void wakeAt(long nanos) {
+    public void setAttemptTimer(long nanos) {
       next(nanos, cycle::onDue);
     }
 
     @Override
     public void run(int url) {
-      cycle.onBegun();
+      cycle.onAttemptStarted();
       // The server's answer is that of the moment in which the try ends.
       next(now + (1 + random.nextInt(300)) * MILLI, () -> cycle.onEnded(outcome(definition, url)));
     }
 
     @Override
-    public void alarmAt(long nanos) {
+    public void setProbeTimer(long nanos) {
       throw new AssertionError("nothing triggers these checks");
     }
 
@@ -169,8 +169,8 @@ final class SimulatedDirector {
         checks.next(CheckAssignment.byService(targets(services), Map.of()), Check::new);
     checks = change.next();
     change.ended().forEach(Check::abort);
-    change.readers().forEach((check, readers) -> check.cycle.readers(readers));
-    change.fresh().forEach(check -> check.cycle.start(random));
+    change.subscribers().forEach((check, readers) -> check.cycle.subscribers(readers));
+    change.started().forEach(check -> check.cycle.start(random));
     change.reported().forEach(place -> place.check().cycle.report(place.id()));
   }
 
@@ -210,16 +210,16 @@ final class SimulatedDirector {
     CheckId id = result.id();
     step(
         id.service(),
-        new PoolInput.Verdict(
+        new PoolInput.CheckUpdate(
             new RealKey(id.address(), id.port()),
             id.index(),
             result.checker(),
             result.decided(),
             result.up(),
-            result.turning(),
+            result.isTransitioning(),
             result.dynamicWeight(),
             result.evidence(),
-            result.decided() && !result.turning() ? Long.MAX_VALUE : Long.MIN_VALUE,
+            result.decided() && !result.isTransitioning() ? Long.MAX_VALUE : Long.MIN_VALUE,
             Long.MIN_VALUE,
             false,
             result.report()));
@@ -243,10 +243,11 @@ final class SimulatedDirector {
               .formatted(
                   status.state(), status.quorumUp(), status.aliveWeight(), status.sorryActive()));
       var weights = new HashMap<RealKey, String>();
-      pool.desired()
+      pool.desiredService()
           .reals()
-          .forEach(
-              r -> weights.put(r.key(), r.weight() + " " + (r.lost() != ServiceTable.Lost.NO)));
+          .forEach(r ->
+              weights.put(
+                  r.key(), r.weight() + " " + (r.exclusion() != ServiceTable.Exclusion.NONE)));
       for (PoolStatus.Real real : status.reals()) {
         all.put(
             pool.key() + " " + real.key(),
@@ -264,7 +265,7 @@ final class SimulatedDirector {
         .forEach(place ->
             all.put(
                 place.id().toString(),
-                place.check().cycle.snapshot(place.id()).last().phase().word()));
+                place.check().cycle.snapshot(place.id()).last().phase().wireName()));
     return all;
   }
 }

@@ -2,13 +2,13 @@ package dev.sluice.check;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.check.conversation.AnswerVerdict;
-import dev.sluice.check.conversation.Conversation;
+import dev.sluice.check.conversation.CheckConversation;
+import dev.sluice.check.conversation.ResponseEvaluation;
 import dev.sluice.check.conversation.TlsConversation;
 import dev.sluice.check.protocol.SmtpConversation;
-import dev.sluice.check.tls.TlsContexts;
+import dev.sluice.check.tls.CheckTlsContextCache;
 import dev.sluice.check.tls.TlsOptions;
-import dev.sluice.check.tls.TlsSession;
+import dev.sluice.check.tls.TlsResumptionState;
 import dev.sluice.linux.loop.EventLoop;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -21,17 +21,17 @@ import org.junit.jupiter.api.Test;
 /** Work for a handshake outside the loop: it delays nobody else. */
 class SlowDirectorTest {
   /** Computes for three time-outs, then passes. */
-  private static final class Slow implements Conversation {
+  private static final class Slow implements CheckConversation {
     private final EventLoop loop;
     private Runnable callback = () -> {};
-    private @Nullable AnswerVerdict verdict;
+    private @Nullable ResponseEvaluation result;
 
     Slow(EventLoop loop) {
       this.loop = loop;
     }
 
     @Override
-    public void whenProgressed(Runnable progressed) {
+    public void setProgressCallback(Runnable progressed) {
       callback = progressed;
     }
 
@@ -39,22 +39,22 @@ class SlowDirectorTest {
     public void begin() {
       loop.timer(
               () -> {
-                verdict = new AnswerVerdict(true, "done");
+                result = new ResponseEvaluation(true, "done");
                 callback.run();
               })
           .after(300_000_000);
     }
 
     @Override
-    public boolean working() {
-      return verdict == null;
+    public boolean hasBackgroundWork() {
+      return result == null;
     }
 
     @Override
     public void received(ByteBuffer bytes) {}
 
     @Override
-    public void closed() {}
+    public void onEndOfStream() {}
 
     @Override
     public ByteBuffer toSend() {
@@ -62,38 +62,38 @@ class SlowDirectorTest {
     }
 
     @Override
-    public @Nullable AnswerVerdict verdict() {
-      return verdict;
+    public @Nullable ResponseEvaluation result() {
+      return result;
     }
 
     @Override
-    public boolean answering() {
+    public boolean hasResponseStarted() {
       return false;
     }
 
     @Override
-    public String awaited() {
+    public String describeExpected() {
       return "nothing";
     }
   }
 
   @Test
   void aServerIsNotLateWhileWeWork() throws Exception {
-    var end = new CompletableFuture<Attempt.End>();
+    var end = new CompletableFuture<CheckAttempt.End>();
     try (var server = new LoopbackServer(LoopbackServer::waitForEnd);
         var loop = EventLoop.open("test")) {
       Thread running = Thread.ofPlatform().start(loop::run);
       loop.execute(() ->
-          new ConnectionAttempt(
+          new TcpCheckAttempt(
                   loop,
-                  new SharedBuffer(),
+                  new CheckIoBuffer(),
                   Checks.to(server.port(), Duration.ofMillis(100)),
                   new Slow(loop),
                   Duration.ofMinutes(1).toNanos())
               .start(end::complete));
       assertThat(end.get(60, TimeUnit.SECONDS))
           .isInstanceOfSatisfying(
-              Attempt.End.Judged.class,
+              CheckAttempt.End.Completed.class,
               judged -> assertThat(judged.outcome().evidence()).isEqualTo("done"));
       loop.stop();
       running.join();
@@ -103,7 +103,8 @@ class SlowDirectorTest {
   @Test
   void nothingIsComputedForATryThatWasGivenUp() {
     var offloaded = new ArrayDeque<Runnable>();
-    var options = new TlsOptions(TlsContexts.plain(), null, false, "", new TlsSession());
+    var options =
+        new TlsOptions(CheckTlsContextCache.plain(), null, false, "", new TlsResumptionState());
     var talk =
         new TlsConversation(
             new SmtpConversation("test"),
@@ -113,12 +114,12 @@ class SlowDirectorTest {
               offloaded.add(then);
             });
     talk.begin();
-    assertThat(talk.working()).isTrue();
-    talk.abandoned();
+    assertThat(talk.hasBackgroundWork()).isTrue();
+    talk.onAttemptEnded();
     while (!offloaded.isEmpty()) {
       offloaded.remove().run();
     }
     assertThat(talk.toSend().hasRemaining()).as("no greeting was made").isFalse();
-    assertThat(talk.verdict()).isNull();
+    assertThat(talk.result()).isNull();
   }
 }

@@ -1,17 +1,21 @@
 package dev.sluice.discovery;
 
-/** What happens to a source of servers. The names of these records are part of the API. */
+/**
+ * Reports that a source of real servers (a DNS name or a file) has failed or recovered. A {@link
+ * ServerSourcePoller} creates these events, and the daemon appends them to its journal. The names
+ * of the records are part of the API.
+ */
 public sealed interface DiscoveryEvent {
-  /** The source, as {@code dns web.example.com}. */
+  /** Returns the source's label, such as {@code dns web.example.com}. */
   String source();
 
   /**
-   * It gives no usable answer.
+   * The source has stopped providing a usable list of servers.
    *
-   * @param text with the consequence and the remedy
+   * @param text the fault, with its consequence and the remedy
    */
   record Failed(String source, String text) implements DiscoveryEvent {}
 
-  /** It does again. */
+  /** The source provides a usable list again. */
   record Recovered(String source) implements DiscoveryEvent {}
 }

@@ -2,30 +2,34 @@ package dev.sluice.discovery;
 
 import java.net.InetSocketAddress;
 
-/** What is known about the servers of a running service. */
+/**
+ * The health of a running service's real servers. {@link ServiceWithDiscoveredServers} uses it to
+ * decide whether the fallback servers of SRV records are needed. The daemon's {@code
+ * DiscoveredServerHealthView} implements it.
+ */
 public interface ServerHealth {
-  /** Of a service that does not run. */
+  /** The health of a service that is not running: every server is undecided. */
   ServerHealth UNKNOWN = _ -> Status.UNDECIDED;
 
   /** Whether a server can take clients. */
   enum Status {
-    /** It has passed its checks, or has none. */
+    /** The server has passed its checks, or has none. */
     USABLE,
-    /** It is down, drained or in maintenance. */
+    /** The server is down, drained or in maintenance. */
     UNUSABLE,
-    /** It is new, or a check is being retried. */
+    /** The server is new, or one of its checks is being retried. */
     UNDECIDED
   }
 
-  /** The status of a server. */
+  /** Returns whether a server can take clients. */
   Status status(InetSocketAddress server);
 
-  /** Whether a server has active connections. */
+  /** Returns whether a server has active connections. */
   default boolean isBusy(InetSocketAddress server) {
     return false;
   }
 
-  /** How many servers an operator has added at runtime. */
+  /** Returns the number of servers that an operator has added at runtime. */
   default int addedServers() {
     return 0;
   }

@@ -1,6 +1,6 @@
 package dev.sluice.floating;
 
-import dev.sluice.announce.provider.ProviderAnswer.Reason;
+import dev.sluice.announce.provider.FloatingIpResponse.Reason;
 import dev.sluice.config.model.address.FloatingAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,28 +15,35 @@ import software.amazon.awssdk.auth.credentials.ProfileCredentialsProvider;
 import software.amazon.awssdk.profiles.ProfileFile;
 import software.amazon.awssdk.profiles.ProfileFileSupplier;
 
-/** The credentials of {@code token_file}; without that line, those of the SDK's chain. */
+/**
+ * Provides the AWS credentials with which {@link Ec2QueryClient} signs requests, on the thread of
+ * the call. They come from {@code token_file} if that is configured, and otherwise from the
+ * environment, {@code ~/.aws}, the container or the instance role.
+ */
 final class AwsCredentialSource {
   private final @Nullable Path file;
-  private final Metadata metadata;
+  private final InstanceMetadataClient metadata;
   private @Nullable AwsCredentialsProvider chain;
 
   AwsCredentialSource(FloatingAddress settings) {
     this.file = settings.access().tokenFile();
-    this.metadata = Metadata.of(settings);
+    this.metadata = InstanceMetadataClient.of(settings);
   }
 
-  /** The SDK's own messages may quote a line of a credentials file, so they are not passed on. */
-  AwsCredentials get() throws Refusal {
+  /**
+   * Returns the current credentials. The SDK's error messages are not passed on, because they may
+   * quote a line of a credentials file.
+   */
+  AwsCredentials get() throws CloudApiException {
     try {
       return (file == null ? chain() : ofFile(file)).resolveCredentials();
     } catch (RuntimeException _) {
       throw file == null
-          ? new Refusal(
+          ? new CloudApiException(
               Reason.UNAVAILABLE,
               "no AWS credentials in the environment, in ~/.aws or from an instance role at "
                   + metadata.base().getAuthority())
-          : new Refusal(
+          : new CloudApiException(
               Reason.DENIED,
               "token_file "
                   + file
@@ -44,9 +51,10 @@ final class AwsCredentialSource {
     }
   }
 
-  private static AwsCredentialsProvider ofFile(Path file) throws Refusal {
+  private static AwsCredentialsProvider ofFile(Path file) throws CloudApiException {
     if (!Files.isRegularFile(file)) {
-      throw new Refusal(Reason.DENIED, "token_file " + file + " is missing, or not a regular file");
+      throw new CloudApiException(
+          Reason.DENIED, "token_file " + file + " is missing, or not a regular file");
     }
     ProfileFile profiles =
         ProfileFile.builder().content(file).type(ProfileFile.Type.CREDENTIALS).build();
@@ -56,7 +64,10 @@ final class AwsCredentialSource {
         .build();
   }
 
-  /** As the SDK's default, which has no setting for the metadata service. It renews by itself. */
+  /**
+   * Returns a provider chain like the SDK's default chain, which cannot be used because it has no
+   * setting for the metadata endpoint. The chain refreshes credentials by itself.
+   */
   private AwsCredentialsProvider chain() {
     if (chain == null) {
       chain =

@@ -1,6 +1,6 @@
 package dev.sluice.floating;
 
-import dev.sluice.announce.provider.ProviderAnswer.Reason;
+import dev.sluice.announce.provider.FloatingIpResponse.Reason;
 import dev.sluice.config.model.address.FloatingAddress;
 import dev.sluice.config.model.address.FloatingAddress.ProviderKind;
 import java.net.InetAddress;
@@ -14,68 +14,76 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What EC2's metadata service says of this machine, and of the interface that carries an address.
+ * Reads from the EC2 instance metadata service (IMDSv2) the region, and the network interface that
+ * should carry a floating IP. Each {@link Ec2QueryClient} client has its own instance, and calls it
+ * from one thread at a time.
  */
 final class Ec2Metadata {
   private static final String INTERFACES = "/latest/meta-data/network/interfaces/macs/";
 
   private final FloatingAddress settings;
-  private final Metadata metadata;
-  private @Nullable Carrier carrier;
+  private final InstanceMetadataClient metadata;
+  private @Nullable ChosenInterface chosenInterface;
 
-  /** {@code localMac}: what the choice was based on. An interface may be attached later. */
-  private record Carrier(@Nullable String localMac, String mac, String id) {}
+  /**
+   * The chosen network interface. The choice is made again when {@code localMac} changes, because
+   * an interface may be attached later.
+   */
+  private record ChosenInterface(@Nullable String localMac, String mac, String id) {}
 
   Ec2Metadata(FloatingAddress settings) {
     this.settings = settings;
-    this.metadata = Metadata.of(settings);
+    this.metadata = InstanceMetadataClient.of(settings);
   }
 
-  /** The header of a session (IMDSv2). */
-  private Map<String, String> session() throws Refusal {
+  /** Requests an IMDSv2 session token, and returns the header that carries it. */
+  private Map<String, String> session() throws CloudApiException {
     String token =
-        metadata.ask(
+        metadata.request(
             "PUT", "/latest/api/token", Map.of("X-aws-ec2-metadata-token-ttl-seconds", "60"));
     if (!token.matches("\\p{Graph}+")) {
-      throw new Refusal(Reason.DENIED, "metadata service: unexpected answer to /latest/api/token");
+      throw new CloudApiException(
+          Reason.DENIED, "metadata service: unexpected answer to /latest/api/token");
     }
     return Map.of("X-aws-ec2-metadata-token", token);
   }
 
-  String region() throws Refusal {
+  String region() throws CloudApiException {
     return metadata.value("/latest/meta-data/placement/region", session(), "[a-z0-9-]+");
   }
 
-  String interfaceId() throws Refusal {
-    return carrier().id;
+  String interfaceId() throws CloudApiException {
+    return chosenInterface().id;
   }
 
-  /** The IPv4 addresses that EC2 delivers to the interface. */
-  List<String> addresses() throws Refusal {
+  /** Returns the IPv4 addresses that EC2 delivers to the interface. */
+  List<String> addresses() throws CloudApiException {
     return metadata
-        .ask("GET", INTERFACES + carrier().mac + "/local-ipv4s", session())
+        .request("GET", INTERFACES + chosenInterface().mac + "/local-ipv4s", session())
         .lines()
         .toList();
   }
 
-  private Carrier carrier() throws Refusal {
+  private ChosenInterface chosenInterface() throws CloudApiException {
     String local = localMac();
-    if (carrier == null || !Objects.equals(carrier.localMac, local)) {
+    if (chosenInterface == null || !Objects.equals(chosenInterface.localMac, local)) {
       Map<String, String> session = session();
       String mac = choose(local, session);
-      carrier =
-          new Carrier(
+      chosenInterface =
+          new ChosenInterface(
               local,
               mac,
               metadata.value(INTERFACES + mac + "/interface-id", session, "eni-[0-9a-f]+"));
     }
-    return carrier;
+    return chosenInterface;
   }
 
   /**
-   * The interface that has the address, else the primary one; for a private one, within its subnet.
+   * Returns the MAC address of the interface to use: the interface that has the address, or else
+   * the primary one. For a private address, an interface in that address's subnet takes precedence.
    */
-  private String choose(@Nullable String local, Map<String, String> session) throws Refusal {
+  private String choose(@Nullable String local, Map<String, String> session)
+      throws CloudApiException {
     List<String> attached =
         metadata
             .value(INTERFACES, session, "([0-9a-f:]{17}/?\\s*)+")
@@ -90,8 +98,9 @@ final class Ec2Metadata {
     InetAddress address = localAddress();
     if (attached.size() > 1 && address != null && settings.provider() != ProviderKind.AWS_ROUTE) {
       for (String mac : candidates) {
-        if (Networks.contains(
-            metadata.ask("GET", INTERFACES + mac + "/subnet-ipv4-cidr-block", session), address)) {
+        if (CidrMatcher.contains(
+            metadata.request("GET", INTERFACES + mac + "/subnet-ipv4-cidr-block", session),
+            address)) {
           return mac;
         }
       }
@@ -99,15 +108,21 @@ final class Ec2Metadata {
     return candidates.getFirst();
   }
 
-  /** The address for which clients arrive; null: the machine's primary one. */
+  /**
+   * Returns the local address to which clients' packets are delivered, or null for the host's
+   * primary address.
+   */
   private @Nullable InetAddress localAddress() {
     return settings.provider() == ProviderKind.AWS_ELASTIC
         ? settings.access().privateAddress()
         : settings.address();
   }
 
-  /** Null: no interface has the address, or one such as {@code lo}. */
-  private @Nullable String localMac() throws Refusal {
+  /**
+   * Returns the MAC address of the interface that has the address, or null if there is no such
+   * interface or it has no MAC address, like {@code lo}.
+   */
+  private @Nullable String localMac() throws CloudApiException {
     InetAddress address = localAddress();
     if (address == null) {
       return null;
@@ -120,7 +135,8 @@ final class Ec2Metadata {
       byte[] mac = device == null ? null : device.getHardwareAddress();
       return mac == null ? null : HexFormat.ofDelimiter(":").formatHex(mac);
     } catch (SocketException e) {
-      throw new Refusal(Reason.UNAVAILABLE, "cannot list the interfaces: " + e.getMessage());
+      throw new CloudApiException(
+          Reason.UNAVAILABLE, "cannot list the interfaces: " + e.getMessage());
     }
   }
 }

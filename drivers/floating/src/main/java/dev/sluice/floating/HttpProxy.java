@@ -1,6 +1,6 @@
 package dev.sluice.floating;
 
-import dev.sluice.announce.provider.ProviderAnswer.Reason;
+import dev.sluice.announce.provider.FloatingIpResponse.Reason;
 import dev.sluice.config.model.address.FloatingAddress;
 import dev.sluice.linux.FileError;
 import java.io.IOException;
@@ -21,28 +21,31 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The proxy for a URL: that of the keyword {@code proxy}, or else from {@code https_proxy} and
- * {@code no_proxy} as curl reads them.
+ * The HTTP proxy through which a cloud provider's API is reached. {@link #of} takes it from the
+ * keyword {@code proxy}, or else from {@code https_proxy} and {@code no_proxy} as curl reads them,
+ * or else from Java's proxy settings.
  *
- * @param login {@code USER:PASSWORD}; null: none
+ * @param login {@code USER:PASSWORD}, or null if the proxy needs no login
  */
 record HttpProxy(String host, int port, @Nullable String login) {
-  /** As with curl. */
+  /** The port of a proxy that is given without one, as in curl. */
   private static final int DEFAULT_PORT = 1080;
 
-  private static final int LONGEST_LOGIN = 4096;
+  private static final int MAX_LOGIN_BYTES = 4096;
 
-  /** Login, host and port. {@link URI} finds none of them if the host has an underscore. */
+  /**
+   * Matches the login, host and port. {@link URI} finds none of them if the host has an underscore.
+   */
   private static final Pattern AUTHORITY =
       Pattern.compile("(?s)(?:(.*)@)?([\\w.-]+|\\[.+])(?::(\\d{1,5})?)?");
 
-  /** Null: connect directly. */
+  /** Returns the proxy for a URL, or null to connect directly. */
   static @Nullable HttpProxy of(
-      URI url, FloatingAddress.@Nullable Proxy written, Map<String, String> environment)
-      throws Refusal {
-    if (written != null) {
-      HttpProxy at = parse(written.url().toString());
-      Path file = written.loginFile();
+      URI url, FloatingAddress.@Nullable Proxy configured, Map<String, String> environment)
+      throws CloudApiException {
+    if (configured != null) {
+      HttpProxy at = parse(configured.url().toString());
+      Path file = configured.loginFile();
       return file == null ? at : new HttpProxy(at.host, at.port, login(file));
     }
     if (Stream.of(variable("no_proxy", environment).split("[,\\s]+"))
@@ -53,27 +56,29 @@ record HttpProxy(String host, int port, @Nullable String login) {
     if (!value.isEmpty() && url.getScheme().equalsIgnoreCase("https")) {
       return parse(value);
     }
-    // Java's own options, such as https.proxyHost.
+    // Fall back to Java's own options, such as https.proxyHost.
     return ProxySelector.getDefault().select(url).getFirst().address()
             instanceof InetSocketAddress at
         ? new HttpProxy(at.getHostString(), at.getPort(), null)
         : null;
   }
 
-  private static String login(Path file) throws Refusal {
+  private static String login(Path file) throws CloudApiException {
     String name = "proxy_login_file " + file;
     if (Files.exists(file) && !Files.isRegularFile(file)) {
-      throw new Refusal(Reason.DENIED, name + " is not a regular file");
+      throw new CloudApiException(Reason.DENIED, name + " is not a regular file");
     }
     try (InputStream in = Files.newInputStream(file)) {
-      byte[] bytes = in.readNBytes(LONGEST_LOGIN + 1);
+      byte[] bytes = in.readNBytes(MAX_LOGIN_BYTES + 1);
       String login = new String(bytes, StandardCharsets.UTF_8).replace("\uFEFF", "").strip();
-      if (bytes.length > LONGEST_LOGIN || !login.matches("(?=[^:]+:)[^\\p{Cc}\\uFFFD]+")) {
-        throw new Refusal(Reason.DENIED, name + " has to contain one line in UTF-8, USER:PASSWORD");
+      if (bytes.length > MAX_LOGIN_BYTES || !login.matches("(?=[^:]+:)[^\\p{Cc}\\uFFFD]+")) {
+        throw new CloudApiException(
+            Reason.DENIED, name + " has to contain one line in UTF-8, USER:PASSWORD");
       }
       return login;
     } catch (IOException e) {
-      throw new Refusal(Reason.DENIED, "cannot read " + name + ": " + FileError.reason(e));
+      throw new CloudApiException(
+          Reason.DENIED, "cannot read " + name + ": " + FileError.reason(e));
     }
   }
 
@@ -84,20 +89,20 @@ record HttpProxy(String host, int port, @Nullable String login) {
         : value;
   }
 
-  private static HttpProxy parse(String value) throws Refusal {
+  private static HttpProxy parse(String value) throws CloudApiException {
     try {
       URI url = URI.create(value.contains("://") ? value : "http://" + value);
       Matcher parts = AUTHORITY.matcher(Objects.requireNonNullElse(url.getAuthority(), ""));
       if ("http".equalsIgnoreCase(url.getScheme()) && parts.matches()) {
         int port = parts.group(3) == null ? DEFAULT_PORT : Integer.parseInt(parts.group(3));
         if (port <= 0xffff) {
-          return new HttpProxy(bare(parts.group(2)), port, parts.group(1));
+          return new HttpProxy(normalizeHost(parts.group(2)), port, parts.group(1));
         }
       }
     } catch (IllegalArgumentException _) {
-      // Its message would quote the password.
+      // The exception's message would quote the password.
     }
-    throw new Refusal(
+    throw new CloudApiException(
         Reason.DENIED,
         "https_proxy in sluice's environment has to be http://[USER:PASSWORD@]HOST:PORT");
   }
@@ -106,17 +111,17 @@ record HttpProxy(String host, int port, @Nullable String login) {
     if (entry.equals("*")) {
       return true;
     }
-    String host = bare(url.getHost());
-    String pattern = bare(entry);
+    String host = normalizeHost(url.getHost());
+    String pattern = normalizeHost(entry);
     try {
-      return Networks.contains(pattern, InetAddress.ofLiteral(host));
+      return CidrMatcher.contains(pattern, InetAddress.ofLiteral(host));
     } catch (IllegalArgumentException _) {
       return host.equals(pattern) || host.endsWith("." + pattern);
     }
   }
 
-  /** Without brackets, a leading wildcard, and dots at either end. */
-  private static String bare(String host) {
+  /** Returns the host in lowercase, without brackets, a leading wildcard, or dots at either end. */
+  private static String normalizeHost(String host) {
     return host.toLowerCase(Locale.ROOT).replaceAll("^\\*?\\.|\\.$|[\\[\\]]", "");
   }
 

@@ -15,14 +15,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class HttpProxyTest {
-  private static HttpProxy proxy(String host, String proxy, String except) throws Refusal {
+  private static HttpProxy proxy(String host, String proxy, String except)
+      throws CloudApiException {
     return HttpProxy.of(
         URI.create("https://" + host + "/v1"),
         null,
         Map.of("https_proxy", proxy, "NO_PROXY", except));
   }
 
-  private static HttpProxy written(Path login) throws Refusal {
+  private static HttpProxy written(Path login) throws CloudApiException {
     return HttpProxy.of(
         URI.create("https://api.test/v1"),
         new FloatingAddress.Proxy(URI.create("http://web_proxy:3128"), login),
@@ -30,7 +31,8 @@ class HttpProxyTest {
   }
 
   @Test
-  void theKeywordOverridesTheEnvironment(@TempDir Path folder) throws Refusal, IOException {
+  void theKeywordOverridesTheEnvironment(@TempDir Path folder)
+      throws CloudApiException, IOException {
     assertThat(written(null)).isEqualTo(new HttpProxy("web_proxy", 3128, null));
     Path file = folder.resolve("login");
     for (String form : List.of("%s", "%s\n", "\uFEFF%s\r\n\r\n")) {
@@ -55,7 +57,7 @@ class HttpProxyTest {
   }
 
   @Test
-  void readsTheUsualForms() throws Refusal {
+  void readsTheUsualForms() throws CloudApiException {
     assertThat(proxy("api.test", "http://me:p%40ss@web_proxy", ""))
         .isEqualTo(new HttpProxy("web_proxy", 1080, "me:p@ss"));
     assertThat(proxy("api.test", "squid:3128", "")).isEqualTo(new HttpProxy("squid", 3128, null));
@@ -65,7 +67,7 @@ class HttpProxyTest {
   }
 
   @Test
-  void noProxyMatchesDomainsAndNetworks() throws Refusal {
+  void noProxyMatchesDomainsAndNetworks() throws CloudApiException {
     for (String except :
         List.of("*", "cloud.test", "x, .CLOUD.test", "*.cloud.test", "api.cloud.test.")) {
       assertThat(proxy("api.cloud.test", "squid", except)).as(except).isNull();

@@ -1,11 +1,11 @@
 package dev.sluice.kubernetes;
 
 import dev.sluice.config.pem.PemException;
+import dev.sluice.discovery.kubernetes.AddressGrant;
 import dev.sluice.discovery.kubernetes.ClusterApi;
-import dev.sluice.discovery.kubernetes.ClusterMirror;
-import dev.sluice.discovery.kubernetes.ClusterService;
-import dev.sluice.discovery.kubernetes.ClusterService.Ingress;
-import dev.sluice.discovery.kubernetes.Grant;
+import dev.sluice.discovery.kubernetes.KubernetesObjectCache;
+import dev.sluice.discovery.kubernetes.LoadBalancerService;
+import dev.sluice.discovery.kubernetes.LoadBalancerService.Ingress;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.HostName;
 import io.fabric8.kubernetes.api.model.HasMetadata;
@@ -51,22 +51,34 @@ import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.json.JsonMapper;
 
-/** A connection to an API server: three informers, and the two kinds of writes. */
+/**
+ * One connection to a Kubernetes API server, implemented with the fabric8 client. Three informers
+ * feed Services, nodes and EndpointSlices into a {@link KubernetesObjectCache}. Plain HTTP requests
+ * patch a Service's status and create Events.
+ *
+ * <p>This is the entry point of the {@code kubernetes} plugin, which {@code KubernetesWatcher}
+ * loads by its name. That class opens and verifies the connection on one thread, and writes on
+ * another. The informers update the cache from the client's threads.
+ */
 public final class Fabric8Api implements ClusterApi {
   private static final int REQUEST_SECONDS = 15;
   private static final int CONNECT_SECONDS = 5;
   private static final int LIST_SECONDS = 300;
 
-  /** With a limit the informers' lists are consistent reads, not those of a stale cache. */
-  private static final long PAGE = 200;
+  /**
+   * The page size of lists. With a limit, the informers' lists are consistent reads, and do not
+   * come from a stale cache.
+   */
+  private static final long PAGE_SIZE = 200;
 
-  private static final String RIGHTS = "apply the manifest of 'sluice kubernetes-config'";
+  private static final String PERMISSIONS_REMEDY =
+      "apply the manifest of 'sluice kubernetes-config'";
 
   private final KubernetesSerialization json = new KubernetesSerialization(new JsonMapper(), false);
   private final Map<String, SharedIndexInformer<?>> informers = new LinkedHashMap<>();
-  private final WatchAnswers watches = new WatchAnswers();
+  private final WatchStatusRecorder watches = new WatchStatusRecorder();
   private final LongSupplier clock;
-  private final Staleness staleness;
+  private final WatchStalenessDetector staleness;
   private @Nullable Kubeconfig file;
   private volatile @Nullable KubernetesClient client;
   private volatile String server = "";
@@ -80,12 +92,15 @@ public final class Fabric8Api implements ClusterApi {
 
   Fabric8Api(LongSupplier clock) {
     this.clock = clock;
-    staleness = new Staleness(clock.getAsLong());
-    // Without it an informer does not understand that its watch has expired.
+    staleness = new WatchStalenessDetector(clock.getAsLong());
+    // Without the type Status, an informer does not understand that its watch has expired.
     json.registerKubernetesResource("v1", "Status", Status.class);
   }
 
-  /** Checks allow weak algorithms in the whole process, so a client with a secret names its own. */
+  /**
+   * Restricts TLS to strong protocols and ciphers. Health checks enable weak ones for the entire
+   * process, so a client that sends secrets has to set its own.
+   */
   private static final class StrongTls extends JdkHttpClientFactory {
     private final String serverName;
 
@@ -119,7 +134,8 @@ public final class Fabric8Api implements ClusterApi {
     config.setConnectionTimeout(CONNECT_SECONDS * 1000);
     config.setRequestTimeout(REQUEST_SECONDS * 1000);
     config.setRequestRetryBackoffLimit(0);
-    // With HTTP/2 the watches then share one connection with verify(), which notices its loss.
+    // With HTTP/2, HTTP watches share one connection with verify(), which notices when that
+    // connection is lost.
     config.setOnlyHttpWatches(true);
 
     config.setUserAgent("sluice");
@@ -132,7 +148,7 @@ public final class Fabric8Api implements ClusterApi {
               .withConfig(config)
               .withHttpClientFactory(new StrongTls(file.serverName()))
               .withHttpClientBuilderConsumer(http ->
-                  http.addOrReplaceInterceptor("ascii", new AsciiAnswers())
+                  http.addOrReplaceInterceptor("ascii", new AsciiResponseInterceptor())
                       .addOrReplaceInterceptor("watches", watches)
                       .sslContext(keys, trust))
               .withKubernetesSerialization(json)
@@ -149,34 +165,36 @@ public final class Fabric8Api implements ClusterApi {
   }
 
   @Override
-  public void follow(ClusterMirror mirror) throws IOException {
+  public void listAndWatch(KubernetesObjectCache mirror) throws IOException {
     version = readVersion();
     List<CompletableFuture<Void>> lists =
         List.of(
-            inform(
+            startInformer(
                 client().resources(Service.class).inAnyNamespace(),
                 Service::new,
-                (key, s) -> mirror.setService(key, s == null ? null : ApiObjects.service(s))),
-            inform(
+                (key, s) ->
+                    mirror.setService(key, s == null ? null : Fabric8ObjectConverter.service(s))),
+            startInformer(
                 client().resources(Node.class),
                 Node::new,
-                (key, n) -> mirror.setNode(key, n == null ? null : ApiObjects.node(n))),
-            inform(
+                (key, n) -> mirror.setNode(key, n == null ? null : Fabric8ObjectConverter.node(n))),
+            startInformer(
                 client()
                     .resources(EndpointSlice.class)
                     .inAnyNamespace()
                     .withoutLabel("service.kubernetes.io/headless"),
                 EndpointSlice::new,
-                (key, s) -> mirror.setSlice(key, s == null ? null : ApiObjects.slice(s))));
+                (key, s) ->
+                    mirror.setSlice(key, s == null ? null : Fabric8ObjectConverter.slice(s))));
     for (CompletableFuture<Void> list : lists) {
       Void _ = await(list, LIST_SECONDS);
     }
   }
 
-  private void demandWatches() throws IOException {
+  private void requireWatches() throws IOException {
     for (String resource : informers.keySet()) {
       int code = await(watches.code(resource), REQUEST_SECONDS);
-      // After 410 Gone the informer lists again.
+      // 410 Gone is not a failure, because the informer then lists again.
       if (code >= 400 && code != 410) {
         throw new IOException(
             refusal(
@@ -187,14 +205,14 @@ public final class Fabric8Api implements ClusterApi {
     }
   }
 
-  private <T extends HasMetadata> CompletableFuture<Void> inform(
-      Informable<T> objects, Supplier<T> blank, ForwardingStore.Receiver<T> receiver) {
+  private <T extends HasMetadata> CompletableFuture<Void> startInformer(
+      Informable<T> objects, Supplier<T> blank, PassThroughInformerStore.Receiver<T> receiver) {
     SharedIndexInformer<T> informer =
         objects
-            .withLimit(PAGE)
+            .withLimit(PAGE_SIZE)
             .runnableInformer(0)
             .removeNamespaceIndex()
-            .itemStore(new ForwardingStore<>(blank, receiver));
+            .itemStore(new PassThroughInformerStore<>(blank, receiver));
     informer.exceptionHandler((_, fault) -> {
       informerFault = fault;
       return false;
@@ -208,18 +226,18 @@ public final class Fabric8Api implements ClusterApi {
     if (Objects.requireNonNull(file).isOutdated(Instant.now())) {
       return false;
     }
-    long now = readVersion();
-    // A watch from a version that lies in the server's future stays silent.
-    if (now < version) {
+    long currentVersion = readVersion();
+    // If the resource version has gone backward, the watches would silently deliver nothing.
+    if (currentVersion < version) {
       throw new IOException(
           server + " has returned to an earlier state, as after the restore of a backup");
     }
-    version = now;
+    version = currentVersion;
     Throwable fault = informerFault;
     if (fault != null) {
       throw failure(fault);
     }
-    demandWatches();
+    requireWatches();
     return informers.entrySet().stream()
         .noneMatch(e ->
             staleness.isStale(
@@ -228,13 +246,14 @@ public final class Fabric8Api implements ClusterApi {
                 clock.getAsLong()));
   }
 
-  /** The present version of the cluster's store; 0: it is no number. */
+  /** Returns the cluster's current resource version, or 0 if it is not a number. */
   private long readVersion() throws IOException {
-    HttpResponse<String> answer = send("GET", "api/v1/namespaces/default/services?limit=1", "", "");
-    demandSuccess(answer);
+    HttpResponse<String> response =
+        send("GET", "api/v1/namespaces/default/services?limit=1", "", "");
+    requireSuccess(response);
     String text;
     try {
-      text = json.unmarshal(answer.body(), ServiceList.class).getMetadata().getResourceVersion();
+      text = json.unmarshal(response.body(), ServiceList.class).getMetadata().getResourceVersion();
     } catch (RuntimeException e) {
       throw new IOException(
           server + " does not answer like an API server; correct the server in the kubeconfig", e);
@@ -243,7 +262,7 @@ public final class Fabric8Api implements ClusterApi {
   }
 
   @Override
-  public boolean setStatus(ClusterService service, List<Ingress> status, Grant grant)
+  public boolean setStatus(LoadBalancerService service, List<Ingress> status, AddressGrant grant)
       throws IOException {
     List<Map<String, String>> ingress =
         status.stream()
@@ -252,26 +271,26 @@ public final class Fabric8Api implements ClusterApi {
             .toList();
     Map<String, Object> fields = new HashMap<>(Map.of("loadBalancer", Map.of("ingress", ingress)));
     if (!grant.equals(service.grant())) {
-      fields.put("conditions", List.of(ApiObjects.condition(grant)));
+      fields.put("conditions", List.of(Fabric8ObjectConverter.condition(grant)));
     }
-    // With the version in it, the patch fails if somebody else has written meanwhile.
+    // The resource version makes the patch fail if somebody else has written in the meantime.
     var patch = Map.of("metadata", Map.of("resourceVersion", service.version()), "status", fields);
-    HttpResponse<String> answer =
+    HttpResponse<String> response =
         send(
             "PATCH",
             "api/v1/namespaces/%s/services/%s/status"
                 .formatted(service.namespace(), service.name()),
             "application/strategic-merge-patch+json",
             json.asJson(patch));
-    if (answer.code() == 409 || answer.code() == 404) {
+    if (response.code() == 409 || response.code() == 404) {
       return false;
     }
-    demandSuccess(answer);
+    requireSuccess(response);
     return true;
   }
 
   @Override
-  public void addEvent(ClusterService service, boolean warning, String reason, String message)
+  public void addEvent(LoadBalancerService service, boolean warning, String reason, String message)
       throws IOException {
     String now = Instant.now().truncatedTo(ChronoUnit.SECONDS).toString();
     var event =
@@ -304,16 +323,16 @@ public final class Fabric8Api implements ClusterApi {
             now,
             "count",
             1);
-    HttpResponse<String> answer =
+    HttpResponse<String> response =
         send(
             "POST",
             "api/v1/namespaces/" + service.namespace() + "/events",
             "application/json",
             json.asJson(event));
-    // A namespace that is being deleted takes no Events.
-    if (answer.code() != 404
-        && !(answer.code() == 403 && answer.body().contains("NamespaceTerminating"))) {
-      demandSuccess(answer);
+    // A namespace that is being deleted accepts no Events.
+    if (response.code() != 404
+        && !(response.code() == 403 && response.body().contains("NamespaceTerminating"))) {
+      requireSuccess(response);
     }
   }
 
@@ -335,26 +354,26 @@ public final class Fabric8Api implements ClusterApi {
     }
   }
 
-  private void demandSuccess(HttpResponse<String> answer) throws IOException {
-    if (answer.isSuccessful()) {
+  private void requireSuccess(HttpResponse<String> response) throws IOException {
+    if (response.isSuccessful()) {
       return;
     }
     String message;
     try {
-      message = json.unmarshal(answer.body(), Status.class).getMessage();
+      message = json.unmarshal(response.body(), Status.class).getMessage();
     } catch (RuntimeException _) {
-      // A proxy's page.
+      // The body is not a Status, but probably a proxy's error page.
       message = null;
     }
-    throw new IOException(refusal(answer.code(), message));
+    throw new IOException(refusal(response.code(), message));
   }
 
   private String refusal(int code, @Nullable String message) {
-    String said = server + " answers " + code + (message == null ? "" : ": " + printable(message));
+    String text = server + " answers " + code + (message == null ? "" : ": " + printable(message));
     return switch (code) {
-      case 401 -> said + "; renew the token or certificate in the kubeconfig";
-      case 403 -> said + "; " + RIGHTS;
-      default -> said;
+      case 401 -> text + "; renew the token or certificate in the kubeconfig";
+      case 403 -> text + "; " + PERMISSIONS_REMEDY;
+      default -> text;
     };
   }
 
@@ -385,7 +404,7 @@ public final class Fabric8Api implements ClusterApi {
     return new IOException("cannot reach " + server + ": " + reason(fault), fault);
   }
 
-  /** The innermost cause that says something. */
+  /** Describes a failure by the innermost cause that has a message. */
   private static String reason(Throwable fault) {
     String reason = "the connection was closed";
     for (Throwable cause = fault; cause != null; cause = cause.getCause()) {

@@ -1,8 +1,8 @@
 package dev.sluice.kubernetes;
 
-import dev.sluice.config.pem.Identity;
 import dev.sluice.config.pem.PemException;
-import dev.sluice.config.pem.SystemTrust;
+import dev.sluice.config.pem.SystemTrustStore;
+import dev.sluice.config.pem.TlsIdentity;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.FileError;
 import io.fabric8.kubernetes.api.model.AuthInfo;
@@ -39,9 +39,14 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
-/** The current context of a kubeconfig, with its credentials found as kubectl finds them. */
+/**
+ * Reads the current context of a kubeconfig file, and finds its credentials as kubectl does. It
+ * provides the client and TLS settings for one connection of {@link Fabric8Api}, and {@link
+ * #isOutdated} reports when the connection needs new ones. Only the thread that opens and verifies
+ * the connection uses it.
+ */
 final class Kubeconfig {
-  private static final Duration RENEWAL = Duration.ofSeconds(10);
+  private static final Duration RENEWAL_MARGIN = Duration.ofSeconds(10);
 
   private final Path path;
 
@@ -50,11 +55,13 @@ final class Kubeconfig {
 
   private final Cluster cluster;
   private final String authority;
-  private final Credentials credentials;
+  private final KubernetesCredentials credentials;
   private final Config config;
   private final Instant renewAt;
 
-  /** Reads the file and those that it names, and runs its plugin. */
+  /**
+   * Reads the kubeconfig and the files that it names, and runs its credential plugin if it has one.
+   */
   Kubeconfig(Path path) throws IOException {
     this.path = path;
     String text = read(path);
@@ -84,9 +91,10 @@ final class Kubeconfig {
       throw new IOException(
           path + " is no valid kubeconfig; try it with 'kubectl --kubeconfig'", e);
     }
-    // A plugin may return the same credentials until they have expired.
+    // Renew shortly before the expiry. If the credentials are already that close to it, renew at
+    // the expiry, because a plugin may return the same ones until then.
     renewAt =
-        Stream.of(credentials.expires().minus(RENEWAL), credentials.expires())
+        Stream.of(credentials.expires().minus(RENEWAL_MARGIN), credentials.expires())
             .filter(Instant.now()::isBefore)
             .findFirst()
             .orElse(Instant.MAX);
@@ -101,7 +109,7 @@ final class Kubeconfig {
         .orElse(null);
   }
 
-  private Credentials credentials(AuthInfo user) throws IOException {
+  private KubernetesCredentials credentials(AuthInfo user) throws IOException {
     String token = Objects.toString(user.getToken(), "").strip();
     if (!isEmpty(user.getTokenFile())) {
       Path file = path.resolveSibling(user.getTokenFile());
@@ -113,13 +121,13 @@ final class Kubeconfig {
       }
     }
     var written =
-        new Credentials(
+        new KubernetesCredentials(
             token,
             pem(user.getClientCertificateData(), user.getClientCertificate()),
             pem(user.getClientKeyData(), user.getClientKey()),
             Instant.MAX);
     return written.isEmpty() && user.getExec() != null
-        ? ExecPlugin.run(user.getExec(), clusterInfo(), path)
+        ? ExecCredentialPlugin.run(user.getExec(), clusterInfo(), path)
         : written;
   }
 
@@ -128,22 +136,22 @@ final class Kubeconfig {
     info.put("server", server());
     info.put("tls-server-name", serverName());
     info.put("certificate-authority-data", authority.getBytes(StandardCharsets.UTF_8));
-    NamedExtension own =
+    NamedExtension extension =
         find(cluster.getExtensions(), NamedExtension::getName, "client.authentication.k8s.io/exec");
-    if (own != null) {
-      info.put("config", own.getExtension());
+    if (extension != null) {
+      info.put("config", extension.getExtension());
     }
     return info;
   }
 
   private Config config(AuthInfo user) throws IOException {
     // fabric8 refreshes the token of an auth-provider, for which it needs the file.
-    Config made =
+    Config result =
         user.getAuthProvider() == null ? Config.empty() : Config.fromKubeconfig(path.toFile());
-    // Plain HTTP leads to 'kubectl proxy', which has the credentials.
+    // Plain HTTP needs no credentials, because it leads to 'kubectl proxy', which has them.
     if (credentials.isEmpty()
         && isEmpty(user.getPassword())
-        && isEmpty(made.getAutoOAuthToken())
+        && isEmpty(result.getAutoOAuthToken())
         && !server().startsWith("http://")) {
       throw new IOException(
           path
@@ -154,31 +162,36 @@ final class Kubeconfig {
           path + " has a client certificate, which needs TLS; write the server with https://");
     }
     if (!credentials.token().isEmpty()) {
-      made.setOauthToken(credentials.token());
+      result.setOauthToken(credentials.token());
     }
-    made.setUsername(user.getUsername());
-    made.setPassword(user.getPassword());
+    result.setUsername(user.getUsername());
+    result.setPassword(user.getPassword());
     if (!isEmpty(user.getAs())) {
-      made.setImpersonateUsername(user.getAs());
-      made.setImpersonateGroups(
+      result.setImpersonateUsername(user.getAs());
+      result.setImpersonateGroups(
           Stream.ofNullable(user.getAsGroups()).flatMap(List::stream).toArray(String[]::new));
     }
     if (!isEmpty(cluster.getProxyUrl())) {
-      made.setHttpProxy(cluster.getProxyUrl());
-      made.setHttpsProxy(cluster.getProxyUrl());
+      result.setHttpProxy(cluster.getProxyUrl());
+      result.setHttpsProxy(cluster.getProxyUrl());
     }
-    made.setMasterUrl(url() + "/");
-    return made;
+    result.setMasterUrl(url() + "/");
+    return result;
   }
 
-  /** The JDK's client takes another TLS name only for a server that is given by its address. */
+  /**
+   * Returns the URL to connect to. With {@code tls-server-name}, the host is replaced by one of its
+   * addresses, because the JDK's client accepts a different TLS name only for a server that is
+   * given by address.
+   */
   private String url() throws IOException {
     String host = Objects.requireNonNull(URI.create(server()).getHost());
     if (serverName().isEmpty() || serverName().equals(host) || !isEmpty(cluster.getProxyUrl())) {
       return server();
     }
     try {
-      // The name may stand for several API servers, of which one is down.
+      // Choose at random, because the name may stand for several API servers, of which one may be
+      // down.
       InetAddress[] all = InetAddress.getAllByName(host);
       List<InetAddress> usable =
           Stream.of(all).filter(a -> Addresses.width(a) == Addresses.width(all[0])).toList();
@@ -191,12 +204,12 @@ final class Kubeconfig {
     }
   }
 
-  /** The settings of the client, but for TLS. */
+  /** Returns the client's settings, except those for TLS. */
   Config settings() {
     return config;
   }
 
-  /** The server's URL for people. A password in it is neither shown nor sent. */
+  /** Returns the server's URL without any login in it, which is neither shown nor sent. */
   String server() {
     String url = cluster.getServer();
     return (url.contains("://") ? url : "https://" + url)
@@ -204,7 +217,7 @@ final class Kubeconfig {
         .replaceFirst("/$", "");
   }
 
-  /** {@code tls-server-name}; empty: the host of the URL. */
+  /** Returns {@code tls-server-name}, or an empty string if the URL's host applies. */
   String serverName() {
     return Objects.toString(cluster.getTlsServerName(), "");
   }
@@ -213,11 +226,15 @@ final class Kubeconfig {
     return credentials.certificate().isEmpty()
         ? new KeyManager[0]
         : new KeyManager[] {
-          new ClientKey(Identity.parse("its user", credentials.certificate(), credentials.key()))
+          new ClientKeyManager(
+              TlsIdentity.parse("its user", credentials.certificate(), credentials.key()))
         };
   }
 
-  /** They trust the file's authority alone; without one, those of the system. */
+  /**
+   * Returns trust managers for only the kubeconfig's certificate authority, or for the system's
+   * authorities if the kubeconfig has none.
+   */
   TrustManager[] trustManagers() throws PemException, GeneralSecurityException, IOException {
     if (Boolean.TRUE.equals(cluster.getInsecureSkipTlsVerify())) {
       return SSLUtils.trustManagers(
@@ -228,20 +245,22 @@ final class Kubeconfig {
           /* trustStorePassphrase= */ null);
     }
     var factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-    factory.init(authority.isEmpty() ? SystemTrust.store() : authorities());
+    factory.init(authority.isEmpty() ? SystemTrustStore.store() : authorities());
     return factory.getTrustManagers();
   }
 
   private KeyStore authorities() throws PemException, GeneralSecurityException, IOException {
     KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
     store.load(null, null);
-    for (X509Certificate one : Identity.certificates("its certificate-authority", authority)) {
+    for (X509Certificate one : TlsIdentity.certificates("its certificate-authority", authority)) {
       store.setCertificateEntry("ca" + store.size(), one);
     }
     return store;
   }
 
-  /** Whether one of the files has changed, or the plugin's credentials are about to expire. */
+  /**
+   * Returns whether one of the files has changed, or the plugin's credentials are about to expire.
+   */
   boolean isOutdated(Instant now) {
     for (var file : files.entrySet()) {
       try {
@@ -249,7 +268,7 @@ final class Kubeconfig {
           return true;
         }
       } catch (IOException _) {
-        // It may be being replaced, and the credentials still work.
+        // The file may be in the middle of being replaced, and the current credentials still work.
       }
     }
     return !now.isBefore(renewAt);
@@ -270,7 +289,7 @@ final class Kubeconfig {
 
   private static String text(Path file) throws IOException {
     try {
-      FileError.demandRegular(file);
+      FileError.requireRegularFile(file);
       byte[] bytes = Files.readAllBytes(file);
       // PowerShell's redirection writes UTF-16, which kubectl reads.
       boolean wide = bytes.length > 1 && (bytes[0] & 0xfe) == 0xfe;

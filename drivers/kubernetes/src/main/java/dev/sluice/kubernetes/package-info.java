@@ -1,4 +1,8 @@
-/** The plugin that talks to a Kubernetes API server, by fabric8's client. It decides nothing. */
+/**
+ * The plugin that connects to a Kubernetes API server with the fabric8 client. {@link Fabric8Api}
+ * is its entry point. The plugin only transfers objects; addresses are allocated and virtual
+ * servers are built in {@code dev.sluice.discovery.kubernetes}.
+ */
 @NullMarked
 package dev.sluice.kubernetes;
 

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.sluice.config.model.service.Kubernetes;
-import dev.sluice.discovery.kubernetes.ClusterMirror;
-import dev.sluice.discovery.kubernetes.ClusterSource;
 import dev.sluice.discovery.kubernetes.HostNetwork;
-import dev.sluice.discovery.kubernetes.Scope;
+import dev.sluice.discovery.kubernetes.KubernetesAddressPolicy;
+import dev.sluice.discovery.kubernetes.KubernetesObjectCache;
+import dev.sluice.discovery.kubernetes.KubernetesWatcher;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,7 +40,7 @@ class ConnectionTest {
   private FakeApiServer server;
   private long nanos;
   private final Fabric8Api api = new Fabric8Api(() -> nanos);
-  private final ClusterMirror mirror = new ClusterMirror(() -> {});
+  private final KubernetesObjectCache mirror = new KubernetesObjectCache(() -> {});
 
   @BeforeEach
   void start() throws Exception {
@@ -76,7 +76,7 @@ class ConnectionTest {
 
   private void connect(String cluster, String user) throws IOException {
     String _ = api.open(kubeconfig(cluster, user));
-    api.follow(mirror);
+    api.listAndWatch(mirror);
     assertThat(api.verify()).isTrue();
   }
 
@@ -164,7 +164,7 @@ class ConnectionTest {
   @Test
   void aRefusedWatchNamesTheVerbAndTheListsAreUsed() throws IOException {
     server.nodeWatchCode = 403;
-    try (ClusterSource source = source()) {
+    try (KubernetesWatcher source = source()) {
       await(() ->
           String.valueOf(source.state().fault()).contains("lacks the verb 'watch' for nodes"));
       assertThat(source.state().connected()).isFalse();
@@ -176,9 +176,9 @@ class ConnectionTest {
 
   @Test
   void aConnectionIsReplacedWithoutAGap() throws IOException {
-    try (ClusterSource source = source()) {
+    try (KubernetesWatcher source = source()) {
       await(() -> source.state().connected());
-      ClusterSource.State before = source.state();
+      KubernetesWatcher.State before = source.state();
       server.node = "n2";
       Files.move(
           Files.writeString(folder.resolve("next"), "next"),
@@ -190,7 +190,7 @@ class ConnectionTest {
     }
   }
 
-  private ClusterSource source() throws IOException {
+  private KubernetesWatcher source() throws IOException {
     var settings =
         new Kubernetes(
             kubeconfig(TLS, "tokenFile: token"),
@@ -205,8 +205,8 @@ class ConnectionTest {
             Duration.ofSeconds(2),
             0,
             null);
-    return ClusterSource.start(
-        new Scope(settings, Set.of(), null, HostNetwork.UNKNOWN, null),
+    return KubernetesWatcher.start(
+        new KubernetesAddressPolicy(settings, Set.of(), null, HostNetwork.UNKNOWN, null),
         null,
         Fabric8Api::new,
         _ -> Set.of(),
@@ -232,7 +232,7 @@ class ConnectionTest {
 
   @Test
   void oneWithBookmarksIsReplacedAfterHalfAnHour() {
-    var staleness = new Staleness(0);
+    var staleness = new WatchStalenessDetector(0);
     assertThat(
             IntStream.range(0, 60)
                 .filter(minute ->

@@ -3,7 +3,7 @@ package dev.sluice.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import dev.sluice.discovery.kubernetes.ClusterMirror;
+import dev.sluice.discovery.kubernetes.KubernetesObjectCache;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -66,7 +66,8 @@ class Fabric8ApiTest {
   }
 
   private static IOException failure(Fabric8Api api) {
-    return assertThrows(IOException.class, () -> api.follow(new ClusterMirror(() -> {})));
+    return assertThrows(
+        IOException.class, () -> api.listAndWatch(new KubernetesObjectCache(() -> {})));
   }
 
   @Test

@@ -8,44 +8,58 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a director tells the others of itself: VRRP's backups say nothing.
+ * The state that a director publishes to its peers over the sync link. VRRP alone cannot provide
+ * this state, because backups send no adverts.
  *
- * @param name its host name
- * @param handsOver it is about to give addresses to another director, or to take some: for as long
- *     as it says so, both share even connections of this moment
- * @param follows it does its part of that for another one
- * @param routers its VRRP instances
- * @param announced the addresses that it announces to routers, and not as a last resort
- * @param tables its services with {@code maglev}; null: it does not say, or has no table yet
- * @param site its own; null: it has none
- * @param orders what it knows of drained sites
- * @param health what it can serve; null: it is of a version that cannot tell
- * @param handover why it moves VRRP instances; null: it moves none, or does not say
- * @param use of drained servers; null: it is of a version that cannot tell
- * @param standing null: likewise
- * @param report its version, Trouble and services; null: it is of a version that cannot tell
- * @param changes those of {@code share_changes}; null: it is of a version without them
+ * <p>The director builds its summary in {@code DirectorSummaryBuilder}, and the sync driver sends
+ * it whenever it has changed. The peers use it to plan handovers, to detect drift and to show the
+ * cluster's status.
+ *
+ * @param name the director's host name
+ * @param handingOver whether the director is about to hand VIPs to another director, or to take
+ *     some over. While this flag is set, both directors also sync connections that are still
+ *     opening.
+ * @param assistingHandover whether the director has seen a peer's {@code handingOver} flag, and is
+ *     doing its part of that handover
+ * @param routers the director's VRRP instances
+ * @param announced the addresses that the director announces to routers, except those that it
+ *     announces as a last resort
+ * @param tables the digests of its services that use {@code maglev}; null if it does not report
+ *     them, or has no service table yet
+ * @param site the director's site, or null if it has none
+ * @param siteCommands the last drain or undrain command that the director knows for each site
+ * @param health what the director can serve; null if its release does not report that
+ * @param handover why the director is moving VRRP instances; null if it is moving none, or does not
+ *     report the reason
+ * @param serverUsage how the director uses drained servers; null if its release does not report
+ *     that
+ * @param drainStatus the drain status of the director and its site; null if its release does not
+ *     report that
+ * @param report the director's version, problems and service digests; null if its release does not
+ *     report them
+ * @param changes the runtime overrides that {@code share_changes} replicates; null if its release
+ *     lacks that feature
  */
 public record DirectorSummary(
     String name,
-    boolean handsOver,
-    boolean follows,
+    boolean handingOver,
+    boolean assistingHandover,
     List<Router> routers,
     Set<InetAddress> announced,
-    @Nullable List<Table> tables,
+    @Nullable List<MaglevSummary> tables,
     @Nullable String site,
-    SiteOrders orders,
-    @Nullable ServiceHealth health,
+    SiteDrainCommands siteCommands,
+    @Nullable DirectorHealthReport health,
     @Nullable HandoverNotice handover,
-    @Nullable ServerUse use,
-    @Nullable DrainStanding standing,
+    @Nullable DrainedServerUsage serverUsage,
+    @Nullable DrainStatus drainStatus,
     @Nullable PeerReport report,
-    @Nullable SharedChanges changes) {
-  /** The most tables that are told of. */
-  public static final int MOST_TABLES = 1 << 14;
+    @Nullable SharedChangesReport changes) {
+  /** The maximum number of {@code maglev} digests in a summary. */
+  public static final int MAX_TABLES = 1 << 14;
 
-  /** The most virtual addresses of an instance that are named. */
-  public static final int MOST_ADDRESSES = 8;
+  /** The maximum number of VIPs that are listed for one VRRP instance. */
+  public static final int MAX_ADDRESSES = 8;
 
   public DirectorSummary {
     routers = List.copyOf(routers);
@@ -56,63 +70,87 @@ public record DirectorSummary(
     tables = tables == null ? null : List.copyOf(tables);
   }
 
-  /** Of a director that moves no instances. */
+  /** Creates a summary without a handover notice, server usage, drain status, report or changes. */
   public DirectorSummary(
       String name,
-      boolean handsOver,
-      boolean follows,
+      boolean handingOver,
+      boolean assistingHandover,
       List<Router> routers,
       Set<InetAddress> announced,
-      @Nullable List<Table> tables,
+      @Nullable List<MaglevSummary> tables,
       @Nullable String site,
-      SiteOrders orders,
-      @Nullable ServiceHealth health) {
+      SiteDrainCommands siteCommands,
+      @Nullable DirectorHealthReport health) {
     this(
-        name, handsOver, follows, routers, announced, tables, site, orders, health, null, null,
-        null, null, null);
+        name,
+        handingOver,
+        assistingHandover,
+        routers,
+        announced,
+        tables,
+        site,
+        siteCommands,
+        health,
+        null,
+        null,
+        null,
+        null,
+        null);
   }
 
-  /** Of a director that does not report its health. */
+  /** Creates a summary that also has no health report. */
   public DirectorSummary(
       String name,
-      boolean handsOver,
-      boolean follows,
+      boolean handingOver,
+      boolean assistingHandover,
       List<Router> routers,
       Set<InetAddress> announced,
-      @Nullable List<Table> tables,
+      @Nullable List<MaglevSummary> tables,
       @Nullable String site,
-      SiteOrders orders) {
-    this(name, handsOver, follows, routers, announced, tables, site, orders, null);
+      SiteDrainCommands siteCommands) {
+    this(
+        name, handingOver, assistingHandover, routers, announced, tables, site, siteCommands, null);
   }
 
-  /** Of a director that has VRRP instances alone to tell of. */
-  public DirectorSummary(String name, boolean handsOver, boolean follows, List<Router> routers) {
-    this(name, handsOver, follows, routers, Set.of(), null, null, SiteOrders.NONE);
+  /** Creates a summary that describes only VRRP instances. */
+  public DirectorSummary(
+      String name, boolean handingOver, boolean assistingHandover, List<Router> routers) {
+    this(
+        name,
+        handingOver,
+        assistingHandover,
+        routers,
+        Set.of(),
+        null,
+        null,
+        SiteDrainCommands.NONE);
   }
 
   /**
-   * Digests of what {@code maglev} chooses a service's servers by.
+   * Digests of the inputs from which {@code maglev} chooses the servers of one service. Directors
+   * compare the digests to find out whether they would send each client to the same server.
    *
-   * @param service as {@code 192.0.2.10:80/tcp}
-   * @param table of the servers that take clients, their weights and the flags: where this is
-   *     equal, each client gets the same server
-   * @param configured the same of all servers, as they are configured
-   * @param living of the servers that take clients, without weights
-   * @param count the number of these
-   * @param checked whether its checks run: else it does not know which servers live
-   * @param sufficient whether the director serves a connection by this table, without having heard
-   *     of it
+   * @param service the service, for example {@code 192.0.2.10:80/tcp}
+   * @param tableDigest the digest of the servers that take clients, their weights and the flags.
+   *     Directors with the same value choose the same server for every client.
+   * @param configuredDigest the same kind of digest over all servers, as they are configured
+   * @param liveDigest the digest of the servers that take clients, without their weights
+   * @param liveCount the number of servers that take clients
+   * @param checked whether the service's health checks run. If not, the director does not know
+   *     which servers are alive.
+   * @param sufficient whether the director can serve a connection from the {@code maglev} table
+   *     alone, without having received it through connection sync
    */
-  public record Table(
+  public record MaglevSummary(
       String service,
-      long table,
-      long configured,
-      long living,
-      int count,
+      long tableDigest,
+      long configuredDigest,
+      long liveDigest,
+      int liveCount,
       boolean checked,
       boolean sufficient) {}
 
-  /** The state of an instance. */
+  /** The state of a VRRP instance. */
   public enum State {
     INIT,
     BACKUP,
@@ -121,12 +159,13 @@ public record DirectorSummary(
   }
 
   /**
-   * An instance. Its name may be another one on each director.
+   * A VRRP instance. It is not identified by its name, which may differ between directors.
    *
-   * @param id virtual_router_id
-   * @param priority the effective one
-   * @param addresses the first of its virtual addresses, in the order of their bytes
-   * @param fullPriority the one that it has while no tracker lowers it; 0: it does not say
+   * @param id the virtual_router_id
+   * @param priority the effective priority
+   * @param addresses the first few VIPs of the instance, sorted by their bytes
+   * @param fullPriority the priority while no tracker reduces it; 0 if the director does not report
+   *     it
    */
   public record Router(
       int id, State state, int priority, List<InetAddress> addresses, int fullPriority) {
@@ -134,13 +173,16 @@ public record DirectorSummary(
       addresses = List.copyOf(addresses);
     }
 
-    /** Of a version that does not say its full priority. */
+    /** Creates an instance as an older release reports it, without the full priority. */
     public Router(int id, State state, int priority, List<InetAddress> addresses) {
       this(id, state, priority, addresses, 0);
     }
 
-    /** Whether another director's instance is the same virtual router. */
-    public boolean isSame(Router other) {
+    /**
+     * Returns whether another director's instance is the same virtual router: it has the same ID,
+     * and either shares a VIP with this instance, or both have none.
+     */
+    public boolean isSameVirtualRouter(Router other) {
       return id == other.id
           && (addresses.isEmpty()
               ? other.addresses.isEmpty()

@@ -7,18 +7,23 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a director tells its peers so that the pair can be operated as one.
+ * The operational part of a {@link DirectorSummary}: a director's version, problems and
+ * configuration digests. It lets each director show its peers' problems and detect drift, so that
+ * the cluster can be operated as a unit.
  *
- * @param version of its sluice; empty: not known yet
- * @param trouble its worst problems as sentences, for versions without codes
- * @param troubleCount the number of all its warnings; -1: not known yet
- * @param problems the same as values, worst first; empty from a version without codes
- * @param services null: it has none to compare, or no peer compares
- * @param quorums null: neither it nor a peer has {@code track_quorum}
- * @param kubernetes null: it serves no cluster
- * @param files keyed digests of the scripts, certificates and lists that its configuration names:
- *     those of the contents by those of the names
- * @param revision null: it has no {@code cluster} block, or its version has no revisions
+ * @param version the director's sluice version; empty if not known yet
+ * @param trouble the worst problems as sentences, for releases that do not know problem codes
+ * @param troubleCount the total number of warnings; -1 if not known yet
+ * @param problems the same problems in structured form, worst first; empty from a release without
+ *     problem codes
+ * @param services the digests of the services; null if the director has none to compare, or no peer
+ *     compares them
+ * @param quorums the quorum state; null if neither the director nor a peer has {@code track_quorum}
+ * @param kubernetes the Kubernetes state; null if the director serves no Kubernetes cluster
+ * @param files keyed digests of the scripts, certificates and lists that the configuration refers
+ *     to. The map leads from the digest of a file's name to the digest of its contents.
+ * @param revision the configuration's revision; null if the director has no {@code cluster} block,
+ *     or its release has no revisions
  */
 public record PeerReport(
     String version,
@@ -30,17 +35,17 @@ public record PeerReport(
     @Nullable Kubernetes kubernetes,
     Map<Long, Long> files,
     @Nullable FileRevision revision) {
-  /** The most files that are compared. */
-  public static final int MOST_FILES = 1_000;
+  /** The maximum number of files that are compared. */
+  public static final int MAX_FILES = 1_000;
 
-  /** In the place of the digest of a file's contents. */
+  /** The value that replaces the content digest of a file that is missing. */
   public static final long MISSING_FILE = 0;
 
-  /** The most sentences, and the most problems, that are sent. */
-  public static final int MOST_WARNINGS = 5;
+  /** The maximum number of entries that are sent of {@code trouble}, and of {@code problems}. */
+  public static final int MAX_WARNINGS = 5;
 
-  /** The most entries of each other list. */
-  public static final int MOST_ENTRIES = 1 << 17;
+  /** The maximum number of entries in each of the other lists. */
+  public static final int MAX_ENTRIES = 1 << 17;
 
   public PeerReport {
     trouble = List.copyOf(trouble);
@@ -48,7 +53,7 @@ public record PeerReport(
     files = Map.copyOf(files);
   }
 
-  /** Of a director without problem codes and without the block {@code kubernetes}. */
+  /** Creates a report without problem codes, Kubernetes state, file digests or revision. */
   public PeerReport(
       String version,
       List<String> trouble,
@@ -59,20 +64,21 @@ public record PeerReport(
   }
 
   /**
-   * The revision of its configuration.
+   * The revision of a director's configuration.
    *
-   * @param director its address in the {@code cluster} block
-   * @param line in the API's words
+   * @param director the director's address in the {@code cluster} block
+   * @param line the revision, in the text form that the API uses
    */
   public record FileRevision(String director, String line) {}
 
   /**
-   * A problem that stands for {@code count} of its code and severity. Code, severity and kind are
-   * the API's words, so a later version may add some.
+   * A problem that represents {@code count} problems with the same code and severity. Code,
+   * severity and subject kind are the API's wire names. They are strings so that a later release
+   * can add values.
    *
-   * @param subjectName empty: it has none
-   * @param sinceMillis since the epoch; 0: not known
-   * @param remedy empty: it was too long to be sent
+   * @param subjectName the subject's name; empty if it has none
+   * @param sinceMillis when the problem began, in milliseconds since the epoch; 0 if unknown
+   * @param remedy how to fix the problem; empty if the text was too long to be sent
    */
   public record ProblemLine(
       String code,
@@ -86,28 +92,38 @@ public record PeerReport(
       int count) {}
 
   /**
-   * Its Services of Kubernetes.
+   * A director's view of the Kubernetes Services that it serves.
    *
-   * @param connected whether its API server answers
-   * @param number decides between directors with the same host name
-   * @param addresses how many the Services have
-   * @param digest of these addresses
-   * @param carrier an address of the VRRP instance that carries them; null: they are announced
+   * @param connected whether the API server responds to the director
+   * @param tieBreaker a unique number that decides which director allocates addresses if two have
+   *     the same host name
+   * @param addressCount the number of addresses that the Services have
+   * @param digest the digest of these addresses
+   * @param instanceAddress a VIP of the VRRP instance that carries these addresses; null if they
+   *     are announced to routers instead
    */
   public record Kubernetes(
-      boolean connected, long number, int addresses, long digest, @Nullable InetAddress carrier) {}
+      boolean connected,
+      long tieBreaker,
+      int addressCount,
+      long digest,
+      @Nullable InetAddress instanceAddress) {}
 
   /**
-   * For {@code track_quorum}.
+   * A director's state for {@code track_quorum}.
    *
-   * @param tracks whether one of its instances has the keyword
-   * @param lacking its services that have lost their quorum, or have not proven it yet
-   * @param barred the addresses for which it therefore does not preempt
+   * @param tracksQuorum whether one of its VRRP instances has that keyword
+   * @param servicesWithoutQuorum the services that have lost their quorum, or have not proven it
+   *     yet
+   * @param ineligibleAddresses the VIPs for which the director therefore does not preempt
    */
-  public record Quorums(boolean tracks, Set<String> lacking, Set<InetAddress> barred) {
+  public record Quorums(
+      boolean tracksQuorum,
+      Set<String> servicesWithoutQuorum,
+      Set<InetAddress> ineligibleAddresses) {
     public Quorums {
-      lacking = Set.copyOf(lacking);
-      barred = Set.copyOf(barred);
+      servicesWithoutQuorum = Set.copyOf(servicesWithoutQuorum);
+      ineligibleAddresses = Set.copyOf(ineligibleAddresses);
     }
   }
 }

@@ -5,108 +5,129 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last change of one item of the runtime overrides.
+ * The last change of one runtime override, such as a server's weight or drain, which directors
+ * replicate to each other. A {@link SharedChangeSet} keeps the winning change of each item.
  *
- * @param value as the director writes it; null: the override has ended (a tombstone)
- * @param author who made it, and on which director
- * @param terms released versions neither read them nor pass them on
+ * @param value the new value, as the director encodes it; null if the override has ended (a
+ *     tombstone)
+ * @param author who made the change, and on which director
+ * @param terms the conditions of the command. Older releases neither read nor relay them.
  */
 public record SharedChange(
-    Item item, @Nullable String value, ChangeVersion version, String author, Terms terms) {
-  /** One without terms. */
-  public SharedChange(Item item, @Nullable String value, ChangeVersion version, String author) {
+    Item item, @Nullable String value, SharedChangeVersion version, String author, Terms terms) {
+  /** Creates a change without terms. */
+  public SharedChange(
+      Item item, @Nullable String value, SharedChangeVersion version, String author) {
     this(item, value, version, author, Terms.NONE);
   }
 
   /**
-   * What an order says beyond its own item.
+   * The conditions of an operator's command that reach beyond the changed item itself.
    *
-   * @param covers the address or name that the operator typed, if the change also applies to other
-   *     ports of its server's address; else empty
-   * @param keep the healthy servers that it promised to leave in each service
-   * @param setAside it is the tombstone of a change that would have broken such a promise
+   * @param covers the address or name that the operator typed, if the change also applies to the
+   *     other ports of the server's address; otherwise empty
+   * @param keep the number of healthy servers that the command promised to leave in each service
+   *     ({@code --keep})
+   * @param setAside whether this is the tombstone that cancels a change which would have broken
+   *     such a promise
    */
   public record Terms(String covers, int keep, boolean setAside) {
-    /** Of a change that is about its item only. */
+    /** The terms of a change that affects only its own item. */
     public static final Terms NONE = new Terms("", 0, false);
   }
 
-  /** What can be changed independently of the rest. */
+  /**
+   * A property of a service or server that can be overridden independently of the others. The
+   * constants' names are sent to peers.
+   */
   public enum Aspect {
-    /** Added or removed. */
+    /** Whether the service or server was added or removed. */
     PRESENCE,
     WEIGHT,
-    /** Drained, or in maintenance. */
+    /** The administrative state: drained, or in maintenance. */
     ADMIN,
-    /** Blocked clients. Released versions skip it, on the wire and in the state directory. */
+    /**
+     * A block of client addresses. Older releases skip it, both on the wire and in the state
+     * directory.
+     */
     BLOCK
   }
 
   /**
-   * What a change is about.
+   * The key of an override: which property of which service or server is changed, and at which
+   * site.
    *
-   * @param site whose directors apply it; empty: those without a site; or {@link #ANY}
-   * @param service as {@code 192.0.2.10:80/tcp}; {@link #ANY}: each one that has the server
-   * @param real a server's address and port; empty: the service itself; of a block: the network
+   * @param site the site whose directors apply the change; empty for directors without a site; or
+   *     {@link #ANY}
+   * @param service the service, such as {@code 192.0.2.10:80/tcp}, or {@link #ANY} for every
+   *     service that has the server
+   * @param real the server's address and port; empty for the service itself. For a client block, it
+   *     is the blocked network.
    */
   public record Item(String site, String service, String real, Aspect aspect) {
-    /** Every site, or every service. */
+    /** The wildcard that matches every site, or every service. */
     public static final String ANY = "*";
 
-    /** The same item of another site. */
-    public Item at(String other) {
-      return new Item(other, service, real, aspect);
+    /** Returns a copy of this item for another site. */
+    public Item withSite(String newSite) {
+      return new Item(newSite, service, real, aspect);
     }
 
-    /** The same item of another service. */
-    public Item in(String other) {
-      return new Item(site, other, real, aspect);
+    /** Returns a copy of this item for another service. */
+    public Item withService(String newService) {
+      return new Item(site, newService, real, aspect);
     }
 
-    /** Whether the directors of a site apply it. */
-    public boolean appliesAt(String other) {
-      return site.equals(ANY) || site.equals(other);
+    /** Returns whether the directors of the given site apply this item. */
+    public boolean appliesAt(String siteName) {
+      return site.equals(ANY) || site.equals(siteName);
     }
 
-    /** Whether it is one for every service. */
-    public boolean isOfAnyService() {
+    /** Returns whether this item applies to every service. */
+    public boolean isForAllServices() {
       return service.equals(ANY);
     }
 
-    /** Whether it is the drain or maintenance of a server. */
+    /** Returns whether this item is the drain or maintenance state of a server. */
     public boolean isServerDrain() {
       return aspect == Aspect.ADMIN && !real.isEmpty();
     }
 
-    /** Its server's address, without the port; empty: it is about a service. */
+    /**
+     * Returns the server's address without the port, or an empty string if the item is about a
+     * service.
+     */
     public String host() {
       return real.substring(0, Math.max(0, real.lastIndexOf(':')));
     }
 
-    /** Its server or service, for messages. */
+    /** Returns the item's server or service, formatted for messages. */
     public String subject() {
-      return real.isEmpty() ? service : isOfAnyService() ? real : real + " of " + service;
+      return real.isEmpty() ? service : isForAllServices() ? real : real + " of " + service;
     }
   }
 
   /**
-   * The tombstone that sets this change aside. Every director makes the same one. Its version is
-   * the very next, so whatever replaces this change replaces the tombstone, too.
+   * Returns the tombstone that cancels this change because it would break a {@code --keep} promise.
+   * Every director computes the same tombstone. Its version is the immediate successor of this
+   * change's version, so whatever replaces this change also replaces the tombstone.
    */
-  public SharedChange setAside() {
+  public SharedChange toSetAsideTombstone() {
     long origin = version.origin() + 1;
-    Map<Long, Long> seen = ChangeVersion.after(List.of(version), origin, 0).seen();
-    var next = new ChangeVersion(version.millis() + (origin == 0 ? 1 : 0), origin, seen);
+    Map<Long, Long> seen = SharedChangeVersion.after(List.of(version), origin, 0).seen();
+    var next = new SharedChangeVersion(version.millis() + (origin == 0 ? 1 : 0), origin, seen);
     return new SharedChange(item, null, next, author, new Terms(terms.covers, 0, true));
   }
 
   /**
-   * The value of a block that does not expire. Any other is its end, in milliseconds since 1970.
+   * The value of a client block that does not expire. The value of any other block is its end time,
+   * in milliseconds since the epoch.
    */
   public static final String FOREVER = "forever";
 
   /**
-   * When its override has ended or will, in milliseconds since 1970; the maximum: not by itself.
+   * Returns when the override has ended or will end, in milliseconds since the epoch. Returns
+   * {@code Long.MAX_VALUE} if the override does not expire.
    */
   public long endMillis() {
     if (value == null) {
@@ -117,12 +138,14 @@ public record SharedChange(
           ? Long.parseLong(value)
           : Long.MAX_VALUE;
     } catch (NumberFormatException _) {
-      return Long.MAX_VALUE; // of a later version
+      return Long.MAX_VALUE; // a value format of a later release
     }
   }
 
-  /** Whether this one wins over another. */
-  public boolean beats(SharedChange other) {
+  /**
+   * Returns whether this change has a greater version than the other change, and so wins over it.
+   */
+  public boolean supersedes(SharedChange other) {
     return version.compareTo(other.version) > 0;
   }
 }

@@ -1,14 +1,16 @@
 package dev.sluice.sync;
 
 /**
- * How a director sees its own site, for the status of all directors.
+ * A director's view of its own site. It is sent to the peers, so that every director can show the
+ * status of all sites.
  *
- * @param hasClients the clients of some service come to this director, so its view matters most
- * @param standby its {@code site} block says {@code backup}
- * @param borrows servers of other sites get its clients, too
- * @param healthy it wants clients at one of its addresses at least
- * @param serversUp the addresses among {@code servers} that take clients in all their services
- * @param servers the addresses of the site's own servers
+ * @param hasClients whether the clients of some service come to this director, in which case its
+ *     view takes precedence
+ * @param standby whether the {@code site} block declares a backup site
+ * @param borrows whether servers of other sites also get this site's clients
+ * @param healthy whether the site wants clients on at least one of its VIPs
+ * @param serversUp how many of the {@code servers} take clients in all of their services
+ * @param servers the number of distinct addresses among the site's own servers
  */
 public record SiteState(
     boolean hasClients,

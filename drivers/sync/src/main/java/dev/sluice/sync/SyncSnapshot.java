@@ -10,94 +10,120 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of synchronisation.
+ * An immutable view of the state of connection sync with all peers. {@code SyncDriver} creates it.
+ * The director bases its decisions about handovers on it, and the status reports show it.
  *
- * @param port where peers reach us
- * @param fault what keeps them from reaching us, or will after the next start; null: nothing
- * @param records of the peers whose records do not arrive
+ * @param port the TCP port on which peers connect to this director
+ * @param fault what keeps peers from connecting, now or after the next start; null if nothing does
+ * @param syncRecordStates the state of each peer whose sync records (UDP reports of new
+ *     connections) do not arrive properly
  */
 public record SyncSnapshot(
-    int port, @Nullable Diagnosis fault, List<Peer> peers, Map<InetAddress, RecordState> records) {
-  /** A receiver that is further behind is not in sync. An idle one confirms only once a second. */
+    int port,
+    @Nullable Diagnosis fault,
+    List<Peer> peers,
+    Map<InetAddress, SyncRecordState> syncRecordStates) {
+  /**
+   * The lag above which a receiver is not in sync. It allows for an idle receiver, which
+   * acknowledges only once a second.
+   */
   public static final Duration LAG_LIMIT = Duration.ofSeconds(3);
 
   public SyncSnapshot {
     peers = List.copyOf(peers);
-    records = Map.copyOf(records);
+    syncRecordStates = Map.copyOf(syncRecordStates);
   }
 
-  /** With all records arriving. */
+  /** Creates a snapshot in which the sync records of all peers arrive. */
   public SyncSnapshot(int port, @Nullable Diagnosis fault, List<Peer> peers) {
     this(port, fault, peers, Map.of());
   }
 
-  /** The state of one direction. */
+  /**
+   * The stage of one direction of connection sync. The constants' names are mapped by name to the
+   * API's {@code WayState}, and must not change.
+   */
   public enum Stage {
-    /** There is no connection; {@link Way#reason} says why. */
+    /** Disconnected. {@link Direction#reason} gives the cause. */
     APART,
-    /** All connections are on their way, or all that changed during a break. */
+    /**
+     * Catching up: the sender is transferring all connections, or all that changed during an
+     * interruption.
+     */
     SNAPSHOT,
-    /** Only changes are on their way. */
+    /** In sync: the receiver has caught up, and the sender transfers only new changes. */
     IN_STEP
   }
 
   /**
-   * Why a receiver cannot continue some of the connections that it got. This holds back no move:
-   * the fitness test compares the services of just the addresses that move, a clash can last as
-   * long as a connection, and evictions as long as the load.
+   * The reason why a receiver could not continue some of the connections that it has received.
+   *
+   * <p>A gap does not block a move of VIPs. Missing servers are covered by the preemption guard,
+   * which compares only the services of the VIPs that move. A port clash can last as long as a
+   * connection does, and evictions as long as the load does.
    */
   public enum Gap {
     NONE,
-    /** Their service or server is missing there. */
+    /** The service or server of some connections is not configured on the receiver. */
     SERVERS,
-    /** Other connections have their full NAT ports there. */
+    /** On the receiver, other connections already use the same full NAT local ports. */
     PORTS,
-    /** Its table overflows, and has evicted entries that the sender may still have. */
+    /**
+     * The receiver's connection table overflows, and has evicted entries that the sender may still
+     * have.
+     */
     EVICTED,
-    /** A reason of a later version. */
+    /** A reason that only a later release knows. */
     OTHER
   }
 
   /**
-   * One direction.
+   * The state of one direction (inbound or outbound) of connection sync with a peer.
    *
-   * @param reason why it is not in step; empty: it is
-   * @param connections sent since this daemon began, repetitions included
-   * @param behind how long ago the receiving side knew everything, as far as is known here: up to a
-   *     second while nothing changes; null: it does not yet
-   * @param lag the same, with the time that the last round took to enter
-   * @param lagging whether the lag is above the limit, or was when the last round ended
-   * @param withoutRoom live connections that have found no room at the receiver since its last full
-   *     copy began, repetitions included; an older version does not tell its sender
-   * @param gap an older version does not tell its sender this either
+   * @param reason why the direction is not in sync; empty if it is
+   * @param connections the number of connections transferred since this daemon started, including
+   *     repetitions
+   * @param behind how long ago the receiver last had all connections, as far as is known here; null
+   *     if it has not caught up yet. The value reaches a second while nothing changes.
+   * @param lag like {@code behind}, plus the time that it took to insert the last round of changes
+   * @param lagging whether the lag is above {@link SyncSnapshot#LAG_LIMIT}, or was above it when
+   *     the last round ended
+   * @param overflowCount the number of live connections that did not fit into the receiver's table
+   *     since its last full snapshot began, including repetitions. Older releases do not report it
+   *     to the sender.
+   * @param gap why the receiver lacks other connections. Older releases do not report it to the
+   *     sender.
    */
-  public record Way(
+  public record Direction(
       Stage stage,
       String reason,
       long connections,
       @Nullable Duration behind,
       @Nullable Duration lag,
       boolean lagging,
-      long withoutRoom,
+      long overflowCount,
       Gap gap) {
-    /** One whose receiver keeps up. */
-    public Way(Stage stage, String reason, long connections, @Nullable Duration behind) {
+    /** Creates the state of a direction whose receiver keeps up. */
+    public Direction(Stage stage, String reason, long connections, @Nullable Duration behind) {
       this(stage, reason, connections, behind, behind, false, 0, Gap.NONE);
     }
 
-    /** Whether a failover to the receiver would keep the connections. */
+    /** Returns whether a failover to the receiver would preserve the connections. */
     public boolean isInSync() {
-      return keepsUp() && gap == Gap.NONE;
+      return isKeepingUp() && gap == Gap.NONE;
     }
 
-    /** Whether the receiver gets all connections in time, and has room for them. */
-    public boolean keepsUp() {
-      return stage == Stage.IN_STEP && shortfall() == null;
+    /** Returns whether the receiver gets all connections in time, and has the capacity for them. */
+    public boolean isKeepingUp() {
+      return stage == Stage.IN_STEP && describeShortfall() == null;
     }
 
-    /** The {@link #shortfall} or else the gap, to follow the receiver's name; null: neither. */
-    public @Nullable String defect() {
-      String shortfall = shortfall();
+    /**
+     * Describes the {@link #describeShortfall}, or else the gap, as a phrase that follows the
+     * receiver's name in a message. Returns null if there is neither.
+     */
+    public @Nullable String describeDefect() {
+      String shortfall = describeShortfall();
       return shortfall != null
           ? shortfall
           : switch (gap) {
@@ -110,10 +136,11 @@ public record SyncSnapshot(
     }
 
     /**
-     * Why a receiver that is connected lacks connections, to follow its name; null: it keeps up.
+     * Describes why a connected receiver does not keep up (overflow or lag), as a phrase that
+     * follows its name in a message. Returns null if it keeps up.
      */
-    public @Nullable String shortfall() {
-      if (withoutRoom > 0) {
+    public @Nullable String describeShortfall() {
+      if (overflowCount > 0) {
         return "has had no room for some connections";
       }
       return lagging ? "lags behind in connection sync" : null;
@@ -121,76 +148,103 @@ public record SyncSnapshot(
   }
 
   /**
-   * Another director.
+   * The sync state of one peer.
    *
-   * @param tried whether a first attempt to reach it has ended, well or not
-   * @param taking the direction from it to us
-   * @param giving the direction from us to it
-   * @param unknown connections it sent whose service is not here
-   * @param homeless connections it sent for which our table had no room
-   * @param clashed full-NAT connections it sent whose local address and port one of ours has
-   * @param summary what it says of itself; null: nothing, or it is not connected
-   * @param absence null: it is connected, or was not tried yet
+   * @param connectAttempted whether the first attempt to connect to the peer has ended,
+   *     successfully or not
+   * @param inbound the direction from the peer to this director
+   * @param outbound the direction from this director to the peer
+   * @param unknownServiceCount the number of received connections whose service does not exist here
+   * @param tableFullCount the number of received connections that did not fit into the local table
+   * @param portClashCount the number of received full NAT connections whose local address and port
+   *     were already in use here
+   * @param summary the state that the peer has published; null if it has published none, or is not
+   *     connected
+   * @param absence details about an unreachable peer; null if the peer is connected, or the first
+   *     attempt has not ended
    */
   public record Peer(
       InetAddress address,
-      boolean tried,
-      Way taking,
-      Way giving,
-      long unknown,
-      long homeless,
-      long clashed,
+      boolean connectAttempted,
+      Direction inbound,
+      Direction outbound,
+      long unknownServiceCount,
+      long tableFullCount,
+      long portClashCount,
       @Nullable DirectorSummary summary,
       @Nullable Absence absence) {
-    /** One whose connections did not clash with ours. */
+    /** Creates the state of a peer without port clashes. */
     public Peer(
         InetAddress address,
-        boolean tried,
-        Way taking,
-        Way giving,
-        long unknown,
-        long homeless,
+        boolean connectAttempted,
+        Direction inbound,
+        Direction outbound,
+        long unknownServiceCount,
+        long tableFullCount,
         @Nullable DirectorSummary summary,
         @Nullable Absence absence) {
-      this(address, tried, taking, giving, unknown, homeless, 0, summary, absence);
+      this(
+          address,
+          connectAttempted,
+          inbound,
+          outbound,
+          unknownServiceCount,
+          tableFullCount,
+          0,
+          summary,
+          absence);
     }
 
-    /** One that is not away. */
+    /** Creates the state of a peer that is not absent. */
     public Peer(
         InetAddress address,
-        boolean tried,
-        Way taking,
-        Way giving,
-        long unknown,
-        long homeless,
+        boolean connectAttempted,
+        Direction inbound,
+        Direction outbound,
+        long unknownServiceCount,
+        long tableFullCount,
         @Nullable DirectorSummary summary) {
-      this(address, tried, taking, giving, unknown, homeless, summary, null);
+      this(
+          address,
+          connectAttempted,
+          inbound,
+          outbound,
+          unknownServiceCount,
+          tableFullCount,
+          summary,
+          null);
     }
 
-    /** Whether its machine does not answer at all, unlike one whose daemon is only stopped. */
-    public boolean isSilent() {
+    /**
+     * Returns whether the peer's host does not respond at all. Returns false if only its daemon is
+     * stopped.
+     */
+    public boolean isUnresponsive() {
       return absence != null
           && !absence.refused()
-          && !absence.itself()
-          && !taking.reason().startsWith(Absence.PORT_CLOSED);
+          && !absence.self()
+          && !inbound.reason().startsWith(Absence.PORT_CLOSED_PREFIX);
     }
 
-    /** The name by which it calls itself, or did last; null: it never did. */
+    /** Returns the host name that the peer reported last, or null if it never reported one. */
     public @Nullable String name() {
       return summary != null ? summary.name() : absence == null ? null : absence.name();
     }
 
-    /** The site that it is in, or was in last; null: none is known. */
+    /** Returns the site that the peer reported last, or null if none is known. */
     public @Nullable String site() {
       return summary != null ? summary.site() : absence == null ? null : absence.site();
     }
 
-    /** Whether the address has turned out to be one of this director. */
-    public boolean isItself() {
-      return absence != null && absence.itself();
+    /** Returns whether the peer's address has turned out to belong to this director. */
+    public boolean isSelf() {
+      return absence != null && absence.self();
     }
 
-    /** For messages: {@code lb2 (192.0.2.2)}, or the address alone. */
+    /**
+     * Formats the peer for messages, as {@code lb2 (192.0.2.2)}, or as the address alone if the
+     * name is unknown.
+     */
     public String label() {
       return name() == null
           ? Addresses.text(address)
@@ -199,21 +253,21 @@ public record SyncSnapshot(
   }
 
   /**
-   * A director that cannot be reached.
+   * What is known about a peer that cannot be reached.
    *
-   * @param name by which it called itself last; null: it never did
-   * @param site that it was in last; null: none is known
-   * @param since as far as this daemon knows
-   * @param refused the cause is a key or a version, so it may well be alive
-   * @param itself the address is one of this director
+   * @param name the host name that the peer reported last; null if it never reported one
+   * @param site the site that the peer reported last; null if none is known
+   * @param since when this daemon first noticed the absence
+   * @param refused whether a key or version mismatch is the cause, in which case the peer may well
+   *     be alive
+   * @param self whether the address belongs to this director
    */
   public record Absence(
-      @Nullable String name,
-      @Nullable String site,
-      Instant since,
-      boolean refused,
-      boolean itself) {
-    /** How the reason begins if the machine answers, but no daemon listens. */
-    public static final String PORT_CLOSED = "nothing listens at its TCP port ";
+      @Nullable String name, @Nullable String site, Instant since, boolean refused, boolean self) {
+    /**
+     * The start of the failure reason if the peer's host responds, but no daemon listens on the
+     * port.
+     */
+    public static final String PORT_CLOSED_PREFIX = "nothing listens at its TCP port ";
   }
 }

@@ -3,8 +3,11 @@ package dev.sluice.vrrp;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The counters of an instance. A constant names the statistic of keepalived it feeds (section and
- * label of its statistics text, name in its JSON) where keepalived has one.
+ * The statistics counters of a VRRP instance. The counters for invalid packets also serve as the
+ * reasons for which an advert is dropped.
+ *
+ * <p>Where keepalived has the same statistic, the constant carries keepalived's names for it: the
+ * section and the label in the statistics text, and the field in the JSON dump.
  */
 public enum VrrpCounter {
   ADVERT_RECEIVED("Advertisements", "Received", "advert_rcvd", "adverts that passed every check"),
@@ -86,40 +89,47 @@ public enum VrrpCounter {
 
   private final @Nullable String section;
   private final String label;
-  private final @Nullable String json;
-  private final String meaning;
+  private final @Nullable String jsonField;
+  private final String description;
 
-  VrrpCounter(String label, String meaning) {
+  VrrpCounter(String label, String description) {
     this.section = null;
     this.label = label;
-    this.json = null;
-    this.meaning = meaning;
+    this.jsonField = null;
+    this.description = description;
   }
 
-  VrrpCounter(String section, String label, String json, String meaning) {
+  VrrpCounter(String section, String label, String jsonField, String description) {
     this.section = section;
     this.label = label;
-    this.json = json;
-    this.meaning = meaning;
+    this.jsonField = jsonField;
+    this.description = description;
   }
 
-  /** Heading in keepalived's statistics text; empty: directly under the instance; null: ours. */
+  /**
+   * Returns the heading under which keepalived's statistics text lists this counter. The heading is
+   * empty for a counter listed directly under the instance, and null for a counter that only sluice
+   * has.
+   */
   public @Nullable String section() {
     return section;
   }
 
-  /** A few words for tables. */
+  /** Returns a short label for tables. */
   public String label() {
     return label;
   }
 
-  /** Field of keepalived's JSON {@code stats}; null where keepalived has none. */
-  public @Nullable String json() {
-    return json;
+  /**
+   * Returns the name of the field in keepalived's JSON {@code stats} object, or null if keepalived
+   * has no such counter.
+   */
+  public @Nullable String jsonField() {
+    return jsonField;
   }
 
-  /** One line for help texts and metrics. */
-  public String meaning() {
-    return meaning;
+  /** Returns a one-line description for help texts and metrics. */
+  public String description() {
+    return description;
   }
 }

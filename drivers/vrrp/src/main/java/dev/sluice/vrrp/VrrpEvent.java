@@ -3,15 +3,21 @@ package dev.sluice.vrrp;
 import java.net.InetAddress;
 import java.util.Map;
 
-/** An event that the VRRP thread reports. */
+/**
+ * An event that the VRRP thread reports to its {@link VrrpListener}, such as a state change or a
+ * dropped packet. The daemon logs the events and runs notify scripts for them.
+ *
+ * <p>The name of each record becomes the type of the event in the API, and therefore must not
+ * change.
+ */
 public sealed interface VrrpEvent {
 
   /**
-   * An instance changed its state.
+   * An instance changed its VRRP state.
    *
-   * @param cause a sentence part: "interface eth0 is down"
-   * @param priority the effective one
-   * @param interfaceGone whether it is in FAULT because its interface does not exist
+   * @param cause the reason as a phrase, such as "interface eth0 is down"
+   * @param priority the effective priority
+   * @param interfaceGone whether the instance is in FAULT because its interface does not exist
    */
   record StateChanged(
       String instance,
@@ -21,47 +27,53 @@ public sealed interface VrrpEvent {
       int priority,
       boolean interfaceGone)
       implements VrrpEvent {
-    /** How the cause begins where an instance becomes MASTER without replacing anybody. */
-    public static final String NO_MASTER_HEARD = "no master heard";
+    /**
+     * The beginning of the cause when an instance becomes MASTER without replacing another master.
+     */
+    public static final String CAUSE_NO_MASTER = "no master heard";
 
-    /** With its interface there. */
+    /** Creates the event for an instance whose interface exists. */
     public StateChanged(String instance, VrrpState from, VrrpState to, String cause, int priority) {
       this(instance, from, to, cause, priority, false);
     }
   }
 
   /**
-   * An instance goes on as MASTER where a killed predecessor left off: the other routers have not
-   * noticed, so only what died with the predecessor has to hear of it.
+   * An instance continues as MASTER after the previous daemon process was killed. The other routers
+   * have not noticed the restart, so only local components whose state was lost with that process
+   * need to react.
    */
   record Resumed(String instance, String cause, int priority) implements VrrpEvent {}
 
-  /** As {@link Resumed}, of a sync group; comes after its members' events. */
+  /**
+   * A sync group continues as MASTER, like an instance in {@link Resumed}. This event follows the
+   * events of the group's members.
+   */
   record GroupResumed(String group) implements VrrpEvent {}
 
-  /** A sync group changed its state; comes after its members' events. */
+  /** A sync group changed its state. This event follows the events of the group's members. */
   record GroupStateChanged(String group, VrrpState from, VrrpState to) implements VrrpEvent {}
 
   /**
-   * The instance ended.
+   * An instance has stopped, and its addresses have been removed.
    *
-   * @param from the state it ended in; addresses are gone when this comes
-   * @param removed the configuration has lost it (reported as FAULT or DELETED); else the daemon
-   *     stops
+   * @param from the last state of the instance
+   * @param removed true if a reload removed the instance from the configuration, which is reported
+   *     as FAULT or DELETED; false if the daemon is stopping
    */
   record InstanceStopped(String instance, VrrpState from, int priority, boolean removed)
       implements VrrpEvent {
-    /** With the daemon. */
+    /** Creates the event for an instance that stops because the daemon stops. */
     public InstanceStopped(String instance, VrrpState from, int priority) {
       this(instance, from, priority, false);
     }
   }
 
   /**
-   * Instances with new names; state, addresses and counters stay. All at once, as two may have
-   * exchanged their names.
+   * A reload renamed instances, which keep their states, addresses and counters. One event covers
+   * all renames, because two instances may have swapped their names.
    *
-   * @param names the new ones by the old ones
+   * @param names maps each old name to the new name
    */
   record InstancesRenamed(Map<String, String> names) implements VrrpEvent {
     public InstancesRenamed {
@@ -69,7 +81,11 @@ public sealed interface VrrpEvent {
     }
   }
 
-  /** Sync groups with new names; they keep their states. */
+  /**
+   * A reload renamed sync groups, which keep their states.
+   *
+   * @param names maps each old name to the new name
+   */
   record GroupsRenamed(Map<String, String> names) implements VrrpEvent {
     public GroupsRenamed {
       names = Map.copyOf(names);
@@ -77,58 +93,69 @@ public sealed interface VrrpEvent {
   }
 
   /**
-   * A sync group ended with its last member.
+   * A sync group has stopped together with its last member.
    *
-   * @param from its last state
+   * @param from the last state of the group
    */
   record GroupStopped(String group, VrrpState from) implements VrrpEvent {}
 
   /**
-   * The effective priority moved.
+   * The effective priority of an instance changed.
    *
-   * @param state the state it moved in
-   * @param terms the sum in words: "base 100 −20 chk"
+   * @param state the state of the instance at the time of the change
+   * @param terms how the new priority adds up, such as "base 100 −20 chk"
    */
   record PriorityChanged(String instance, VrrpState state, int from, int to, String terms)
       implements VrrpEvent {}
 
   /**
-   * A packet was dropped, or accepted with a remark. Reported once per instance, reason and state
-   * period; the counters count all.
+   * A packet was dropped, or was accepted despite an irregularity. An instance reports each reason
+   * only once until its state changes, while the counters count every packet.
    *
-   * @param instance empty where none could be found
-   * @param dropped false: accepted all the same
-   * @param text what is wrong with it
+   * @param instance the instance's name, or empty if the packet matched no instance
+   * @param dropped false if the packet was accepted anyway
+   * @param text what is wrong with the packet
    */
   record PacketRejected(
       String instance, VrrpCounter reason, boolean dropped, InetAddress sender, String text)
       implements VrrpEvent {}
 
-  /** A router was heard, or has another priority than before; reported in BACKUP. */
+  /**
+   * A BACKUP received an advert from a new master, or an advert in which its master has a new
+   * priority.
+   */
   record MasterSeen(String instance, InetAddress master, int priority) implements VrrpEvent {}
 
   /**
-   * We are MASTER and heard a router that loses against us (notify_master_rx_lower_pri).
+   * A MASTER received an advert from a router that loses the election against it. This event
+   * triggers {@code notify_master_rx_lower_pri}.
    *
-   * @param takeover we are MASTER for a moment only: it was, and yields now
+   * @param takeover whether this router became MASTER only a moment ago, so that the sender is the
+   *     previous master and is about to yield
    */
   record LowerPrioritySeen(
-      String instance, InetAddress sender, int priority, int ours, boolean takeover)
+      String instance, InetAddress sender, int priority, int localPriority, boolean takeover)
       implements VrrpEvent {}
 
   /**
-   * Another master met us and loses (split brain, or a preemption): our advert went out at once,
-   * and the addresses are announced now and again after 1 s and 10 s.
+   * This MASTER met another master and won the election, after a split brain or a preemption. It
+   * has sent an advert at once. It sends gratuitous ARP immediately, and again after 1 s and 10 s.
    *
-   * @param takeover we are MASTER for a moment only: it was, and yields now
+   * @param takeover whether this router became MASTER only a moment ago, so that the loser is the
+   *     previous master and is about to yield
    */
-  record ConflictWon(String instance, InetAddress loser, int priority, int ours, boolean takeover)
+  record ConflictWon(
+      String instance, InetAddress loser, int priority, int localPriority, boolean takeover)
       implements VrrpEvent {}
 
   /** A virtual address was added to an interface. */
   record AddressAdded(String instance, InetAddress address, String device) implements VrrpEvent {}
 
-  /** A virtual address was removed; {@code cause}: by whom or why. */
+  /**
+   * A virtual address was removed from an interface.
+   *
+   * @param cause who removed the address, or why
+   */
   record AddressRemoved(String instance, InetAddress address, String device, String cause)
       implements VrrpEvent {}
 
@@ -139,10 +166,10 @@ public sealed interface VrrpEvent {
   /**
    * A route or rule was added or removed.
    *
-   * @param instance empty: the whole daemon's
-   * @param object in iproute2's words: "route 10.1.0.0/16 via 10.0.0.1"
-   * @param present false: removed
-   * @param cause by whom or why
+   * @param instance the instance's name, or empty if the object belongs to the daemon as a whole
+   * @param object the object in iproute2 notation, such as "route 10.1.0.0/16 via 10.0.0.1"
+   * @param present true if the object was added, false if it was removed
+   * @param cause who made the change, or why
    */
   record ObjectChanged(String instance, String object, boolean present, String cause)
       implements VrrpEvent {}
@@ -151,23 +178,23 @@ public sealed interface VrrpEvent {
   record ObjectFailed(String instance, String object, String text) implements VrrpEvent {}
 
   /**
-   * Someone took an address, route or rule of ours away, and we put it back.
+   * Another program removed an address, route or rule that sluice manages, and sluice restored it.
    *
-   * @param object in iproute2's words: "address 10.0.0.1/24 on eth0"
-   * @param times how often so far
+   * @param object the object in iproute2 notation, such as "address 10.0.0.1/24 on eth0"
+   * @param count how often the object has been restored so far
    */
-  record Restored(String instance, String object, long times) implements VrrpEvent {}
+  record Restored(String instance, String object, long count) implements VrrpEvent {}
 
-  /** A script's standing changed. */
+  /** A tracked script has gone up or down. */
   record ScriptChanged(String script, boolean up, String evidence) implements VrrpEvent {}
 
   /** A tracked program has its first result, or has gone up or down. */
   record ProgramChanged(String program, boolean up, String evidence) implements VrrpEvent {}
 
   /**
-   * Something an operator should know.
+   * A warning for the operator.
    *
-   * @param instance empty: the whole daemon
+   * @param instance the instance's name, or empty if the warning concerns the daemon as a whole
    */
   record Warning(String instance, String text) implements VrrpEvent {}
 }

@@ -1,32 +1,41 @@
 package dev.sluice.vrrp;
 
-/** Hears what happens, on the VRRP thread: must not wait for anything, nor throw. */
+/**
+ * Receives the events and the status of the VRRP instances. The daemon and the simulator implement
+ * this interface.
+ *
+ * <p>In the daemon, the methods are called on the VRRP thread, which also sends the adverts. They
+ * must therefore neither block nor throw.
+ */
 @FunctionalInterface
 public interface VrrpListener {
-  /** Something happened. */
+  /** Handles one event. */
   void on(VrrpEvent event);
 
   /**
-   * The whole state, once at the end of a turn in which any of it changed: after the turn's events,
-   * and when the kernel has the addresses.
+   * Handles the complete status of all instances. Called once at the end of each event loop
+   * iteration in which the status changed, after that iteration's events and after the kernel has
+   * the addresses.
    */
-  default void changed(VrrpStatus status) {}
+  default void onStatusChanged(VrrpStatus status) {}
 
   /**
-   * Addresses are about to change hands between two living routers, and this one gets the other's
-   * clients: it preempts, or it wins against another master. Comes before the advert and the
-   * gratuitous ARP that draw the clients here.
+   * Signals that addresses are about to move between two live routers, and that this router gets
+   * the other's clients, because it preempts or wins against another master. Called before the
+   * advert and the gratuitous ARP that attract the clients, so that the data plane can stop
+   * resetting connections that it does not know yet.
    *
-   * @param contests how often that has happened since the start
+   * @param dualMasterCount how often this has happened since startup
    */
-  default void contested(long contests) {}
+  default void onDualMaster(long dualMasterCount) {}
 
   /**
-   * A MASTER with a virtual MAC is alive. If this thread stands still, the kernel goes on answering
-   * ARP from that MAC, which would draw the clients of the next master here.
+   * Acts as the heartbeat of a MASTER that uses a virtual MAC. If the VRRP thread stalls, the
+   * kernel keeps answering ARP requests from that MAC, which would attract the next master's
+   * clients to this host. A missed heartbeat reveals such a stall.
    *
-   * @param nanos when the next call is overdue, on the scale of {@link System#nanoTime}; 0: the
-   *     instance has stopped advertising
+   * @param nanos the {@link System#nanoTime} at which the next call is overdue, or 0 if the
+   *     instance has stopped sending adverts
    */
   default void virtualMacOverdueAt(long nanos) {}
 }

@@ -12,12 +12,16 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of all instances at one moment; immutable.
+ * An immutable, detailed report of all VRRP instances at one moment, with counters, history and
+ * trackers.
  *
- * @param realTime whether the thread has the real-time class
- * @param unmatched packets that no instance could be found for
- * @param lateness of the thread's timers
- * @param missing routes, rules and static addresses that should be in the kernel and are not
+ * <p>The driver builds a snapshot on request, for status output, metrics and SNMP. Decisions are
+ * based on the much smaller {@link VrrpStatus} instead.
+ *
+ * @param realTime whether the VRRP thread runs in a real-time scheduling class
+ * @param unmatched the counts of received packets that matched no instance
+ * @param lateness how late the timers of the VRRP thread have fired
+ * @param missing the routes, rules and static addresses that should be in the kernel but are not
  */
 public record VrrpSnapshot(
     List<Instance> instances,
@@ -26,7 +30,7 @@ public record VrrpSnapshot(
     boolean realTime,
     Map<VrrpCounter, Long> unmatched,
     Lateness lateness,
-    List<Missing> missing) {
+    List<MissingObject> missing) {
 
   public VrrpSnapshot {
     instances = List.copyOf(instances);
@@ -36,7 +40,7 @@ public record VrrpSnapshot(
     missing = List.copyOf(missing);
   }
 
-  /** A snapshot of a thread whose timers were never late. */
+  /** Creates a snapshot without timer statistics or missing objects. */
   public VrrpSnapshot(
       List<Instance> instances,
       List<Group> groups,
@@ -46,34 +50,39 @@ public record VrrpSnapshot(
     this(instances, groups, scripts, realTime, unmatched, new Lateness(0, 0, 0, 0), List.of());
   }
 
-  /** Before anything runs. */
+  /** Returns the snapshot that applies while VRRP is not running. */
   public static VrrpSnapshot empty() {
     return new VrrpSnapshot(List.of(), List.of(), List.of(), false, Map.of());
   }
 
   /**
-   * How late timers ran since the start; percentiles to a factor of two.
+   * How late the timers have fired since startup. The percentiles are accurate to a factor of two.
    *
-   * @param count timers that ran
+   * @param count the number of timers that have fired
    */
-  public record Lateness(long count, long medianNanos, long p99Nanos, long worstNanos) {}
+  public record Lateness(long count, long medianNanos, long p99Nanos, long maxNanos) {}
 
   /**
-   * An instance.
+   * The details of one VRRP instance.
    *
-   * @param interfaceName empty: none configured (unicast)
-   * @param terms the effective priority's sum in words: "base 100 −20 chk"
-   * @param addresses as advertised; {@code excluded}: only held
-   * @param master who is master: ourselves, the router heard last, or null
-   * @param masterInterval the interval the master announces
-   * @param since of the last change of state
-   * @param timer until the next deadline: the advert (MASTER) or Master_Down (BACKUP); null: none
-   * @param counters every counter, also those at 0
-   * @param faults in words; empty unless FAULT, or INIT while scripts have not run
-   * @param trackers everything it tracks, its group's trackers included
-   * @param election the other facts that decide about MASTER
-   * @param lease of its addresses
-   * @param adverts sent and heard
+   * @param interfaceName the instance's interface, or empty if a unicast instance has none
+   *     configured
+   * @param terms how the effective priority adds up, such as "base 100 −20 chk"
+   * @param addresses the virtual addresses that the adverts list
+   * @param excluded the virtual addresses that a MASTER also owns, but does not list in its adverts
+   * @param master the current master: this router, the sender of the last advert, or null if
+   *     unknown
+   * @param masterInterval the advert interval of the master
+   * @param since the time of the last state change
+   * @param timer the time until the next advert as MASTER, or until the Master_Down_Timer expires
+   *     as BACKUP; null if no timer runs
+   * @param counters all counters, including those that are 0
+   * @param faults the descriptions of the faults; empty except in FAULT, or in INIT while scripts
+   *     have not run yet
+   * @param trackers all trackers of the instance, including those of its sync group
+   * @param election the facts besides the priorities that decide who is MASTER
+   * @param lease the lease of the virtual addresses
+   * @param adverts how adverts are sent and received
    */
   public record Instance(
       String name,
@@ -112,78 +121,84 @@ public record VrrpSnapshot(
   }
 
   /**
-   * An instance's adverts.
+   * How an instance sends and receives its adverts.
    *
-   * @param unicast sent to listed peers, else to the multicast group
-   * @param refused why the kernel refused the last one for some destination, an errno; 0: it took
-   *     all
-   * @param heard how many reached the instance, the dropped ones included
+   * @param unicast true if adverts go to the listed peers, false if they go to the multicast group
+   * @param sendErrno the errno with which the kernel rejected the last advert for some destination,
+   *     or 0 if the advert was sent to all destinations
+   * @param received the number of adverts that reached the instance, including dropped ones
    */
-  public record Adverts(boolean unicast, int refused, long heard, Copies copies) {
-    /** Of a router without connection sync. */
-    public Adverts(boolean unicast, int refused, long heard) {
-      this(unicast, refused, heard, Copies.NONE);
+  public record Adverts(boolean unicast, int sendErrno, long received, Copies copies) {
+    /** Creates the value for a router without connection sync, which sends no copies of adverts. */
+    public Adverts(boolean unicast, int sendErrno, long received) {
+      this(unicast, sendErrno, received, Copies.NONE);
     }
   }
 
   /**
-   * The copies of an instance's adverts, which travel over UDP.
+   * The state of the copies of an instance's adverts. Directors send these copies over UDP, as a
+   * second path besides the VRRP protocol.
    *
-   * @param obstacle why it has none in spite of connection sync; null: nothing prevents them
-   * @param port of connection sync; 0: there is none
-   * @param answering the peers that exchange copies with it
-   * @param silent the peers that get its copies, but do not answer
-   * @param onlyFrom the routers whose adverts arrive only as copies at present
+   * @param unavailableReason why the instance has no copies although connection sync is on, or null
+   *     if nothing prevents them
+   * @param port the UDP port of connection sync, or 0 without connection sync
+   * @param answering the peers that exchange copies with the instance
+   * @param silent the peers to which copies are sent, but which do not respond
+   * @param onlyCopiesFrom the routers whose adverts currently arrive only as copies
    */
   public record Copies(
-      @Nullable Obstacle obstacle,
+      @Nullable UnavailableReason unavailableReason,
       int port,
       List<InetAddress> answering,
       List<InetAddress> silent,
-      List<InetAddress> onlyFrom) {
-    /** Without connection sync. */
+      List<InetAddress> onlyCopiesFrom) {
+    /** The value without connection sync. */
     public static final Copies NONE = new Copies(null, 0, List.of(), List.of(), List.of());
 
-    /** Why an instance has no copies. */
-    public enum Obstacle {
+    /** The reasons why an instance cannot exchange copies of its adverts. */
+    public enum UnavailableReason {
+      /** No key is available to sign the copies. */
       NO_KEY,
-      /** Its adverts use the device of a virtual MAC or an ipvlan. */
+      /** The instance sends its adverts through a macvlan (virtual MAC) or ipvlan device. */
       VIRTUAL_DEVICE,
-      /** It lacks its interface or its source address. */
+      /** The instance lacks its interface or its source address. */
       NO_SOCKET,
-      /** Connection sync reaches none of its VRRP peers on its interface. */
+      /** None of the peers of connection sync is also a VRRP peer on the instance's interface. */
       OTHER_NETWORK
     }
 
     public Copies {
       answering = List.copyOf(answering);
       silent = List.copyOf(silent);
-      onlyFrom = List.copyOf(onlyFrom);
+      onlyCopiesFrom = List.copyOf(onlyCopiesFrom);
     }
 
-    /** Whether there are peers for copies, and all of them answer. */
-    public boolean work() {
+    /** Returns whether the instance has peers for copies, and all of them respond. */
+    public boolean isWorking() {
       return !answering.isEmpty() && silent.isEmpty();
     }
   }
 
   /**
-   * {@code vip_lease}: how long the kernel keeps addresses that we no longer renew.
+   * The {@code vip_lease} of an instance: how long the kernel keeps virtual addresses that the
+   * daemon no longer renews.
    *
-   * @param seconds 0: for ever
-   * @param runs whether addresses have it now: there is somebody to yield to
+   * @param seconds the configured lease, or 0 if the addresses never expire
+   * @param active whether the addresses currently have the lease, which requires that another
+   *     router exists to take them over
    */
-  public record Lease(int seconds, boolean runs) {}
+  public record Lease(int seconds, boolean active) {}
 
   /**
-   * Something that an instance tracks: a term of its effective priority, or a fault.
+   * The state of one tracker, which either adjusts the instance's priority or puts the instance
+   * into FAULT.
    *
-   * @param weight 0: when it is bad, the instance is in FAULT
-   * @param processes how many run; 0 for other sources
-   * @param evidence what the last look at it said; may be empty
-   * @param term what it adds to the priority now
-   * @param fault whether it keeps the instance from being MASTER
-   * @param fused whether its time-out ends the wait for the master
+   * @param weight the configured weight; 0 means that a failure puts the instance into FAULT
+   * @param processes the number of running processes, or 0 for other kinds of tracker
+   * @param evidence the details of the last result; may be empty
+   * @param term the amount that the tracker currently adds to the priority
+   * @param fault whether the tracker currently keeps the instance from being MASTER
+   * @param fused whether this is a BFD session whose timeout ends the wait for the master's adverts
    */
   public record Tracker(
       Source source,
@@ -196,31 +211,35 @@ public record VrrpSnapshot(
       int term,
       boolean fault,
       boolean fused) {
-    /** Its source in a word: {@code script}. */
+    /** Returns the kind of the tracker in lowercase, such as {@code script}. */
     public String kind() {
       return source.name().toLowerCase(Locale.ROOT);
     }
   }
 
   /**
-   * The facts that decide about MASTER, besides the priorities.
+   * The facts besides the priorities that decide whether an instance becomes MASTER.
    *
-   * @param preemptIn until preempt_delay ends; null: none runs
-   * @param wantsMaster its timer expired, and the sync group is not ready
-   * @param steppedDown an owner that yields to another owner
-   * @param history its last changes of state, the newest first
-   * @param decisions the chain that led to the present state, oldest first; also those that changed
-   *     nothing: a bid that lost, a wait that nopreempt asks for
-   * @param standsBackSince when an operator told it to leave the mastership to others; null: nobody
-   *     did, or that is over
+   * @param preemptIn the time until {@code preempt_delay} ends, or null if that delay is not
+   *     running
+   * @param wantsMaster whether the instance's timer has expired while its sync group is not ready
+   *     yet
+   * @param yieldsToOwner whether this address owner (priority 255) has yielded to another router
+   *     that also claims to be the owner
+   * @param history the most recent state changes, newest first
+   * @param decisions the decisions that led to the current state, oldest first. They include
+   *     decisions that changed nothing, such as a rejected claim of another master or a wait
+   *     because of {@code nopreempt}.
+   * @param standbySince when an operator put the instance on standby, so that another router is
+   *     master; null if the instance is not on standby
    */
   public record Election(
       @Nullable Duration preemptIn,
       boolean wantsMaster,
-      boolean steppedDown,
+      boolean yieldsToOwner,
       List<Transition> history,
       List<Decision> decisions,
-      @Nullable Instant standsBackSince) {
+      @Nullable Instant standbySince) {
     private static final Election NONE =
         new Election(null, false, false, List.of(), List.of(), null);
 
@@ -229,21 +248,21 @@ public record VrrpSnapshot(
       decisions = List.copyOf(decisions);
     }
 
-    /** Nothing has happened yet. */
+    /** Returns the value for an instance that has no history yet. */
     public static Election none() {
       return NONE;
     }
   }
 
   /**
-   * A decision about who is MASTER.
+   * One decision about who is MASTER, with its reason.
    *
-   * @param state the one decided for
-   * @param text why, as a sentence part: "10.0.0.2 has the higher priority"
-   * @param priority our effective priority then
-   * @param terms its sum in words
-   * @param other the router that had a say; null: none
-   * @param otherPriority its priority; 0 also when it left
+   * @param state the state that resulted from the decision
+   * @param text the reason as a phrase, such as "10.0.0.2 has the higher priority"
+   * @param priority this router's effective priority at that time
+   * @param terms how that priority added up
+   * @param other the other router involved in the decision, or null if there was none
+   * @param otherPriority the other router's priority, or 0 if it had resigned or there was none
    */
   public record Decision(
       Instant at,
@@ -255,42 +274,42 @@ public record VrrpSnapshot(
       int otherPriority) {}
 
   /**
-   * A change of state.
+   * One state change of an instance.
    *
-   * @param cause a sentence part: "no master heard"
-   * @param priority the effective one, then
-   * @param terms its sum in words
+   * @param cause the reason as a phrase, such as "no master heard"
+   * @param priority the effective priority at that time
+   * @param terms how that priority added up
    */
   public record Transition(
       Instant at, VrrpState from, VrrpState to, String cause, int priority, String terms) {}
 
   /**
-   * A virtual address.
+   * The state of one virtual address.
    *
-   * @param present whether the device has it, as the kernel tells
-   * @param failure why a MASTER could not set it; empty: nothing is wrong
+   * @param present whether the kernel reports the address on the device
+   * @param failure why a MASTER could not add the address, or empty if nothing failed
    */
   public record Address(
       InetAddress address, int prefixLength, String device, boolean present, String failure) {}
 
   /**
-   * An object that the kernel lacks.
+   * An address, route or rule that should be in the kernel but is not.
    *
-   * @param instance the MASTER that should have it; empty: it is static
-   * @param object in iproute2's words
+   * @param instance the MASTER that should have the object, or empty for a static object
+   * @param object the object in iproute2 notation
    */
-  public record Missing(String instance, String object, String reason) {
-    /** For the status. */
-    public String sentence() {
-      String what =
+  public record MissingObject(String instance, String object, String reason) {
+    /** Returns the message for the status output. */
+    public String message() {
+      String summary =
           instance.isEmpty()
               ? "static " + object + " is missing"
               : instance + " is MASTER without " + object;
-      return what + ": " + reason;
+      return summary + ": " + reason;
     }
   }
 
-  /** A sync group. */
+  /** The state and the members of a sync group. */
   public record Group(String name, VrrpState state, List<String> members) {
     public Group {
       members = List.copyOf(members);
@@ -298,10 +317,10 @@ public record VrrpSnapshot(
   }
 
   /**
-   * A script as the instances see it.
+   * The state of a tracked script, after {@code rise} and {@code fall} are applied.
    *
-   * @param evidence what the last result said
-   * @param flaps how often it was UP and no longer is
+   * @param evidence the details of the last result
+   * @param flaps how often the script has left the status UP
    */
   public record Script(
       String name,

@@ -7,15 +7,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The whole state that others act on. Unlike {@link VrrpSnapshot} it has no counters, history or
- * texts, and is cheap enough to be sent at every change.
+ * The state of all VRRP instances, on which the director bases its decisions. The VRRP thread
+ * publishes it to {@link VrrpListener#onStatusChanged}. Unlike {@link VrrpSnapshot} it has no
+ * packet counters, history or texts, so it is cheap enough to publish at every change.
  *
- * @param instances in configured order; an unchanged one is the same object as in the last status
- * @param contests see {@link VrrpListener#contested}
- * @param revision the last one given to the driver; the status reflects every call before that
+ * @param instances the instances in configuration order; an unchanged instance is the same object
+ *     as in the previous status
+ * @param dualMasterCount how often this router has met another live master; see {@link
+ *     VrrpListener#onDualMaster}
+ * @param revision the last revision number that was passed to the driver. The status reflects all
+ *     calls to the driver that preceded that number.
  */
-public record VrrpStatus(List<Instance> instances, long contests, long revision) {
-  /** Before anything runs. */
+public record VrrpStatus(List<Instance> instances, long dualMasterCount, long revision) {
+  /** The status before any instance runs. */
   public static final VrrpStatus NONE = new VrrpStatus(List.of(), 0, 0);
 
   public VrrpStatus {
@@ -23,18 +27,24 @@ public record VrrpStatus(List<Instance> instances, long contests, long revision)
   }
 
   /**
-   * An instance.
+   * The status of one instance. Its two counts let a receiver that has skipped a status detect a
+   * short period as MASTER or in FAULT.
    *
-   * @param interfaceName empty: none configured (unicast)
-   * @param priority the effective one
-   * @param addresses as advertised; {@code excluded}: only held
-   * @param master who is master: this router, the router heard last, or null
-   * @param masterPriority 0: it has left, or there is none
-   * @param standsBackSince when an operator told it to leave the mastership to others; null: no
-   *     such order is active
-   * @param offering whether it is a MASTER that has offered its addresses and waits for a successor
-   * @param terms how often it has become MASTER or resumed as MASTER; survives a rename
-   * @param recoveries how often it went from FAULT to another state
+   * @param interfaceName the instance's interface, or empty if a unicast instance has none
+   *     configured
+   * @param priority the effective priority
+   * @param addresses the virtual addresses that the adverts list
+   * @param excluded the virtual addresses that a MASTER also owns, but does not list in its adverts
+   * @param master the current master: this router, the sender of the last advert, or null if
+   *     unknown
+   * @param masterPriority the master's priority, or 0 if the master has resigned or is unknown
+   * @param standbySince when an operator put the instance on standby, so that another router is
+   *     master; null if the instance is not on standby
+   * @param resigning whether the instance is a MASTER that has sent priority 0 and waits for a
+   *     successor
+   * @param masterTerms how often the instance has become MASTER or resumed as MASTER; survives a
+   *     rename
+   * @param recoveries how often the instance has left FAULT
    */
   public record Instance(
       String name,
@@ -48,9 +58,9 @@ public record VrrpStatus(List<Instance> instances, long contests, long revision)
       @Nullable InetAddress master,
       int masterPriority,
       Duration advertInterval,
-      @Nullable Instant standsBackSince,
-      boolean offering,
-      long terms,
+      @Nullable Instant standbySince,
+      boolean resigning,
+      long masterTerms,
       long recoveries) {
     public Instance {
       addresses = List.copyOf(addresses);

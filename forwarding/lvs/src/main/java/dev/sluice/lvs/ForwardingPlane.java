@@ -2,12 +2,12 @@ package dev.sluice.lvs;
 
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Diagnosis;
-import dev.sluice.lvs.Plane.ApplyResult;
-import dev.sluice.lvs.Plane.Handshakes;
-import dev.sluice.lvs.Plane.ServiceCounters;
-import dev.sluice.lvs.Plane.Status;
-import dev.sluice.lvs.Plane.Translation;
-import dev.sluice.lvs.Plane.Unsupported;
+import dev.sluice.lvs.DataPlane.ApplyResult;
+import dev.sluice.lvs.DataPlane.FirewallNat;
+import dev.sluice.lvs.DataPlane.Handshakes;
+import dev.sluice.lvs.DataPlane.ServiceCounters;
+import dev.sluice.lvs.DataPlane.Status;
+import dev.sluice.lvs.DataPlane.Unsupported;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -15,34 +15,50 @@ import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** The part of a {@link Plane} that forwards by a table, and reports what decisions depend on. */
+/**
+ * The part of a {@link DataPlane} that controls forwarding. The caller passes in the desired {@link
+ * ServiceTable}, and reads back the facts that load-balancing decisions depend on, such as counters
+ * and unreachable servers.
+ *
+ * <p>The daemon calls these methods on the thread that owns the data plane (its core thread),
+ * unless a method says otherwise. The simulator has an in-memory implementation.
+ */
 public interface ForwardingPlane {
   /**
-   * Takes what the configuration says of the plane, from the next packet on. Names that this plane
-   * does not have are passed over.
+   * Applies the data plane's settings, effective from the next packet. Settings that this kind of
+   * data plane does not know are ignored.
    */
   void configure(PlaneSpec spec);
 
-  /** Tells the listener from now on what it notices, on the thread that owns the plane. */
-  void listen(Consumer<PlaneEvent> listener);
+  /**
+   * Sets the listener for later events. The listener is called on the thread that owns the data
+   * plane.
+   */
+  void setListener(Consumer<PlaneEvent> listener);
 
   /**
-   * Whether it gets packets only after routing and the firewall: those for this machine's own
-   * addresses, with their marks.
+   * Returns whether packets reach this data plane only after routing and the firewall, as with
+   * IPVS. Such a data plane sees only packets for this host's own addresses, and sees their
+   * firewall marks.
    */
-  default boolean behindFirewall() {
+  default boolean isBehindFirewall() {
     return false;
   }
 
   /**
-   * Says which servers the configuration has, also while no table has them, as they are down. A
-   * plane that shares its table with others takes these out, whoever has put them there.
+   * Declares which real servers belong to the configuration, including servers that are down and
+   * therefore in no {@link ServiceTable}. A data plane that shares its kernel table with other
+   * programs removes such a server while it is down, even if another program added the server.
    *
-   * @param configured asked on the thread that owns the plane
+   * @param configured tests whether a service has a server; called on the thread that owns the data
+   *     plane
    */
-  default void claim(BiPredicate<VirtualServer.Key, ServiceTable.RealKey> configured) {}
+  default void claimServers(BiPredicate<VirtualServer.Key, ServiceTable.RealKey> configured) {}
 
-  /** How services and servers are written in sentences; without names, unless overridden. */
+  /**
+   * Formats services and servers for messages. The default methods print addresses, without the
+   * names from the configuration.
+   */
   interface Labels {
     Labels PLAIN = new Labels() {};
 
@@ -56,96 +72,112 @@ public interface ForwardingPlane {
   }
 
   /**
-   * Gives the names for its events and errors; they are asked on the thread that owns the plane.
+   * Sets the formatter for services and servers in events and error messages. The formatter is
+   * called on the thread that owns the data plane.
    */
-  default void label(Labels labels) {}
+  default void setLabels(Labels labels) {}
 
   /**
-   * Says what the kernel's firewall translates. Called again and again, as a plane may be a new
-   * one.
+   * Informs the data plane which kinds of NAT the kernel's firewall performs. The caller repeats
+   * this call, because the data plane may have been replaced in the meantime.
    */
-  default void firewall(Translation translation) {}
+  default void firewall(FirewallNat translation) {}
 
   /**
-   * Makes the kernel forward by this table. Idempotent. What there is no room for is left out, and
-   * the answer names it; all else is in force.
+   * Makes the kernel forward according to the given table. The call is idempotent. Services and
+   * servers that exceed the data plane's capacity are left out and listed in the result, and
+   * everything else becomes active.
    *
-   * @throws PlaneException when the kernel refused; what ran before still runs
+   * @throws PlaneException if the kernel refused a change; what was forwarded before is still
+   *     forwarded
    */
   ApplyResult apply(ServiceTable desired);
 
   /**
-   * Copies the connections of another version's plane, if there is one, so that the first {@link
-   * #apply} need not. On the thread that has opened the plane, before its owner gets it.
+   * Copies the connections from a data plane that another version of sluice has left behind, if
+   * there is one, so that the first {@link #apply} does not have to. Call this on the thread that
+   * opened the data plane, before handing the data plane to its owner thread.
    *
-   * @param expected configures the plane, and returns the table that it will probably get
+   * @param expected configures the data plane, and returns the table that will probably be applied
+   *     first
    */
-  default void inherit(Supplier<ServiceTable> expected) {}
+  default void inheritConnections(Supplier<ServiceTable> expected) {}
 
   /**
-   * Begins to grow for a configuration that is about to come.
+   * Starts enlarging the data plane's tables for a configuration that is about to be applied.
    *
-   * @return false: ask again later; true: it fits, or the plane cannot grow
+   * @return true if the configuration fits or the data plane cannot grow; false if the caller
+   *     should try again later
    */
-  default boolean reserve(PlaneSpec spec) {
+  default boolean reserveCapacity(PlaneSpec spec) {
     return true;
   }
 
   /**
-   * Whether a table did not fit, and {@link PlaneEvent.GrowthEnded} is still to come. From any
-   * thread.
+   * Returns whether the data plane is growing because a table did not fit, so that a {@link
+   * PlaneEvent.GrowthEnded} will follow. May be called from any thread.
    */
   default boolean isGrowing() {
     return false;
   }
 
   /**
-   * Services that this plane cannot carry, with the reason in words; asked before {@link #apply}.
+   * Returns the services of the table that this data plane cannot forward, each with a reason for
+   * the operator. Call this before {@link #apply}.
    */
-  List<Unsupported> unsupported(ServiceTable desired);
+  List<Unsupported> unsupportedServices(ServiceTable desired);
 
   /**
-   * Which of these servers no packet of the service could reach as the table has it, with the
-   * reason and the remedy. They shall get no client.
+   * Returns those of the given servers that the service's packets could not reach with the current
+   * settings, each with the reason and a fix. The caller must not assign clients to these servers.
    */
-  default Map<ServiceTable.RealKey, Diagnosis> unusable(
+  default Map<ServiceTable.RealKey, Diagnosis> unusableServers(
       VirtualServer.Key service, List<ServiceTable.Real> reals) {
     return Map.of();
   }
 
-  /** How long entries of services without timeouts of their own live: {@code ipvsadm --set}. */
+  /**
+   * Returns the idle timeouts of connections whose service sets none. They correspond to {@code
+   * ipvsadm --set}.
+   */
   ServiceTable.Timeouts timeouts();
 
-  /** Changes them, for entries that are there, too; a field that is 0 stays as it is. */
+  /**
+   * Changes the default idle timeouts, for existing connections too. A field that is 0 leaves its
+   * timeout unchanged.
+   */
   void timeouts(ServiceTable.Timeouts timeouts);
 
-  /** Counters of every service and real server that the plane holds, read from the kernel now. */
+  /** Reads the current counters of all services and real servers from the kernel. */
   List<ServiceCounters> counters();
 
-  /** Counters of these services alone. */
+  /** Reads the current counters of the given services only. */
   default List<ServiceCounters> counters(Set<VirtualServer.Key> services) {
     return counters().stream().filter(s -> services.contains(s.key())).toList();
   }
 
   /**
-   * How many connections of TCP and SCTP clients have opened to the real servers of these services,
-   * and what became of them, as of the last {@link #tick}; totals since each server is there. Of a
-   * server that does not answer only the first one grows.
+   * Returns, for each real server of the given services, how many TCP and SCTP connections clients
+   * have opened and how the handshakes ended. The values are totals since the server was added, as
+   * of the last {@link #tick}. For a server that does not respond, {@code opened} grows while
+   * {@code established} does not.
    */
   default Map<VirtualServer.Key, List<Handshakes>> handshakes(Set<VirtualServer.Key> services) {
     return Map.of();
   }
 
   /**
-   * Housekeeping that is due (expiry of connections, refresh of next hops); called once a second.
+   * Runs periodic housekeeping, such as expiring connections and refreshing next hops. Called once
+   * a second.
    */
   void tick();
 
   /**
-   * The kind of plane and where it is attached, perhaps without verdicts: adding those up takes
-   * milliseconds. From any thread.
+   * Returns the kind of data plane and the interfaces to which it is attached. The result may omit
+   * the packet counts by verdict, because summing them takes milliseconds. May be called from any
+   * thread.
    */
-  Status placement();
+  Status attachmentStatus();
 
   /** Stops forwarding and removes everything from the kernel. */
   void remove();

@@ -6,12 +6,18 @@ import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client's connection has gone to a server: for the first time, or by a redispatch.
+ * An entry of the connection log: the data plane has assigned a client's connection to a real
+ * server. This happens when the connection opens, and again if its handshake fails and is
+ * redispatched to another server. The daemon reads the entries with {@link
+ * InspectablePlane#takeLoggedConnections}.
  *
- * @param nanos by {@link System#nanoTime}
- * @param vip null: not known, for some moves in the service of a firewall mark
- * @param local what the server sees with full NAT; null: it sees the client
- * @param redispatchedFrom the server that the handshake has left; null: none
+ * @param nanos the time of the assignment, on the clock of {@link System#nanoTime}
+ * @param vip the address to which the client connected; null if it is unknown, as for some
+ *     redispatches in a firewall-mark service
+ * @param local with full NAT, the source address that the server sees; null if the server sees the
+ *     client's address
+ * @param redispatchedFrom the server from which the handshake was moved, or null for a first
+ *     assignment
  */
 public record LoggedConnection(
     long nanos,

@@ -3,7 +3,11 @@ package dev.sluice.lvs;
 import dev.sluice.linux.Diagnosis;
 import org.jspecify.annotations.Nullable;
 
-/** A plane could not do what it was asked; the message says what, why, and the remedy. */
+/**
+ * Thrown when a data plane cannot carry out an operation, typically because the kernel refused it
+ * or a table is full. The message is written for the operator: it says what failed, why, and how to
+ * fix it.
+ */
 public final class PlaneException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
@@ -11,17 +15,17 @@ public final class PlaneException extends RuntimeException {
   private final String remedy;
   private final boolean tableFull;
 
-  /** With the kernel's own refusal as cause. */
+  /** Creates an exception whose cause is the kernel's error. */
   public PlaneException(String message, Throwable cause) {
     this(Diagnosis.of(message), cause);
   }
 
-  /** Without a cause below. */
+  /** Creates an exception without a cause. */
   public PlaneException(String message) {
     this(Diagnosis.of(message), null);
   }
 
-  /** With a remedy. */
+  /** Creates an exception from a diagnosis, which keeps the fact and the fix separate. */
   public PlaneException(Diagnosis diagnosis, @Nullable Throwable cause) {
     this(diagnosis, cause, false);
   }
@@ -33,17 +37,17 @@ public final class PlaneException extends RuntimeException {
     this.tableFull = tableFull;
   }
 
-  /** A table has no room. */
+  /** Creates an exception which reports that a table of the data plane is full. */
   public static PlaneException tableFull(String message) {
     return new PlaneException(Diagnosis.of(message), null, true);
   }
 
-  /** Whether a plane with larger tables could do it. */
+  /** Returns whether the operation could succeed on a data plane with larger tables. */
   public boolean isTableFull() {
     return tableFull;
   }
 
-  /** The message in its parts. */
+  /** Returns the message split into the fact and the fix. */
   public Diagnosis diagnosis() {
     return new Diagnosis(fact, remedy);
   }

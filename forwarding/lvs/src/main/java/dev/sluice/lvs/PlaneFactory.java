@@ -2,19 +2,23 @@ package dev.sluice.lvs;
 
 import java.util.concurrent.Executor;
 
-/** Makes planes of one kind. */
+/**
+ * Opens a data plane, either sluice's eBPF programs or the kernel's IPVS. Opening may take seconds,
+ * so the daemon does it on a separate thread, and then hands the {@link DataPlane} to its core
+ * thread.
+ */
 public interface PlaneFactory {
   /**
-   * Takes over the plane that forwards here, or makes one. May take seconds; a thread that is
-   * interrupted meanwhile leaves everything as it was.
+   * Takes over the data plane that already forwards on this host, or creates one. This may take
+   * seconds. If the thread is interrupted meanwhile, everything stays as it was.
    *
-   * @param spec what the running configuration says of it
-   * @param owner the thread that will own the plane
-   * @throws PlaneException when this machine cannot carry it; the message has the remedy
-   * @throws java.util.concurrent.CancellationException when the thread was interrupted
+   * @param spec the data plane's part of the active configuration
+   * @param owner runs tasks on the thread that will own the data plane
+   * @throws PlaneException if this host cannot run the data plane; the message says how to fix that
+   * @throws java.util.concurrent.CancellationException if the thread was interrupted
    */
-  Plane open(PlaneSpec spec, Executor owner);
+  DataPlane open(PlaneSpec spec, Executor owner);
 
-  /** Whether the plane of a daemon that was killed still forwards. */
-  boolean isLeftBehind();
+  /** Returns whether the data plane of a killed daemon is still forwarding. */
+  boolean hasLeftoverPlane();
 }

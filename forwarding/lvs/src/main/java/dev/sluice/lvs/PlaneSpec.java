@@ -2,24 +2,28 @@ package dev.sluice.lvs;
 
 import dev.sluice.config.model.service.LvsSetting;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.lvs.scheduler.SlotTable;
+import dev.sluice.lvs.scheduler.HashSchedulerTable;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Set;
 
 /**
- * The plane's part of a configuration, whatever kind of plane it is.
+ * What a data plane needs to know about the configuration apart from the {@link ServiceTable}:
+ * global settings, the sizes for which to dimension its tables, and the features in use. The
+ * director derives it from the configuration, and it is the same for every kind of data plane.
  *
- * @param settings by the kernel's names; what is not among them is as the plane has it by itself
- * @param services how many there are, each entry of a group counted
- * @param reals real servers of all services together
- * @param slots that the schedules of all services take
- * @param fullNat whether there is a server with {@code lb_kind FNAT}, or a SYN proxy
- * @param ipv6 whether a service or server has an IPv6 address
- * @param virtualAddresses that this director takes over together with its peers
+ * @param settings the {@code lvs_settings}, under the kernel's names; a setting that is missing
+ *     keeps the data plane's default
+ * @param services the number of services, counting each entry of a virtual server group
+ * @param reals the number of real servers in all services together
+ * @param slots the number of slots that the schedules of all services need; a schedule is the table
+ *     from which a scheduler picks servers
+ * @param fullNat whether any server has {@code lb_kind FNAT}, or any service has a SYN proxy
+ * @param ipv6 whether any service or server has an IPv6 address
+ * @param virtualAddresses the addresses that move between this director and its peers
  * @param nativeXdp the interfaces for which native XDP is chosen
- * @param directors the addresses of the other directors that may send packets to this machine's own
- *     server with direct routing
+ * @param directors the addresses of the other directors that may send packets by direct routing to
+ *     a real server on this host
  */
 public record PlaneSpec(
     List<LvsSetting> settings,
@@ -31,7 +35,7 @@ public record PlaneSpec(
     List<VirtualAddress> virtualAddresses,
     List<String> nativeXdp,
     List<InetAddress> directors) {
-  /** Nothing is said. */
+  /** A specification without settings and services. */
   public static final PlaneSpec NONE = new PlaneSpec(List.of(), 0, 0, 0);
 
   public PlaneSpec {
@@ -41,7 +45,7 @@ public record PlaneSpec(
     directors = List.copyOf(directors);
   }
 
-  /** Without other directors. */
+  /** Creates a specification without other directors. */
   public PlaneSpec(
       List<LvsSetting> settings,
       int services,
@@ -54,7 +58,7 @@ public record PlaneSpec(
     this(settings, services, reals, slots, fullNat, ipv6, virtualAddresses, nativeXdp, List.of());
   }
 
-  /** Without full NAT and IPv6. */
+  /** Creates a specification with sizes and settings only, without full NAT and IPv6. */
   public PlaneSpec(List<LvsSetting> settings, int services, int reals, int slots) {
     this(
         settings,
@@ -67,7 +71,10 @@ public record PlaneSpec(
         List.of());
   }
 
-  /** Whether a setting is there and not 0; of several lines the last one applies. */
+  /**
+   * Returns whether the setting is present and not 0. If it occurs several times, the last value
+   * applies.
+   */
   public boolean isOn(String name) {
     return settings.reversed().stream()
         .filter(s -> s.name().equals(name))
@@ -77,11 +84,11 @@ public record PlaneSpec(
   }
 
   /**
-   * An address of a VRRP instance, and the device that has it.
+   * An address of a VRRP instance, and the device on which it is configured.
    *
-   * @param unusableFor the services whose servers have the address too, so that full NAT must not
-   *     send from it
-   * @param movesWith the services with full NAT whose VIPs a director only has together with this
+   * @param unusableFor the services whose servers also have this address, so that full NAT must not
+   *     use it as the source
+   * @param movesWith the full NAT services whose VIPs a director owns only together with this
    *     address
    */
   public record VirtualAddress(
@@ -91,13 +98,14 @@ public record PlaneSpec(
       Set<VirtualServer.Key> movesWith) {}
 
   /**
-   * Slots that a schedule takes at most: weights make it longer than the list of servers, and hash
-   * tables have their own length.
+   * Returns the maximum number of slots that one service's schedule needs. The hash schedulers have
+   * tables of a fixed size. For the others, weights make the schedule longer than the list of
+   * servers.
    */
   public static int slots(String scheduler, int servers) {
     return switch (scheduler) {
-      case "mh", "maglev" -> SlotTable.MAGLEV;
-      case "sh", "dh" -> SlotTable.SMALL;
+      case "mh", "maglev" -> HashSchedulerTable.MAGLEV_SLOTS;
+      case "sh", "dh" -> HashSchedulerTable.SH_DH_SLOTS;
       default -> 16 * Math.max(1, servers);
     };
   }

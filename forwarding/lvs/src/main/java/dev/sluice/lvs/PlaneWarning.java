@@ -8,49 +8,54 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an operator should know of a plane, although it forwards everything.
+ * A condition of a data plane that an operator should know about, although all services are still
+ * forwarded. {@link InspectablePlane#warnings} returns the current warnings.
  *
- * @param key tells warnings of one kind apart
- * @param entries the part of the table that it is about; they are listed after the fact
+ * @param key distinguishes warnings of the same kind; {@link Kind} says what it holds
+ * @param diagnosis the fact and the suggested fix
+ * @param entries the services and servers concerned, which the message lists after the fact
  */
 public record PlaneWarning(Kind kind, String key, Diagnosis diagnosis, List<Entry> entries) {
-  private static final int MOST_LISTED = 5;
+  private static final int MAX_LISTED_ENTRIES = 5;
 
   /** The type of a warning. */
   public enum Kind {
-    /** The key is the sysctl. */
+    /** The kernel refused a setting. The key is the name of the sysctl. */
     SETTING_REFUSED,
-    /** The key is the file. */
+    /** A state file could not be written. The key is the path of the file. */
     STATE_NOT_STORED,
-    /** The key is empty. */
+    /** The kernel's table has entries that other programs created. The key is empty. */
     FOREIGN_ENTRIES,
-    /** Of servers behind a SYN proxy; the key is empty. */
+    /** Servers behind a SYN proxy do not use TCP timestamps. The key is empty. */
     NO_TIMESTAMPS
   }
 
-  /** A service, or one server of it. */
+  /** A service, or one of its servers if {@code server} is not null. */
   public record Entry(VirtualServer.Key service, ServiceTable.@Nullable RealKey server) {}
 
   public PlaneWarning {
     entries = List.copyOf(entries);
   }
 
-  /** One that is about no part of the table. */
+  /** Creates a warning that concerns no particular service or server. */
   public PlaneWarning(Kind kind, String key, Diagnosis diagnosis) {
     this(kind, key, diagnosis, List.of());
   }
 
-  /** The diagnosis with the first entries, whose services get these labels. */
+  /**
+   * Returns the diagnosis with the first few entries appended to its fact. {@code label} formats
+   * the services.
+   */
   public Diagnosis describe(Function<VirtualServer.Key, String> label) {
     if (entries.isEmpty()) {
       return diagnosis;
     }
     String listed =
         entries.stream()
-            .limit(MOST_LISTED)
+            .limit(MAX_LISTED_ENTRIES)
             .map(e -> label.apply(e.service) + (e.server == null ? "" : " -> " + e.server))
             .collect(Collectors.joining(", "));
-    int more = entries.size() - MOST_LISTED;
+    int more = entries.size() - MAX_LISTED_ENTRIES;
     return new Diagnosis(
         diagnosis.fact() + ": " + listed + (more > 0 ? " and " + more + " more" : ""),
         diagnosis.remedy());

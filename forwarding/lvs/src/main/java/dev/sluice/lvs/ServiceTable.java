@@ -18,8 +18,16 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The desired table of a plane: what should be forwarded where, at this moment. Health has already
- * been applied: a server that is down is absent, or has weight 0 with {@code inhibit_on_failure}.
+ * The desired state of a data plane: the virtual services, and the real servers to which each
+ * should forward at this moment. It corresponds to the table that {@code ipvsadm -L} lists. The
+ * director builds this immutable value, and the daemon passes it to {@link ForwardingPlane#apply}.
+ *
+ * <p>Health check results are already applied: a server that is down is absent, or has weight 0
+ * with {@code inhibit_on_failure}.
+ *
+ * @param services the services, each with a unique key
+ * @param rules the rules that assign packets to firewall-mark services
+ * @param blocked the client networks that may not open connections
  */
 public record ServiceTable(List<Service> services, List<MarkRule> rules, Blocked blocked) {
 
@@ -34,19 +42,19 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules, Blocked
     });
   }
 
-  /** Without blocked clients. */
+  /** Creates a table without blocked clients. */
   public ServiceTable(List<Service> services, List<MarkRule> rules) {
     this(services, rules, Blocked.NOBODY);
   }
 
-  /** Without firewall marks, too. */
+  /** Creates a table without firewall-mark rules and without blocked clients. */
   public ServiceTable(List<Service> services) {
     this(services, List.of());
   }
 
   /**
-   * Whether another table has the same rules, services, features, servers and forwarding methods,
-   * in the same order. A weight or a drain changes none of these.
+   * Returns whether another table has the same rules, services, features, servers and forwarding
+   * methods, in the same order. Weights and drains are not compared.
    */
   @SuppressWarnings("ReferenceEquality") // an unchanged service is the same object
   public boolean hasSameRoutes(ServiceTable other) {
@@ -59,21 +67,23 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules, Blocked
                         || services.get(i).hasSameRoutes(other.services.get(i))));
   }
 
-  /** The table without these services. */
-  public ServiceTable without(Set<VirtualServer.Key> left) {
-    return with(services.stream().filter(s -> !left.contains(s.key())).toList());
+  /** Returns a copy without the given services. */
+  public ServiceTable without(Set<VirtualServer.Key> removedKeys) {
+    return withServices(services.stream().filter(s -> !removedKeys.contains(s.key())).toList());
   }
 
-  /** The table with other services. */
-  public ServiceTable with(List<Service> others) {
-    return new ServiceTable(others, rules, blocked);
+  /** Returns a copy with the given services, and with the same rules and blocked clients. */
+  public ServiceTable withServices(List<Service> newServices) {
+    return new ServiceTable(newServices, rules, blocked);
   }
 
   /**
-   * The networks whose clients may not open connections, whatever a service's {@link Access} says.
+   * The networks whose clients may not open connections, regardless of a service's {@link Access}
+   * lists.
    *
-   * @param everywhere in all services
-   * @param byService each of the IP version of its service
+   * @param everywhere the networks that are blocked in all services
+   * @param byService the networks that are blocked in one service, each of the same IP version as
+   *     that service
    */
   public record Blocked(List<Prefix> everywhere, Map<VirtualServer.Key, List<Prefix>> byService) {
     /** No client is blocked. */
@@ -86,14 +96,15 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules, Blocked
   }
 
   /**
-   * Which packets carry a firewall mark, for a plane that comes before netfilter. All that is said
-   * must fit; of several rules the first one counts.
+   * A rule that gives matching packets a firewall mark. A data plane that runs before netfilter
+   * cannot see the firewall's marks, and uses these rules instead. A packet must match all
+   * conditions of a rule, and the first matching rule applies.
    *
    * @param ipVersion 4 or 6
-   * @param device where packets come in; empty: anywhere
-   * @param source null: any
-   * @param destination null: any
-   * @param protocol null: any
+   * @param device the interface on which packets arrive, or empty for any interface
+   * @param source the source network, or null for any
+   * @param destination the destination network, or null for any
+   * @param protocol the protocol, or null for any
    */
   public record MarkRule(
       long mark,
@@ -105,31 +116,35 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules, Blocked
       Ports sourcePorts,
       Ports destinationPorts) {}
 
-  /** Ports from the first to the last. */
+  /** An inclusive range of ports. */
   public record Ports(int first, int last) {
     /** Every port. */
     public static final Ports ALL = new Ports(0, 65535);
   }
 
-  /** A table without services. */
+  /** Returns a table without services. */
   public static ServiceTable empty() {
     return new ServiceTable(List.of());
   }
 
   /**
-   * The scheduler of a service.
+   * The scheduler of a service, and its flags.
    *
-   * @param name keepalived's name of the scheduler
-   * @param fallback sh, mh: another server instead of a refusal
-   * @param port sh, mh: the client's port counts, too
+   * @param name keepalived's name of the scheduler, such as {@code wlc}
+   * @param fallback for {@code sh} and {@code mh}: whether a client whose hashed server is
+   *     unavailable gets another server instead of being refused
+   * @param port for {@code sh} and {@code mh}: whether the hash includes the client's port
    */
   public record Scheduling(String name, boolean fallback, boolean port) {
-    /** Without flags. */
+    /** Returns the named scheduler without flags. */
     public static Scheduling of(String name) {
       return new Scheduling(name, /* fallback= */ false, /* port= */ false);
     }
 
-    /** With the flags as configurations write them: {@code sh-port}, {@code mh-fallback}, … */
+    /**
+     * Returns the named scheduler with flags as they are written in a configuration, such as {@code
+     * sh-port} or {@code mh-fallback}.
+     */
     public static Scheduling of(String name, List<String> flags) {
       boolean fallback =
           flags.stream().anyMatch(f -> f.endsWith("-fallback") || f.equals("flag-1"));
@@ -139,73 +154,89 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules, Blocked
   }
 
   /**
-   * How long a client stays with its server.
+   * The persistence (sticky session) settings of a service.
    *
-   * @param timeoutSeconds after its last connection began; 0: it does not
-   * @param clientPrefix clients that agree in so many leading bits are one
+   * @param timeoutSeconds how long a client stays with its server after its last connection began;
+   *     0 turns persistence off
+   * @param clientPrefix the prefix length by which clients are grouped: addresses with the same
+   *     prefix count as one client
    */
   public record Persistence(long timeoutSeconds, int clientPrefix) {
-    /** Each connection is scheduled. */
+    /** No persistence: each connection is scheduled separately. */
     public static final Persistence NONE = new Persistence(0, 0);
   }
 
   /**
-   * How long an entry outlives its last packet, in seconds.
+   * The idle timeouts of connection entries: how many seconds an entry is kept after its last
+   * packet.
    *
-   * @param tcp established TCP
-   * @param tcpFin TCP after a FIN
-   * @param udp UDP
+   * @param tcp the timeout of established TCP connections
+   * @param tcpFin the timeout of TCP connections after a FIN
+   * @param udp the timeout of UDP flows
    */
   public record Timeouts(int tcp, int tcpFin, int udp) {
-    /** The plane's timeouts, for services without their own. A field that is 0 means this, too. */
-    public static final Timeouts PLANE = new Timeouts(0, 0, 0);
+    /**
+     * Selects the data plane's timeouts, for a service that sets none. A single field that is 0
+     * also selects the data plane's value.
+     */
+    public static final Timeouts PLANE_DEFAULTS = new Timeouts(0, 0, 0);
 
-    /** IPVS's. */
-    public static final Timeouts IPVS = new Timeouts(900, 120, 300);
+    /** The default timeouts of IPVS. */
+    public static final Timeouts IPVS_DEFAULTS = new Timeouts(900, 120, 300);
 
-    /** IPVS's limit: 31 days. */
-    public static final int MOST = 2_678_400;
+    /** The largest timeout that IPVS allows, 31 days. */
+    public static final int MAX_SECONDS = 2_678_400;
 
     public Timeouts {
-      if (Math.min(tcp, Math.min(tcpFin, udp)) < 0 || Math.max(tcp, Math.max(tcpFin, udp)) > MOST) {
-        throw new IllegalArgumentException("a timeout is 0 to " + MOST + " seconds");
+      if (Math.min(tcp, Math.min(tcpFin, udp)) < 0
+          || Math.max(tcp, Math.max(tcpFin, udp)) > MAX_SECONDS) {
+        throw new IllegalArgumentException("a timeout is 0 to " + MAX_SECONDS + " seconds");
       }
     }
 
-    /** These, and where they are 0 the others. */
-    public Timeouts or(Timeouts others) {
+    /** Returns these timeouts, with each field that is 0 taken from {@code defaults}. */
+    public Timeouts withDefaults(Timeouts defaults) {
       return new Timeouts(
-          tcp == 0 ? others.tcp : tcp,
-          tcpFin == 0 ? others.tcpFin : tcpFin,
-          udp == 0 ? others.udp : udp);
+          tcp == 0 ? defaults.tcp : tcp,
+          tcpFin == 0 ? defaults.tcpFin : tcpFin,
+          udp == 0 ? defaults.udp : udp);
     }
   }
 
-  /** What to do with connections whose real server was removed, or is {@link Real#lost}. */
+  /**
+   * What the data plane does with existing connections whose real server was removed or has failed
+   * (see {@link Real#exclusion}).
+   */
   public enum LostServer {
     /**
-     * As the plane's {@code expire_nodest_conn} says; a lost server keeps established connections,
-     * and its UDP flows go elsewhere.
+     * The data plane's {@code expire_nodest_conn} setting decides. A failed server that is still in
+     * the table keeps its established connections, and its UDP flows move to another server.
      */
     PLANE,
     /**
-     * Packets are dropped until the entry expires: the kernel's default. A lost server gets them.
+     * Packets for a removed server are dropped until the entry expires, which is the kernel's
+     * default. A failed server that is still in the table continues to get its packets.
      */
     DROP,
-    /** The entry ends: the host's stack resets the client, who may connect again. */
+    /**
+     * The entry is deleted. The host's TCP stack then resets the client, which can connect again.
+     */
     RESET,
-    /** The entry ends, and the packet goes to another server as if it opened a connection. */
+    /**
+     * The entry is deleted, and the packet goes to another server as if it opened a new connection.
+     */
     RESCHEDULE
   }
 
   /**
-   * Which clients a service answers.
+   * The access lists of a service, which say which clients may connect. If both lists match a
+   * client, the longest matching prefix decides.
    *
-   * @param allow only these; empty: everybody
-   * @param deny but not these; the longest prefix that fits decides
+   * @param allow the only networks that may connect; empty to allow all
+   * @param deny the networks that may not connect
    */
   public record Access(List<Prefix> allow, List<Prefix> deny) {
-    /** Everybody. */
+    /** Allows all clients. */
     public static final Access EVERYBODY = new Access(List.of(), List.of());
 
     public Access {
@@ -213,62 +244,78 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules, Blocked
       deny = List.copyOf(deny);
     }
 
-    /** Whether nobody is kept out. */
-    public boolean everybody() {
+    /** Returns whether no client is excluded. */
+    public boolean allowsEverybody() {
       return allow.isEmpty() && deny.isEmpty();
     }
   }
 
-  /** Addresses that agree in their leading bits. */
+  /** An IP network, given as an address and a prefix length. */
   public record Prefix(InetAddress address, int bits) {
-    /** Whether an address is in it. */
-    public boolean contains(InetAddress one) {
-      int rest = Addresses.width(address) - bits;
-      return Addresses.width(one) == Addresses.width(address)
-          && new BigInteger(1, one.getAddress())
-              .shiftRight(rest)
-              .equals(new BigInteger(1, address.getAddress()).shiftRight(rest));
+    /** Returns whether the address is in this network. */
+    public boolean contains(InetAddress candidate) {
+      int hostBits = Addresses.width(address) - bits;
+      return Addresses.width(candidate) == Addresses.width(address)
+          && new BigInteger(1, candidate.getAddress())
+              .shiftRight(hostBits)
+              .equals(new BigInteger(1, address.getAddress()).shiftRight(hostBits));
     }
   }
 
-  /** When a service is in force. */
-  public enum Force {
+  /**
+   * When a service in the table handles its packets. Packets that it does not handle pass to the
+   * kernel as if the service did not exist. This lets a director keep a service loaded while
+   * another director owns the VIP.
+   */
+  public enum Activation {
     ALWAYS,
     /**
-     * While the kernel's routing calls its address local: asked for each packet, so that there is
-     * no moment in which the address is here and the service is not. Where forwarding is off
-     * routing does not answer, and its packets are dropped.
+     * The service is active while the kernel's routing treats its address as local. The route is
+     * looked up for each packet, so there is no moment in which the host has the address but the
+     * service is inactive. Where IP forwarding is off, the lookup gives no result, and the
+     * service's packets are dropped.
      */
     BY_ROUTE,
     /**
-     * Always, except for frames from one of the {@link PlaneSpec#directors}: that director has
-     * chosen this machine as the server, so the kernel's stack gets them.
+     * The service is active, except for frames from one of the {@link PlaneSpec#directors}. That
+     * director has already chosen this host as the real server, so its frames go to the kernel's
+     * stack.
      */
     EXCEPT_FROM_DIRECTORS,
     NEVER;
 
-    /** Whether the plane has to decide for each packet. */
+    /**
+     * Returns whether the data plane has to decide for each packet whether the service is active.
+     */
     public boolean isPerPacket() {
       return this == BY_ROUTE || this == EXCEPT_FROM_DIRECTORS;
     }
   }
 
   /**
-   * The options of a service, apart from its scheduler and servers.
+   * The options of a service, apart from its scheduler, persistence and servers.
    *
-   * @param onePacket UDP: each datagram is scheduled, nothing is remembered
-   * @param engine {@code sip}: clients are distinguished by their calls; null: by their addresses
-   * @param timeouts 0: the plane's
-   * @param newConnections the most in a second, further ones are dropped; 0: no limit
-   * @param newConnectionsPerClient the same of one IPv4 address or IPv6 /64
-   * @param synProxy when a server hears of a client only after it has answered a cookie
-   * @param force whether its packets are for it; else they pass as if there were no service
-   * @param redispatch a TCP handshake that fails goes to another server, and is reported
-   * @param probesIdle idle TCP clients whose connections end with their server are made to send a
-   *     segment, with which they learn that
-   * @param mayRecover with {@code redispatch}: a server is down or paused, and may be back by the
-   *     time that a client which the others refuse repeats its SYN
-   * @param connectionLog the file for its new connections; null: none
+   * @param onePacket for UDP, whether each datagram is scheduled separately, without a connection
+   *     entry
+   * @param engine the persistence engine: {@code sip} identifies clients by SIP Call-ID, and null
+   *     by address
+   * @param timeouts the idle timeouts; a field that is 0 selects the data plane's default
+   * @param lostServer what happens to the connections of a removed or failed server
+   * @param access which clients may connect
+   * @param newConnections the maximum of new connections per second, above which they are dropped;
+   *     0 for no limit
+   * @param newConnectionsPerClient the same limit for one IPv4 address or one IPv6 /64
+   * @param synProxy when to use the SYN proxy, which contacts a server only after the client has
+   *     answered a SYN cookie
+   * @param activation when the service handles its packets; at other times they pass as if there
+   *     were no service
+   * @param redispatch whether a failing TCP handshake is moved to another server and reported
+   * @param probesIdleClients whether idle TCP clients are probed when their connections end with
+   *     their server; the probe makes a client send a segment, and so learn that the connection is
+   *     gone
+   * @param mayRecover with {@code redispatch}, whether some server is down or paused, and may be
+   *     back by the time a client that the other servers refuse repeats its SYN
+   * @param connectionLog the file to which new connections are logged, or null for none
    */
   public record Features(
       boolean onePacket,
@@ -279,35 +326,42 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules, Blocked
       int newConnections,
       int newConnectionsPerClient,
       SynProxy synProxy,
-      Force force,
+      Activation activation,
       boolean redispatch,
-      boolean probesIdle,
+      boolean probesIdleClients,
       boolean mayRecover,
       @Nullable Path connectionLog) {
-    /** Nothing. */
+    /** All options at their defaults. */
     public static final Features NONE = of(false, null);
 
-    /** IPVS's flags: {@code -o}, {@code --pe}. */
+    /**
+     * Returns the default features with the two options that IPVS also has, ipvsadm's {@code -o}
+     * and {@code --pe}.
+     */
     public static Features of(boolean onePacket, @Nullable String engine) {
       return new Features(
           onePacket,
           engine,
-          Timeouts.PLANE,
+          Timeouts.PLANE_DEFAULTS,
           LostServer.PLANE,
           Access.EVERYBODY,
           0,
           SynProxy.OFF,
-          Force.ALWAYS);
+          Activation.ALWAYS);
     }
 
-    /** These features for a service in force or not. */
-    public Features in(Force now) {
-      return now == force
+    /** Returns these features with the given activation. */
+    public Features withActivation(Activation newActivation) {
+      return newActivation == activation
           ? this
-          : with(synProxy, now, redispatch, probesIdle, mayRecover, connectionLog);
+          : copyWith(
+              synProxy, newActivation, redispatch, probesIdleClients, mayRecover, connectionLog);
     }
 
-    /** Without {@code redispatch}, and without a limit per client. */
+    /**
+     * Creates features without {@code redispatch}, a per-client limit, probing of idle clients or a
+     * connection log.
+     */
     public Features(
         boolean onePacket,
         @Nullable String engine,
@@ -316,7 +370,7 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules, Blocked
         Access access,
         int newConnections,
         SynProxy synProxy,
-        Force force) {
+        Activation activation) {
       this(
           onePacket,
           engine,
@@ -326,44 +380,47 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules, Blocked
           newConnections,
           0,
           synProxy,
-          force,
+          activation,
           /* redispatch= */ false,
-          /* probesIdle= */ false,
+          /* probesIdleClients= */ false,
           /* mayRecover= */ false,
           /* connectionLog= */ null);
     }
 
-    /** These features with a SYN proxy, or without. */
+    /** Returns a copy with the given SYN proxy mode. */
     public Features withSynProxy(SynProxy wanted) {
-      return with(wanted, force, redispatch, probesIdle, mayRecover, connectionLog);
+      return copyWith(wanted, activation, redispatch, probesIdleClients, mayRecover, connectionLog);
     }
 
-    /** These features with {@code redispatch}, or without. */
+    /** Returns a copy with {@code redispatch} on or off. */
     public Features withRedispatch(boolean wanted) {
-      return with(synProxy, force, wanted, probesIdle, mayRecover, connectionLog);
+      return copyWith(synProxy, activation, wanted, probesIdleClients, mayRecover, connectionLog);
     }
 
-    /** These features with {@link #probesIdle}, or without. */
-    public Features withProbesIdle(boolean wanted) {
-      return with(synProxy, force, redispatch, wanted, mayRecover, connectionLog);
+    /** Returns a copy with {@link #probesIdleClients} on or off. */
+    public Features withProbesIdleClients(boolean wanted) {
+      return copyWith(synProxy, activation, redispatch, wanted, mayRecover, connectionLog);
     }
 
-    /** These features with {@link #mayRecover}, or without. */
+    /** Returns a copy with {@link #mayRecover} on or off. */
     public Features withMayRecover(boolean wanted) {
-      return with(synProxy, force, redispatch, probesIdle, wanted, connectionLog);
+      return copyWith(synProxy, activation, redispatch, probesIdleClients, wanted, connectionLog);
     }
 
-    /** These features with a {@link #connectionLog}, or without. */
+    /** Returns a copy with the given {@link #connectionLog}, which may be null. */
     public Features withConnectionLog(@Nullable Path file) {
-      return with(synProxy, force, redispatch, probesIdle, mayRecover, file);
+      return copyWith(synProxy, activation, redispatch, probesIdleClients, mayRecover, file);
     }
 
-    /** The only copy: these fields change while a service runs. */
-    private Features with(
+    /**
+     * Copies the features for all {@code with…} methods. The parameters are the fields that change
+     * while a service runs.
+     */
+    private Features copyWith(
         SynProxy synProxy,
-        Force force,
+        Activation activation,
         boolean redispatch,
-        boolean probesIdle,
+        boolean probesIdleClients,
         boolean mayRecover,
         @Nullable Path connectionLog) {
       return new Features(
@@ -375,18 +432,19 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules, Blocked
           newConnections,
           newConnectionsPerClient,
           synProxy,
-          force,
+          activation,
           redispatch,
-          probesIdle,
+          probesIdleClients,
           mayRecover,
           connectionLog);
     }
   }
 
   /**
-   * A virtual service.
+   * A virtual service with its real servers.
    *
-   * @param reals in order of configuration; IPVS's order is the reverse, see lvs schedulers
+   * @param reals the real servers in configuration order; IPVS and the package {@code scheduler}
+   *     list them in reverse order
    */
   public record Service(
       VirtualServer.Key key,
@@ -394,19 +452,23 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules, Blocked
       Persistence persistence,
       Features features,
       List<Real> reals) {
-    private static final int FEW = 16;
+    private static final int MAX_PAIRWISE_SERVERS = 16;
 
     public Service {
       reals = List.copyOf(reals);
-      RealKey twice = twice(reals);
-      if (twice != null) {
-        throw new IllegalArgumentException("real server twice in " + key + ": " + twice);
+      RealKey duplicate = findDuplicate(reals);
+      if (duplicate != null) {
+        throw new IllegalArgumentException("real server twice in " + key + ": " + duplicate);
       }
     }
 
-    /** Most services have few servers, and there may be very many services: no set is made then. */
-    private static @Nullable RealKey twice(List<Real> reals) {
-      if (reals.size() > FEW) {
+    /**
+     * Returns a key that occurs twice, or null if all keys are distinct. Short lists are compared
+     * pairwise to avoid allocating a set, because there may be very many services and most have few
+     * servers.
+     */
+    private static @Nullable RealKey findDuplicate(List<Real> reals) {
+      if (reals.size() > MAX_PAIRWISE_SERVERS) {
         var seen = new HashSet<RealKey>();
         return reals.stream().map(Real::key).filter(k -> !seen.add(k)).findFirst().orElse(null);
       }
@@ -433,27 +495,27 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules, Blocked
       return same;
     }
 
-    /** This service, in force or not. */
-    public Service in(Force now) {
-      return now == features.force() ? this : with(features.in(now));
+    /** Returns this service with the given activation. */
+    public Service withActivation(Activation activation) {
+      return activation == features.activation()
+          ? this
+          : withFeatures(features.withActivation(activation));
     }
 
-    /** This service with other features. */
-    public Service with(Features others) {
-      return new Service(key, scheduling, persistence, others, reals);
+    public Service withFeatures(Features newFeatures) {
+      return new Service(key, scheduling, persistence, newFeatures, reals);
     }
 
-    /** This service with other servers. */
-    public Service withReals(List<Real> others) {
-      return new Service(key, scheduling, persistence, features, others);
+    public Service withReals(List<Real> newReals) {
+      return new Service(key, scheduling, persistence, features, newReals);
     }
 
-    /** With a scheduler without flags. */
+    /** Creates a service without scheduler flags and persistence, and with default features. */
     public Service(VirtualServer.Key key, String scheduler, List<Real> reals) {
       this(key, Scheduling.of(scheduler), Persistence.NONE, Features.NONE, reals);
     }
 
-    /** The scheduler's name. */
+    /** Returns the name of the scheduler. */
     public String scheduler() {
       return scheduling.name();
     }
@@ -461,7 +523,8 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules, Blocked
 
   /** Identifies a real server within its service. */
   public record RealKey(InetAddress address, int port) {
-    // Written out: what a record brings is slow until it is compiled well, and maps ask it a lot.
+    // Compares by hand, because map lookups call this very often and a record's generated method is
+    // slow until the JIT has optimized it.
     @Override
     public boolean equals(@Nullable Object other) {
       return other instanceof RealKey k && port == k.port && address.equals(k.address);
@@ -478,33 +541,48 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules, Blocked
     }
   }
 
-  /** Why a server of weight 0 has no persistent clients, either. */
-  public enum Lost {
-    /** It serves; or its weight is configured as 0, and persistent clients come back to it. */
-    NO,
+  /**
+   * Why a real server is excluded from new clients, and what happens to its existing connections.
+   * An excluded server has weight 0. Unlike a server that is merely configured with weight 0, it
+   * does not get returning persistent clients either.
+   */
+  public enum Exclusion {
     /**
-     * It does not serve: it keeps established connections that have an end; where {@link
-     * LostServer} says so, not even these.
+     * The server is not excluded. If its configured weight is 0, persistent clients still return to
+     * it.
+     */
+    NONE,
+    /**
+     * The server has failed. It keeps its established connections, but not connectionless flows.
+     * Depending on {@link LostServer}, it loses the established connections too.
      */
     FAILED,
-    /** An operator drains it: it keeps them, whatever {@link LostServer} says. */
+    /**
+     * The server is being drained. It keeps its established connections, regardless of {@link
+     * LostServer}.
+     */
     DRAINED,
-    /** The same, but it may be switched off, so not even logged-in FTP clients return to it. */
+    /**
+     * Like {@link #DRAINED}, but the server may be switched off, so even logged-in FTP clients do
+     * not return to it.
+     */
     DRAINED_WITHOUT_SESSIONS,
     /**
-     * It keeps its flows and handshakes, too: with {@code drain_udp}, or paused while it may still
-     * answer clients directly.
+     * Like {@link #DRAINED}, but the server also keeps its UDP flows and handshakes. This is used
+     * with {@code drain_udp}, and for a paused server that may still be replying directly to
+     * clients.
      */
     DRAINED_WITH_FLOWS,
-    /** An operator's deadline is over: its connections are reset. */
-    ENDED,
+    /** The deadline of an operator's drain has passed, so the server's connections are reset. */
+    DRAIN_EXPIRED,
     /**
-     * Its check is failing and has no verdict yet: it keeps its connections and flows. Unanswered
-     * handshakes and persistent clients go elsewhere, with every scheduler.
+     * The server's health check is failing, but has not reached a result yet. The server keeps its
+     * connections and flows. Unanswered handshakes and persistent clients move to other servers,
+     * with every scheduler.
      */
     PAUSED;
 
-    /** Whether it keeps its connections, and only gets no new ones. */
+    /** Returns whether the server keeps its connections and only gets no new ones. */
     public boolean isDrained() {
       return this == DRAINED
           || this == DRAINED_WITHOUT_SESSIONS
@@ -514,14 +592,17 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules, Blocked
   }
 
   /**
-   * A real server.
+   * A real server (backend) of a service.
    *
-   * @param weight 0: no new connections, and it keeps the ones it has
-   * @param lost whether it gets nobody new, not even persistent clients, and why
-   * @param upperThreshold gets no new connections while it has as many; 0: no limit
-   * @param lowerThreshold gets new ones again when it has fewer; 0: three quarters of the upper
-   * @param tunnel with method TUN
-   * @param fullNat with method FULLNAT
+   * @param weight the scheduling weight; with 0, the server gets no new connections but keeps the
+   *     existing ones
+   * @param upperThreshold the number of connections at which the server stops getting new ones; 0
+   *     for no limit
+   * @param lowerThreshold the number of connections below which the server gets new ones again; 0
+   *     for three quarters of the upper threshold
+   * @param tunnel the tunnel settings, used with the method {@code TUN}
+   * @param fullNat the full NAT settings, used with the method {@code FULLNAT}
+   * @param exclusion whether and why the server gets no new clients, not even persistent ones
    */
   public record Real(
       RealKey key,
@@ -531,26 +612,27 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules, Blocked
       long lowerThreshold,
       Tunnel tunnel,
       FullNat fullNat,
-      Lost lost) {
+      Exclusion exclusion) {
 
-    /** Without thresholds. */
+    /** Creates a server without connection thresholds that is not excluded. */
     public Real(RealKey key, int weight, ForwardingMethod method) {
-      this(key, weight, method, 0, 0, Tunnel.ipip(), FullNat.PLAIN, Lost.NO);
+      this(key, weight, method, 0, 0, Tunnel.ipip(), FullNat.PLAIN, Exclusion.NONE);
     }
 
-    /** This server, out of use while it is known not to serve. */
-    public Real asLost() {
-      return as(Lost.FAILED);
+    /** Returns a copy with weight 0 that is marked as failed. */
+    public Real asFailed() {
+      return withExclusion(Exclusion.FAILED);
     }
 
-    /** This server, out of use for this reason. */
-    public Real as(Lost why) {
-      return new Real(key, 0, method, upperThreshold, lowerThreshold, tunnel, fullNat, why);
+    /** Returns a copy with weight 0 that is excluded for the given reason. */
+    public Real withExclusion(Exclusion reason) {
+      return new Real(key, 0, method, upperThreshold, lowerThreshold, tunnel, fullNat, reason);
     }
 
-    /** This server under another address or port. */
-    public Real at(RealKey place) {
-      return new Real(place, weight, method, upperThreshold, lowerThreshold, tunnel, fullNat, lost);
+    /** Returns a copy with another address and port. */
+    public Real withKey(RealKey newKey) {
+      return new Real(
+          newKey, weight, method, upperThreshold, lowerThreshold, tunnel, fullNat, exclusion);
     }
   }
 }

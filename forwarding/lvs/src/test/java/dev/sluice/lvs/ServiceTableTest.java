@@ -37,7 +37,8 @@ class ServiceTableTest {
     assertThat(hasSameRoutes(service("192.0.2.21", 1, ForwardingMethod.NAT))).isFalse();
     assertThat(
             hasSameRoutes(
-                service("192.0.2.21", 1, ForwardingMethod.DR).in(ServiceTable.Force.NEVER)))
+                service("192.0.2.21", 1, ForwardingMethod.DR)
+                    .withActivation(ServiceTable.Activation.NEVER)))
         .isFalse();
   }
 }

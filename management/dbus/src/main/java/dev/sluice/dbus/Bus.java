@@ -14,115 +14,136 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shows VRRP on the system bus, as {@code enable_dbus} asks for it
- * (docs/reference/keepalived-interfaces.md#d-bus). No method but {@link #close} waits for anything,
- * and none fails for the bus's sake.
+ * Publishes the VRRP instances on the system D-Bus with keepalived's objects, methods and signals,
+ * if {@code enable_dbus} is set (docs/reference/keepalived-interfaces.md#d-bus). This class is the
+ * entry point of the module.
+ *
+ * <p>The daemon calls {@link #apply} with each configuration, and reports each VRRP state change.
+ * This class turns the changes into signals and queues them on a {@link BusConnectionManager},
+ * whose threads do all I/O. Incoming method calls go to {@link BusMethodDispatcher}. Any thread may
+ * call the public methods. Only {@link #close} waits for the bus, and no method fails if the bus is
+ * unavailable.
  */
 public final class Bus implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger(Bus.class.getName());
 
-  private final Subject subject;
+  private final BusBackend backend;
   private final String address;
-  private final Methods methods;
+  private final BusMethodDispatcher methods;
   private final AtomicLong changes = new AtomicLong();
   private volatile States states = new States(-1, Map.of());
-  private volatile ObjectTree tree = ObjectTree.of(EmptyConfiguration.get());
-
-  /** Before the last reload: the end of an instance is told after it. */
-  private ObjectTree before = tree;
-
-  private @Nullable BusLink link;
-  private String name = "";
-
-  /** As they were after so many changes. Any user may ask, and VRRP's thread must not feel it. */
-  private record States(long changes, Map<String, InstanceState> byName) {}
+  private volatile BusObjectTree tree = BusObjectTree.of(EmptyConfiguration.get());
 
   /**
-   * Nothing is shown before {@link #apply}.
-   *
-   * @param environment may name the bus by {@code DBUS_SYSTEM_BUS_ADDRESS}
+   * The objects before the last reload. The removal of an instance is reported after that reload,
+   * and needs the instance's old path.
    */
-  public Bus(Subject subject, Map<String, String> environment) {
-    this.subject = subject;
+  private BusObjectTree previousTree = tree;
+
+  private @Nullable BusConnectionManager link;
+  private String name = "";
+
+  /**
+   * The cached instance states, valid while the change counter equals {@code changes}. Any user may
+   * query a state, and such queries must not put load on the VRRP thread.
+   */
+  private record States(long changes, Map<String, BusInstanceState> byName) {}
+
+  /**
+   * Creates the service, which does not connect to the bus before {@link #apply}.
+   *
+   * @param environment may name the bus in {@code DBUS_SYSTEM_BUS_ADDRESS}
+   */
+  public Bus(BusBackend backend, Map<String, String> environment) {
+    this.backend = backend;
     this.address =
         environment.getOrDefault(
             "DBUS_SYSTEM_BUS_ADDRESS", "unix:path=/run/dbus/system_bus_socket");
-    this.methods = new Methods(subject, this::state, Bus::machineId);
+    this.methods = new BusMethodDispatcher(backend, this::state, Bus::machineId);
   }
 
-  /** Shows the instances of this configuration, or leaves the bus if it wants none. */
+  /**
+   * Publishes the instances of this configuration, or disconnects from the bus if the configuration
+   * disables D-Bus.
+   */
   public synchronized void apply(Configuration configuration) {
     GlobalDefs.DBus wanted = configuration.global().monitoring().dbus();
     if (!wanted.enabled() || !wanted.serviceName().equals(name)) {
-      leave();
+      disconnect();
     }
-    before = tree;
-    tree = ObjectTree.of(configuration);
+    previousTree = tree;
+    tree = BusObjectTree.of(configuration);
     name = wanted.serviceName();
     changes.incrementAndGet();
     if (link != null) {
       link.send(tree.signal("VrrpReloaded"));
     } else if (wanted.enabled()) {
-      link = new BusLink(address, name, this::greeting, this::answer);
+      link = new BusConnectionManager(address, name, this::initialSignals, this::handleCall);
     }
   }
 
-  /** An instance has a new state. */
-  public synchronized void changed(String instance, InstanceState state) {
-    tell(tree.path(instance), state);
+  /** Signals that an instance has changed its state. */
+  public synchronized void changed(String instance, BusInstanceState state) {
+    publishState(tree.path(instance), state);
   }
 
-  /** An instance is in FAULT because its interface does not exist. */
+  /**
+   * Signals that an instance is in FAULT because its interface does not exist. An instance with
+   * {@code notify_deleted} is reported as DELETED.
+   */
   public synchronized void lostInterface(String instance) {
     String path = tree.path(instance);
-    tell(path, tree.tellsDeleted(path) ? InstanceState.DELETED : InstanceState.FAULT);
+    publishState(
+        path, tree.hasNotifyDeleted(path) ? BusInstanceState.DELETED : BusInstanceState.FAULT);
   }
 
-  /** Instances have other names. */
+  /** Invalidates the cached states after instances were renamed. */
   public void renamed() {
     changes.incrementAndGet();
   }
 
-  /** The last reload has ended an instance, which was in this state. */
-  public synchronized void removed(String instance, InstanceState from) {
-    String path = before.path(instance);
-    if (before.tellsDeleted(path)) {
-      tell(path, InstanceState.DELETED);
-    } else if (from != InstanceState.FAULT) {
-      tell(path, InstanceState.FAULT);
+  /** Signals that the last reload has removed an instance, which was in the state {@code from}. */
+  public synchronized void removed(String instance, BusInstanceState from) {
+    String path = previousTree.path(instance);
+    if (previousTree.hasNotifyDeleted(path)) {
+      publishState(path, BusInstanceState.DELETED);
+    } else if (from != BusInstanceState.FAULT) {
+      publishState(path, BusInstanceState.FAULT);
     }
   }
 
-  private void tell(@Nullable String path, InstanceState state) {
+  private void publishState(@Nullable String path, BusInstanceState state) {
     changes.incrementAndGet();
     if (link != null && path != null) {
-      link.send(ObjectTree.signal(path, state));
+      link.send(BusObjectTree.signal(path, state));
     }
   }
 
-  private InstanceState state(String instance) {
-    States known = states;
-    long now = changes.get();
-    if (known.changes != now) {
-      known = new States(now, subject.states());
-      states = known;
+  private BusInstanceState state(String instance) {
+    States cached = states;
+    long changeCount = changes.get();
+    if (cached.changes != changeCount) {
+      cached = new States(changeCount, backend.states());
+      states = cached;
     }
-    return known.byName.getOrDefault(instance, InstanceState.INIT);
+    return cached.byName.getOrDefault(instance, BusInstanceState.INIT);
   }
 
-  private List<Signal> greeting() {
-    ObjectTree now = tree;
-    var signals = new ArrayList<>(List.of(now.signal("VrrpStarted")));
-    now.instances().forEach((path, i) -> signals.add(ObjectTree.signal(path, state(i.name()))));
+  private List<BusSignal> initialSignals() {
+    BusObjectTree currentTree = tree;
+    var signals = new ArrayList<>(List.of(currentTree.signal("VrrpStarted")));
+    currentTree
+        .instances()
+        .forEach((path, i) -> signals.add(BusObjectTree.signal(path, state(i.name()))));
     return signals;
   }
 
-  private Reply answer(Call call) {
+  private BusReply handleCall(BusMethodCall call) {
     try {
-      return methods.answer(tree, call);
+      return methods.dispatch(tree, call);
     } catch (RuntimeException e) {
       LOG.log(System.Logger.Level.DEBUG, "a call by D-Bus has failed", e);
-      return new Reply.Refused("Failed", call.method() + " has failed: " + e.getMessage());
+      return new BusReply.Refused("Failed", call.method() + " has failed: " + e.getMessage());
     }
   }
 
@@ -135,7 +156,7 @@ public final class Bus implements AutoCloseable {
     }
   }
 
-  private void leave() {
+  private void disconnect() {
     if (link != null) {
       link.send(tree.signal("VrrpStopped"));
       link.end();
@@ -143,11 +164,11 @@ public final class Bus implements AutoCloseable {
     }
   }
 
-  /** Leaves the bus; waits for that a little. */
+  /** Disconnects from the bus, and waits briefly for the last signals to be sent. */
   @Override
   public synchronized void close() {
-    BusLink last = link;
-    leave();
+    BusConnectionManager last = link;
+    disconnect();
     if (last != null) {
       last.awaitEnd();
     }

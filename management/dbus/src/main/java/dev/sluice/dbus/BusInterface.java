@@ -2,8 +2,12 @@ package dev.sluice.dbus;
 
 import java.util.Map;
 
-/** The interfaces of our objects: three of the D-Bus specification, two of keepalived. */
-@SuppressWarnings("ImmutableEnumChecker") // the maps are
+/**
+ * The D-Bus interfaces that sluice's objects implement: three standard ones from the D-Bus
+ * specification, and keepalived's two. Each constant has the interface's name, the signatures of
+ * its methods for validating calls, and its introspection XML.
+ */
+@SuppressWarnings("ImmutableEnumChecker") // the maps are immutable
 enum BusInterface {
   PROPERTIES(
       "org.freedesktop.DBus.Properties",
@@ -77,7 +81,7 @@ enum BusInterface {
     this.members = members;
   }
 
-  /** As {@code Introspect} describes it. */
+  /** Returns this interface's part of the introspection XML. */
   String xml() {
     return "<interface name=\"" + busName + "\">\n" + members.indent(2) + "</interface>\n";
   }

@@ -6,12 +6,16 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
 
-/** Files with a certificate and its key; equal ones name the same files. */
+/**
+ * Supplies the TLS certificate and private key of an HTTPS listener from files. The daemon
+ * implements it, and the HTTP server polls {@link #version} to pick up renewed certificates. Two
+ * sources must be equal if they name the same files, because the server uses them as map keys.
+ */
 public interface CertificateSource {
   /**
-   * What a server shows.
+   * The certificate chain and private key of a TLS server.
    *
-   * @param chain its certificate, then those of the authorities between
+   * @param chain the server's certificate, followed by those of the intermediate authorities
    */
   record Identity(List<X509Certificate> chain, PrivateKey key) {
     public Identity {
@@ -19,16 +23,17 @@ public interface CertificateSource {
     }
   }
 
-  /** Something that differs once the files have changed; reads none of them. */
+  /** Returns a value that changes whenever the files change, without reading their contents. */
   Object version();
 
   /**
    * Reads the files.
    *
-   * @throws IOException they give nothing to show; the message says which one, and why
+   * @throws IOException if they contain no usable certificate and key; the message names the file
+   *     and the reason
    */
   Identity read() throws IOException;
 
-  /** A warning when a certificate has expired, or soon will; empty: none. */
+  /** Returns a warning if the certificate has expired or will expire soon. */
   Optional<String> validity(X509Certificate certificate);
 }

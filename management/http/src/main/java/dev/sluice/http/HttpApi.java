@@ -4,13 +4,13 @@ import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
 import dev.sluice.api.request.DaemonApi;
-import dev.sluice.api.token.Tokens;
-import dev.sluice.http.access.Exposure;
-import dev.sluice.http.answer.Desk;
-import dev.sluice.http.server.OpenListener;
-import dev.sluice.http.server.ServerTls;
+import dev.sluice.api.token.TokenStore;
+import dev.sluice.http.access.ListenerExposure;
+import dev.sluice.http.handler.ApiRequestHandler;
+import dev.sluice.http.server.ReloadingTlsContext;
+import dev.sluice.http.server.RunningHttpListener;
 import dev.sluice.linux.Diagnosis;
-import dev.sluice.linux.thread.Supervisor;
+import dev.sluice.linux.thread.ThreadSupervisor;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -23,92 +23,98 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the wanted addresses open, and says which ones are not. A thread of its own does that: an
- * address that is taken, or not there yet, is tried again each second, and changed certificates are
- * read.
+ * The daemon's HTTP server, and the entry point of this module. The daemon passes the configured
+ * listeners to {@link #apply}, and reads from {@link #problems} which of them do not work. Any
+ * thread may call these methods, and they do not block.
+ *
+ * <p>The thread {@code sluice-http} reconciles the open listeners with the configured ones, after
+ * each change and once a second. It retries an address that is in use or does not exist yet,
+ * reloads changed certificates, and disconnects slow clients. The requests themselves are served by
+ * {@link ApiRequestHandler}, each on a virtual thread.
  */
 public final class HttpApi implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger(HttpApi.class.getName());
 
-  private final Desk desk;
-  private final Semaphore news = new Semaphore(0);
+  private final ApiRequestHandler handler;
+  private final Semaphore wakeup = new Semaphore(0);
 
-  /** Those that are open; the keeper's. */
-  private final Map<Listener, OpenListener> open = new LinkedHashMap<>();
+  /** The open listeners. Only the thread {@code sluice-http} uses this map. */
+  private final Map<HttpListenerConfig, RunningHttpListener> open = new LinkedHashMap<>();
 
-  private final Map<CertificateSource, ServerTls> certificates = new HashMap<>();
-  private volatile List<Listener> wanted = List.of();
+  private final Map<CertificateSource, ReloadingTlsContext> certificates = new HashMap<>();
+  private volatile List<HttpListenerConfig> wanted = List.of();
   private volatile List<Problem> problems = List.of();
   private volatile boolean ended;
 
   /**
-   * Begins without addresses.
+   * Starts the server without any listener.
    *
-   * @param daemon called on many threads
-   * @param tokens of those who may ask for more than everybody
+   * @param daemon handles the requests; it is called on many threads
+   * @param tokens the tokens with which clients authenticate
    */
-  public HttpApi(DaemonApi daemon, Tokens tokens) {
-    this.desk = new Desk(daemon, tokens);
-    Thread _ = Thread.ofPlatform().name("sluice-http").daemon().start(this::keep);
+  public HttpApi(DaemonApi daemon, TokenStore tokens) {
+    this.handler = new ApiRequestHandler(daemon, tokens);
+    Thread _ = Thread.ofPlatform().name("sluice-http").daemon().start(this::run);
   }
 
-  /** Makes these the addresses; what is unchanged goes on. Returns at once. */
-  public void apply(List<Listener> listeners) {
+  /** Sets the listeners that should be open. Unchanged listeners keep running. Does not block. */
+  public void apply(List<HttpListenerConfig> listeners) {
     wanted = List.copyOf(listeners);
-    news.release();
+    wakeup.release();
   }
 
-  /** What is not as it should be. */
+  /** Returns the problems of listeners that are not open, or whose certificate needs attention. */
   public List<Problem> problems() {
     return problems;
   }
 
-  private void keep() {
-    Supervisor.run(() -> ended, this::maintain);
-    open.values().forEach(OpenListener::close);
+  private void run() {
+    ThreadSupervisor.run(() -> ended, this::maintain);
+    open.values().forEach(RunningHttpListener::close);
   }
 
   private void maintain() {
     try {
       while (!ended) {
-        round();
+        reconcile();
         if (wanted.isEmpty() && open.isEmpty()) {
-          news.acquire();
+          wakeup.acquire();
         } else {
-          boolean _ = news.tryAcquire(1, TimeUnit.SECONDS);
+          boolean _ = wakeup.tryAcquire(1, TimeUnit.SECONDS);
         }
       }
     } catch (InterruptedException e) {
-      // Nobody interrupts it but the end of the process.
+      // Only the end of the process interrupts this thread.
     }
   }
 
-  private void round() {
+  private void reconcile() {
     try {
-      List<Listener> now = wanted;
-      open.entrySet().removeIf(entry -> !now.contains(entry.getKey()) && closed(entry.getKey()));
-      certificates.values().forEach(ServerTls::refresh);
-      certificates.keySet().retainAll(sources(now));
+      List<HttpListenerConfig> desired = wanted;
+      open.entrySet()
+          .removeIf(entry -> !desired.contains(entry.getKey()) && closeListener(entry.getKey()));
+      certificates.values().forEach(ReloadingTlsContext::refresh);
+      certificates.keySet().retainAll(sources(desired));
       var found = new LinkedHashMap<String, Diagnosis>();
-      for (Listener listener : now) {
-        Diagnosis fault = open.containsKey(listener) ? null : opened(listener);
-        ServerTls tls = certificates.get(listener.certificate());
+      for (HttpListenerConfig listener : desired) {
+        Diagnosis fault = open.containsKey(listener) ? null : tryOpen(listener);
+        ReloadingTlsContext tls = certificates.get(listener.certificate());
         if (fault != null) {
           found.put(listener.toString(), fault.prefixed("api: " + listener + " is not open: "));
         } else if (tls != null && !tls.fault().isEmpty()) {
           found.put(listener.toString(), Diagnosis.of("api: " + tls.fault()));
         }
       }
-      tell(ProblemCode.API_FAILED.ofEach(Subject.Kind.ADDRESS, found));
-      desk.hurry();
+      publishProblems(ProblemCode.API_FAILED.ofEach(Subject.Kind.ADDRESS, found));
+      handler.disconnectSlowClients();
     } catch (RuntimeException e) {
-      Supervisor.failed("opening the HTTP addresses", e);
+      ThreadSupervisor.failed("opening the HTTP addresses", e);
     }
   }
 
-  private static Set<CertificateSource> sources(List<Listener> listeners) {
+  private static Set<CertificateSource> sources(List<HttpListenerConfig> listeners) {
     var sources = new HashSet<CertificateSource>();
-    for (Listener listener : listeners) {
+    for (HttpListenerConfig listener : listeners) {
       CertificateSource source = listener.certificate();
       if (source != null) {
         sources.add(source);
@@ -117,8 +123,8 @@ public final class HttpApi implements AutoCloseable {
     return sources;
   }
 
-  private boolean closed(Listener listener) {
-    OpenListener server = open.get(listener);
+  private boolean closeListener(HttpListenerConfig listener) {
+    RunningHttpListener server = open.get(listener);
     if (server != null) {
       server.close();
       LOG.log(System.Logger.Level.INFO, "stopped serving HTTP at {0}", listener);
@@ -126,9 +132,9 @@ public final class HttpApi implements AutoCloseable {
     return true;
   }
 
-  /** Opens an address; the reason why not, or null. */
-  private @Nullable Diagnosis opened(Listener listener) {
-    if (Exposure.of(listener) == null) {
+  /** Opens a listener. Returns why that failed, or null on success. */
+  private @Nullable Diagnosis tryOpen(HttpListenerConfig listener) {
+    if (ListenerExposure.of(listener) == null) {
       return new Diagnosis(
           "other machines can reach this address, so it needs TLS",
           "write 'certificate FILE' and 'key FILE' into the block api, or 'plain' for health and metrics only");
@@ -137,7 +143,8 @@ public final class HttpApi implements AutoCloseable {
       CertificateSource source =
           listener.address().isLoopbackAddress() ? null : listener.certificate();
       open.put(
-          listener, OpenListener.open(listener, source == null ? null : tls(source), desk::answer));
+          listener,
+          RunningHttpListener.open(listener, source == null ? null : tls(source), handler::handle));
       LOG.log(System.Logger.Level.INFO, "serving HTTP at {0}", listener);
       return null;
     } catch (IOException e) {
@@ -153,29 +160,29 @@ public final class HttpApi implements AutoCloseable {
     return message.contains("assign") ? "no device has this address" : message;
   }
 
-  private ServerTls tls(CertificateSource source) throws IOException {
-    ServerTls known = certificates.get(source);
+  private ReloadingTlsContext tls(CertificateSource source) throws IOException {
+    ReloadingTlsContext known = certificates.get(source);
     if (known == null) {
-      known = new ServerTls(source);
+      known = new ReloadingTlsContext(source);
       certificates.put(source, known);
     }
     return known;
   }
 
-  private void tell(List<Problem> now) {
+  private void publishProblems(List<Problem> current) {
     List<Problem> before = problems;
-    problems = now;
-    for (Problem fault : now) {
+    problems = current;
+    for (Problem fault : current) {
       if (!before.contains(fault)) {
         LOG.log(System.Logger.Level.WARNING, fault.sentence());
       }
     }
   }
 
-  /** Closes all addresses; returns before they are closed. */
+  /** Closes all listeners asynchronously. */
   @Override
   public void close() {
     ended = true;
-    news.release();
+    wakeup.release();
   }
 }

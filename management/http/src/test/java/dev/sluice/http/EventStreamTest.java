@@ -8,7 +8,7 @@ import dev.sluice.api.event.EventList;
 import dev.sluice.api.event.EventQuestion;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.token.Token;
-import dev.sluice.api.token.Tokens;
+import dev.sluice.api.token.TokenStore;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -52,13 +52,13 @@ class EventStreamTest {
     try (var site = new Site((request, _) -> answer(request))) {
       String token =
           "Authorization: Bearer "
-              + site.tokens.make("reader", Token.Role.READ_ONLY, Instant.now());
+              + site.tokens.create("reader", Token.Role.READ_ONLY, Instant.now());
       Thread end =
           Thread.ofVirtual()
               .start(() -> {
                 HttpApiTest.await(() -> questions.size() > 3);
                 try {
-                  boolean _ = site.tokens.withdraw("reader");
+                  boolean _ = site.tokens.revoke("reader");
                 } catch (java.io.IOException e) {
                   throw new java.io.UncheckedIOException(e);
                 }
@@ -79,12 +79,12 @@ class EventStreamTest {
 
   @Test
   void whatHappensAfterATokenIsRevokedIsNotSent() throws Exception {
-    var tokens = new AtomicReference<Tokens>();
+    var tokens = new AtomicReference<TokenStore>();
     try (var site =
         new Site((request, _) -> {
           // While the request waits for the next event.
           try {
-            boolean _ = Objects.requireNonNull(tokens.get()).withdraw("reader");
+            boolean _ = Objects.requireNonNull(tokens.get()).revoke("reader");
           } catch (java.io.IOException e) {
             throw new java.io.UncheckedIOException(e);
           }
@@ -95,7 +95,7 @@ class EventStreamTest {
       for (var accept : statusByAccept.entrySet()) {
         String token =
             "Authorization: Bearer "
-                + site.tokens.make("reader", Token.Role.READ_ONLY, Instant.now());
+                + site.tokens.create("reader", Token.Role.READ_ONLY, Instant.now());
         assertThat(site.ask("GET", "/api/v1/events?wait_seconds=9", token, accept.getKey()))
             .startsWith("HTTP/1.1 " + accept.getValue())
             .doesNotContain("real_down");
@@ -108,7 +108,7 @@ class EventStreamTest {
     try (var site = new Site((request, _) -> answer(request))) {
       String token =
           "Authorization: Bearer "
-              + site.tokens.make("reader", Token.Role.READ_ONLY, Instant.now());
+              + site.tokens.create("reader", Token.Role.READ_ONLY, Instant.now());
       assertThat(site.ask("HEAD", "/api/v1/events", token, STREAM))
           .startsWith("HTTP/1.1 200 OK\r\n")
           .contains("Content-type: text/event-stream\r\n");
@@ -121,7 +121,7 @@ class EventStreamTest {
     try (var site = new Site((request, _) -> answer(request))) {
       String token =
           "Authorization: Bearer "
-              + site.tokens.make("reader", Token.Role.READ_ONLY, Instant.now());
+              + site.tokens.create("reader", Token.Role.READ_ONLY, Instant.now());
       assertThat(site.ask("GET", "/api/v1/events?since=1&wait_seconds=9", token))
           .contains("{\"events\":[{\"id\":2,");
       assertThat(questions.remove()).isEqualTo(new EventQuestion(1L, 9));

@@ -81,8 +81,8 @@ class HttpApiTest {
               new ReloadAnswer(
                   ReloadOutcome.REFUSED, "/a.conf", 3, 0, 0, List.of(), "no '}'", List.of()));
         })) {
-      String admin = site.tokens.make("admin", Token.Role.ADMIN, Instant.now());
-      String reader = site.tokens.make("reader", Token.Role.READ_ONLY, Instant.now());
+      String admin = site.tokens.create("admin", Token.Role.ADMIN, Instant.now());
+      String reader = site.tokens.create("reader", Token.Role.READ_ONLY, Instant.now());
       String path = "/api/v1/reload";
       assertThat(site.ask("POST", path)).startsWith("HTTP/1.1 401 ");
       assertThat(site.ask("POST", path, "Authorization: Bearer " + reader))
@@ -112,7 +112,7 @@ class HttpApiTest {
                   4, false, conflict ? "4 is active" : null, conflict, List.of("x"), null));
         })) {
       String admin =
-          "Authorization: Bearer " + site.tokens.make("ci", Token.Role.ADMIN, Instant.now());
+          "Authorization: Bearer " + site.tokens.create("ci", Token.Role.ADMIN, Instant.now());
       String path = "/api/v1/changes";
       String body = "{\"changes\":[{\"operation\":\"drain\",\"real\":\"192.0.2.21\"}]}";
       assertThat(site.post(path, body, admin))
@@ -210,7 +210,7 @@ class HttpApiTest {
       HttpApi api = site.api;
       ProblemLifecycle taken;
       try (var _ = new ServerSocket(port, 1, Site.LOOPBACK)) {
-        api.apply(List.of(new Listener(Site.LOOPBACK, port, List.of(), null, false)));
+        api.apply(List.of(new HttpListenerConfig(Site.LOOPBACK, port, List.of(), null, false)));
         await(() -> !api.problems().isEmpty());
         taken = ProblemLifecycle.raised(ProblemCode.API_FAILED, api::problems);
         assertThat(taken.problem().summary())

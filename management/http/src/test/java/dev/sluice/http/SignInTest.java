@@ -7,7 +7,7 @@ import dev.sluice.api.Answer;
 import dev.sluice.api.config.ReloadAnswer;
 import dev.sluice.api.config.ReloadOutcome;
 import dev.sluice.api.token.Token;
-import dev.sluice.http.access.Sessions;
+import dev.sluice.http.access.SessionStore;
 import java.time.Instant;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -27,7 +27,7 @@ class SignInTest {
   @Test
   void theCookieStandsForTheTokenUntilThatIsWithdrawn() throws Exception {
     try (var site = new Site()) {
-      String shown = site.tokens.make("ann", Token.Role.READ_ONLY, Instant.now());
+      String shown = site.tokens.create("ann", Token.Role.READ_ONLY, Instant.now());
       assertThat(site.ask("GET", "/session")).contains("\"role\":\"none\"");
       assertThat(site.ask("GET", "/api/v1/diff")).startsWith("HTTP/1.1 401 ");
       String answer = site.post("/session", "{\"token\":\"" + shown + "\"}");
@@ -36,7 +36,7 @@ class SignInTest {
       assertThat(site.ask("GET", "/session", cookie)).contains("\"name\":\"ann\"");
       assertThat(site.ask("GET", "/api/v1/diff", cookie)).startsWith("HTTP/1.1 200 ");
 
-      assertThat(site.tokens.withdraw("ann")).isTrue();
+      assertThat(site.tokens.revoke("ann")).isTrue();
       assertThat(site.ask("GET", "/api/v1/diff", cookie)).startsWith("HTTP/1.1 401 ");
     }
   }
@@ -44,7 +44,7 @@ class SignInTest {
   @Test
   void signingOutEndsIt() throws Exception {
     try (var site = new Site()) {
-      String shown = site.tokens.make("ann", Token.Role.READ_ONLY, Instant.now());
+      String shown = site.tokens.create("ann", Token.Role.READ_ONLY, Instant.now());
       String cookie = cookie(site.post("/session", "{\"token\":\"" + shown + "\"}"));
       assertThat(site.ask("DELETE", "/session", cookie)).contains("Max-Age=0");
       assertThat(site.ask("GET", "/api/v1/diff", cookie)).startsWith("HTTP/1.1 401 ");
@@ -53,7 +53,7 @@ class SignInTest {
 
   @Test
   void oneTokensSignInsEndOnlyItsOwnSessions() {
-    var sessions = new Sessions();
+    var sessions = new SessionStore();
     Instant now = Instant.EPOCH;
     var ann = new Token("ann", Token.Role.ADMIN, "1", "");
     var script = new Token("script", Token.Role.READ_ONLY, "2", "");
@@ -83,7 +83,7 @@ class SignInTest {
     var taken =
         new ReloadAnswer(ReloadOutcome.IN_FORCE, "/a.conf", 3, 0, 0, List.of(), null, List.of());
     try (var site = new Site((_, _) -> Answer.of(taken))) {
-      String shown = site.tokens.make("ann", Token.Role.ADMIN, Instant.now());
+      String shown = site.tokens.create("ann", Token.Role.ADMIN, Instant.now());
       String cookie = cookie(site.post("/session", "{\"token\":\"" + shown + "\"}"));
       String path = "/api/v1/reload";
       String here = "http://127.0.0.1:";
@@ -98,7 +98,7 @@ class SignInTest {
   @Test
   void tunnelsToSeveralDirectorsHaveACookieEach() throws Exception {
     try (var site = new Site()) {
-      String shown = site.tokens.make("ann", Token.Role.READ_ONLY, Instant.now());
+      String shown = site.tokens.create("ann", Token.Role.READ_ONLY, Instant.now());
       String body = "{\"token\":\"" + shown + "\"}";
       String host = "Host: 127.0.0.1:7001";
       String cookie =

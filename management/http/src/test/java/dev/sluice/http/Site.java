@@ -1,12 +1,12 @@
 package dev.sluice.http;
 
 import dev.sluice.api.Answer;
-import dev.sluice.api.Api;
+import dev.sluice.api.ApiJson;
 import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.request.DaemonApi;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.status.StatusReport;
-import dev.sluice.api.token.Tokens;
+import dev.sluice.api.token.TokenStore;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -36,15 +36,15 @@ public final class Site implements AutoCloseable {
 
   final int port;
   final HttpApi api;
-  final Tokens tokens;
+  final TokenStore tokens;
   private final Path folder;
 
   Site(DaemonApi daemon) throws IOException {
     port = reservePort();
     folder = Files.createTempDirectory("sluice-http");
-    tokens = new Tokens(RuntimeDir.of(folder.toString(), Map.of()));
+    tokens = new TokenStore(RuntimeDir.of(folder.toString(), Map.of()));
     api = new HttpApi(daemon, tokens);
-    api.apply(List.of(new Listener(LOOPBACK, port, List.of("director"), null, false)));
+    api.apply(List.of(new HttpListenerConfig(LOOPBACK, port, List.of("director"), null, false)));
     awaitOpen(port);
   }
 
@@ -60,7 +60,7 @@ public final class Site implements AutoCloseable {
 
   /** A report with one instance in this state. */
   static StatusReport report(String state) {
-    return Api.from(
+    return ApiJson.from(
         StatusReport.class,
         """
         {"version":"1","vrrp":[{"name":"web","state":"%s","vips":["192.0.2.10"],"faults":[]}],

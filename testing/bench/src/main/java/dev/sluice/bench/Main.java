@@ -6,13 +6,13 @@ import dev.sluice.bench.load.EnduranceBench;
 import dev.sluice.bench.load.PairBench;
 import dev.sluice.bench.load.SyncGrowthBench;
 import dev.sluice.bench.load.SyncLoadBench;
+import dev.sluice.bench.packet.ConnectionCostBench;
 import dev.sluice.bench.packet.CoresBench;
 import dev.sluice.bench.packet.CrowdBench;
 import dev.sluice.bench.packet.PacketBench;
-import dev.sluice.bench.packet.WholeBench;
 import dev.sluice.bench.redispatch.RedispatchBench;
-import dev.sluice.bench.rig.Piece;
-import dev.sluice.bench.rig.Run;
+import dev.sluice.bench.rig.BenchRun;
+import dev.sluice.bench.rig.EventRange;
 import dev.sluice.bench.scale.ScaleBench;
 import dev.sluice.bench.start.StartBench;
 import dev.sluice.bench.sync.SyncBench;
@@ -32,30 +32,38 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code ./dev bench [--quick] [--only ROW,…] [--against CHECKOUT | --launcher FILE] [NAME…]}:
- * prints tables in Markdown, as docs/reference/performance.md holds them. {@code scale} means all
- * measurements whose names begin with {@code scale-}; without a name a few short ones run. {@code
- * --quick} runs fewer rounds, {@code --against} measures another build in turn ({@link
- * Comparison}), and {@code --launcher} runs the daemons of another build. {@code --seed}, {@code
- * --first} and {@code --count} choose the events of {@code pairwise}. {@code load-sync} runs the
- * build of {@code --beside FILE} at the same time, and measures {@code --after SECONDS,…}.
+ * The command line of the benchmarks: {@code ./dev bench [--quick] [--only ROW,…] [--against
+ * CHECKOUT | --launcher FILE] [NAME…]}. It runs the named benchmarks one after the other, and
+ * prints Markdown tables in the form of docs/reference/performance.md. A prefix such as {@code
+ * scale} selects all benchmarks whose names begin with {@code scale-}. Without a name, a few short
+ * benchmarks run.
+ *
+ * <ul>
+ *   <li>{@code --quick} runs fewer rounds.
+ *   <li>{@code --against} alternates with another build, and compares the two ({@link
+ *       BuildComparison}).
+ *   <li>{@code --launcher} runs the daemons of another build.
+ *   <li>{@code --seed}, {@code --first} and {@code --count} choose the events of {@code pairwise}.
+ *   <li>{@code load-sync} runs the build of {@code --beside FILE} at the same time, and measures
+ *       {@code --after SECONDS,…}.
+ * </ul>
  */
 public final class Main {
   static final int USAGE = 2;
   private static final int EVENTS = 200;
   private static final int QUICK_EVENTS = 20;
-  private static final List<String> USUAL = List.of("packet", "config", "start");
+  private static final List<String> DEFAULT_BENCHMARKS = List.of("packet", "config", "start");
 
-  /** What plane-packet prints, too. */
+  /** The benchmarks whose tables plane-packet also prints. A prefix does not select them. */
   private static final List<String> PARTS_OF_PACKET = List.of("plane-methods");
 
-  private static final Map<String, Consumer<Run>> ALL = new LinkedHashMap<>();
+  private static final Map<String, Consumer<BenchRun>> ALL = new LinkedHashMap<>();
 
   static {
     ALL.put("packet", PacketBench::brief);
     ALL.put("plane-packet", PacketBench::run);
     ALL.put("plane-methods", PacketBench::methods);
-    ALL.put("plane-whole", WholeBench::run);
+    ALL.put("plane-whole", ConnectionCostBench::run);
     ALL.put("plane-cores", CoresBench::run);
     ALL.put("plane-traffic", TrafficBench::run);
     ALL.put("plane-connections", TrafficBench::connections);
@@ -81,13 +89,14 @@ public final class Main {
 
   /** Runs the measurements that the words name. */
   public static void main(String[] args) {
-    List<String> words = new ArrayList<>(List.of(args));
-    boolean quick = words.remove("--quick");
+    List<String> arguments = new ArrayList<>(List.of(args));
+    boolean quick = arguments.remove("--quick");
     Path root = Path.of(System.getProperty("sluice.root", ".")).toAbsolutePath();
-    String against = option(words, "--against", "another checkout of sluice");
+    String against = option(arguments, "--against", "another checkout of sluice");
     Path other = against == null ? null : Path.of(against).toAbsolutePath().normalize();
-    String only = option(words, "--only", "names of rows, with commas between them");
-    String given = option(words, "--launcher", "the program that starts another build of sluice");
+    String only = option(arguments, "--only", "names of rows, with commas between them");
+    String given =
+        option(arguments, "--launcher", "the program that starts another build of sluice");
     Path launcher = given == null ? root.resolve("sluice") : Path.of(given).toAbsolutePath();
     if (given != null && other != null) {
       fail("--against takes the launchers of both checkouts: leave out --launcher");
@@ -95,28 +104,32 @@ public final class Main {
     if (given != null && !Files.isExecutable(launcher)) {
       fail("--launcher " + launcher + " is not a program: name one such as /usr/bin/sluice");
     }
-    String second = option(words, "--beside", "the program that starts another build of sluice");
+    String second =
+        option(arguments, "--beside", "the program that starts another build of sluice");
     Path beside = second == null ? null : Path.of(second).toAbsolutePath();
     if (beside != null && !Files.isExecutable(beside)) {
       fail("--beside " + beside + " is not a program: name one such as /usr/bin/sluice");
     }
-    List<Integer> after = seconds(words, "--after");
-    if ((beside != null || !after.isEmpty()) && (other != null || !words.contains("load-sync"))) {
+    List<Integer> after = seconds(arguments, "--after");
+    if ((beside != null || !after.isEmpty())
+        && (other != null || !arguments.contains("load-sync"))) {
       fail("--beside and --after are options of load-sync, and do not combine with --against");
     }
     List<String> rows = only == null ? List.of() : List.of(only.split(","));
     var piece =
-        new Piece(
-            number(words, "--seed", 1),
-            number(words, "--first", 1),
-            number(words, "--count", quick ? QUICK_EVENTS : EVENTS));
-    Run run = new Run(root, launcher, quick, System.out, piece, rows, beside, after);
-    for (String name : (words.isEmpty() ? USUAL : words).stream().flatMap(Main::named).toList()) {
+        new EventRange(
+            number(arguments, "--seed", 1),
+            number(arguments, "--first", 1),
+            number(arguments, "--count", quick ? QUICK_EVENTS : EVENTS));
+    BenchRun run = new BenchRun(root, launcher, quick, System.out, piece, rows, beside, after);
+    for (String name :
+        (arguments.isEmpty() ? DEFAULT_BENCHMARKS : arguments)
+            .stream().flatMap(Main::named).toList()) {
       System.out.printf("%n## %s%n%n", name);
       if (other == null) {
         ALL.getOrDefault(name, _ -> {}).accept(run);
       } else {
-        new Comparison(run, other).measure(name);
+        new BuildComparison(run, other).measure(name);
       }
     }
   }
@@ -126,36 +139,39 @@ public final class Main {
     return ALL.keySet();
   }
 
-  private static Stream<String> named(String word) {
-    if (ALL.containsKey(word)) {
-      return Stream.of(word);
+  private static Stream<String> named(String token) {
+    if (ALL.containsKey(token)) {
+      return Stream.of(token);
     }
     List<String> names =
         ALL.keySet().stream()
-            .filter(name -> name.startsWith(word + "-") && !PARTS_OF_PACKET.contains(name))
+            .filter(name -> name.startsWith(token + "-") && !PARTS_OF_PACKET.contains(name))
             .toList();
     if (names.isEmpty()) {
-      fail("no measurement '" + word + "': " + String.join(", ", ALL.keySet()) + "");
+      fail("no measurement '" + token + "': " + String.join(", ", ALL.keySet()) + "");
     }
     return names.stream();
   }
 
-  /** Takes an option and its value out of the words; null: it is not among them. */
-  private static @Nullable String option(List<String> words, String name, String needs) {
-    int at = words.indexOf(name);
+  /**
+   * Removes an option and its value from the arguments. Returns the value, or null if the option is
+   * absent.
+   */
+  private static @Nullable String option(List<String> arguments, String name, String needs) {
+    int at = arguments.indexOf(name);
     if (at < 0) {
       return null;
     }
-    if (at + 1 == words.size()) {
+    if (at + 1 == arguments.size()) {
       fail(name + " needs " + needs);
     }
-    words.remove(at);
-    return words.remove(at);
+    arguments.remove(at);
+    return arguments.remove(at);
   }
 
   /** Takes an option with a positive number out of the words. */
-  private static int number(List<String> words, String name, int byDefault) {
-    String text = option(words, name, "a number");
+  private static int number(List<String> arguments, String name, int byDefault) {
+    String text = option(arguments, name, "a number");
     if (text != null && !text.matches("[1-9]\\d{0,5}")) {
       fail(name + " needs a number from 1 to 999999, not '" + text + "'");
     }
@@ -163,8 +179,8 @@ public final class Main {
   }
 
   /** Takes an option with a list of seconds out of the words, and sorts the list. */
-  private static List<Integer> seconds(List<String> words, String name) {
-    String text = option(words, name, "seconds, with commas between them");
+  private static List<Integer> seconds(List<String> arguments, String name) {
+    String text = option(arguments, name, "seconds, with commas between them");
     if (text != null && !text.matches("[1-9]\\d{0,4}(,[1-9]\\d{0,4})*")) {
       fail(name + " needs seconds such as 60,600, not '" + text + "'");
     }

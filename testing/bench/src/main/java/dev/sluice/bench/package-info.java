@@ -1,4 +1,7 @@
-/** Measurements. */
+/**
+ * The entry point of {@code ./dev bench}. {@link Main} maps each benchmark's name to a class in a
+ * subpackage, and {@link BuildComparison} compares two builds. See docs/development/benchmarks.md.
+ */
 @NullMarked
 package dev.sluice.bench;
 

@@ -2,10 +2,10 @@ package dev.sluice.scenarios;
 
 import dev.sluice.lab.Lab;
 import dev.sluice.lab.LabException;
-import dev.sluice.lab.Segment;
+import dev.sluice.lab.VirtualSwitch;
 import dev.sluice.linux.NetworkNamespace;
 import dev.sluice.linux.loop.EventLoop;
-import dev.sluice.linux.process.RealTime;
+import dev.sluice.linux.process.ThreadScheduling;
 import dev.sluice.linux.socket.PacketSocket;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -18,8 +18,12 @@ import java.util.concurrent.FutureTask;
 import java.util.stream.Collectors;
 
 /**
- * Everything that passes a segment's switch, heard on a packet socket of its own. Frames of an
- * isolated host do not pass. Time stamps are taken when the frame is read.
+ * Captures the VRRP adverts, gratuitous ARPs and unsolicited neighbor advertisements that pass the
+ * switch of a lab network, for tests and benchmarks. Frames of an isolated host do not pass the
+ * switch.
+ *
+ * <p>A thread of its own reads a packet socket, and takes each timestamp when it reads the frame.
+ * Any thread may query the capture.
  */
 public final class Capture {
   private static final int BUFFER = 2048;
@@ -32,8 +36,8 @@ public final class Capture {
   private Capture() {}
 
   /** Listens until the lab is closed. */
-  public static Capture on(Lab lab, Segment segment) {
-    int ifindex = segment.listen();
+  public static Capture on(Lab lab, VirtualSwitch segment) {
+    int ifindex = segment.enablePromiscuousMode();
     Capture wire = new Capture();
     FutureTask<EventLoop> opened =
         new FutureTask<>(() -> {
@@ -76,7 +80,7 @@ public final class Capture {
 
   private void listen(EventLoop loop, int ifindex) {
     // The time stamps are taken here: a busy machine must not make others look late.
-    boolean _ = RealTime.roundRobin(1);
+    boolean _ = ThreadScheduling.roundRobin(1);
     try (loop;
         Arena arena = Arena.ofConfined();
         PacketSocket socket = PacketSocket.listen(ifindex, PacketSocket.ALL)) {
@@ -128,12 +132,15 @@ public final class Capture {
     return adverts(sinceNanos, source).stream().findFirst();
   }
 
-  /** Gratuitous ARPs and unsolicited neighbour advertisements for an address since that time. */
-  public List<CapturedFrame.Announcement> announcements(long sinceNanos, String address) {
+  /**
+   * Returns the gratuitous ARPs and unsolicited neighbor advertisements for an address since that
+   * time.
+   */
+  public List<CapturedFrame.GratuitousArp> gratuitousArps(long sinceNanos, String address) {
     return all().stream()
         .filter(each -> each.nanos() - sinceNanos >= 0)
-        .filter(CapturedFrame.Announcement.class::isInstance)
-        .map(CapturedFrame.Announcement.class::cast)
+        .filter(CapturedFrame.GratuitousArp.class::isInstance)
+        .map(CapturedFrame.GratuitousArp.class::cast)
         .filter(each -> each.address().equals(address))
         .toList();
   }

@@ -6,8 +6,8 @@ import java.util.HexFormat;
 import java.util.Optional;
 
 /**
- * A frame of interest, read off the wire with no code of the router's own: both must not share an
- * error.
+ * A VRRP advert or a gratuitous ARP that a {@link Capture} has recorded. The parser deliberately
+ * shares no code with sluice's VRRP codec, so that the same bug cannot be in both.
  */
 public sealed interface CapturedFrame {
   /** When it was read, by {@link System#nanoTime}. */
@@ -37,10 +37,10 @@ public sealed interface CapturedFrame {
       int auth)
       implements CapturedFrame {}
 
-  /** A gratuitous ARP or an unsolicited neighbour advertisement. */
-  record Announcement(long nanos, String sourceMac, String address) implements CapturedFrame {}
+  /** A gratuitous ARP, or its IPv6 equivalent, an unsolicited neighbor advertisement. */
+  record GratuitousArp(long nanos, String sourceMac, String address) implements CapturedFrame {}
 
-  /** Reads a frame; empty: it is of no interest. */
+  /** Parses an Ethernet frame, and returns empty if it is of neither kind. */
   static Optional<CapturedFrame> of(long nanos, byte[] frame) {
     if (frame.length < 34) {
       return Optional.empty();
@@ -57,7 +57,7 @@ public sealed interface CapturedFrame {
   private static Optional<CapturedFrame> arp(long nanos, String mac, byte[] f) {
     boolean gratuitous = f.length >= 42 && Arrays.equals(f, 28, 32, f, 38, 42);
     return gratuitous
-        ? Optional.of(new Announcement(nanos, mac, address(f, 28, 4)))
+        ? Optional.of(new GratuitousArp(nanos, mac, address(f, 28, 4)))
         : Optional.empty();
   }
 
@@ -82,11 +82,11 @@ public sealed interface CapturedFrame {
     if (next == 112) {
       return advert(nanos, mac, f, 54, address(f, 22, 16), address(f, 38, 16), f[21] & 0xff, false);
     }
-    // Neighbour advertisement, not solicited.
+    // An unsolicited neighbor advertisement.
     boolean announces =
         next == 58 && f.length >= 78 && (f[54] & 0xff) == 136 && (f[58] & 0x40) == 0;
     return announces
-        ? Optional.of(new Announcement(nanos, mac, address(f, 62, 16)))
+        ? Optional.of(new GratuitousArp(nanos, mac, address(f, 62, 16)))
         : Optional.empty();
   }
 

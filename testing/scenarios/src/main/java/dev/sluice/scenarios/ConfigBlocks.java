@@ -4,7 +4,10 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.stream.Collectors;
 
-/** Blocks of a keepalived.conf that most scenarios need. */
+/**
+ * Builds the text of the keepalived.conf blocks that most lab tests and benchmarks need: a VRRP
+ * instance, a virtual server and connection sync.
+ */
 public final class ConfigBlocks {
   private ConfigBlocks() {}
 

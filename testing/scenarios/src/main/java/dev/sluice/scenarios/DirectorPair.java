@@ -1,16 +1,17 @@
 package dev.sluice.scenarios;
 
-import dev.sluice.lab.Director;
-import dev.sluice.lab.Host;
 import dev.sluice.lab.Lab;
-import dev.sluice.lab.Segment;
+import dev.sluice.lab.LabDirector;
+import dev.sluice.lab.LabHost;
+import dev.sluice.lab.VirtualSwitch;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.IntFunction;
 
 /**
- * Two directors and a client on one segment, 10.98.0.0/24, for scenarios and benchmarks. The waits
- * expect a VRRP instance called web, with {@link #VIP}.
+ * A lab fixture for tests and benchmarks: two directors and a client, each in its own network
+ * namespace, on the segment 10.98.0.0/24. The {@code await} methods block the calling thread, and
+ * expect a VRRP instance called web that has {@link #VIP}.
  */
 public class DirectorPair {
   public static final String A = "10.98.0.1";
@@ -24,24 +25,27 @@ public class DirectorPair {
   private static final int PRIORITY_OF_B = 100;
 
   public final Lab lab;
-  public final Segment lan;
-  public final Host client;
+  public final VirtualSwitch lan;
+  public final LabHost client;
 
   /** The one with the higher priority. */
-  public final Director a;
+  public final LabDirector a;
 
-  public final Director b;
+  public final LabDirector b;
 
-  /** The place for the key of {@code connection_sync}; whoever needs one writes it. */
+  /**
+   * The path for the key file of {@code connection_sync}. A test that needs the key writes the
+   * file.
+   */
   public final Path key;
 
   /** Both directors run this program. They have empty files, and are not started. */
-  public DirectorPair(Lab lab, Director.Program program) {
+  public DirectorPair(Lab lab, LabDirector.Program program) {
     this.lab = lab;
     lan = lab.segment("lan");
     client = lan.join(lab.host("client"), "10.98.0.9/24");
-    a = Director.of(lan.join(lab.host("a"), A + "/24"), program, "");
-    b = Director.of(lan.join(lab.host("b"), B + "/24"), program, "");
+    a = LabDirector.of(lan.join(lab.host("a"), A + "/24"), program, "");
+    b = LabDirector.of(lan.join(lab.host("b"), B + "/24"), program, "");
     key = lab.folder("key").resolve("sync.key");
   }
 
@@ -52,12 +56,12 @@ public class DirectorPair {
   }
 
   /** Adds a host that accepts {@link #VIP} by direct routing. */
-  public final Host server(String name, String address) {
+  public final LabHost server(String name, String address) {
     return lan.join(lab.host(name), address + "/24").hideVip(VIP);
   }
 
   /** {@link #a}, then {@link #b}. */
-  public final List<Director> both() {
+  public final List<LabDirector> both() {
     return List.of(a, b);
   }
 
@@ -76,8 +80,8 @@ public class DirectorPair {
   /** Waits until a is the only master, and both have the other's connections and these servers. */
   public final void awaitInSync(String... checkedServers) {
     awaitOnlyMaster();
-    for (Director director : both()) {
-      director.awaitInStep();
+    for (LabDirector director : both()) {
+      director.awaitInSync();
       for (String server : checkedServers) {
         director.awaitRealEverywhere(server, "up");
       }

@@ -1,9 +1,9 @@
 package dev.sluice.scenarios;
 
 import dev.sluice.lab.Await;
-import dev.sluice.lab.Host;
 import dev.sluice.lab.Lab;
 import dev.sluice.lab.LabException;
+import dev.sluice.lab.LabHost;
 import dev.sluice.lab.LabProcess;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -13,19 +13,20 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * FRR on a host: zebra, and a daemon that asks it for the interfaces. Both drop root for the user
- * frr, so the folders above their files must let others pass.
+ * Runs the routing suite FRR on a lab host, as a peer for sluice in tests: zebra, and the protocol
+ * daemons that get the interfaces from zebra. They drop root for the user frr, so the folders above
+ * their files must be searchable by others. The class is not thread-safe.
  */
 public final class Frr {
   private static final Path DAEMONS = Path.of("/usr/lib/frr");
 
-  private final Host host;
+  private final LabHost host;
   private final Path folder;
   private final List<LabProcess> processes = new ArrayList<>();
   private int starts;
 
   /** FRR with this frr.conf; not started yet. */
-  public Frr(Host host, String configuration) {
+  public Frr(LabHost host, String configuration) {
     this.host = host;
     this.folder = host.lab().folder(host.name() + "-frr");
     configure(configuration);
@@ -51,13 +52,16 @@ public final class Frr {
     }
   }
 
-  /** Starts zebra, and a daemon when that listens; {@code more} are words for the daemon. */
+  /**
+   * Starts zebra, and then a protocol daemon once zebra listens. {@code more} are further arguments
+   * for the daemon.
+   */
   public LabProcess start(String daemon, String... more) {
     starts++;
     processes.clear();
     Path socket = folder.resolve("zserv-" + starts);
     LabProcess zebra = launch("zebra", socket);
-    Await.until("zebra to listen", Lab.PATIENCE, () -> Files.exists(socket), zebra::log);
+    Await.until("zebra to listen", Lab.AWAIT_TIMEOUT, () -> Files.exists(socket), zebra::log);
     return launch(daemon, socket, more);
   }
 

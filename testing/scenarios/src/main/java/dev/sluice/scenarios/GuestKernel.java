@@ -1,6 +1,6 @@
 package dev.sluice.scenarios;
 
-import dev.sluice.lab.Command;
+import dev.sluice.lab.ExternalCommand;
 import dev.sluice.lab.LabException;
 import java.io.BufferedReader;
 import java.io.File;
@@ -21,10 +21,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A Linux kernel with IPVS, on machines whose own has none: Debian's user-mode-linux, a kernel that
- * runs as a program. It sees the files of this machine and cannot change them; {@code /run} and
- * {@code /tmp} are its own and empty at first. It has one processor and no network but what is made
- * inside, and loads modules when they are asked for, as any machine does.
+ * Runs commands in a guest Linux kernel with IPVS, for tests on hosts whose own kernel lacks IPVS.
+ * The guest is Debian's user-mode-linux, a kernel that runs as an ordinary process. Commands are
+ * passed through its console, one at a time, and block the caller.
+ *
+ * <p>The guest sees the host's files read-only; {@code /run} and {@code /tmp} are its own and empty
+ * at first. It has one processor and only the networks that are created inside it, and loads
+ * modules on demand.
  */
 public final class GuestKernel implements AutoCloseable {
   private static final Path MODULES = Path.of("/usr/lib/uml/modules");
@@ -46,12 +49,15 @@ public final class GuestKernel implements AutoCloseable {
         new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
   }
 
-  /** What this machine lacks for it, with the remedy; empty: nothing. */
-  public static Optional<String> lacking() {
-    if (Command.find("linux.uml").isEmpty() || !Files.isDirectory(MODULES)) {
+  /**
+   * Returns what this host lacks to run a guest, with the command that installs it, or empty if
+   * nothing is missing.
+   */
+  public static Optional<String> missingPrerequisite() {
+    if (ExternalCommand.find("linux.uml").isEmpty() || !Files.isDirectory(MODULES)) {
       return Optional.of("a kernel with IPVS needs linux.uml: apt-get install user-mode-linux");
     }
-    return Command.find("modprobe").isEmpty()
+    return ExternalCommand.find("modprobe").isEmpty()
         ? Optional.of("a kernel with IPVS needs modprobe: apt-get install kmod")
         : Optional.empty();
   }
@@ -71,11 +77,11 @@ public final class GuestKernel implements AutoCloseable {
         throw new IOException("cannot make " + init + " executable");
       }
       Process process =
-          Command.resolved(command(folder, init, megabytes))
+          ExternalCommand.processBuilder(command(folder, init, megabytes))
               .redirectError(folder.resolve("kernel.log").toFile())
               .start();
       var guest = new GuestKernel(folder, process);
-      guest.answer("the start of a kernel with IPVS", START);
+      guest.awaitResponse("the start of a kernel with IPVS", START);
       return guest;
     } catch (IOException e) {
       throw new LabException("cannot start a kernel with IPVS: " + e.getMessage());
@@ -154,7 +160,7 @@ public final class GuestKernel implements AutoCloseable {
    *
    * @throws LabException when it takes longer; the guest is of no use then
    */
-  public Command.Result run(List<String> command, Duration limit) {
+  public ExternalCommand.Result run(List<String> command, Duration limit) {
     String script = "command-" + ++commands;
     var words = new StringBuilder();
     command.forEach(word -> words.append(quoted(word)).append(' '));
@@ -165,8 +171,8 @@ public final class GuestKernel implements AutoCloseable {
       throw new LabException("cannot ask the kernel with IPVS: " + e.getMessage());
     }
     String what = command.getFirst() + " in the kernel with IPVS";
-    Answer answer = answer(what, limit);
-    return new Command.Result(command, answer.status(), answer.text(), "");
+    Response answer = awaitResponse(what, limit);
+    return new ExternalCommand.Result(command, answer.status(), answer.text(), "");
   }
 
   /** Whether it can take a command. */
@@ -174,14 +180,14 @@ public final class GuestKernel implements AutoCloseable {
     return process.isAlive();
   }
 
-  private record Answer(int status, String text) {}
+  private record Response(int status, String text) {}
 
-  private Answer answer(String what, Duration limit) {
+  private Response awaitResponse(String what, Duration limit) {
     var text = new StringWriter();
     var status = new CompletableFuture<Integer>();
     Thread.startVirtualThread(() -> read(text, status));
     try {
-      return new Answer(status.get(limit.toMillis(), TimeUnit.MILLISECONDS), text.toString());
+      return new Response(status.get(limit.toMillis(), TimeUnit.MILLISECONDS), text.toString());
     } catch (TimeoutException _) {
       close();
       throw new LabException(
@@ -215,7 +221,10 @@ public final class GuestKernel implements AutoCloseable {
     }
   }
 
-  /** Ends it: without input its first program ends, and so does it. */
+  /**
+   * Shuts the guest down by closing its console, which ends its init script. Kills the guest if
+   * that fails.
+   */
   @Override
   public void close() {
     List<ProcessHandle> parts = process.descendants().toList();

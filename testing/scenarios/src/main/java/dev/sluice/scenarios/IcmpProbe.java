@@ -1,7 +1,7 @@
 package dev.sluice.scenarios;
 
 import dev.sluice.linux.NetworkNamespace;
-import dev.sluice.linux.process.RealTime;
+import dev.sluice.linux.process.ThreadScheduling;
 import dev.sluice.linux.socket.RawIpSocket;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -13,15 +13,16 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A client that pings an address every millisecond, from a network namespace, on a thread of its
- * own, and remembers which request was answered. Bounded: {@value #MOST} requests.
+ * Measures outages by pinging an address every millisecond, and recording which requests got a
+ * response. The probe runs on its own thread inside a network namespace, and sends at most {@value
+ * #MAX_REQUESTS} requests.
  */
 public final class IcmpProbe implements AutoCloseable {
-  public static final int MOST = 120_000;
+  public static final int MAX_REQUESTS = 120_000;
   private static final long INTERVAL_NANOS = 1_000_000;
   private static final int ICMP = 1;
 
-  /** Before the programs that it looks at. */
+  /** The real-time priority of the probe, which is above that of the programs that it measures. */
   private static final int PRIORITY = 85;
 
   private static final byte ECHO_REQUEST = 8;
@@ -35,13 +36,13 @@ public final class IcmpProbe implements AutoCloseable {
   private static final AtomicInteger IDENTIFIERS =
       new AtomicInteger((int) ProcessHandle.current().pid() * 31);
 
-  private final long[] sentNanos = new long[MOST];
-  private final boolean[] answered = new boolean[MOST];
+  private final long[] sentNanos = new long[MAX_REQUESTS];
+  private final boolean[] answered = new boolean[MAX_REQUESTS];
   private final int id = IDENTIFIERS.incrementAndGet() & 0xffff;
   private final Thread thread;
   private volatile boolean stop;
   private volatile int sent;
-  private volatile int newestAnswer = -1;
+  private volatile int newestResponse = -1;
 
   /** Starts at once. */
   public IcmpProbe(Path namespace, Inet4Address target) {
@@ -56,15 +57,16 @@ public final class IcmpProbe implements AutoCloseable {
   }
 
   private void run(Inet4Address target) {
-    RealTime.timerSlack(1);
-    // Else it measures how long it waited for a processor itself; without the right it does so.
-    boolean _ = RealTime.roundRobin(PRIORITY);
+    ThreadScheduling.timerSlack(1);
+    // Without real-time priority, which needs a privilege, the probe also measures its own waits
+    // for a processor.
+    boolean _ = ThreadScheduling.roundRobin(PRIORITY);
     try (Arena arena = Arena.ofConfined();
         RawIpSocket socket = RawIpSocket.open(ICMP)) {
       MemorySegment out = arena.allocate(LENGTH);
       MemorySegment in = arena.allocate(2048);
       long start = System.nanoTime();
-      for (int i = 0; i < MOST && !stop; i++) {
+      for (int i = 0; i < MAX_REQUESTS && !stop; i++) {
         long due = start + i * INTERVAL_NANOS;
         while (System.nanoTime() < due) {
           receive(socket, in);
@@ -109,16 +111,16 @@ public final class IcmpProbe implements AutoCloseable {
         continue;
       }
       int number = in.get(U32, header + 8);
-      if (number >= 0 && number < MOST) {
+      if (number >= 0 && number < MAX_REQUESTS) {
         answered[number] = true;
-        newestAnswer = Math.max(newestAnswer, number);
+        newestResponse = Math.max(newestResponse, number);
       }
     }
   }
 
   /** Whether requests sent just now are answered. */
-  public boolean answersNow() {
-    return sent - newestAnswer < 20 && newestAnswer > 50;
+  public boolean isResponding() {
+    return sent - newestResponse < 20 && newestResponse > 50;
   }
 
   /** Requests sent so far. */
@@ -137,21 +139,21 @@ public final class IcmpProbe implements AutoCloseable {
   }
 
   /**
-   * The longest outage: by the clock of the sender, from the first request of a row of unanswered
-   * ones to the first answered request after it; 0 where all were answered. What the sender did not
-   * ask, because it stood still itself, is no outage. To be asked after {@link #close}.
+   * Returns the longest outage, or 0 if all requests got a response. An outage lasts from the
+   * sending of the first request in a series of lost ones to the sending of the next successful
+   * request. A stall of the probe itself is therefore no outage. Call this after {@link #close}.
    */
-  public double longestGapMillis() {
-    long longest = 0;
+  public double maxGapMillis() {
+    long max = 0;
     int last = -1;
     for (int i = 0; i < sent; i++) {
       if (answered[i]) {
         if (last >= 0 && i - last > 1) {
-          longest = Math.max(longest, sentNanos[i] - sentNanos[last + 1]);
+          max = Math.max(max, sentNanos[i] - sentNanos[last + 1]);
         }
         last = i;
       }
     }
-    return longest / 1e6;
+    return max / 1e6;
   }
 }

@@ -8,8 +8,9 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * The command that runs a main class as a JVM of its own: with the running JVM's {@code java}, on
- * its module path when it has one (the launcher), else on its class path (tests).
+ * Builds the command line that runs a main class in a separate JVM, for example on a lab host. The
+ * command uses the current JVM's {@code java} with its module path, if it has one (under the
+ * launcher), and otherwise with its class path (in tests).
  */
 public final class JavaProgram {
   private JavaProgram() {}

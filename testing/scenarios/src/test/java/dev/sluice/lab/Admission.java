@@ -32,7 +32,7 @@ final class Admission {
 
   /** Waits until a scenario may begin. It counts as running until JUnit closes its context. */
   static void enter(ExtensionContext scenario) throws InterruptedException {
-    Await.spareProcessors();
+    Await.enableThrottling();
     NEXT.lockInterruptibly();
     try {
       boolean idle = false;

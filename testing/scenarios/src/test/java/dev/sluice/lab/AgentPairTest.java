@@ -56,7 +56,7 @@ class AgentPairTest {
         new SyncedPair(
             lab, priority -> ConfigBlocks.instance(priority, "1", VIP + "/24") + SERVICE);
     serveReports(pair);
-    pair.both().forEach(Director::start);
+    pair.both().forEach(LabDirector::start);
     pair.awaitInSync(FIRST_SERVER);
     awaitWeights(pair.both(), 50, 0);
     HeldConnections held = HeldConnections.hold(pair.client, VIP, 80, 1, CONNECTIONS);
@@ -75,15 +75,16 @@ class AgentPairTest {
     awaitWeights(pair.both(), 50, 100);
     header.set("20");
     awaitWeights(pair.both(), 0, 20);
-    assertThat(pair.b.verb("undrain", "real", FIRST_SERVER).err()).contains("has drained itself");
-    assertThat(pair.b.verb("drain", "real", SECOND_SERVER, "--dry-run").err())
+    assertThat(pair.b.runCommand("undrain", "real", FIRST_SERVER).err())
+        .contains("has drained itself");
+    assertThat(pair.b.runCommand("drain", "real", SECOND_SERVER, "--dry-run").err())
         .contains("only servers that have drained themselves");
     agent.set("");
     pair.b.awaitOutput(
         "why real " + FIRST_SERVER, "reported '50% drain'", "ignored: closed without an answer");
 
     pair.awaitInSync(SECOND_SERVER);
-    pair.a.process().terminate(Lab.PATIENCE);
+    pair.a.process().terminate(Lab.AWAIT_TIMEOUT);
     pair.b.awaitMaster("web", VIP);
     HeldConnections fresh = HeldConnections.hold(pair.client, VIP, 80, 1, CONNECTIONS);
     lab.await(
@@ -92,10 +93,10 @@ class AgentPairTest {
     assertThat(held.kept()).as(held.log()).isEqualTo(Map.of(80, CONNECTIONS));
     assertThat(fresh.kept()).as(fresh.log()).isEqualTo(Map.of(80, CONNECTIONS));
 
-    pair.b.verb("set", "real", FIRST_SERVER, "weight", "7").orThrow();
+    pair.b.runCommand("set", "real", FIRST_SERVER, "weight", "7").orThrow();
     awaitWeights(List.of(pair.b), 7, 20);
     pair.b.awaitOutput("why real " + FIRST_SERVER, "an operator's override", "which is ignored");
-    pair.b.verb("reset", "real", FIRST_SERVER).orThrow();
+    pair.b.runCommand("reset", "real", FIRST_SERVER).orThrow();
     awaitWeights(List.of(pair.b), 0, 20);
   }
 
@@ -123,8 +124,8 @@ class AgentPairTest {
     return text.getBytes(StandardCharsets.US_ASCII);
   }
 
-  private static void awaitWeights(List<Director> directors, int first, int second) {
-    for (Director director : directors) {
+  private static void awaitWeights(List<LabDirector> directors, int first, int second) {
+    for (LabDirector director : directors) {
       director
           .host()
           .lab()
@@ -135,8 +136,8 @@ class AgentPairTest {
   }
 
   /** A number of each server. */
-  private static List<Integer> of(Director director, String field) {
-    return director.ask("status").get("services").items().stream()
+  private static List<Integer> of(LabDirector director, String field) {
+    return director.query("status").get("services").items().stream()
         .flatMap(service -> service.get("reals").items().stream())
         .map(real -> (int) real.get(field).number())
         .toList();

@@ -1,7 +1,7 @@
 package dev.sluice.lab;
 
-import static dev.sluice.lab.Fabric.VIP;
-import static dev.sluice.lab.Fabric.VIP6;
+import static dev.sluice.lab.EcmpTestNetwork.VIP;
+import static dev.sluice.lab.EcmpTestNetwork.VIP6;
 import static dev.sluice.lab.Phrases.phrases;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -35,8 +35,8 @@ class AnnounceTest {
     Requirements.tool("bird", "bird2");
   }
 
-  private static Fabric fabric(Lab lab) {
-    return new Fabric(lab, Requirements.launcher(), BFD_MILLIS);
+  private static EcmpTestNetwork fabric(Lab lab) {
+    return new EcmpTestNetwork(lab, Requirements.launcher(), BFD_MILLIS);
   }
 
   private static String announce(Path socket, String lines, String... addresses) {
@@ -55,32 +55,33 @@ class AnnounceTest {
         + ConfigBlocks.service(VIP6, "DR", "", "2001:db8::21");
   }
 
-  private static void awaitWarning(Lab lab, Director of, String text) {
+  private static void awaitWarning(Lab lab, LabDirector of, String text) {
     lab.await("the warning '" + text + "'", () -> warnings(of).contains(text));
   }
 
-  private static void awaitCalm(Director of) {
+  private static void awaitCalm(LabDirector of) {
     Await.until(
         "the address to be exported, without a warning",
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () ->
-            warnings(of).isEmpty() && of.verb("why", "vip", VIP).out().contains(" exports it to "),
-        () -> of.verb("status").out());
+            warnings(of).isEmpty()
+                && of.runCommand("why", "vip", VIP).out().contains(" exports it to "),
+        () -> of.runCommand("status").out());
   }
 
-  private static String warnings(Director of) {
+  private static String warnings(LabDirector of) {
     return String.join(
-        "\n", of.ask("status").get("warnings").items().stream().map(Json::text).toList());
+        "\n", of.query("status").get("warnings").items().stream().map(LenientJson::text).toList());
   }
 
   /** The router may have a peer's route before that peer has reported it. */
-  private static void succeeds(Director on, String... words) {
-    Command.Result result = on.verb(words);
+  private static void succeeds(LabDirector on, String... words) {
+    ExternalCommand.Result result = on.runCommand(words);
     assertThat(result.status()).as(result.err()).isZero();
   }
 
   /** Records the router's routes from the moment when it returns. */
-  private static LabProcess watchRoutes(Lab lab, Fabric fabric) {
+  private static LabProcess watchRoutes(Lab lab, EcmpTestNetwork fabric) {
     LabProcess monitor = fabric.router().start("monitor", List.of("ip", "monitor", "route"));
     lab.await(
         "the monitor",
@@ -93,15 +94,15 @@ class AnnounceTest {
   }
 
   /** Drains the only director and ends that; returns what the router's kernel has seen of it. */
-  private static String changeClasses(Lab lab, Fabric fabric, Director only) {
+  private static String changeClasses(Lab lab, EcmpTestNetwork fabric, LabDirector only) {
     LabProcess routes = watchRoutes(lab, fabric);
-    var router = new Bird(fabric.router());
+    var router = new LabBirdDaemon(fabric.router());
     for (String order : List.of("drain", "undrain", "drain", "undrain")) {
       succeeds(only, order, "director", "--force");
       String metric = order.equals("drain") ? "BGP.med: 200" : "BGP.med: 0";
       for (String address : List.of(VIP + "/32", VIP6 + "/128")) {
-        lab.await(metric, () -> router.ask("show route all " + address).contains(metric));
-        assertThat(router.ask("show route all " + address).contains("(65535,0)"))
+        lab.await(metric, () -> router.runCommand("show route all " + address).contains(metric));
+        assertThat(router.runCommand("show route all " + address).contains("(65535,0)"))
             .isEqualTo(order.equals("drain"));
       }
     }
@@ -110,19 +111,19 @@ class AnnounceTest {
 
   @Test
   void anAddressIsAnnouncedWhileItsClientsCanBeServed(Lab lab) {
-    Fabric fabric = fabric(lab);
-    Host server = fabric.join("server", 21).hideVip(VIP);
-    Host host = fabric.join("a", 11);
-    var bird = new Bird(host);
+    EcmpTestNetwork fabric = fabric(lab);
+    LabHost server = fabric.join("server", 21).hideVip(VIP);
+    LabHost host = fabric.join("a", 11);
+    var bird = new LabBirdDaemon(host);
     String file = announce(bird.socket(), "", VIP, VIP6) + bothFamilies();
-    Director a = Director.of(host, Requirements.sluice(), file).start();
+    LabDirector a = LabDirector.of(host, Requirements.sluice(), file).start();
     awaitWarning(lab, a, "BIRD does not answer at " + bird.socket());
     awaitWarning(lab, a, VIP + " is withdrawn: no quorum in " + VIP + ":80/tcp");
     a.awaitHook("eth0", "tcx");
-    assertThat(a.verb("why", "vip", VIP).out())
+    assertThat(a.runCommand("why", "vip", VIP).out())
         .contains(VIP + " is withdrawn for", "> quorum", "remedy: systemctl enable --now bird");
 
-    LabProcess _ = bird.start(fabric.birdOf(host, 11));
+    LabProcess _ = bird.start(fabric.birdConfiguration(host, 11));
     fabric.awaitNextHops(VIP6, 11);
     assertThat(fabric.nextHops(VIP)).isEmpty();
     LabThreads web = HeldConnections.serve(server, 80, 1);
@@ -144,7 +145,7 @@ class AnnounceTest {
 
     web.kill();
     fabric.awaitNextHops(VIP);
-    a.process().awaitLog(VIP + " up -> withdrawn: no quorum", Lab.PATIENCE);
+    a.process().awaitLog(VIP + " up -> withdrawn: no quorum", Lab.AWAIT_TIMEOUT);
     assertThat(a.process().log()).doesNotContain("announced again");
     succeeds(a, "stop");
     fabric.awaitNextHops(VIP6);
@@ -154,15 +155,15 @@ class AnnounceTest {
   @Test
   void frrExportsTheClassesToo(Lab lab) {
     Assumptions.assumeTrue(Frr.installed("bgpd"), "needs FRR: apt-get install frr");
-    Fabric fabric = fabric(lab);
+    EcmpTestNetwork fabric = fabric(lab);
     HeldConnections.serve(fabric.join("server", 21).hideVip(VIP), 80, 1);
-    Host host = fabric.join("a", 11);
-    var frr = new Frr(host, fabric.frrOf(host, 11));
+    LabHost host = fabric.join("a", 11);
+    var frr = new Frr(host, fabric.frrConfiguration(host, 11));
     LabProcess _ = frr.start("bgpd");
     String file =
         announce(frr.folder().resolve("bgpd.vty"), "routing_daemon frr", VIP, VIP6)
             + bothFamilies();
-    Director a = Director.of(host, Requirements.sluice(), file).start();
+    LabDirector a = LabDirector.of(host, Requirements.sluice(), file).start();
     fabric.awaitNextHops(VIP, 11);
     fabric.awaitNextHops(VIP6, 11);
     awaitCalm(a);
@@ -181,10 +182,10 @@ class AnnounceTest {
   @Tag("long")
   void frrExportsAnAddressThatVrrpHasToo(Lab lab) {
     Assumptions.assumeTrue(Frr.installed("bgpd"), "needs FRR: apt-get install frr");
-    Fabric fabric = fabric(lab);
+    EcmpTestNetwork fabric = fabric(lab);
     HeldConnections.serve(fabric.join("server", 21).hideVip(VIP), 80, 1);
-    Host host = fabric.join("a", 11);
-    var frr = new Frr(host, fabric.frrOf(host, 11));
+    LabHost host = fabric.join("a", 11);
+    var frr = new Frr(host, fabric.frrConfiguration(host, 11));
     LabProcess _ = frr.start("bgpd");
     String pair =
         """
@@ -203,7 +204,7 @@ class AnnounceTest {
         """
                 .formatted(VIP, VIP6)
             + bothFamilies();
-    Director a = Director.of(host, Requirements.sluice(), pair).start();
+    LabDirector a = LabDirector.of(host, Requirements.sluice(), pair).start();
     lab.await("the master", () -> a.isMaster("web", VIP));
     a.configure(pair + announce(frr.folder().resolve("bgpd.vty"), "routing_daemon frr", VIP, VIP6));
     succeeds(a, "reload");
@@ -221,7 +222,7 @@ class AnnounceTest {
 
     // When eth0 loses the addresses, zebra deletes the newer routes, which are the announced ones.
     String better = pair.replace("version 3", "version 3\n priority 200");
-    Director b = Director.of(fabric.join("b", 12), Requirements.sluice(), better).start();
+    LabDirector b = LabDirector.of(fabric.join("b", 12), Requirements.sluice(), better).start();
     b.awaitMaster("web", VIP);
     lab.await(
         "the release of both addresses",
@@ -245,13 +246,13 @@ class AnnounceTest {
   @Test
   @Tag("long")
   void aRoutingDaemonThatFailsIsNamed(Lab lab) {
-    Fabric fabric = fabric(lab);
-    Host host = fabric.join("a", 11);
-    var bird = new Bird(host);
-    String good = fabric.birdOf(host, 11);
+    EcmpTestNetwork fabric = fabric(lab);
+    LabHost host = fabric.join("a", 11);
+    var bird = new LabBirdDaemon(host);
+    String good = fabric.birdConfiguration(host, 11);
     LabProcess process = bird.start("router id 192.0.2.11;\nprotocol device {}\n");
     String file = announce(bird.socket(), "", VIP) + SLOPPY + maglev("", "192.0.2.21");
-    Director a = Director.of(host, Requirements.sluice(), file).start();
+    LabDirector a = LabDirector.of(host, Requirements.sluice(), file).start();
     awaitWarning(lab, a, "BIRD has no BGP session");
     bird.configure(good.replace("192.0.2.1 as 65000", "192.0.2.1 as 65001"));
     awaitWarning(lab, a, "BIRD's session router1 is not established");
@@ -267,28 +268,28 @@ class AnnounceTest {
     LabProcess _ = bird.start(good);
     fabric.awaitNextHops(VIP, 11);
     awaitCalm(a);
-    a.process().awaitLog("BIRD answers again", Lab.PATIENCE);
+    a.process().awaitLog("BIRD answers again", Lab.AWAIT_TIMEOUT);
     assertThat(a.process().log()).doesNotContain("-> withdrawn");
   }
 
   @Test
   @Tag("long")
   void theLeaseOutlastsARestartAndNotADeath(Lab lab) {
-    Fabric fabric = fabric(lab);
+    EcmpTestNetwork fabric = fabric(lab);
     HeldConnections.serve(fabric.join("server", 21).hideVip(VIP), 80, 1);
-    Host host = fabric.join("a", 11);
-    var bird = new Bird(host);
-    LabProcess _ = bird.start(fabric.birdOf(host, 11));
+    LabHost host = fabric.join("a", 11);
+    var bird = new LabBirdDaemon(host);
+    LabProcess _ = bird.start(fabric.birdConfiguration(host, 11));
     String file = announce(bird.socket(), "vip_lease 120", VIP, VIP6) + bothFamilies();
-    Director a = Director.of(host, Requirements.sluice(), file).start();
+    LabDirector a = LabDirector.of(host, Requirements.sluice(), file).start();
     awaitCalm(a);
     succeeds(a, "drain", "director", "--force");
 
     LabProcess routes = watchRoutes(lab, fabric);
     a.process().kill();
     a.start();
-    lab.await("the plane", () -> a.verb("why", "vip", VIP).out().contains("xdp forwards on"));
-    assertThat(a.verb("why", "vip", VIP).out()).contains("is announced as drain", "> drain");
+    lab.await("the plane", () -> a.runCommand("why", "vip", VIP).out().contains("xdp forwards on"));
+    assertThat(a.runCommand("why", "vip", VIP).out()).contains("is announced as drain", "> drain");
     assertThat(a.process().log()).doesNotContain("forwarding on sluice-");
     succeeds(a, "undrain", "director");
     lab.await("the class up", () -> host.hasAddress("sluice-up", VIP));
@@ -296,8 +297,8 @@ class AnnounceTest {
 
     assertThat(a.process().log()).doesNotContain("announced again");
     host.ip("link", "delete", "sluice-up");
-    a.process().awaitLog("announced again; routers had lost the route", Lab.PATIENCE);
-    lab.await("the repair", () -> Phrase.isIn(host.ip("-4", "address"), VIP));
+    a.process().awaitLog("announced again; routers had lost the route", Lab.AWAIT_TIMEOUT);
+    lab.await("the repair", () -> PhraseMatcher.isIn(host.ip("-4", "address"), VIP));
     fabric.awaitNextHops(VIP, 11);
     fabric.awaitNextHops(VIP6, 11);
 
@@ -312,7 +313,7 @@ class AnnounceTest {
   @Tag("long")
   void clientsGoOnWhenDirectorsAreDrainedAndDie(Lab lab) {
     Assumptions.assumeTrue(Frr.installed("bgpd"), "needs FRR: apt-get install frr");
-    Fabric fabric = fabric(lab);
+    EcmpTestNetwork fabric = fabric(lab);
     for (int number = 21; number <= 22; number++) {
       HeldConnections.serve(fabric.join("s" + number, number).hideVip(VIP), 80, 1);
     }
@@ -321,28 +322,29 @@ class AnnounceTest {
     String rest =
         ConfigBlocks.connectionSync(key, "192.0.2.11", "192.0.2.12", "192.0.2.13")
             + ConfigBlocks.service(VIP, "DR", "", "192.0.2.21", "192.0.2.22");
-    Director a = withBird(fabric, 11, VIP, rest);
-    Director c = withBird(fabric, 13, VIP + " backup", rest);
-    Host hostB = fabric.join("d12", 12);
-    var frr = new Frr(hostB, fabric.frrOf(hostB, 12));
+    LabDirector a = withBird(fabric, 11, VIP, rest);
+    LabDirector c = withBird(fabric, 13, VIP + " backup", rest);
+    LabHost hostB = fabric.join("d12", 12);
+    var frr = new Frr(hostB, fabric.frrConfiguration(hostB, 12));
     LabProcess _ = frr.start("bgpd");
     String ofB = announce(frr.folder().resolve("bgpd.vty"), "routing_daemon frr", VIP) + rest;
-    Director b = Director.of(hostB, Requirements.sluice(), ofB);
+    LabDirector b = LabDirector.of(hostB, Requirements.sluice(), ofB);
     SyncKey.writeTo(key);
 
     a.start();
     fabric.awaitNextHops(VIP, 11);
-    Command.Result alone = a.verb("drain", "director");
+    ExternalCommand.Result alone = a.runCommand("drain", "director");
     assertThat(alone.status()).isEqualTo(3);
     assertThat(alone.err()).contains(VIP + " cannot go: no other director announces it");
     b.start();
     c.start();
     fabric.awaitNextHops(VIP, 11, 12);
-    lab.await("c to announce", () -> c.verb("get", "vips").out().contains("BACKUP"));
+    lab.await("c to announce", () -> c.runCommand("get", "vips").out().contains("BACKUP"));
 
     HeldConnections clients = HeldConnections.hold(fabric.client(), VIP, 80, 1, 40);
     a.awaitSuccessor();
-    Command.Result drained = a.verb("drain", "director", "--wait", "--deadline", "60s");
+    ExternalCommand.Result drained =
+        a.runCommand("drain", "director", "--wait", "--deadline", "60s");
     assertThat(drained.out())
         .as(drained.err())
         .has(phrases(VIP + " is announced as drain; its clients go to 192.0.2.12"));
@@ -360,13 +362,13 @@ class AnnounceTest {
   @Test
   @Tag("rest")
   void connectionsAreSharedOnceTheTableDoesNotFindThem(Lab lab) {
-    Fabric fabric = fabric(lab);
+    EcmpTestNetwork fabric = fabric(lab);
     for (int number = 21; number <= 22; number++) {
       HeldConnections.serve(fabric.join("s" + number, number).hideVip(VIP), 80, 2);
     }
-    List<Director> both = alike(lab, fabric);
-    Director a = both.getFirst();
-    Director b = both.getLast();
+    List<LabDirector> both = alike(lab, fabric);
+    LabDirector a = both.getFirst();
+    LabDirector b = both.getLast();
     awaitWithholding(lab, fabric, b);
     long shared = entries(b, 80);
 
@@ -383,10 +385,10 @@ class AnnounceTest {
 
   @Test
   @Tag("long")
-  void aDirectorThatStopsTellsOfAllItsConnections(Lab lab) {
-    Fabric fabric = fabric(lab);
+  void aStoppingDirectorSendsAllItsConnections(Lab lab) {
+    EcmpTestNetwork fabric = fabric(lab);
     HeldConnections.serve(fabric.join("s21", 21).hideVip(VIP), 80, 2);
-    List<Director> both = alike(lab, fabric);
+    List<LabDirector> both = alike(lab, fabric);
     awaitWithholding(lab, fabric, both.getLast());
     long shared = entries(both.getLast(), 80);
     HeldConnections clients = HeldConnections.hold(fabric.client(), VIP, 80, 1, 40);
@@ -400,26 +402,26 @@ class AnnounceTest {
   @Test
   @Tag("long")
   void aDirectorWithoutAPeerLineIsNamed(Lab lab) {
-    Fabric fabric = fabric(lab);
-    Director a = alike(lab, fabric).getFirst();
+    EcmpTestNetwork fabric = fabric(lab);
+    LabDirector a = alike(lab, fabric).getFirst();
     assertThat(warnings(a)).doesNotContain("peer line");
     Path key = lab.folder("key").resolve("sync.key");
     String rest = ConfigBlocks.connectionSync(key, "192.0.2.11") + maglev("", "192.0.2.21");
     withBird(fabric, 13, VIP, rest).start();
     awaitWarning(lab, a, "remedy: add 'peer 192.0.2.13' to the block");
-    a.process().awaitLog("shared again: 192.0.2.13 has no peer line", Lab.PATIENCE);
+    a.process().awaitLog("shared again: 192.0.2.13 has no peer line", Lab.AWAIT_TIMEOUT);
   }
 
   /** Two directors that have found their tables to be the same; the first gets the clients. */
-  private static List<Director> alike(Lab lab, Fabric fabric) {
+  private static List<LabDirector> alike(Lab lab, EcmpTestNetwork fabric) {
     Path key = lab.folder("key").resolve("sync.key");
     String rest =
         "lvs_settings {\n sloppy_tcp 1\n schedule_icmp 1\n}\n"
             + ConfigBlocks.connectionSync(key, "192.0.2.11", "192.0.2.12")
             + maglev("", "192.0.2.21")
             + maglev("inhibit_on_failure", "192.0.2.21").replace(" 80", " 81");
-    Director a = withBird(fabric, 11, VIP, rest);
-    Director b = withBird(fabric, 12, VIP + " backup", rest);
+    LabDirector a = withBird(fabric, 11, VIP, rest);
+    LabDirector b = withBird(fabric, 12, VIP + " backup", rest);
     SyncKey.writeTo(key);
     a.start();
     b.start();
@@ -429,8 +431,8 @@ class AnnounceTest {
   }
 
   /** For a moment after an announcement has begun, all connections are shared. */
-  private static void awaitWithholding(Lab lab, Fabric fabric, Director backup) {
-    backup.process().awaitLog("-> backup", Lab.PATIENCE);
+  private static void awaitWithholding(Lab lab, EcmpTestNetwork fabric, LabDirector backup) {
+    backup.process().awaitLog("-> backup", Lab.AWAIT_TIMEOUT);
     lab.await(
         "a connection that is not shared",
         () -> {
@@ -442,37 +444,37 @@ class AnnounceTest {
   }
 
   /** Those of port 81 are to outlast a failed check, and so are always shared. */
-  private static void awaitYoungerOnes(Lab lab, Fabric fabric, Director backup) {
+  private static void awaitYoungerOnes(Lab lab, EcmpTestNetwork fabric, LabDirector backup) {
     long before = established(backup, 81);
     HeldConnections.hold(fabric.client(), VIP, 81, 1, 5);
     lab.await("the younger ones", () -> established(backup, 81) == before + 5);
   }
 
   /** Only a scan brings these; a record, which overtakes it, is half open. */
-  private static long established(Director of, int port) {
+  private static long established(LabDirector of, int port) {
     return listed(of, port).filter(line -> line.contains("ESTABLISHED")).count();
   }
 
-  private static long entries(Director of, int port) {
+  private static long entries(LabDirector of, int port) {
     return listed(of, port).count();
   }
 
-  private static Stream<String> listed(Director of, int port) {
-    return of.verb("ipvsadm", "-Lnc")
+  private static Stream<String> listed(LabDirector of, int port) {
+    return of.runCommand("ipvsadm", "-Lnc")
         .orThrow()
         .lines()
-        .filter(l -> Phrase.isIn(l, VIP + ":" + port));
+        .filter(l -> PhraseMatcher.isIn(l, VIP + ":" + port));
   }
 
   @Test
   @Tag("long")
   void aDrainThatRoutersDoNotFollowIsNoSuccess(Lab lab) {
-    Fabric fabric = fabric(lab);
+    EcmpTestNetwork fabric = fabric(lab);
     HeldConnections.serve(fabric.join("server", 21).hideVip(VIP), 80, 1);
-    Director a = withBird(fabric, 11, VIP, SLOPPY + maglev("", "192.0.2.21")).start();
+    LabDirector a = withBird(fabric, 11, VIP, SLOPPY + maglev("", "192.0.2.21")).start();
     fabric.awaitNextHops(VIP, 11);
     HeldConnections.hold(fabric.client(), VIP, 80, 1, 20);
-    Command.Result drained = a.verb("drain", "director", "--wait", "--force");
+    ExternalCommand.Result drained = a.runCommand("drain", "director", "--wait", "--force");
     assertThat(drained.status()).isEqualTo(1);
     assertThat(drained.err()).contains("clients still come here after 15 s, and are served");
   }
@@ -480,14 +482,14 @@ class AnnounceTest {
   @Test
   @Tag("long")
   void aPairBecomesAFabricWithoutLosingConnections(Lab lab) throws IOException {
-    Fabric fabric = fabric(lab);
+    EcmpTestNetwork fabric = fabric(lab);
     // The router reaches the pair's address by ARP.
     fabric.router().ip("route", "add", "198.51.100.0/24", "dev", "eth0");
     for (int number = 21; number <= 22; number++) {
       HeldConnections.serve(fabric.join("s" + number, number).hideVip(VIP), 80, 1);
     }
     String services = SLOPPY + maglev("", "192.0.2.21", "192.0.2.22");
-    List<Director> pair =
+    List<LabDirector> pair =
         List.of(withBird(fabric, 11, VIP, services), withBird(fabric, 12, VIP, services));
     List<String> announcing =
         List.of(
@@ -522,45 +524,48 @@ class AnnounceTest {
 
   @Test
   @Tag("long")
-  void aPeerThatNoRouterHearsOfIsNoSuccessor(Lab lab) {
-    Fabric fabric = fabric(lab);
+  void aPeerThatNoRouterLearnsOfIsNoSuccessor(Lab lab) {
+    EcmpTestNetwork fabric = fabric(lab);
     Path key = lab.folder("key").resolve("sync.key");
     String rest =
         ConfigBlocks.connectionSync(key, "192.0.2.11", "192.0.2.12") + maglev("", "192.0.2.21");
-    Director a = withBird(fabric, 11, VIP, rest);
-    Host host = fabric.join("d12", 12);
-    var bird = new Bird(host);
-    Director b = Director.of(host, Requirements.sluice(), announce(bird.socket(), "", VIP) + rest);
+    LabDirector a = withBird(fabric, 11, VIP, rest);
+    LabHost host = fabric.join("d12", 12);
+    var bird = new LabBirdDaemon(host);
+    LabDirector b =
+        LabDirector.of(host, Requirements.sluice(), announce(bird.socket(), "", VIP) + rest);
     SyncKey.writeTo(key);
     a.start();
     b.start();
     fabric.awaitNextHops(VIP, 11);
-    lab.await("b's address", () -> b.verb("why", "vip", VIP).out().contains("announced as up"));
-    lab.await("both to meet", () -> TwoSites.inStep(a, 1));
+    lab.await(
+        "b's address", () -> b.runCommand("why", "vip", VIP).out().contains("announced as up"));
+    lab.await("both to meet", () -> TwoSiteNetwork.isInSync(a, 1));
     awaitWarning(lab, b, "BIRD does not answer");
-    lab.await("a to hear of that", () -> !a.verb("status").out().contains("also by"));
-    assertThat(a.verb("drain", "director").err()).contains("no other director announces it");
+    lab.await("a to hear of that", () -> !a.runCommand("status").out().contains("also by"));
+    assertThat(a.runCommand("drain", "director").err()).contains("no other director announces it");
 
     // Many files have a protocol for all devices, whose route may be the one that BIRD prefers.
     LabProcess process =
-        bird.start("protocol direct { ipv4 { preference 250; }; }\n" + fabric.birdOf(host, 12));
+        bird.start(
+            "protocol direct { ipv4 { preference 250; }; }\n" + fabric.birdConfiguration(host, 12));
     fabric.awaitNextHops(VIP, 11, 12);
     a.awaitSuccessor();
     process.kill();
-    lab.await("a to miss b", () -> !a.verb("status").out().contains("also by"));
+    lab.await("a to miss b", () -> !a.runCommand("status").out().contains("also by"));
   }
 
   @Test
   @Tag("long")
   void aSorryServerComesAfterADrainedDirector(Lab lab) {
-    Fabric fabric = fabric(lab);
+    EcmpTestNetwork fabric = fabric(lab);
     LabThreads web = HeldConnections.serve(fabric.join("s21", 21).hideVip(VIP), 80, 1);
     HeldConnections.serve(fabric.join("s22", 22).hideVip(VIP), 80, 1);
-    Host _ = fabric.join("sorry", 23);
+    LabHost _ = fabric.join("sorry", 23);
     String sorry =
         maglev(CHECK, "192.0.2.21").replace("mh-port", "mh-port\n sorry_server 192.0.2.23 80");
-    Director a = withBird(fabric, 11, VIP, SLOPPY + sorry).start();
-    Director b = withBird(fabric, 12, VIP, SLOPPY + maglev(CHECK, "192.0.2.22")).start();
+    LabDirector a = withBird(fabric, 11, VIP, SLOPPY + sorry).start();
+    LabDirector b = withBird(fabric, 12, VIP, SLOPPY + maglev(CHECK, "192.0.2.22")).start();
     fabric.awaitNextHops(VIP, 11, 12);
     succeeds(b, "drain", "director", "--force");
     fabric.awaitNextHops(VIP, 11);
@@ -578,14 +583,14 @@ class AnnounceTest {
   @Test
   @Tag("long")
   void aDrainKeepsConnectionsWithFullNatAndSaysThatAStopWillNot(Lab lab) {
-    Fabric fabric = fabric(lab);
+    EcmpTestNetwork fabric = fabric(lab);
     HeldConnections.serve(fabric.join("server", 21), 80, 1);
     Path key = lab.folder("key").resolve("sync.key");
     String rest =
         ConfigBlocks.connectionSync(key, "192.0.2.11", "192.0.2.12")
             + ConfigBlocks.service(VIP, "FNAT", "", "192.0.2.21");
-    Director a = withBird(fabric, 11, VIP, rest);
-    Director b = withBird(fabric, 12, VIP, rest);
+    LabDirector a = withBird(fabric, 11, VIP, rest);
+    LabDirector b = withBird(fabric, 12, VIP, rest);
     List.of(a, b).forEach(one -> one.host().sysctl("net.ipv4.ip_forward", "1"));
     SyncKey.writeTo(key);
     a.start();
@@ -594,16 +599,18 @@ class AnnounceTest {
     b.start();
     fabric.awaitNextHops(VIP, 11, 12);
     a.awaitSuccessor();
-    Command.Result drained = a.verb("drain", "director", "--wait", "--deadline", "60s");
+    ExternalCommand.Result drained =
+        a.runCommand("drain", "director", "--wait", "--deadline", "60s");
     assertThat(drained.out()).as(drained.err()).contains("end when this director stops");
     assertThat(fabric.nextHops(VIP)).containsExactly(12);
     assertThat(clients.kept()).isEqualTo(Map.of(80, 10));
   }
 
-  private static Director withBird(Fabric fabric, int number, String address, String rest) {
-    Host host = fabric.join("d" + number, number);
-    var bird = new Bird(host);
-    LabProcess _ = bird.start(fabric.birdOf(host, number));
-    return Director.of(host, Requirements.sluice(), announce(bird.socket(), "", address) + rest);
+  private static LabDirector withBird(
+      EcmpTestNetwork fabric, int number, String address, String rest) {
+    LabHost host = fabric.join("d" + number, number);
+    var bird = new LabBirdDaemon(host);
+    LabProcess _ = bird.start(fabric.birdConfiguration(host, number));
+    return LabDirector.of(host, Requirements.sluice(), announce(bird.socket(), "", address) + rest);
   }
 }

@@ -69,14 +69,14 @@ final class ApplicationClients implements AutoCloseable {
     }
   }
 
-  private final Host host;
+  private final LabHost host;
   private final ApplicationServers servers;
   private final AtomicInteger numbers = new AtomicInteger();
   private final List<Request> requests = new CopyOnWriteArrayList<>();
   private final ScheduledExecutorService clock = Executors.newSingleThreadScheduledExecutor();
   private final ExecutorService runs = Executors.newCachedThreadPool();
 
-  ApplicationClients(Host host, ApplicationServers servers) {
+  ApplicationClients(LabHost host, ApplicationServers servers) {
     Requirements.tool("dig", "bind9-dnsutils");
     Requirements.tool("logger", "bsdutils");
     Requirements.tool("curl", "curl");
@@ -167,7 +167,7 @@ final class ApplicationClients implements AutoCloseable {
   }
 
   private Outcome run(List<String> command) {
-    Command.Result result = host.run(command, Lab.PATIENCE);
+    ExternalCommand.Result result = host.run(command, Lab.AWAIT_TIMEOUT);
     String output = result.out() + result.err();
     // A program that fails after it has printed the answer was not served.
     return new Outcome(

@@ -46,7 +46,7 @@ final class ApplicationRecipes {
       }
       List<String> command = new ArrayList<>(List.of(Requirements.launcher().toString()));
       command.addAll(List.of(loop.group(2).split(" ")));
-      Command.Result script = Command.run(command);
+      ExternalCommand.Result script = ExternalCommand.run(command);
       script.orThrow();
       String commands =
           script

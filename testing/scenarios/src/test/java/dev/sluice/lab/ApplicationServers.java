@@ -25,7 +25,7 @@ final class ApplicationServers implements AutoCloseable {
       List.of("setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups");
 
   private final Lab lab;
-  private final Segment lan;
+  private final VirtualSwitch lan;
   private final Path postgres = postgresPrograms();
   private final Path messages;
   private final Map<String, String> preparations;
@@ -33,12 +33,12 @@ final class ApplicationServers implements AutoCloseable {
 
   /** A machine and its program. */
   static final class Server {
-    final Host host;
+    final LabHost host;
     final String address;
     private final List<String> command;
     private LabProcess process;
 
-    private Server(Host host, String address, List<String> command) {
+    private Server(LabHost host, String address, List<String> command) {
       this.host = host;
       this.address = address;
       this.command = command;
@@ -60,7 +60,7 @@ final class ApplicationServers implements AutoCloseable {
   }
 
   /** Starts all but the databases. */
-  ApplicationServers(Lab lab, Segment lan, ApplicationRecipes recipes) throws IOException {
+  ApplicationServers(Lab lab, VirtualSwitch lan, ApplicationRecipes recipes) throws IOException {
     Requirements.tool("dnsmasq", "dnsmasq-base");
     Requirements.tool("rsyslogd", "rsyslog");
     Requirements.tool("vsftpd", "vsftpd");
@@ -107,7 +107,7 @@ final class ApplicationServers implements AutoCloseable {
   }
 
   /** Drops 2 % of the IP packets that a machine receives. */
-  static Host lossy(Host host) {
+  static LabHost lossy(LabHost host) {
     host.exec(
         "nft",
         """
@@ -126,8 +126,8 @@ final class ApplicationServers implements AutoCloseable {
   void startDatabases() throws IOException {
     Path folder = lab.folder("postgres");
     String primary = folder.resolve("db1").toString();
-    Command.run(List.of("chown", "postgres", folder.toString())).orThrow();
-    Command.run(
+    ExternalCommand.run(List.of("chown", "postgres", folder.toString())).orThrow();
+    ExternalCommand.run(
             asPostgres(
                 postgres + "/initdb", "-NA", "trust", "--no-locale", "--wal-segsize=1", primary))
         .orThrow();
@@ -153,7 +153,8 @@ final class ApplicationServers implements AutoCloseable {
         primary_conninfo = 'host=192.0.2.31 user=postgres'
         """);
     for (String replica : List.of("db2", "db3")) {
-      Command.run(List.of("cp", "-a", primary, folder.resolve(replica).toString())).orThrow();
+      ExternalCommand.run(List.of("cp", "-a", primary, folder.resolve(replica).toString()))
+          .orThrow();
       Files.createFile(folder.resolve(replica).resolve("standby.signal"));
     }
     for (int n = 1; n <= 3; n++) {
@@ -171,7 +172,7 @@ final class ApplicationServers implements AutoCloseable {
   }
 
   /** Runs a statement on the database's own machine. */
-  Command.Result sql(String server, String statement) {
+  ExternalCommand.Result sql(String server, String statement) {
     return get(server).host.run(psql(), "-Xh", "127.0.0.1", "-U", "postgres", "-c", statement);
   }
 
@@ -187,7 +188,7 @@ final class ApplicationServers implements AutoCloseable {
 
   private void add(String name, int number, List<String> command) {
     String address = "192.0.2." + number;
-    Host host = lossy(lan.join(lab.host(name), address + "/24"));
+    LabHost host = lossy(lan.join(lab.host(name), address + "/24"));
     if (preparations.containsKey(address)) {
       host.exec("sh", "-ec", preparations.get(address));
       // With direct routing, a server replies to the clients itself.
@@ -259,7 +260,7 @@ final class ApplicationServers implements AutoCloseable {
           all.map(version -> version.resolve("bin/initdb"))
               .filter(Files::isExecutable)
               .max(Comparator.naturalOrder())
-              .or(() -> Command.find("initdb"));
+              .or(() -> ExternalCommand.find("initdb"));
       Assumptions.assumeTrue(newest.isPresent(), "needs initdb: apt-get install postgresql");
       return newest.orElseThrow().getParent();
     }

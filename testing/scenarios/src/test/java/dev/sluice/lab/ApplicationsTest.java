@@ -70,7 +70,7 @@ class ApplicationsTest {
   private final List<Session> sessions = new ArrayList<>();
   private final TreeMap<Long, String> events = new TreeMap<>();
   private Lab lab;
-  private Segment lan;
+  private VirtualSwitch lan;
   private ApplicationServers servers;
   private ApplicationClients clients;
   private List<Server> victims;
@@ -79,15 +79,15 @@ class ApplicationsTest {
   void clientsNoticeOnlyWhatThePageSays(Lab lab) throws IOException {
     this.lab = lab;
     lan = lab.segment("lan");
-    Host client = ApplicationServers.lossy(lan.join(lab.host("client"), "192.0.2.9/24"));
+    LabHost client = ApplicationServers.lossy(lan.join(lab.host("client"), "192.0.2.9/24"));
     var recipes = new ApplicationRecipes();
     try (var allServers = new ApplicationServers(lab, lan, recipes);
         var allClients = new ApplicationClients(client, allServers)) {
       servers = allServers;
       clients = allClients;
       String file = configuration(recipes);
-      Director lb1 = director(1, file);
-      Director lb2 = director(2, file);
+      LabDirector lb1 = director(1, file);
+      LabDirector lb2 = director(2, file);
       servers.startDatabases();
       victims = Stream.of(Service.values()).map(s -> servers.get(s.victim)).distinct().toList();
       awaitPair(lb1, lb2);
@@ -105,22 +105,22 @@ class ApplicationsTest {
     verifyRequests();
   }
 
-  private void drain(Director master) throws IOException {
+  private void drain(LabDirector master) throws IOException {
     long begin = begin("drain");
-    victims.forEach(victim -> master.verb("drain", "real", victim.address).orThrow());
+    victims.forEach(victim -> master.runCommand("drain", "real", victim.address).orThrow());
     // Each further answer of an FTP session is a new data connection.
     awaitSessions();
     for (Request request : nextRequests(READ, DNS, DNS_TCP, SYSLOG, FTP)) {
       assertThat(clients.server(request)).isNotEqualTo(request.service().victim);
     }
     awaitSessions();
-    victims.forEach(victim -> master.verb("undrain", "real", victim.address).orThrow());
+    victims.forEach(victim -> master.runCommand("undrain", "real", victim.address).orThrow());
     awaitServed(WRITE, WRITE.victim);
     excuse(begin, WRITE);
   }
 
   /** The programs stay away until their checks have failed, which covers shorter restarts. */
-  private void restart(Director master) throws IOException {
+  private void restart(LabDirector master) throws IOException {
     long begin = begin("restart");
     victims.forEach(Server::beginStop);
     victims.forEach(Server::awaitStop);
@@ -132,7 +132,7 @@ class ApplicationsTest {
     awaitEndOfVictimsSessions();
   }
 
-  private void takeover(Director master, Director backup) throws IOException {
+  private void takeover(LabDirector master, LabDirector backup) throws IOException {
     awaitPair(master, backup);
     long begin = begin("takeover");
     lan.isolate(master.host());
@@ -145,7 +145,7 @@ class ApplicationsTest {
   }
 
   /** The machines fall silent, as in a power cut. */
-  private void death(Director master) throws IOException {
+  private void death(LabDirector master) throws IOException {
     long begin = begin("death");
     victims.forEach(victim -> lan.isolate(victim.host));
     excuse(begin, READ, DNS_TCP, FTP);
@@ -228,7 +228,7 @@ class ApplicationsTest {
   }
 
   /** Datagrams are lost until their server is down. */
-  private void awaitDown(Director master, long begin) {
+  private void awaitDown(LabDirector master, long begin) {
     List<Service> waiting = new ArrayList<>(List.of(Service.values()));
     await(
         "the victims to be down",
@@ -246,8 +246,8 @@ class ApplicationsTest {
         });
   }
 
-  private static boolean isDown(Director director, Server server) {
-    return director.ask("status").get("services").items().stream()
+  private static boolean isDown(LabDirector director, Server server) {
+    return director.query("status").get("services").items().stream()
         .flatMap(service -> service.get("reals").items().stream())
         .filter(real -> real.get("address").text().equals(server.address))
         .map(real -> real.get("state").text())
@@ -313,7 +313,7 @@ class ApplicationsTest {
   }
 
   private void await(String what, BooleanSupplier condition) {
-    Await.until(what, Lab.PATIENCE, condition, this::lastOutcomes);
+    Await.until(what, Lab.AWAIT_TIMEOUT, condition, this::lastOutcomes);
   }
 
   private String lastOutcomes() {
@@ -355,18 +355,18 @@ class ApplicationsTest {
     return PAIR.replace("KEY", key.toString()) + recipes.services();
   }
 
-  private Director director(int number, String file) {
-    Host host = lan.join(lab.host("lb" + number), "192.0.2.1" + number + "/24");
+  private LabDirector director(int number, String file) {
+    LabHost host = lan.join(lab.host("lb" + number), "192.0.2.1" + number + "/24");
     host.sysctl("net.ipv4.ip_forward", "1");
     host.ip("route", "add", ApplicationClients.FTP_CLIENTS, "via", "192.0.2.9");
-    return Director.sluice(host, Requirements.launcher(), file).start();
+    return LabDirector.sluice(host, Requirements.launcher(), file).start();
   }
 
-  private void awaitPair(Director master, Director backup) {
+  private void awaitPair(LabDirector master, LabDirector backup) {
     master.awaitMaster("web", VIP);
     backup.awaitBackupOf("web", "192.0.2.11");
-    for (Director director : List.of(master, backup)) {
-      director.awaitInStep();
+    for (LabDirector director : List.of(master, backup)) {
+      director.awaitInSync();
       victims.forEach(victim -> director.awaitRealEverywhere(victim.address, "up"));
     }
   }

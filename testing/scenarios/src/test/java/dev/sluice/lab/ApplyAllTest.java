@@ -20,7 +20,7 @@ class ApplyAllTest {
   private static final String VIP = "10.77.1.10";
 
   /** With timers that a stalling machine cannot miss. */
-  private static String configuration(Director lb1, Director lb2) {
+  private static String configuration(LabDirector lb1, LabDirector lb2) {
     return """
     cluster {
       @lb1 key %s
@@ -47,16 +47,16 @@ class ApplyAllTest {
   @Test
   void aPairIsSetUpAndChangedWithoutLosingARequest(Lab lab) throws IOException {
     Requirements.tool("sshd", "openssh-server");
-    Segment lan = lab.segment("lan");
-    Host client = lan.join(lab.host("client"), "10.77.1.9/24");
-    Host web = lan.join(lab.host("web"), "10.77.1.21/24").address("eth0", "10.77.1.22/24");
-    Director lb1 =
-        Director.sluice(lan.join(lab.host("lb1"), "10.77.1.1/24"), Requirements.launcher(), "")
+    VirtualSwitch lan = lab.segment("lan");
+    LabHost client = lan.join(lab.host("client"), "10.77.1.9/24");
+    LabHost web = lan.join(lab.host("web"), "10.77.1.21/24").address("eth0", "10.77.1.22/24");
+    LabDirector lb1 =
+        LabDirector.sluice(lan.join(lab.host("lb1"), "10.77.1.1/24"), Requirements.launcher(), "")
             .start();
-    Director lb2 =
-        Director.sluice(lan.join(lab.host("lb2"), "10.77.1.2/24"), Requirements.launcher(), "")
+    LabDirector lb2 =
+        LabDirector.sluice(lan.join(lab.host("lb2"), "10.77.1.2/24"), Requirements.launcher(), "")
             .start();
-    WebServer.start(web.hideVip(VIP), 80, 0);
+    LabWebServer.start(web.hideVip(VIP), 80, 0);
     String ssh = startSshd(lab, lb2);
     Path work = lab.folder("work");
     SyncKey.writeTo(beside(lb1, "key"));
@@ -69,21 +69,23 @@ class ApplyAllTest {
     run(lb1, "apply", file, "--all", ssh).orThrow();
     lb1.awaitMaster("web", VIP);
 
-    lb2.awaitInStep();
-    Probe probe = Probe.start(client, new Probe.Plan(VIP, 80, "/", 50, 30_000, 0));
-    probe.awaitAnswers(5, Lab.PATIENCE);
+    lb2.awaitInSync();
+    HttpTrafficProbe probe =
+        HttpTrafficProbe.start(client, new HttpTrafficProbe.Plan(VIP, 80, "/", 50, 30_000, 0));
+    probe.awaitResponses(5, Lab.AWAIT_TIMEOUT);
 
     Files.writeString(beside(lb1, "servers/first"), "real_server 10.77.1.9 80 { }\n");
-    Command.Result mistyped = run(lb1, "apply", lb1.configurationFile().toString(), "--all", ssh);
+    ExternalCommand.Result mistyped =
+        run(lb1, "apply", lb1.configurationFile().toString(), "--all", ssh);
     assertThat(mistyped.status()).as(mistyped.err()).isEqualTo(3);
     assertThat(mistyped.err()).has(phrases("lb2: 10.77.1.9:80"));
     assertThat(lb1.process().log()).doesNotContain("10.77.1.9:80");
     assertThat(beside(lb1, "servers/first")).content().has(phrases("10.77.1.21"));
     assertThat(beside(lb1, "servers/.first.rejected")).content().has(phrases("10.77.1.9"));
 
-    WebServer.start(lan.join(lab.host("bare"), "10.77.1.23/24"), 80, 0);
+    LabWebServer.start(lan.join(lab.host("bare"), "10.77.1.23/24"), 80, 0);
     Files.writeString(servers.resolve("second"), "real_server 10.77.1.23 80 { }\n");
-    Command.Result withoutVip = run(lb1, "apply", file, "--all", ssh);
+    ExternalCommand.Result withoutVip = run(lb1, "apply", file, "--all", ssh);
     assertThat(withoutVip.status()).as(withoutVip.err()).isEqualTo(3);
     assertThat(withoutVip.err()).contains("lb2: 10.77.1.23 does not accept 10.77.1.10:80/tcp");
 
@@ -95,28 +97,28 @@ class ApplyAllTest {
     assertThat(beside(lb2, "servers/second")).content().has(phrases("10.77.1.22"));
 
     assertThat(beside(lb2, "servers/first")).doesNotExist();
-    assertThat(lb2.verb("status").out()).has(phrases("10.77.1.22:80"));
-    lab.await("both trials to end", () -> !lb2.verb("status").orThrow().contains("on trial"));
-    probe.awaitAnswers(5, Lab.PATIENCE);
+    assertThat(lb2.runCommand("status").out()).has(phrases("10.77.1.22:80"));
+    lab.await("both trials to end", () -> !lb2.runCommand("status").orThrow().contains("on trial"));
+    probe.awaitResponses(5, Lab.AWAIT_TIMEOUT);
     assertThat(probe.summary(Long.MIN_VALUE).failures()).isEmpty();
   }
 
-  private static Path beside(Director director, String name) {
+  private static Path beside(LabDirector director, String name) {
     return director.configurationFile().resolveSibling(name);
   }
 
-  static Command.Result run(Director director, String... words) {
+  static ExternalCommand.Result run(LabDirector director, String... words) {
     var command =
         new ArrayList<>(
             List.of(
                 Requirements.launcher().toString(),
                 "--runtime-dir=" + director.runtimeDirectory()));
     command.addAll(List.of(words));
-    return Command.run(director.host().inside(command), "", Lab.PATIENCE);
+    return ExternalCommand.run(director.host().inside(command), "", Lab.AWAIT_TIMEOUT);
   }
 
   /** Returns the option for logging in. The machine's accounts and login scripts stay out of it. */
-  static String startSshd(Lab lab, Director director) throws IOException {
+  static String startSshd(Lab lab, LabDirector director) throws IOException {
     Path folder = lab.folder("ssh");
     director.host().exec("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", folder + "/id");
     Files.writeString(folder.resolve("known"), "* " + Files.readString(folder.resolve("id.pub")));
@@ -149,7 +151,7 @@ class ApplyAllTest {
     director
         .host()
         .start("sshd", List.of("unshare", "--mount", "sh", "-ec", script, folder.toString()))
-        .awaitLog("Server listening", Lab.PATIENCE);
+        .awaitLog("Server listening", Lab.AWAIT_TIMEOUT);
     return "--ssh=ssh -F none -o BatchMode=yes -o IdentityAgent=none -i %1$s/id -o UserKnownHostsFile=%1$s/known"
         .formatted(folder);
   }

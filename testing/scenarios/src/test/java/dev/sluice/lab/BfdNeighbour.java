@@ -18,13 +18,14 @@ final class BfdNeighbour {
     BIRD
   }
 
-  private final Host host;
+  private final LabHost host;
   private final Kind kind;
   private final Frr frr;
   private @Nullable LabProcess bird;
 
-  BfdNeighbour(Host host, Kind kind) {
-    boolean installed = kind == Kind.FRR ? Frr.installed("bfdd") : Command.find("bird").isPresent();
+  BfdNeighbour(LabHost host, Kind kind) {
+    boolean installed =
+        kind == Kind.FRR ? Frr.installed("bfdd") : ExternalCommand.find("bird").isPresent();
     assumeTrue(installed, () -> kind + " is not installed");
     this.host = host;
     this.kind = kind;

@@ -24,19 +24,19 @@ class BfdNeighboursTest {
   private static final String PORT_3784 = ":0EC8";
 
   private final Lab lab;
-  private final Host us;
-  private final Host them;
+  private final LabHost us;
+  private final LabHost them;
 
   BfdNeighboursTest(Lab lab) {
     this.lab = lab;
-    Segment lan = lab.segment("lan");
+    VirtualSwitch lan = lab.segment("lan");
     us = lan.join(lab.host("us"), "10.90.0.1/24");
     them = lan.join(lab.host("peer"), "10.90.0.2/24");
     address(us, 1);
     address(them, 2);
   }
 
-  private static void address(Host host, int last) {
+  private static void address(LabHost host, int last) {
     host.ip("address", "add", "10.91.0." + last + "/24", "dev", "eth0");
     host.ip("address", "add", "fd90::" + last + "/64", "dev", "eth0", "nodad");
   }
@@ -76,17 +76,17 @@ class BfdNeighboursTest {
         .formatted(name, network, network, millis, millis, more);
   }
 
-  private static List<Json> sessions(Director director) {
-    return List.copyOf(director.ask("status").get("bfd").items());
+  private static List<LenientJson> sessions(LabDirector director) {
+    return List.copyOf(director.query("status").get("bfd").items());
   }
 
-  private static boolean all(Director director, String state) {
-    List<Json> sessions = sessions(director);
+  private static boolean all(LabDirector director, String state) {
+    List<LenientJson> sessions = sessions(director);
     return sessions.size() == 3
         && sessions.stream().allMatch(session -> session.get("state").text().equals(state));
   }
 
-  private static long failures(Director director) {
+  private static long failures(LabDirector director) {
     return sessions(director).stream().mapToLong(s -> s.get("flaps").number()).sum();
   }
 
@@ -95,8 +95,8 @@ class BfdNeighboursTest {
   void sessionsLiveAsLongAsBothEnds(BfdNeighbour.Kind kind) {
     BfdNeighbour neighbour = new BfdNeighbour(them, kind).start();
     String authentication = neighbour.authentication();
-    Director director =
-        Director.of(us, Requirements.sluice(), configuration(100, authentication)).start();
+    LabDirector director =
+        LabDirector.of(us, Requirements.sluice(), configuration(100, authentication)).start();
     lab.await("all up", () -> all(director, "up"));
     director.awaitMaster("web", VIP);
 
@@ -113,7 +113,7 @@ class BfdNeighboursTest {
     neighbour.start();
     lab.await("all up again", () -> all(director, "up"));
 
-    director.process().terminate(Lab.PATIENCE);
+    director.process().terminate(Lab.AWAIT_TIMEOUT);
     director.start();
     lab.await("all up after our restart", () -> all(director, "up"));
     director.awaitMaster("web", VIP);
@@ -128,11 +128,11 @@ class BfdNeighboursTest {
   }
 
   @Test
-  void whoHasThePortIsNamed() {
+  void theOwnerOfThePortIsNamed() {
     BfdNeighbour _ = new BfdNeighbour(us, BfdNeighbour.Kind.FRR).start();
     lab.await("bfdd to listen", () -> us.exec("cat", "/proc/net/udp").contains(PORT_3784));
-    Director director =
-        Director.of(
+    LabDirector director =
+        LabDirector.of(
                 us,
                 Requirements.sluice(),
                 """
@@ -149,8 +149,8 @@ class BfdNeighboursTest {
             .start();
     director.awaitMaster("web", VIP);
     String holder = "bfdd (process ";
-    lab.await("why", () -> director.verb("why", "instance", "web").out().contains(holder));
-    assertThat(director.verb("check", director.configurationFile().toString()).out())
+    lab.await("why", () -> director.runCommand("why", "instance", "web").out().contains(holder));
+    assertThat(director.runCommand("check", director.configurationFile().toString()).out())
         .contains("on this machine " + holder);
   }
 }

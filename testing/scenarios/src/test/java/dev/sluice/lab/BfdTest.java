@@ -54,19 +54,22 @@ class BfdTest {
             .formatted(priority, VIP);
   }
 
-  private static Json session(Director director) {
-    return director.ask("status").get("bfd").items().stream().findFirst().orElse(new Json(null));
+  private static LenientJson session(LabDirector director) {
+    return director.query("status").get("bfd").items().stream()
+        .findFirst()
+        .orElse(new LenientJson(null));
   }
 
   @Test
   void aLostNeighbourIsAFaultUntilItIsBack(Lab lab) {
-    Segment lan = lab.segment("lan");
-    Host neighbour = lan.join(lab.host("peer"), PEER + "/24");
-    Director us =
-        Director.of(lan.join(lab.host("us"), US + "/24"), Requirements.sluice(), router(200, 100))
+    VirtualSwitch lan = lab.segment("lan");
+    LabHost neighbour = lan.join(lab.host("peer"), PEER + "/24");
+    LabDirector us =
+        LabDirector.of(
+                lan.join(lab.host("us"), US + "/24"), Requirements.sluice(), router(200, 100))
             .start();
     lab.await("a FAULT before the session was ever up", () -> us.vrrpState("web").equals("FAULT"));
-    Director.of(neighbour, Requirements.keepalived(), session(PEER, US, 200)).start();
+    LabDirector.of(neighbour, Requirements.keepalived(), session(PEER, US, 200)).start();
     us.awaitMaster("web", VIP);
 
     lan.isolate(neighbour);
@@ -90,14 +93,15 @@ class BfdTest {
   @Test
   @Tag("rest")
   void aReloadKeepsTheSession(Lab lab) {
-    Segment lan = lab.segment("lan");
-    Director.of(
+    VirtualSwitch lan = lab.segment("lan");
+    LabDirector.of(
             lan.join(lab.host("peer"), PEER + "/24"),
             Requirements.keepalived(),
             session(PEER, US, 200))
         .start();
-    Director us =
-        Director.of(lan.join(lab.host("us"), US + "/24"), Requirements.sluice(), router(200, 100))
+    LabDirector us =
+        LabDirector.of(
+                lan.join(lab.host("us"), US + "/24"), Requirements.sluice(), router(200, 100))
             .start();
     us.awaitMaster("web", VIP);
     String since = session(us).get("since").text();

@@ -29,17 +29,17 @@ class BlockedClientsTest {
     var pair =
         new SyncedPair(
             lab, priority -> ConfigBlocks.instance(priority, "1", VIP + "/24") + service);
-    Host rogue = pair.lan.join(lab.host("rogue"), ROGUE + "/24");
-    for (Director one : pair.both()) {
+    LabHost rogue = pair.lan.join(lab.host("rogue"), ROGUE + "/24");
+    for (LabDirector one : pair.both()) {
       String file = Files.readString(one.configurationFile());
       one.configure(file.replace("sync_wait", "share_changes\nsync_wait"));
     }
-    Director a = pair.start().a;
-    Director b = pair.b;
+    LabDirector a = pair.start().a;
+    LabDirector b = pair.b;
     HeldConnections open = HeldConnections.hold(rogue, VIP, 80, 1, 1);
 
-    assertThat(a.verb("block", "10.98.0.0/24").err()).contains("contains", "--force");
-    assertThat(a.verb("block", ROGUE, "--for", "soon").status()).isEqualTo(2);
+    assertThat(a.runCommand("block", "10.98.0.0/24").err()).contains("contains", "--force");
+    assertThat(a.runCommand("block", ROGUE, "--for", "soon").status()).isEqualTo(2);
     assertThat(networks(a)).isEmpty();
 
     // The backup takes the command, and the master drops the packets.
@@ -49,12 +49,12 @@ class BlockedClientsTest {
     fail2ban(b, "actionflush", "-1");
     assertThat(networks(b)).containsExactly(ROGUE + "/32");
     assertBlocked(lab, a, rogue);
-    assertThat(a.verb("which", ROGUE, VIP + ":80").out()).contains("sluice unblock " + ROGUE);
-    assertThat(a.verb("status").out()).contains("1 block of clients");
-    assertThat(a.verb("metrics").out()).contains("\nsluice_blocks 1\n");
+    assertThat(a.runCommand("which", ROGUE, VIP + ":80").out()).contains("sluice unblock " + ROGUE);
+    assertThat(a.runCommand("status").out()).contains("1 block of clients");
+    assertThat(a.runCommand("metrics").out()).contains("\nsluice_blocks 1\n");
     assertLimited(lab, a, pair.client);
 
-    a.process().terminate(Lab.PATIENCE);
+    a.process().terminate(Lab.AWAIT_TIMEOUT);
     b.awaitMaster("web", VIP);
     assertBlocked(lab, b, rogue);
     assertLimited(lab, b, pair.client);
@@ -63,16 +63,16 @@ class BlockedClientsTest {
     // A daemon that is killed leaves its blocks in the plane, and its successor can end them.
     b.process().kill();
     b.start().awaitMaster("web", VIP);
-    assertThat(b.verb("get", "blocks").out()).contains(ROGUE + "/32", "until unblocked");
+    assertThat(b.runCommand("get", "blocks").out()).contains(ROGUE + "/32", "until unblocked");
     fail2ban(b, "actionunban", "-1");
     lab.await("the client to be served", () -> connects(rogue));
 
     fail2ban(b, "actionban", "1");
-    b.process().awaitLog(ROGUE + "/32 is blocked until", Lab.PATIENCE);
+    b.process().awaitLog(ROGUE + "/32 is blocked until", Lab.AWAIT_TIMEOUT);
     lab.await("the block to expire", () -> networks(b).isEmpty() && connects(rogue));
   }
 
-  private static void assertBlocked(Lab lab, Director master, Host rogue) {
+  private static void assertBlocked(Lab lab, LabDirector master, LabHost rogue) {
     lab.await(
         "a dropped SYN",
         () -> {
@@ -82,32 +82,32 @@ class BlockedClientsTest {
   }
 
   /** Each round has more connections than the limit, and they all get through by retrying. */
-  private static void assertLimited(Lab lab, Director master, Host client) {
+  private static void assertLimited(Lab lab, LabDirector master, LabHost client) {
     lab.await(
         CLIENT + " to be limited",
         () -> {
           assertThat(HeldConnections.hold(client, VIP, 80, 1, 4).kept()).isEqualTo(Map.of(80, 4));
           return dropped(master, "limited") > 0;
         });
-    assertThat(master.verb("why", "service", VIP).out()).contains("(limited)", "(blocked)");
+    assertThat(master.runCommand("why", "service", VIP).out()).contains("(limited)", "(blocked)");
   }
 
-  private static boolean connects(Host client) {
+  private static boolean connects(LabHost client) {
     return client.run("timeout", "1", "bash", "-c", "</dev/tcp/" + VIP + "/80").status() == 0;
   }
 
-  private static long dropped(Director director, String verdict) {
-    return director.ask("status").get("plane").get("verdicts").get(verdict).number();
+  private static long dropped(LabDirector director, String verdict) {
+    return director.query("status").get("plane").get("verdicts").get(verdict).number();
   }
 
-  private static List<String> networks(Director director) {
-    return director.ask("blocks").get("blocks").items().stream()
+  private static List<String> networks(LabDirector director) {
+    return director.query("blocks").get("blocks").items().stream()
         .map(block -> block.get("network").text())
         .toList();
   }
 
   /** Runs a command of the shipped action, with the tags that fail2ban would fill in. */
-  private static void fail2ban(Director director, String action, String seconds)
+  private static void fail2ban(LabDirector director, String action, String seconds)
       throws IOException {
     String command =
         Files.readAllLines(Requirements.repository().resolve("packaging/fail2ban/sluice.conf"))

@@ -3,7 +3,7 @@ package dev.sluice.lab;
 import static dev.sluice.lab.Phrases.phrases;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.lab.Downloads.Download;
+import dev.sluice.lab.DownloadClients.Download;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,8 +33,8 @@ class BothServeTest {
 
   private static final int TIMEOUT_MILLIS = 8_000;
 
-  private record Machine(Director director, Nginx nginx, String address) {
-    Host host() {
+  private record Machine(LabDirector director, LabNginx nginx, String address) {
+    LabHost host() {
       return director.host();
     }
 
@@ -45,16 +45,16 @@ class BothServeTest {
 
   private Lab lab;
   private DemoNetwork network;
-  private Probe probe;
-  private Downloads downloads;
+  private HttpTrafficProbe probe;
+  private DownloadClients downloads;
 
   @Test
-  void maintenanceBreaksNothingAndAPowerCutOnlyThatMachinesConnections(Lab in) throws IOException {
+  void maintenanceBreaksNothingAndAPowerCutOnlyThatHostsConnections(Lab in) throws IOException {
     Requirements.nginx();
     Requirements.tool("sshd", "openssh-server");
     lab = in;
     // Otherwise a starting daemon, with its nice value, would starve the other machine's nginx.
-    lab.shareMachine();
+    lab.enableFairShare();
     LabExtension.spareCompiler(lab);
     network = new DemoNetwork(lab);
     Machine one = install(network.director1, DemoNetwork.DIRECTOR1);
@@ -62,16 +62,17 @@ class BothServeTest {
     initAndApply(one, two);
 
     probe =
-        Probe.start(
-            network.client, new Probe.Plan(VIP, 80, "/", INTERVAL_MILLIS, TIMEOUT_MILLIS, 0));
-    downloads = Downloads.start(network.client, VIP, 80, DOWNLOADS);
+        HttpTrafficProbe.start(
+            network.client,
+            new HttpTrafficProbe.Plan(VIP, 80, "/", INTERVAL_MILLIS, TIMEOUT_MILLIS, 0));
+    downloads = DownloadClients.start(network.client, VIP, 80, DOWNLOADS);
     lab.await("all downloads", () -> downloads.running() == DOWNLOADS);
     assertNothingFailed("at rest", one, two);
     for (Machine machine : List.of(one, two)) {
-      assertThat(machine.director.verb("status").out()).doesNotContain("Trouble");
+      assertThat(machine.director.runCommand("status").out()).doesNotContain("Trouble");
     }
     String file = two.director.configurationFile().toString();
-    assertThat(two.director.verb("doctor", "-f", file).out()).doesNotContain("is on lo");
+    assertThat(two.director.runCommand("doctor", "-f", file).out()).doesNotContain("is on lo");
 
     restartSluiceAlone(one, two);
     reboot(one, two, false);
@@ -81,8 +82,8 @@ class BothServeTest {
   }
 
   /** A machine on which the package has started its daemon, and an nginx that knows no VIP. */
-  private Machine install(Host host, String address) {
-    Director director = Director.sluice(host, Requirements.launcher(), "").start();
+  private Machine install(LabHost host, String address) {
+    LabDirector director = LabDirector.sluice(host, Requirements.launcher(), "").start();
     String site =
         """
         server {
@@ -91,8 +92,8 @@ class BothServeTest {
           %s
         }
         """
-            .formatted(host.name(), Downloads.location(host));
-    return new Machine(director, Nginx.start(host, "0.0.0.0", 80, site), address);
+            .formatted(host.name(), DownloadClients.location(host));
+    return new Machine(director, LabNginx.start(host, "0.0.0.0", 80, site), address);
   }
 
   private void initAndApply(Machine one, Machine two) throws IOException {
@@ -100,7 +101,7 @@ class BothServeTest {
     Path file = lab.folder("work").resolve("sluice.conf");
     lab.await(
         "both daemons",
-        () -> Stream.of(one, two).allMatch(m -> m.director.ask("status").present()));
+        () -> Stream.of(one, two).allMatch(m -> m.director.query("status").present()));
     String steps =
         ApplyAllTest.run(
                 one.director,
@@ -122,7 +123,7 @@ class BothServeTest {
 
   /** The master's nginx goes on serving while its daemon is stopped. */
   private void restartSluiceAlone(Machine one, Machine two) {
-    one.director.process().terminate(Lab.PATIENCE);
+    one.director.process().terminate(Lab.AWAIT_TIMEOUT);
     awaitMaster(two);
     assertNothingFailed("sluice stops on the master", one, two);
     network.client.ip("neigh", "flush", "to", VIP);
@@ -135,27 +136,27 @@ class BothServeTest {
   }
 
   private void reboot(Machine machine, Machine other, boolean slowPort) {
-    machine.director.awaitInStep();
-    other.director.awaitInStep();
+    machine.director.awaitInSync();
+    other.director.awaitInSync();
     long begun = System.nanoTime();
-    System.out.print(machine.director.verb("drain", "machine").orThrow());
+    System.out.print(machine.director.runCommand("drain", "machine").orThrow());
     System.out.printf("the drain took %.1f s%n", (System.nanoTime() - begun) / 1e9);
-    machine.director.process().terminate(Lab.PATIENCE);
+    machine.director.process().terminate(Lab.AWAIT_TIMEOUT);
     switchOff(machine);
 
-    Command.Result refused = other.director.verb("drain", "machine");
+    ExternalCommand.Result refused = other.director.runCommand("drain", "machine");
     assertThat(refused.status()).as("the last server").isEqualTo(3);
     assertThat(refused.err()).has(phrases("--force"));
 
     boot(machine, slowPort);
     machine.director.awaitBackupOf("web", other.address);
-    machine.director.awaitInStep();
+    machine.director.awaitInSync();
     lab.await("the standby", () -> machine.director.vrrp("web").get("stands_back_since").present());
     assertNothingFailed(machine.name() + " is drained and rebooted");
     assertNothingFailed(machine.name() + " stays out", other);
     assertThat(machine.director.vrrpState("web")).isEqualTo("BACKUP");
 
-    System.out.print(machine.director.verb("undrain", "machine").orThrow());
+    System.out.print(machine.director.runCommand("undrain", "machine").orThrow());
     assertNothingFailed(machine.name() + " is brought back", machine, other);
     assertThat(machine.director.vrrp("web").get("stands_back_since").present()).isFalse();
     assertThat(machine.director.runtimeDirectory().resolve("state/machine-drain")).doesNotExist();
@@ -167,7 +168,7 @@ class BothServeTest {
     machine.nginx.process().kill();
     other.director.awaitReal(machine.address, "down");
     List<Download> ended = downloads.awaitOutcomes();
-    List<Probe.Sample> requests = probe.awaitOutcomes(Lab.PATIENCE);
+    List<HttpTrafficProbe.Sample> requests = probe.awaitOutcomes(Lab.AWAIT_TIMEOUT);
     report("nginx is killed", requests, ended);
     requests.stream()
         .filter(request -> !request.ok())
@@ -192,7 +193,7 @@ class BothServeTest {
     other.director.awaitReal(master.address, "down");
 
     List<Download> ended = downloads.awaitOutcomes();
-    List<Probe.Sample> requests = probe.awaitOutcomes(Lab.PATIENCE);
+    List<HttpTrafficProbe.Sample> requests = probe.awaitOutcomes(Lab.AWAIT_TIMEOUT);
     report("power cut of the master", requests, ended);
     assertThat(ended.stream().filter(Download::failed))
         .isNotEmpty()
@@ -209,7 +210,7 @@ class BothServeTest {
 
   /** Only the state directory survives. As on a real machine, nginx is up before sluice. */
   private void boot(Machine machine, boolean slowPort) {
-    Host host = machine.host();
+    LabHost host = machine.host();
     host.ip("address", "del", VIP + "/32", "dev", "lo");
     host.ip("neigh", "flush", "all");
     host.sysctl("net.ipv4.conf.all.arp_ignore", "0");
@@ -261,28 +262,30 @@ class BothServeTest {
    */
   private void assertNothingFailed(String step, Machine... servers) {
     List<Download> ended = downloads.awaitOutcomes();
-    List<Probe.Sample> requests = probe.awaitOutcomes(Lab.PATIENCE);
+    List<HttpTrafficProbe.Sample> requests = probe.awaitOutcomes(Lab.AWAIT_TIMEOUT);
     report(step, requests, ended);
     assertThat(ended).isNotEmpty();
     assertThat(ended.stream().filter(Download::failed)).as(step).isEmpty();
-    assertThat(Probe.summary(requests).failures()).as(step).isEmpty();
-    assertThat(requests.stream().map(Probe.Sample::detail).distinct())
+    assertThat(HttpTrafficProbe.summary(requests).failures()).as(step).isEmpty();
+    assertThat(requests.stream().map(HttpTrafficProbe.Sample::detail).distinct())
         .as("the clients that nginx sees")
         .containsExactly(DemoNetwork.CLIENT);
     if (servers.length > 0) {
-      assertThat(Probe.summary(requests).perServer().keySet())
+      assertThat(HttpTrafficProbe.summary(requests).perServer().keySet())
           .as(step)
           .containsExactlyInAnyOrderElementsOf(Stream.of(servers).map(Machine::name).toList());
     }
   }
 
-  private static void report(String step, List<Probe.Sample> requests, List<Download> ended) {
-    var starts = requests.stream().mapToLong(Probe.Sample::startNanos).summaryStatistics();
+  private static void report(
+      String step, List<HttpTrafficProbe.Sample> requests, List<Download> ended) {
+    var starts =
+        requests.stream().mapToLong(HttpTrafficProbe.Sample::startNanos).summaryStatistics();
     System.out.printf(
         "%s: %s in %s; %d of %d downloads failed%n",
         step,
-        DemoOutput.requests(requests),
-        DemoOutput.seconds(Duration.ofNanos(starts.getMax() - starts.getMin())),
+        DemoStepRunner.describeRequests(requests),
+        DemoStepRunner.seconds(Duration.ofNanos(starts.getMax() - starts.getMin())),
         ended.stream().filter(Download::failed).count(),
         ended.size());
   }

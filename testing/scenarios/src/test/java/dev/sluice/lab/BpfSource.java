@@ -39,8 +39,8 @@ final class BpfSource {
       throw new LabException("cannot write %s: %s".formatted(source, e.getMessage()));
     }
     // The headers of asm/ lie in a folder named by the architecture.
-    String machine = Command.run(List.of("uname", "-m")).orThrow().strip();
-    Command.run(
+    String machine = ExternalCommand.run(List.of("uname", "-m")).orThrow().strip();
+    ExternalCommand.run(
             List.of(
                 "clang",
                 "-g",

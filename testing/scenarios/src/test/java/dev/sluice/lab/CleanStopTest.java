@@ -91,7 +91,7 @@ class CleanStopTest {
   @ValueSource(booleans = {false, true})
   void afterAStop(boolean killedBefore, Lab lab) {
     Requirements.tool("nft", "nftables");
-    Host host = lab.host("one");
+    LabHost host = lab.host("one");
     for (String net : List.of("0", "1")) {
       String device = "eth" + net;
       lab.segment("lan" + net).join(host, device, "10.94." + net + ".1/24");
@@ -102,10 +102,11 @@ class CleanStopTest {
     host.sysctl("net.ipv6.conf.all.forwarding", "1");
     host.sysctl("net.ipv4.conf.all.rp_filter", "1");
     host.exec("nft", "add table inet ours { chain input { type filter hook input priority 0; }; }");
-    Await.until("own addresses", Lab.PATIENCE, () -> !host.ip("address").contains("tentative"));
+    Await.until(
+        "own addresses", Lab.AWAIT_TIMEOUT, () -> !host.ip("address").contains("tentative"));
     List<String> before = dump(host);
 
-    Director director = Director.sluice(host, Requirements.launcher(), configuration());
+    LabDirector director = LabDirector.sluice(host, Requirements.launcher(), configuration());
     serve(director);
     assertThat(difference(before, dump(host)))
         .contains("net.ipv4.conf.eth1.arp_ignore = 1", "net.ipv4.conf.lo.accept_local = 1");
@@ -113,19 +114,19 @@ class CleanStopTest {
       director.process().kill();
       serve(director);
     }
-    director.process().terminate(Lab.PATIENCE);
+    director.process().terminate(Lab.AWAIT_TIMEOUT);
     assertThat(director.process().exitStatus()).isZero();
     assertThat(difference(before, dump(host))).isEmpty();
   }
 
-  private static void serve(Director director) {
+  private static void serve(LabDirector director) {
     director.start();
     Await.until(
         "every instance to be MASTER, and every service to be up",
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () -> {
-          Json status = director.ask("status");
-          List<Json> services = status.get("services").items();
+          LenientJson status = director.query("status");
+          List<LenientJson> services = status.get("services").items();
           return VIPS.stream().allMatch(director::holds)
               && status.get("vrrp").items().stream()
                   .allMatch(i -> i.get("state").text().equals("MASTER"))
@@ -135,7 +136,7 @@ class CleanStopTest {
         () -> director.status().text() + director.process().log());
   }
 
-  private static List<String> dump(Host host) {
+  private static List<String> dump(LabHost host) {
     return host.exec("sh", "-c", DUMP).lines().toList();
   }
 

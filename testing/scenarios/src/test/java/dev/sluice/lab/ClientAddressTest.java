@@ -31,12 +31,12 @@ class ClientAddressTest {
   private static final String CLIENT6 = "fd00:93:1::9";
 
   private static final class Net {
-    final Host client;
-    final Host director;
-    final Host web;
+    final LabHost client;
+    final LabHost director;
+    final LabHost web;
 
     Net(Lab lab) {
-      Segment segment = lab.segment("net");
+      VirtualSwitch segment = lab.segment("net");
       client = segment.join(lab.host("client"), CLIENT + "/24");
       director = segment.join(lab.host("director"), "10.93.1.1/24");
       web = segment.join(lab.host("web"), "10.93.1.11/24");
@@ -75,7 +75,8 @@ class ClientAddressTest {
   }
 
   private static void serve(Net net, String services) {
-    Director director = Director.sluice(net.director, Requirements.launcher(), services).start();
+    LabDirector director =
+        LabDirector.sluice(net.director, Requirements.launcher(), services).start();
     director.awaitReal("10.93.1.11", "up");
   }
 
@@ -91,7 +92,7 @@ class ClientAddressTest {
     Net net = new Net(lab);
     Path root = lab.folder("root");
     String sum = Site.bigFile(root.resolve("big"), BIG);
-    Nginx.start(
+    LabNginx.start(
         net.web,
         "0.0.0.0",
         8080,
@@ -165,7 +166,8 @@ class ClientAddressTest {
                 + service(VIP6, 81, "fd00:93:1::11", 8080, "proxy_protocol v1"))
             .replaceAll("TCP_CHECK.*", "HTTP_GET {\n url {\n path /\n }\n }")
             .replace("lb_algo rr", "lb_algo rr\n alpha");
-    Director director = Director.sluice(net.director, Requirements.launcher(), services).start();
+    LabDirector director =
+        LabDirector.sluice(net.director, Requirements.launcher(), services).start();
     lab.await(
         "each check to pass",
         () ->
@@ -202,10 +204,11 @@ class ClientAddressTest {
     try (ServerSocket socket =
         NetworkNamespace.in(net.web.namespaceFile(), () -> new ServerSocket(2525))) {
       String service = service(VIP, 25, "10.93.1.11", 2525, "proxy_protocol v1");
-      Director.sluice(net.director, Requirements.launcher(), service.replaceAll("TCP_CHECK.*", ""))
+      LabDirector.sluice(
+              net.director, Requirements.launcher(), service.replaceAll("TCP_CHECK.*", ""))
           .start()
           .process()
-          .awaitLog("1 service added", Lab.PATIENCE);
+          .awaitLog("1 service added", Lab.AWAIT_TIMEOUT);
       try (Socket client =
               NetworkNamespace.in(net.client.namespaceFile(), () -> new Socket(VIP, 25));
           Socket served = socket.accept()) {

@@ -35,16 +35,16 @@ class ClientRatesTest {
             + service.replace("lb_algo rr", "lb_algo rr\n" + option));
   }
 
-  private static void awaitOnBoth(DirectorPair pair, String what, Predicate<Json> recent) {
-    for (Director director : pair.both()) {
+  private static void awaitOnBoth(DirectorPair pair, String what, Predicate<LenientJson> recent) {
+    for (LabDirector director : pair.both()) {
       Await.until(
           what + " on " + director,
-          Lab.PATIENCE,
+          Lab.AWAIT_TIMEOUT,
           () ->
-              director.ask("status").get("services").items().stream()
+              director.query("status").get("services").items().stream()
                   .map(service -> service.get("clients").get("recent"))
                   .anyMatch(counts -> counts.present() && recent.test(counts)),
-          () -> director.verb("status").out());
+          () -> director.runCommand("status").out());
     }
   }
 
@@ -59,32 +59,32 @@ class ClientRatesTest {
   @Test
   void aDeadServerBehindATunnelIsFoundWithoutACheck(Lab lab) {
     var pair = new DirectorPair(lab, Requirements.sluice());
-    Host server = pair.server("web01", DirectorPair.FIRST_SERVER);
-    TunnelEnd.start(server);
+    LabHost server = pair.server("web01", DirectorPair.FIRST_SERVER);
+    IpipTunnelEndpoint.start(server);
     pair.a.configure(
         ConfigBlocks.instance(150, "0.2", VIP + "/24")
             + ConfigBlocks.service(VIP, "TUN", "", DirectorPair.FIRST_SERVER));
     pair.a.start().awaitMaster("web", VIP);
-    Probe.start(pair.client, new Probe.Plan(VIP, 80, "/", 100, 500, 0));
+    HttpTrafficProbe.start(pair.client, new HttpTrafficProbe.Plan(VIP, 80, "/", 100, 500, 0));
 
     var problems = new LiveProblems(pair.a);
     Problem problem =
         problems.awaitRaised(ProblemCode.CLIENTS_UNANSWERED, "nothing listens on port 80");
-    WebServer.start(server, 80, 0);
+    LabWebServer.start(server, 80, 0);
     problems.awaitEnded(problem);
   }
 
   @Test
   void ratesAreTheSameOnBothDirectorsThroughFaultsAndASwitchover(Lab lab) {
     var pair = new DirectorPair(lab, Requirements.sluice());
-    Host first = pair.server("web01", DirectorPair.FIRST_SERVER);
-    LabThreads firstProgram = WebServer.start(first, 80, 0);
-    WebServer.start(pair.server("web02", DirectorPair.SECOND_SERVER), 80, 0);
+    LabHost first = pair.server("web01", DirectorPair.FIRST_SERVER);
+    LabThreads firstProgram = LabWebServer.start(first, 80, 0);
+    LabWebServer.start(pair.server("web02", DirectorPair.SECOND_SERVER), 80, 0);
     configure(pair, "");
     SyncKey.writeTo(pair.key);
-    pair.both().forEach(Director::start);
+    pair.both().forEach(LabDirector::start);
     pair.awaitInSync();
-    Probe.start(pair.client, new Probe.Plan(VIP, 80, "/", 100, 500, 0));
+    HttpTrafficProbe.start(pair.client, new HttpTrafficProbe.Plan(VIP, 80, "/", 100, 500, 0));
     awaitAllServed(pair);
     pair.b.awaitOutput(WHY, "no sign of trouble", "0/s failed");
 
@@ -95,12 +95,12 @@ class ClientRatesTest {
         problems.awaitRaised(ProblemCode.CLIENTS_UNANSWERED, DirectorPair.FIRST_SERVER + ":80");
     assertThat(problem.severity()).isEqualTo(Severity.CRITICAL);
     pair.b.awaitOutput(WHY, "connection attempts fail", "(unanswered)");
-    WebServer.start(first, 80, 0);
+    LabWebServer.start(first, 80, 0);
     problems.awaitEnded(problem);
     awaitAllServed(pair);
 
     pair.a.awaitSuccessor();
-    pair.a.verb("switchover", "web").orThrow();
+    pair.a.runCommand("switchover", "web").orThrow();
     pair.b.awaitMaster("web", VIP);
     configure(pair, "allow 203.0.113.0/24");
     pair.b.reload();

@@ -20,18 +20,18 @@ class ClientTrialTest {
   private static final String WARNING = "clients_lost_after_change";
   private static final String WRONG_ALLOW = "lb_kind DR\n  allow 198.51.100.0/24";
 
-  private Director lb1;
+  private LabDirector lb1;
   private Path file;
   private String ssh;
 
   @Test
   void aChangeThatLosesTheClientsIsStoppedOrReported(Lab lab) throws IOException {
     Requirements.tool("sshd", "openssh-server");
-    Segment lan = lab.segment("lan");
-    Host client = lan.join(lab.host("client"), "10.78.1.9/24");
-    WebServer.start(lan.join(lab.host("web"), "10.78.1.21/24").hideVip(VIP), 80, 0);
+    VirtualSwitch lan = lab.segment("lan");
+    LabHost client = lan.join(lab.host("client"), "10.78.1.9/24");
+    LabWebServer.start(lan.join(lab.host("web"), "10.78.1.21/24").hideVip(VIP), 80, 0);
     lb1 = director(lab, lan, 1);
-    Director lb2 = director(lab, lan, 2);
+    LabDirector lb2 = director(lab, lan, 2);
     ssh = ApplyAllTest.startSshd(lab, lb2);
     SyncKey.writeTo(key(lb1));
     file = lab.folder("work").resolve("new.conf");
@@ -39,47 +39,49 @@ class ClientTrialTest {
     lab.await("both daemons", () -> lb1.status().present() && lb2.status().present());
     apply(good).orThrow();
     lb1.awaitMaster("web", VIP);
-    lb2.awaitInStep();
-    Probe probe = Probe.start(client, new Probe.Plan(VIP, 80, "/", 20, 1_000, 0));
-    probe.awaitAnswers(60, Lab.PATIENCE);
+    lb2.awaitInSync();
+    HttpTrafficProbe probe =
+        HttpTrafficProbe.start(client, new HttpTrafficProbe.Plan(VIP, 80, "/", 20, 1_000, 0));
+    probe.awaitResponses(60, Lab.AWAIT_TIMEOUT);
 
-    Command.Result moved = apply(good.replace(" 80 {", " 8080 {"));
+    ExternalCommand.Result moved = apply(good.replace(" 80 {", " 8080 {"));
     assertThat(moved.status()).as(moved.err()).isEqualTo(1);
     assertThat(moved.err()).contains("its servers reappear in 10.78.1.10:8080/tcp");
-    Command.Result harmless = apply(good.replace("lb_kind DR", "lb_kind DR\n  allow 10.78.1.0/24"));
+    ExternalCommand.Result harmless =
+        apply(good.replace("lb_kind DR", "lb_kind DR\n  allow 10.78.1.0/24"));
     assertThat(harmless.orThrow()).doesNotContain("web (10.78.1.10:80/tcp) is not verified");
     assertThat(harmless.err()).contains("clients are served by web");
     assertThat(probe.summary(Long.MIN_VALUE).failures()).isEmpty();
 
     String denying = good.replace("lb_kind DR", WRONG_ALLOW);
-    Command.Result denied = apply(denying);
+    ExternalCommand.Result denied = apply(denying);
     assertThat(denied.status()).as(denied.err()).isEqualTo(3);
     assertThat(denied.err()).contains("were denied by allow", "--allow-loss web");
-    probe.awaitAnswers(60, Lab.PATIENCE);
+    probe.awaitResponses(60, Lab.AWAIT_TIMEOUT);
     assertThat(hasWarning()).isFalse();
 
     Files.writeString(file, denying);
-    lb1.verb("apply", file.toString()).orThrow();
+    lb1.runCommand("apply", file.toString()).orThrow();
     lab.await("the warning", this::hasWarning);
-    assertThat(lb1.verb("status").out()).contains("sluice rollback");
-    lb1.verb("rollback").orThrow();
+    assertThat(lb1.runCommand("status").out()).contains("sluice rollback");
+    lb1.runCommand("rollback").orThrow();
     lab.await("the end of the warning", () -> !hasWarning());
-    probe.awaitAnswers(60, Lab.PATIENCE);
+    probe.awaitResponses(60, Lab.AWAIT_TIMEOUT);
 
-    Command.Result intended = apply(denying, "--allow-loss", "web");
+    ExternalCommand.Result intended = apply(denying, "--allow-loss", "web");
     assertThat(intended.orThrow()).contains("is active on lb1, lb2");
   }
 
-  private static Director director(Lab lab, Segment lan, int number) {
-    Host host = lan.join(lab.host("lb" + number), "10.78.1." + number + "/24");
-    return Director.sluice(host, Requirements.launcher(), "").start();
+  private static LabDirector director(Lab lab, VirtualSwitch lan, int number) {
+    LabHost host = lan.join(lab.host("lb" + number), "10.78.1." + number + "/24");
+    return LabDirector.sluice(host, Requirements.launcher(), "").start();
   }
 
-  private static Path key(Director director) {
+  private static Path key(LabDirector director) {
     return director.configurationFile().resolveSibling("key");
   }
 
-  private String configuration(Director lb2) {
+  private String configuration(LabDirector lb2) {
     return """
     cluster {
       @lb1 key %s
@@ -104,7 +106,7 @@ class ClientTrialTest {
         .formatted(key(lb1), key(lb2));
   }
 
-  private Command.Result apply(String text, String... options) throws IOException {
+  private ExternalCommand.Result apply(String text, String... options) throws IOException {
     Files.writeString(file, text);
     return ApplyAllTest.run(
         lb1,
@@ -113,6 +115,6 @@ class ClientTrialTest {
   }
 
   private boolean hasWarning() {
-    return lb1.verb("status", "--json").out().contains(WARNING);
+    return lb1.runCommand("status", "--json").out().contains(WARNING);
   }
 }

@@ -27,43 +27,45 @@ class ClientTroubleTest {
   private static final String VIP = DirectRouting.VIP;
   private static final String SERVICE = VIP + ":80/tcp";
 
-  private static Probe impatient(Host client) {
-    return Probe.start(client, new Probe.Plan(VIP, 80, "/", 300, 1000, 0));
+  private static HttpTrafficProbe impatient(LabHost client) {
+    return HttpTrafficProbe.start(client, new HttpTrafficProbe.Plan(VIP, 80, "/", 300, 1000, 0));
   }
 
   /** The kinds of the signs that stand, in any order. */
-  private static List<String> signs(Director director) {
-    return director.ask("status").get("signs").items().stream()
+  private static List<String> signs(LabDirector director) {
+    return director.query("status").get("signs").items().stream()
         .map(sign -> sign.get("kind").text())
         .sorted()
         .collect(Collectors.toList());
   }
 
   /** A symptom may be listed before the probe that finds its cause has ended. */
-  private static void awaitSigns(Lab lab, Director director, String... kinds) {
+  private static void awaitSigns(Lab lab, LabDirector director, String... kinds) {
     Await.until(
         "the signs " + List.of(kinds),
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () -> signs(director).equals(List.of(kinds)),
-        () -> director.verb("status").out() + "\n" + lab.logs(30));
+        () -> director.runCommand("status").out() + "\n" + lab.logs(30));
   }
 
-  private static void awaitServed(Lab lab, Probe probe) {
+  private static void awaitServed(Lab lab, HttpTrafficProbe probe) {
     long now = System.nanoTime();
-    lab.await("clients to be served", () -> probe.samples(now).stream().anyMatch(Probe.Sample::ok));
+    lab.await(
+        "clients to be served",
+        () -> probe.samples(now).stream().anyMatch(HttpTrafficProbe.Sample::ok));
   }
 
   private static String configuration(String kind, String server) {
     return DirectRouting.VRRP + ConfigBlocks.service(VIP, kind, "TCP_CHECK {\n}", server);
   }
 
-  private static Director start(Lab lab, Host host, String configuration) {
-    Director director = Director.of(host, Requirements.sluice(), configuration).start();
+  private static LabDirector start(Lab lab, LabHost host, String configuration) {
+    LabDirector director = LabDirector.of(host, Requirements.sluice(), configuration).start();
     lab.await(
         "the director to be MASTER, and a server up",
         () ->
             director.isMaster("web", VIP)
-                && director.ask("status").get("services").items().stream()
+                && director.query("status").get("services").items().stream()
                     .flatMap(s -> s.get("reals").items().stream())
                     .allMatch(r -> r.get("state").text().equals("up")));
     return director;
@@ -74,11 +76,11 @@ class ClientTroubleTest {
   void answersOfNatThatTakeAnotherWay(Lab lab) {
     Requirements.nginx();
     var net = new NatNetwork(lab, "10.91.0", "10.92.0");
-    Host web = net.web(1);
+    LabHost web = net.web(1);
     web.ip("route", "del", "default");
-    Nginx.web(web, 80);
-    Director director = start(lab, net.director, configuration("NAT", "10.92.0.11"));
-    Probe probe = impatient(net.client);
+    LabNginx.web(web, 80);
+    LabDirector director = start(lab, net.director, configuration("NAT", "10.92.0.11"));
+    HttpTrafficProbe probe = impatient(net.client);
 
     awaitSigns(lab, director, "unanswered");
     director.awaitOutput(
@@ -90,11 +92,11 @@ class ClientTroubleTest {
         "why real 10.92.0.11",
         "is up, weight 1 of 1, but clients are affected",
         "ip route get 10.91.0.9");
-    assertThat(director.verb("why", "vip", VIP).out()).contains("never completed");
-    assertThat(director.verb("doctor").out()).contains("fail  clients");
-    assertThat(director.verb("metrics").out())
+    assertThat(director.runCommand("why", "vip", VIP).out()).contains("never completed");
+    assertThat(director.runCommand("doctor").out()).contains("fail  clients");
+    assertThat(director.runCommand("metrics").out())
         .contains("sluice_client_trouble{kind=\"unanswered\",service=\"" + SERVICE + "\"");
-    director.process().awaitLog("never completed", Lab.PATIENCE);
+    director.process().awaitLog("never completed", Lab.AWAIT_TIMEOUT);
     assertThat(director.process().log().lines().filter(l -> l.contains("never completed")))
         .hasSize(1);
 
@@ -112,9 +114,9 @@ class ClientTroubleTest {
   void answersOfDirectRoutingThatComeThroughTheDirector(Lab lab) {
     Requirements.nginx();
     var net = new NatNetwork(lab, "10.91.0", "10.92.0");
-    Nginx.web(net.web(1).hideVip(VIP), 80);
-    Director director = start(lab, net.director, configuration("DR", "10.92.0.11"));
-    Probe probe = impatient(net.client);
+    LabNginx.web(net.web(1).hideVip(VIP), 80);
+    LabDirector director = start(lab, net.director, configuration("DR", "10.92.0.11"));
+    HttpTrafficProbe probe = impatient(net.client);
 
     awaitSigns(lab, director, "unanswered");
     director.awaitOutput(
@@ -133,9 +135,9 @@ class ClientTroubleTest {
   void serversWithoutTheVip(Lab lab) {
     Requirements.nginx();
     var net = DirectRouting.build(lab);
-    net.webs.forEach(web -> Nginx.web(web, 80));
+    net.webs.forEach(web -> LabNginx.web(web, 80));
     net.startDirector();
-    Probe probe = impatient(net.client);
+    HttpTrafficProbe probe = impatient(net.client);
     awaitServed(lab, probe);
     assertThat(signs(net.director)).isEmpty();
 
@@ -145,7 +147,7 @@ class ClientTroubleTest {
         "why service " + VIP, "clients not served", "sluice realserver add " + VIP);
 
     // One that forwards sends everything back, and is left alone.
-    Host second = net.webs.get(1);
+    LabHost second = net.webs.get(1);
     second.sysctl("net.ipv4.ip_forward", "1");
     net.webs.get(0).hideVip(VIP);
     awaitServed(lab, probe);
@@ -158,12 +160,12 @@ class ClientTroubleTest {
   /** As a Kubernetes node does; then it loses the rule, and wlc soon avoids it. */
   @Test
   @Tag("rest")
-  void aServerThatTakesTheVipByARuleIsJudgedByItsService(Lab lab) {
+  void aServerThatTakesTheVipByARuleIsEvaluatedByItsService(Lab lab) {
     Requirements.nginx();
     Requirements.tool("nft", "nftables");
     var net = DirectRouting.build(lab);
-    net.webs.forEach(web -> Nginx.web(web, 80));
-    Host node = net.webs.get(1);
+    net.webs.forEach(web -> LabNginx.web(web, 80));
+    LabHost node = net.webs.get(1);
     node.ip("addr", "del", VIP + "/32", "dev", "lo");
     node.sysctl("net.ipv4.ip_forward", "1");
     node.exec(
@@ -176,7 +178,7 @@ class ClientTroubleTest {
     String file =
         ConfigBlocks.service(
             VIP, "DR", "TCP_CHECK {\n}", DirectRouting.REALS.toArray(String[]::new));
-    Director director =
+    LabDirector director =
         start(
             lab,
             net.director.host(),
@@ -185,7 +187,8 @@ class ClientTroubleTest {
         "the SYN that follows a returned ICMP probe",
         () -> !node.exec("nft", "list", "table", "ip", "t").contains("packets 0 "));
     long probed = System.nanoTime();
-    Probe probe = Probe.start(net.client, new Probe.Plan(VIP, 80, "/", 100, 1000, 0));
+    HttpTrafficProbe probe =
+        HttpTrafficProbe.start(net.client, new HttpTrafficProbe.Plan(VIP, 80, "/", 100, 1000, 0));
     lab.await("web02 to serve", () -> probe.summary(probed).perServer().containsKey("web02"));
     assertThat(signs(director)).isEmpty();
 
@@ -202,15 +205,15 @@ class ClientTroubleTest {
   void aServerThatAnswersForTheVipAndThenClientsThatRepeatTheirSyn(Lab lab) {
     Requirements.nginx();
     var net = DirectRouting.build(lab);
-    net.webs.forEach(web -> Nginx.web(web, 80));
-    Host thief = net.webs.get(1);
+    net.webs.forEach(web -> LabNginx.web(web, 80));
+    LabHost thief = net.webs.get(1);
     thief.sysctl("net.ipv4.conf.all.arp_ignore", "0");
     net.startDirector();
 
     awaitSigns(lab, net.director, "address_taken");
     net.director.awaitOutput(
         "status", "clients go elsewhere", DirectRouting.REALS.get(1), "arp_ignore");
-    assertThat(net.director.verb("why", "vip", VIP).out().lines().findFirst().orElse(""))
+    assertThat(net.director.runCommand("why", "vip", VIP).out().lines().findFirst().orElse(""))
         .contains(
             "is MASTER",
             "("
@@ -237,7 +240,8 @@ class ClientTroubleTest {
     // The servers answer the director, and their answers do not reach the client.
     net.webs.forEach(web -> web.ip("route", "add", "blackhole", "10.91.0.9"));
     for (int i = 0; i < 3; i++) {
-      Probe _ = Probe.start(net.client, new Probe.Plan(VIP, 80, "/", 300, 2500, 0));
+      HttpTrafficProbe _ =
+          HttpTrafficProbe.start(net.client, new HttpTrafficProbe.Plan(VIP, 80, "/", 300, 2500, 0));
     }
     awaitSigns(lab, net.director, "unanswered");
     net.director.awaitOutput("status", "answers this director but not");
@@ -247,18 +251,19 @@ class ClientTroubleTest {
   void aServerForDirectRoutingBehindARouter(Lab lab) {
     Requirements.nginx();
     String server = "192.0.2.11";
-    Segment front = lab.segment("front");
-    Host client = front.join(lab.host("client"), "10.91.0.9/24");
-    Host host = front.join(lab.host("director"), "10.91.0.1/24");
-    Host router = front.join(lab.host("router"), "10.91.0.60/24");
+    VirtualSwitch front = lab.segment("front");
+    LabHost client = front.join(lab.host("client"), "10.91.0.9/24");
+    LabHost host = front.join(lab.host("director"), "10.91.0.1/24");
+    LabHost router = front.join(lab.host("router"), "10.91.0.60/24");
     router.ip("addr", "add", server + "/32", "dev", "lo");
     router.sysctl("net.ipv4.ip_forward", "0");
     host.ip("route", "add", "192.0.2.0/24", "via", "10.91.0.60");
-    Nginx.web(router, 80);
-    Director director = start(lab, host, configuration("DR", server));
+    LabNginx.web(router, 80);
+    LabDirector director = start(lab, host, configuration("DR", server));
 
     awaitSigns(lab, director, "behind_router");
-    Command.Result check = director.verb("check", director.configurationFile().toString());
+    ExternalCommand.Result check =
+        director.runCommand("check", director.configurationFile().toString());
     assertThat(check.out()).has(phrases("behind the router 10.91.0.60", "[server-behind-router]"));
     assertThat(check.status()).isEqualTo(0);
 
@@ -274,7 +279,7 @@ class ClientTroubleTest {
 
     // It works after all where the router is the server and has the address.
     router.hideVip(VIP);
-    Probe probe = impatient(client);
+    HttpTrafficProbe probe = impatient(client);
     awaitServed(lab, probe);
     awaitSigns(lab, director);
   }

@@ -53,19 +53,21 @@ class ClusterPairTest {
   @Test
   void clientsSurviveAPowerCutTheReturnAndADrain(Lab lab) throws Exception {
     assertThat(Requirements.repository().resolve("README.md")).content().contains(FILE);
-    Segment lan = lab.segment("lan");
-    Host client = lan.join(lab.host("client"), "192.0.2.9/24");
+    VirtualSwitch lan = lab.segment("lan");
+    LabHost client = lan.join(lab.host("client"), "192.0.2.9/24");
     for (int n = 1; n <= 2; n++) {
       HeldConnections.serve(
           lan.join(lab.host("web" + n), "192.0.2.2" + n + "/24").hideVip(VIP), 80, 1);
     }
     Path launcher = launcherWithKey(lab);
-    Director lb1 = Director.sluice(lan.join(lab.host("lb1"), "192.0.2.11/24"), launcher, FILE);
-    Director lb2 = Director.sluice(lan.join(lab.host("second"), "192.0.2.12/24"), launcher, FILE);
+    LabDirector lb1 =
+        LabDirector.sluice(lan.join(lab.host("lb1"), "192.0.2.11/24"), launcher, FILE);
+    LabDirector lb2 =
+        LabDirector.sluice(lan.join(lab.host("second"), "192.0.2.12/24"), launcher, FILE);
     awaitPair(lb1.start(), lb2.start());
     lab.await(
         "lb1 to know its peer by name",
-        () -> lb1.ask("status").get("peers").toString().contains("lb2"));
+        () -> lb1.query("status").get("peers").toString().contains("lb2"));
     HeldConnections held = HeldConnections.hold(client, VIP, 80, 1, CONNECTIONS);
     lab.await("lb2 to know the connections", () -> lb2.connections() >= CONNECTIONS);
 
@@ -84,11 +86,11 @@ class ClusterPairTest {
       lb1.start();
       lab.await(
           "lb1 to wait",
-          () -> lb1.ask("status").toString().contains("none of the directors' addresses"));
+          () -> lb1.query("status").toString().contains("none of the directors' addresses"));
       lb1.host().address("eth0", "192.0.2.11/24");
       awaitPair(lb1, lb2);
 
-      lb1.verb("drain", "director").orThrow();
+      lb1.runCommand("drain", "director").orThrow();
       lb2.awaitMaster("web", VIP);
       int enough = results.size() + 20;
       lab.await("requests after the drain", () -> results.size() >= enough);
@@ -114,25 +116,25 @@ class ClusterPairTest {
     return Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwx------"));
   }
 
-  private static void awaitPair(Director master, Director backup) {
+  private static void awaitPair(LabDirector master, LabDirector backup) {
     master.awaitMaster("web", VIP);
     backup.awaitBackupOf("web", "192.0.2.11");
-    for (Director director : List.of(master, backup)) {
-      director.awaitInStep();
+    for (LabDirector director : List.of(master, backup)) {
+      director.awaitInSync();
       director.awaitReal("192.0.2.21", "up");
       director.awaitReal("192.0.2.22", "up");
     }
   }
 
   /** Leaves what a machine has early in its boot: no daemon, no tables and no address. */
-  private static void loseMemory(Director director) {
+  private static void loseMemory(LabDirector director) {
     director.process().kill();
-    PinnedPlanes.remove(director.host().namespaceFile());
+    PinnedPlaneDirectories.remove(director.host().namespaceFile());
     director.host().ip("-4", "address", "flush", "dev", "eth0");
   }
 
   /** Why a new connection was not served; empty: it was. */
-  private static String failure(Host client, int connectMillis) {
+  private static String failure(LabHost client, int connectMillis) {
     try {
       return NetworkNamespace.in(
           client.namespaceFile(),

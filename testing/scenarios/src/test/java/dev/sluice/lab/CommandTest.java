@@ -11,7 +11,8 @@ class CommandTest {
   @Test
   void bothOutputsMayBeLong() {
     String script = "head -c 300000 /dev/zero; head -c 300000 /dev/zero >&2";
-    Command.Result result = Command.run(List.of("sh", "-c", script), "", Duration.ofMinutes(3));
+    ExternalCommand.Result result =
+        ExternalCommand.run(List.of("sh", "-c", script), "", Duration.ofMinutes(3));
     assertThat(result.out()).hasSize(300_000);
     assertThat(result.err()).hasSize(300_000);
   }

@@ -11,8 +11,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The packages' copyright file. */
 class CopyrightTest {
-  private static Command.Result copyright(Path build) {
-    return Command.run(
+  private static ExternalCommand.Result copyright(Path build) {
+    return ExternalCommand.run(
         List.of(
             Requirements.launcher().resolveSibling("tools/copyright").toString(),
             build.toString()));
@@ -36,7 +36,7 @@ class CopyrightTest {
   void refusesALibraryWithoutAKnownLicence(@TempDir Path build) throws Exception {
     Files.createFile(
         Files.createDirectories(build.resolve("plugins/new")).resolve("auth-extras-1.0.jar"));
-    Command.Result result = copyright(build);
+    ExternalCommand.Result result = copyright(build);
     assertThat(result.status()).isOne();
     assertThat(result.err()).contains("auth-extras-1.0.jar is unknown");
   }

@@ -62,10 +62,10 @@ class DBusTest {
   private record Seen(Map<String, String> shown, Map<String, List<String>> signals) {}
 
   /** A start, every method, a cable pulled, a reload, a stop. */
-  private static Seen life(Lab lab, String name, Director.Program program) throws IOException {
-    Segment lan = lab.segment(name + "1");
-    Host host = lan.join(lab.host(name), "10.94.3.1/24");
-    Segment second = lab.segment(name + "2");
+  private static Seen life(Lab lab, String name, LabDirector.Program program) throws IOException {
+    VirtualSwitch lan = lab.segment(name + "1");
+    LabHost host = lan.join(lab.host(name), "10.94.3.1/24");
+    VirtualSwitch second = lab.segment(name + "2");
     second.join(host, "lan-2", "10.94.4.1/24");
     host.ip("address", "add", "fe80::1/64", "dev", "lan-2", "nodad");
     Capture wire = Capture.on(lab, lan);
@@ -75,7 +75,7 @@ class DBusTest {
     String staying =
         global("enable_dbus") + web() + instance("six", 52, "fe80::52/64", "interface lan-2");
     String leaving = instance("old", 53, "10.94.3.103/24", "interface eth0\n notify_deleted");
-    Director director = bus.use(Director.of(host, program, staying + leaving)).start();
+    LabDirector director = bus.use(LabDirector.of(host, program, staying + leaving)).start();
     List.of(WEB, SIX, OLD).forEach(path -> bus.awaitState(NAME, path, "Master"));
 
     var shown = new TreeMap<String, String>();
@@ -100,18 +100,18 @@ class DBusTest {
     }
     long before = System.nanoTime();
     bus.busctl("call", NAME, WEB, NAME + ".Instance", "SendGarp").orThrow();
-    lab.await("a gratuitous ARP", () -> !wire.announcements(before, VIP).isEmpty());
+    lab.await("a gratuitous ARP", () -> !wire.gratuitousArps(before, VIP).isEmpty());
 
     second.cut(host, "lan-2");
     bus.awaitState(NAME, SIX, "Fault");
     director.configure(staying);
     bus.busctl("call", NAME, VRRP, NAME + ".Vrrp", "ReloadConfig").orThrow();
-    monitor.awaitLog("VrrpReloaded", Lab.PATIENCE);
+    monitor.awaitLog("VrrpReloaded", Lab.AWAIT_TIMEOUT);
     lab.await("the old instance's end", () -> !host.holds("10.94.3.103"));
     shown.put("tree afterwards", bus.busctl("tree", NAME).orThrow());
-    shown.put("announcements", wire.announcements(before, VIP).size() + "");
-    director.process().terminate(Lab.PATIENCE);
-    monitor.awaitLog("VrrpStopped", Lab.PATIENCE);
+    shown.put("announcements", wire.gratuitousArps(before, VIP).size() + "");
+    director.process().terminate(Lab.AWAIT_TIMEOUT);
+    monitor.awaitLog("VrrpStopped", Lab.AWAIT_TIMEOUT);
     Map<String, List<String>> signals = OwnBus.signals(monitor);
     // How far an instance is when the bus is reached is a matter of timing.
     for (String path : List.of(WEB, SIX, OLD)) {
@@ -133,24 +133,24 @@ class DBusTest {
   @Test
   @Tag("rest")
   void theBusMayComeLateAndGoAgain(Lab lab) throws IOException {
-    Host host = lab.segment("lan").join(lab.host("one"), "10.94.3.1/24");
+    LabHost host = lab.segment("lan").join(lab.host("one"), "10.94.3.1/24");
     OwnBus bus = OwnBus.on(host);
-    Director director =
-        bus.use(Director.of(host, Requirements.sluice(), global("enable_dbus") + web())).start();
-    director.process().awaitLog("no D-Bus: the bus at " + bus.address(), Lab.PATIENCE);
+    LabDirector director =
+        bus.use(LabDirector.of(host, Requirements.sluice(), global("enable_dbus") + web())).start();
+    director.process().awaitLog("no D-Bus: the bus at " + bus.address(), Lab.AWAIT_TIMEOUT);
     director.awaitMaster("web", VIP);
     LabProcess first = bus.start("");
     bus.awaitState(NAME, WEB, "Master");
     first.kill();
-    director.process().awaitLog("it closed the connection", Lab.PATIENCE);
+    director.process().awaitLog("it closed the connection", Lab.AWAIT_TIMEOUT);
     LabProcess second = bus.start("");
     bus.awaitState(NAME, WEB, "Master");
 
     // One that hangs holds up neither a reload nor the end.
     second.freeze();
-    director.verb("reload").orThrow();
+    director.runCommand("reload").orThrow();
     assertThat(director.isMaster("web", VIP)).isTrue();
-    director.process().terminate(Lab.PATIENCE);
+    director.process().terminate(Lab.AWAIT_TIMEOUT);
     assertThat(director.process().exitStatus()).isZero();
     assertThat(director.process().log()).containsOnlyOnce("-> MASTER").doesNotContain("\tat ");
   }
@@ -158,7 +158,7 @@ class DBusTest {
   @Test
   @Tag("rest")
   void namesAreThoseOfTheFileAndOnlyRootGivesOrders(Lab lab) throws IOException {
-    Host host = lab.segment("lan").join(lab.host("one"), "10.94.3.1/24");
+    LabHost host = lab.segment("lan").join(lab.host("one"), "10.94.3.1/24");
     OwnBus bus = OwnBus.on(host);
     LabProcess _ =
         bus.start(
@@ -172,8 +172,8 @@ class DBusTest {
             "unicast_src_ip 10.94.3.1\nunicast_peer {\n10.94.3.2\n}");
     String rest = "instance lb-1\n" + roaming;
     Path loaded = bus.folder().resolve("classes");
-    Director director =
-        bus.use(Director.of(host, Requirements.sluice(), global("") + rest))
+    LabDirector director =
+        bus.use(LabDirector.of(host, Requirements.sluice(), global("") + rest))
             .environment("SLUICE_JAVA_OPTS", "-Xlog:class+load:file=" + loaded)
             .start();
     director.awaitMaster("roaming", "10.94.3.104");
@@ -181,7 +181,7 @@ class DBusTest {
 
     director.configure(global("enable_dbus\n dbus_service_name org.example.Other") + rest);
     director.reload();
-    director.process().awaitLog("the bus refuses the name org.example.Other", Lab.PATIENCE);
+    director.process().awaitLog("the bus refuses the name org.example.Other", Lab.AWAIT_TIMEOUT);
     director.configure(global("enable_dbus\n dbus_service_name org.example.Lb") + rest);
     director.reload();
     bus.awaitState("org.example.Lb", ROOT + "/lb_1/Instance/none/54/IPv4", "Master");
@@ -212,22 +212,23 @@ class DBusTest {
   @Test
   @Tag("long")
   void takesTheNameWhenKeepalivedEnds(Lab lab) throws IOException {
-    Segment lan = lab.segment("lan");
-    Host one = lan.join(lab.host("one"), "10.94.3.1/24");
-    Host two = lan.join(lab.host("two"), "10.94.3.2/24");
+    VirtualSwitch lan = lab.segment("lan");
+    LabHost one = lan.join(lab.host("one"), "10.94.3.1/24");
+    LabHost two = lan.join(lab.host("two"), "10.94.3.2/24");
     OwnBus bus = OwnBus.on(one);
     LabProcess _ = bus.start("");
     String old = global("enable_dbus") + instance("old", 53, "10.94.3.103/24", "interface eth0");
-    Director keepalived = bus.use(Director.of(one, Requirements.newestKeepalived(), old)).start();
+    LabDirector keepalived =
+        bus.use(LabDirector.of(one, Requirements.newestKeepalived(), old)).start();
     bus.awaitState(NAME, OLD, "Master");
-    Director director =
-        bus.use(Director.of(two, Requirements.sluice(), global("enable_dbus") + web())).start();
-    director.process().awaitLog(NAME + " belongs to another program", Lab.PATIENCE);
-    keepalived.process().terminate(Lab.PATIENCE);
+    LabDirector director =
+        bus.use(LabDirector.of(two, Requirements.sluice(), global("enable_dbus") + web())).start();
+    director.process().awaitLog(NAME + " belongs to another program", Lab.AWAIT_TIMEOUT);
+    keepalived.process().terminate(Lab.AWAIT_TIMEOUT);
     bus.awaitState(NAME, WEB, "Master");
   }
 
-  private static Command.Result asNobody(OwnBus bus, String... words) throws IOException {
+  private static ExternalCommand.Result asNobody(OwnBus bus, String... words) throws IOException {
     Files.setPosixFilePermissions(
         bus.folder().getParent(), PosixFilePermissions.fromString("rwx--x--x"));
     var command = new ArrayList<>(List.of("setpriv", "--reuid=nobody", "--clear-groups"));

@@ -37,7 +37,7 @@ class DaemonLifeTest {
     net.director.process().kill();
     net.director.environment("SLUICE_JAVA_OPTS", "-XX:MaxRAM=128m").start();
     net.awaitServing();
-    assertThat(net.director.verb("metrics").out())
+    assertThat(net.director.runCommand("metrics").out())
         .as("a limit of about half the memory")
         .containsPattern("(?m)^sluice_heap_limit_bytes [56]\\d{7}$")
         .containsPattern("(?m)^sluice_heap_used_bytes \\d{7,8}$");
@@ -52,7 +52,8 @@ class DaemonLifeTest {
         .as("SIGALRM, after which systemd restarts")
         .isEqualTo(142);
     assertThat(net.director.holds(DirectRouting.VIP)).isTrue();
-    assertThat(Probe.sequence(net.client, DirectRouting.VIP, 80, 6).failures()).isEmpty();
+    assertThat(HttpTrafficProbe.runSequentially(net.client, DirectRouting.VIP, 80, 6).failures())
+        .isEmpty();
   }
 
   /**
@@ -60,30 +61,30 @@ class DaemonLifeTest {
    */
   private static void killAndStart(boolean upgraded, Lab lab) throws IOException {
     DirectRouting net = DirectRouting.serving(lab);
-    Probe probe = net.load();
-    LastingConnection download = LastingConnection.open(net.client, DirectRouting.VIP, 80);
+    HttpTrafficProbe probe = net.load();
+    LongLivedConnection download = LongLivedConnection.open(net.client, DirectRouting.VIP, 80);
     lab.onClose("the download", download::close);
-    download.awaitMore(Lab.PATIENCE);
+    download.awaitMore(Lab.AWAIT_TIMEOUT);
     long start = System.nanoTime();
 
     net.director.process().kill();
-    probe.awaitAnswers(100, Lab.PATIENCE);
+    probe.awaitResponses(100, Lab.AWAIT_TIMEOUT);
     assertThat(probe.summary(start).failures()).as("without a daemon").isEmpty();
-    download.awaitMore(Lab.PATIENCE);
+    download.awaitMore(Lab.AWAIT_TIMEOUT);
 
     if (upgraded) {
-      PinnedPlanes.changeLayout(net.director.host());
+      PinnedPlaneDirectories.changeLayout(net.director.host());
     }
     net.director.start();
     net.awaitServing();
-    assertThat(net.director.ask("status").get("plane").get("adopted").text())
+    assertThat(net.director.query("status").get("plane").get("adopted").text())
         .isEqualTo(Boolean.toString(!upgraded));
-    probe.awaitAnswers(100, Lab.PATIENCE);
+    probe.awaitResponses(100, Lab.AWAIT_TIMEOUT);
     assertThat(probe.summary(start).failures()).as("taken over").isEmpty();
-    download.awaitMore(Lab.PATIENCE);
+    download.awaitMore(Lab.AWAIT_TIMEOUT);
 
     // The new daemon governs what it adopted: it still takes a dead server out.
-    Probe.Summary shares = probe.summary(start);
+    HttpTrafficProbe.Summary shares = probe.summary(start);
     assertThat(shares.perServer()).containsOnlyKeys("web01", "web02", "web03");
   }
 
@@ -91,9 +92,9 @@ class DaemonLifeTest {
   @Tag("rest")
   void aBrokenFileChangesNothing(Lab lab) {
     DirectRouting net = DirectRouting.serving(lab);
-    Probe probe = net.load();
+    HttpTrafficProbe probe = net.load();
     long start = System.nanoTime();
-    Json before = net.director.status();
+    LenientJson before = net.director.status();
 
     net.director.configure(
         DirectRouting.configuration(DirectRouting.WEIGHTS)
@@ -101,14 +102,14 @@ class DaemonLifeTest {
     net.director.reload();
     Await.until(
         "the daemon to complain about the file",
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () -> net.director.process().log().contains(net.director.configurationFile() + ":"),
         net.director.process()::log);
 
-    probe.awaitAnswers(50, Lab.PATIENCE);
+    probe.awaitResponses(50, Lab.AWAIT_TIMEOUT);
     assertThat(probe.summary(start).failures()).isEmpty();
     assertThat(net.director.holds(DirectRouting.VIP)).isTrue();
-    Json after = net.director.status();
+    LenientJson after = net.director.status();
     assertThat(after.get("generation").number()).isEqualTo(before.get("generation").number());
     assertUntouched(before, after);
   }
@@ -116,26 +117,27 @@ class DaemonLifeTest {
   @Test
   void aChangedFileTouchesOnlyWhatChanged(Lab lab) {
     DirectRouting net = DirectRouting.serving(lab);
-    Probe probe = net.load();
+    HttpTrafficProbe probe = net.load();
     long start = System.nanoTime();
-    Json before = net.director.status();
+    LenientJson before = net.director.status();
 
     net.director.configure(
         DirectRouting.configuration(List.of(1, 1, 1)) + DirectRouting.EACH_IN_TURN);
     net.director.reload();
     Await.until(
         "the next generation",
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () ->
-            net.director.ask("status").get("generation").number()
+            net.director.query("status").get("generation").number()
                 > before.get("generation").number(),
         net.director.process()::log);
-    probe.awaitAnswers(50, Lab.PATIENCE);
+    probe.awaitResponses(50, Lab.AWAIT_TIMEOUT);
     assertThat(probe.summary(start).failures()).isEmpty();
     assertUntouched(before, net.director.status());
     probe.kill();
 
-    Probe.Summary even = Probe.sequence(net.client, DirectRouting.VIP, 80, 30);
+    HttpTrafficProbe.Summary even =
+        HttpTrafficProbe.runSequentially(net.client, DirectRouting.VIP, 80, 30);
     assertThat(even.perServer()).isEqualTo(DirectRouting.exactShares(30, 1, 1, 1));
 
     // A server that is no longer configured gets no new request.
@@ -143,10 +145,11 @@ class DaemonLifeTest {
     net.director.reload();
     Await.until(
         "web03 to leave the table",
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () -> net.director.realState(DirectRouting.REALS.get(2)).isEmpty(),
         net.director.process()::log);
-    Probe.Summary two = Probe.sequence(net.client, DirectRouting.VIP, 80, 30);
+    HttpTrafficProbe.Summary two =
+        HttpTrafficProbe.runSequentially(net.client, DirectRouting.VIP, 80, 30);
     assertThat(two.failures()).isEmpty();
     assertThat(two.perServer()).isEqualTo(DirectRouting.exactShares(30, 1, 1));
   }
@@ -155,9 +158,10 @@ class DaemonLifeTest {
   @Tag("rest")
   void sigtermRemovesVipsAndServices(Lab lab) {
     DirectRouting net = DirectRouting.serving(lab);
-    assertThat(Probe.sequence(net.client, DirectRouting.VIP, 80, 6).failures()).isEmpty();
+    assertThat(HttpTrafficProbe.runSequentially(net.client, DirectRouting.VIP, 80, 6).failures())
+        .isEmpty();
 
-    net.director.process().terminate(Lab.PATIENCE);
+    net.director.process().terminate(Lab.AWAIT_TIMEOUT);
 
     assertThat(net.director.process().exitStatus()).isZero();
     assertThat(net.director.holds(DirectRouting.VIP)).isFalse();
@@ -169,9 +173,10 @@ class DaemonLifeTest {
     // With the VIP put back by hand, its host's own stack answers, and it has nothing on port 80:
     // no service is left.
     net.director.host().address("eth0", DirectRouting.VIP + "/24");
-    Probe refused =
-        Probe.start(net.client, new Probe.Plan(DirectRouting.VIP, 80, "/", 0, 2_000, 1));
-    refused.awaitDone(Lab.PATIENCE);
+    HttpTrafficProbe refused =
+        HttpTrafficProbe.start(
+            net.client, new HttpTrafficProbe.Plan(DirectRouting.VIP, 80, "/", 0, 2_000, 1));
+    refused.awaitDone(Lab.AWAIT_TIMEOUT);
     assertThat(refused.summary(Long.MIN_VALUE).failures())
         .singleElement()
         .asString()
@@ -190,7 +195,7 @@ class DaemonLifeTest {
 
     Await.until(
         "the address to go",
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () -> !net.director.holds(DirectRouting.VIP),
         net.director.process()::log);
   }
@@ -198,7 +203,7 @@ class DaemonLifeTest {
   /**
    * The daemon reckons these times from two clocks at each question, so they may differ a little.
    */
-  private static void assertUntouched(Json before, Json after) {
+  private static void assertUntouched(LenientJson before, LenientJson after) {
     Map<String, Instant> then = sinces(before);
     Map<String, Instant> now = sinces(after);
     assertThat(now).containsOnlyKeys(then.keySet());
@@ -210,7 +215,7 @@ class DaemonLifeTest {
    * Since when each instance is in its state and each check has its verdict: what an untouched
    * thing keeps.
    */
-  private static Map<String, Instant> sinces(Json status) {
+  private static Map<String, Instant> sinces(LenientJson status) {
     var all = new HashMap<String, Instant>();
     status
         .get("vrrp")

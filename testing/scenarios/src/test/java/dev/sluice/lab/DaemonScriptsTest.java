@@ -25,7 +25,7 @@ class DaemonScriptsTest {
   void startupComesBeforeTheWorkAndShutdownAfterIt(Lab lab) throws IOException {
     Path calls = lab.folder("calls").resolve("calls");
     String see = "ip -o addr show dev eth0 | grep -c " + VIP;
-    Director director =
+    LabDirector director =
         start(
             lab,
             """
@@ -37,10 +37,10 @@ class DaemonScriptsTest {
                 + "notify_stop \"/bin/sh -c 'echo stop >> %1$s'\"".formatted(calls));
     Await.until(
         "the notify script",
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () -> Files.exists(calls) && lines(calls).contains("master"),
         director.process()::log);
-    director.process().terminate(Lab.PATIENCE);
+    director.process().terminate(Lab.AWAIT_TIMEOUT);
     assertThat(lines(calls)).containsExactly("startup 0", "master", "stop", "shutdown 0");
   }
 
@@ -48,9 +48,9 @@ class DaemonScriptsTest {
   @Test
   void aLongStopScriptNeitherHoldsUpTheStopNorEndsWithIt(Lab lab) {
     Path pid = lab.folder("calls").resolve("pid");
-    Director director = start(lab, "", service("notify_stop", pid));
+    LabDirector director = start(lab, "", service("notify_stop", pid));
     try {
-      Duration took = director.process().terminate(Lab.PATIENCE);
+      Duration took = director.process().terminate(Lab.AWAIT_TIMEOUT);
       assertThat(director.holds(VIP)).isFalse();
       // The daemon gives it a second; the script would have taken 600.
       assertThat(took).isLessThan(Duration.ofSeconds(30));
@@ -67,22 +67,23 @@ class DaemonScriptsTest {
   @Test
   void aServiceOutlivesAKilledDaemonAndEndsWithAStop(Lab lab) {
     Path pid = lab.folder("calls").resolve("pid");
-    Director director = start(lab, "", service("notify_master", pid));
+    LabDirector director = start(lab, "", service("notify_master", pid));
     try {
       awaitServices(director, pid, 1);
       LabProcess killed = director.process();
       killed.signal("KILL"); // it alone
-      Await.until("its end", Lab.PATIENCE, () -> !killed.alive());
+      Await.until("its end", Lab.AWAIT_TIMEOUT, () -> !killed.alive());
       director.start();
       Await.until(
           "MASTER again",
-          Lab.PATIENCE,
+          Lab.AWAIT_TIMEOUT,
           () -> director.isMaster("web", VIP) && director.process().log().contains("MASTER"),
           director.process()::log);
       awaitServices(director, pid, director.process().log().contains("BACKUP -> MASTER") ? 2 : 1);
       assertThat(runs(pid)).isTrue();
-      Duration _ = director.process().terminate(Lab.PATIENCE);
-      Await.until("the service's end", Lab.PATIENCE, () -> !runs(pid), director.process()::log);
+      Duration _ = director.process().terminate(Lab.AWAIT_TIMEOUT);
+      Await.until(
+          "the service's end", Lab.AWAIT_TIMEOUT, () -> !runs(pid), director.process()::log);
     } finally {
       end(pid);
     }
@@ -123,12 +124,12 @@ class DaemonScriptsTest {
                     file.toString(),
                     "--runtime-dir",
                     folder.resolve("run").toString()));
-    Await.until("three orphans", Lab.PATIENCE, () -> lines(calls).size() >= 3, container::log);
+    Await.until("three orphans", Lab.AWAIT_TIMEOUT, () -> lines(calls).size() >= 3, container::log);
     ProcessHandle daemon =
         ProcessHandle.of(container.pid()).orElseThrow().children().findFirst().orElseThrow();
     Await.until(
         "a daemon without children",
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () -> daemon.children().findAny().isEmpty(),
         container::log);
     assertThat(daemon.isAlive()).isTrue();
@@ -139,11 +140,11 @@ class DaemonScriptsTest {
   }
 
   /** A script runs a moment before the daemon has recorded it for its successor. */
-  private static void awaitServices(Director director, Path pid, int count) {
+  private static void awaitServices(LabDirector director, Path pid, int count) {
     File records = director.runtimeDirectory().resolve("scripts").toFile();
     Await.until(
         count + " recorded services",
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () -> lines(pid).size() == count && records.isDirectory() && records.list().length == count,
         director.process()::log);
   }
@@ -160,17 +161,17 @@ class DaemonScriptsTest {
             ProcessHandle.of(Long.parseLong(line)).ifPresent(ProcessHandle::destroyForcibly));
   }
 
-  private static Director start(Lab lab, String global, String instance) {
-    Host host = lab.segment("lan").join(lab.host("one"), "10.90.0.1/24");
-    Director director =
-        Director.of(
+  private static LabDirector start(Lab lab, String global, String instance) {
+    LabHost host = lab.segment("lan").join(lab.host("one"), "10.90.0.1/24");
+    LabDirector director =
+        LabDirector.of(
                 host,
                 Requirements.sluice(),
                 "global_defs {\n  enable_script_security\n  script_user root\n%s\n}\n"
                         .formatted(global)
                     + ConfigBlocks.instance(100, "0.3", VIP + "/24", instance))
             .start();
-    Await.until("the VIP", Lab.PATIENCE, () -> director.holds(VIP), director.process()::log);
+    Await.until("the VIP", Lab.AWAIT_TIMEOUT, () -> director.holds(VIP), director.process()::log);
     return director;
   }
 

@@ -57,9 +57,11 @@ class DashboardTest {
   @Test
   void itsLogicDoesWhatItSays() {
     Requirements.tool("node", "nodejs");
-    Command.Result result =
-        Command.run(
-            List.of("node", "--test", TESTS.resolve("pure.test.mjs").toString()), "", Lab.PATIENCE);
+    ExternalCommand.Result result =
+        ExternalCommand.run(
+            List.of("node", "--test", TESTS.resolve("pure.test.mjs").toString()),
+            "",
+            Lab.AWAIT_TIMEOUT);
     assertThat(result.status()).as(result.out() + result.err()).isZero();
   }
 
@@ -67,21 +69,21 @@ class DashboardTest {
   @Tag("netns")
   void aPersonSeesWhatHappens(Lab lab) {
     needsBrowser();
-    Segment lan = lab.segment("lan");
-    Director director =
-        Director.of(
+    VirtualSwitch lan = lab.segment("lan");
+    LabDirector director =
+        LabDirector.of(
             lan.join(lab.host("director"), "10.90.0.1/24"), Requirements.sluice(), CONFIGURATION);
-    Host living = lan.join(lab.host("living"), "10.90.0.11/24");
-    Host mortal = lan.join(lab.host("mortal"), "10.90.0.12/24");
-    WebServer.start(living, 80, 100);
-    LabThreads server = WebServer.start(mortal, 80, 100);
+    LabHost living = lan.join(lab.host("living"), "10.90.0.11/24");
+    LabHost mortal = lan.join(lab.host("mortal"), "10.90.0.12/24");
+    LabWebServer.start(living, 80, 100);
+    LabThreads server = LabWebServer.start(mortal, 80, 100);
     director.start();
     director.awaitMaster("<b>web</b>", VIP);
     LabProcess person = person(director, "browser.mjs");
     await(person, "all is up");
     server.kill();
     await(person, "it fits on a telephone");
-    director.process().terminate(Lab.PATIENCE);
+    director.process().terminate(Lab.AWAIT_TIMEOUT);
     await(person, "the daemon is away");
     director.start();
     await(person, "the daemon is back");
@@ -98,16 +100,16 @@ class DashboardTest {
   @Tag("long")
   void aPersonAtTheBackupSeesTheMasterDie(Lab lab) {
     needsBrowser();
-    Segment lan = lab.segment("lan");
+    VirtualSwitch lan = lab.segment("lan");
     Path key = lab.folder("key").resolve("sync.key");
-    WebServer.start(lan.join(lab.host("web"), "10.90.0.11/24"), 80, 100);
-    Director master = pair(lan.join(lab.host("a"), "10.90.0.1/24"), 150, key);
-    Director backup = pair(lan.join(lab.host("b"), "10.90.0.2/24"), 100, key);
+    LabWebServer.start(lan.join(lab.host("web"), "10.90.0.11/24"), 80, 100);
+    LabDirector master = pair(lan.join(lab.host("a"), "10.90.0.1/24"), 150, key);
+    LabDirector backup = pair(lan.join(lab.host("b"), "10.90.0.2/24"), 100, key);
     SyncKey.writeTo(key);
     master.start();
     master.awaitMaster("web", VIP);
     backup.start();
-    backup.awaitInStep();
+    backup.awaitInSync();
     LabProcess person = person(backup, "failover.mjs");
     await(person, "the line is broken");
     master.process().kill();
@@ -116,8 +118,8 @@ class DashboardTest {
     await(person, "all is as before");
   }
 
-  private static Director pair(Host host, int priority, Path key) {
-    return Director.of(
+  private static LabDirector pair(LabHost host, int priority, Path key) {
+    return LabDirector.of(
         host,
         Requirements.sluice(),
         "api {\n  listen 127.0.0.1:9180\n}\n"
@@ -137,19 +139,23 @@ class DashboardTest {
   }
 
   /** Starts a scenario in a browser on the director. */
-  private static LabProcess person(Director director, String scenario) {
-    director.process().awaitLog("serving HTTP at", Lab.PATIENCE);
-    String token = director.verb("token", "make", "person", "--admin").orThrow().strip();
+  private static LabProcess person(LabDirector director, String scenario) {
+    director.process().awaitLog("serving HTTP at", Lab.AWAIT_TIMEOUT);
+    String token = director.runCommand("token", "make", "person", "--admin").orThrow().strip();
     return director
         .host()
         .start(
             "person",
             List.of("node", TESTS.resolve(scenario).toString()),
-            Map.of("TOKEN", token, "CHROMIUM", Command.find("chromium").orElseThrow().toString()));
+            Map.of(
+                "TOKEN",
+                token,
+                "CHROMIUM",
+                ExternalCommand.find("chromium").orElseThrow().toString()));
   }
 
   private static void await(LabProcess person, String what) {
-    person.awaitLog("seen: " + what, Lab.PATIENCE);
+    person.awaitLog("seen: " + what, Lab.AWAIT_TIMEOUT);
   }
 
   private static String degradedServicesThenADeadOne(int degraded) {

@@ -14,7 +14,7 @@ record DatagramFlow(DatagramSocket socket, InetSocketAddress service) {
   private static final int TRIES = 30;
 
   /** Answers at a virtual address, until the lab ends. */
-  static void serve(Host host, String vip) {
+  static void serve(LabHost host, String vip) {
     DatagramSocket socket = bind(host, new InetSocketAddress(vip, PORT));
     byte[] name = host.name().getBytes(StandardCharsets.US_ASCII);
     var _ = Thread.ofPlatform().daemon().start(() -> answer(socket, name));
@@ -33,12 +33,12 @@ record DatagramFlow(DatagramSocket socket, InetSocketAddress service) {
   }
 
   /** Its port stays taken until the lab ends, so each flow is a new one. */
-  static DatagramFlow open(Host client, String vip) {
+  static DatagramFlow open(LabHost client, String vip) {
     return new DatagramFlow(
         bind(client, new InetSocketAddress(0)), new InetSocketAddress(vip, PORT));
   }
 
-  private static DatagramSocket bind(Host host, InetSocketAddress address) {
+  private static DatagramSocket bind(LabHost host, InetSocketAddress address) {
     try {
       DatagramSocket socket =
           NetworkNamespace.in(host.namespaceFile(), () -> new DatagramSocket(address));

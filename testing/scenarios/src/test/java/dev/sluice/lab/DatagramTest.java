@@ -91,14 +91,14 @@ class DatagramTest {
 
     assertThat(streams).as("%s", lab.logs(20)).allMatch(LabProcess::alive);
     streams.forEach(stream -> stream.signal("INT"));
-    streams.forEach(stream -> stream.awaitEnd(Lab.PATIENCE));
+    streams.forEach(stream -> stream.awaitEnd(Lab.AWAIT_TIMEOUT));
     long sent = counted(site.client);
     Await.until(
         "all of " + sent + " datagrams",
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () -> received(site) == sent,
         // The plane's counts say what became of the others; they outlive the daemon.
-        () -> received(site) + " came\n" + site.director.ask("status") + lab.logs(20));
+        () -> received(site) + " came\n" + site.director.query("status") + lab.logs(20));
     assertThat(sent).isGreaterThan(30_000);
   }
 
@@ -110,7 +110,7 @@ class DatagramTest {
   void burstsForServersNobodyHasSpokenToAreKept(Lab lab) throws IOException {
     var net = new NatNetwork(lab, "10.96.1", "10.96.2");
     net.director.address("eth0", "10.96.1.100/32");
-    Host web = net.web(1);
+    LabHost web = net.web(1);
     web.ip("link", "set", "eth0", "arp", "off");
     var services = new StringBuilder();
     for (int i = 0; i < STRANGERS; i++) {
@@ -126,8 +126,8 @@ class DatagramTest {
           """
               .formatted(1000 + i, 100 + i));
     }
-    Director director =
-        Director.of(net.director, Requirements.sluice(), services.toString()).start();
+    LabDirector director =
+        LabDirector.of(net.director, Requirements.sluice(), services.toString()).start();
     director.awaitReal("10.96.2." + (99 + STRANGERS), "unchecked");
     assertThat(net.director.ip("neigh", "show", "dev", "eth1")).doesNotContain("lladdr");
 
@@ -143,7 +143,7 @@ class DatagramTest {
     web.ip("link", "set", "eth0", "arp", "on");
     Await.until(
         "all packets",
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () -> counted(web) == STRANGERS * BURST,
         () -> counted(web) + " came\n" + lab.logs(20));
   }
@@ -180,7 +180,7 @@ class DatagramTest {
    * Lets the host's firewall count datagrams. UDP's own counters lack what still waits in a socket
    * when its program closes it.
    */
-  private static void countDatagrams(Host host, String hook) {
+  private static void countDatagrams(LabHost host, String hook) {
     Requirements.tool("nft", "nftables");
     host.exec(
         "nft",
@@ -189,7 +189,7 @@ class DatagramTest {
             + " priority 0; }; add rule inet count datagrams meta l4proto udp counter");
   }
 
-  private static long counted(Host host) {
+  private static long counted(LabHost host) {
     String rules = host.exec("nft", "list", "chain", "inet", "count", "datagrams");
     Matcher counter = COUNTER.matcher(rules);
     assertThat(counter.find()).as(rules).isTrue();

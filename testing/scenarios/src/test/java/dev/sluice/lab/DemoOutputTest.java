@@ -18,46 +18,52 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Tag("rest")
 class DemoOutputTest {
-  private static Probe.Sample answered(long millis) {
-    return new Probe.Sample(0, millis * 1_000_000, "south-web1", "", 0);
+  private static HttpTrafficProbe.Sample answered(long millis) {
+    return new HttpTrafficProbe.Sample(0, millis * 1_000_000, "south-web1", "", 0);
   }
 
   @Test
   void requestsThatOutlastAnOutageAreSaidToHaveWaited() {
-    var failed = new Probe.Sample(0, 2_000_000_000L, null, "timeout", 0);
-    assertThat(DemoOutput.requests(List.of(answered(3), answered(210), answered(1_020), failed)))
+    var failed = new HttpTrafficProbe.Sample(0, 2_000_000_000L, null, "timeout", 0);
+    assertThat(
+            DemoStepRunner.describeRequests(
+                List.of(answered(3), answered(210), answered(1_020), failed)))
         .isEqualTo("1 of 4 requests failed, 2 were delayed by up to 1.0 s");
-    assertThat(DemoOutput.requests(List.of(answered(3)))).isEqualTo("0 of 1 requests failed");
+    assertThat(DemoStepRunner.describeRequests(List.of(answered(3))))
+        .isEqualTo("0 of 1 requests failed");
   }
 
   @Test
   void oneFailedRequestFailsAStep() {
-    assertThatThrownBy(() -> DemoOutput.noneFailed(List.of(answered(3), failed(0, "reset"))))
+    assertThatThrownBy(
+            () -> DemoStepRunner.requireNoFailures(List.of(answered(3), failed(0, "reset"))))
         .hasMessageStartingWith("1 of 2 requests failed");
   }
 
   @Test
   void aToleratedFailureStillCountsAsFailed() {
     var samples = List.of(answered(3), failed(0, "reset"));
-    assertThat(DemoOutput.noneFailedExcept(samples, _ -> true, "web02 had already accepted"))
+    assertThat(
+            DemoStepRunner.requireNoFailuresExcept(
+                samples, _ -> true, "web02 had already accepted"))
         .isEqualTo("1 of 2 requests failed (web02 had already accepted the failed request)");
-    assertThatThrownBy(() -> DemoOutput.noneFailedExcept(samples, _ -> false, "unused"))
+    assertThatThrownBy(() -> DemoStepRunner.requireNoFailuresExcept(samples, _ -> false, "unused"))
         .hasMessage("1 of 2 requests failed (1 x reset)");
   }
 
   @Test
   void failedRequestsAreCountedByCause() {
-    List<Probe.Sample> samples = new ArrayList<>(nCopies(500, failed(0, "timeout")));
+    List<HttpTrafficProbe.Sample> samples = new ArrayList<>(nCopies(500, failed(0, "timeout")));
     samples.add(failed(0, "reset"));
     String expected = "501 of 501 requests failed (500 x timeout, 1 x reset)";
-    assertThatThrownBy(() -> DemoOutput.noneFailed(samples)).hasMessage(expected);
-    assertThat(Probe.summary(samples).toString()).startsWith(expected);
+    assertThatThrownBy(() -> DemoStepRunner.requireNoFailures(samples)).hasMessage(expected);
+    assertThat(HttpTrafficProbe.summary(samples).toString()).startsWith(expected);
   }
 
   @Test
   void aFailedStepPrintsOneLineWithoutLogs() {
     var shown = new ByteArrayOutputStream();
-    var output = new DemoOutput(new PrintStream(shown, true, StandardCharsets.UTF_8), false);
+    var output = new DemoStepRunner(new PrintStream(shown, true, StandardCharsets.UTF_8), false);
     output.expectSteps(2);
     try (Lab lab = Lab.open()) {
       output.step(
@@ -74,7 +80,7 @@ class DemoOutputTest {
   }
 
   @Test
-  void theReportDescribesTheMachineWithoutIdentifyingIt(@TempDir Path root) throws IOException {
+  void theReportDescribesTheHostWithoutIdentifyingIt(@TempDir Path root) throws IOException {
     write(root, "etc/os-release", "PRETTY_NAME=\"lb7\"\nID=\"rhel\"\nVERSION_ID=\"9.4\"");
     write(root, "proc/sys/kernel/hostname", "lb7.corp.example");
     write(root, "proc/sys/kernel/osrelease", "5.15.0-205.149.5.1-LB7-10.9.8.7");
@@ -82,10 +88,10 @@ class DemoOutputTest {
     write(root, "proc/loadavg", "6.09 6.49 8.22 7/412 3828");
     String error =
         "/home/alice/sluice ended: lb7.corp.example (lb7) at 10.9.8.6:80, [2001:db8::7], 52:54:00:ab:cd:ef";
-    var step = new DemoOutput.Step(1, "Election", false, 10, 3, error, null);
+    var step = new DemoStepRunner.Step(1, "Election", false, 10, 3, error, null);
     String json =
         new DemoReport("sites", false, "ipvs", error, 7, List.of(step), error)
-            .toJson("1.0", new DemoMachine(root, List.of("10.9.8.7")));
+            .toJson("1.0", new DemoSystemInfo(root, List.of("10.9.8.7")));
     assertThat(json)
         .doesNotContainIgnoringCase("lb7", "corp", "alice", "10.9.8", "db8", "ab:cd")
         .contains(
@@ -110,12 +116,12 @@ class DemoOutputTest {
             List.of(
                 failed(80, "Connection reset"),
                 failed(111, "Connection reset"),
-                failed(95, ProbeClient.REFUSED),
-                failed(95, ProbeClient.TIMEOUT)))
+                failed(95, HttpProbeRequester.REFUSED),
+                failed(95, HttpProbeRequester.TIMEOUT)))
         .noneMatch(sample -> sample.diedWithServer(100, 110));
   }
 
-  private static Probe.Sample failed(long startNanos, String detail) {
-    return new Probe.Sample(startNanos, 10, null, detail, 0);
+  private static HttpTrafficProbe.Sample failed(long startNanos, String detail) {
+    return new HttpTrafficProbe.Sample(startNanos, 10, null, detail, 0);
   }
 }

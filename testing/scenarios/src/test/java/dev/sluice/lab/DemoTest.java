@@ -20,7 +20,8 @@ class DemoTest {
 
   @Test
   void anUnknownWordIsAUsageError() {
-    assertThat(Demo.run(out, out, Path.of("sluice"), "1.0", List.of("circus"))).isEqualTo(2);
+    assertThat(DemoLauncher.run(out, out, Path.of("sluice"), "1.0", List.of("circus")))
+        .isEqualTo(2);
     assertThat(shown.toString(StandardCharsets.UTF_8)).contains("'circus'", "usage: sluice demo");
   }
 
@@ -32,12 +33,12 @@ class DemoTest {
     Requirements.tool("nft", "nftables");
     var printed = new ByteArrayOutputStream();
     var json = new PrintStream(printed, true, StandardCharsets.UTF_8);
-    int status = Demo.run(json, out, Requirements.launcher(), "1.0", List.of("--json"));
+    int status = DemoLauncher.run(json, out, Requirements.launcher(), "1.0", List.of("--json"));
     String show = shown.toString(StandardCharsets.UTF_8);
     assertThat(status).as(show).isZero();
     assertThat(show).containsPattern("web01.*172.29.88.11|172.29.88.11.*web01");
     assertThat(printed.toString(StandardCharsets.UTF_8)).hasLineCount(1);
-    Json report = Json.parse(printed.toString(StandardCharsets.UTF_8));
+    LenientJson report = LenientJson.parse(printed.toString(StandardCharsets.UTF_8));
     assertThat(report.get("passed").text()).isEqualTo("true");
     assertThat(report.get("plane").text()).isEqualTo("xdp");
     assertThat(report.get("steps").items()).hasSize(9);
@@ -51,7 +52,7 @@ class DemoTest {
   void proxies() {
     Requirements.root();
     Requirements.nginx();
-    int status = Demo.run(out, out, Requirements.launcher(), "1.0", List.of("nginx"));
+    int status = DemoLauncher.run(out, out, Requirements.launcher(), "1.0", List.of("nginx"));
     assertThat(status).as(shown.toString(StandardCharsets.UTF_8)).isZero();
   }
 
@@ -62,7 +63,7 @@ class DemoTest {
   void sites() {
     Requirements.root();
     Requirements.tool("bird", "bird2");
-    int status = Demo.run(out, out, Requirements.launcher(), "1.0", List.of("sites"));
+    int status = DemoLauncher.run(out, out, Requirements.launcher(), "1.0", List.of("sites"));
     String show = shown.toString(StandardCharsets.UTF_8);
     assertThat(status).as(show).isZero();
     assertThat(show).containsPattern("ok +sluice drain site north .* 0 of 40 downloads lost");
@@ -76,8 +77,9 @@ class DemoTest {
     Requirements.root();
     Path launcher = Requirements.launcher();
     Assumptions.assumeTrue(
-        KubernetesCluster.programs(launcher).isPresent(), KubernetesCluster.MISSING);
-    int status = Demo.run(out, out, launcher, "1.0", List.of("kubernetes"));
+        LabKubernetesCluster.programs(launcher).isPresent(),
+        LabKubernetesCluster.MISSING_PROGRAMS_MESSAGE);
+    int status = DemoLauncher.run(out, out, launcher, "1.0", List.of("kubernetes"));
     assertThat(status).as(shown.toString(StandardCharsets.UTF_8)).isZero();
   }
 }

@@ -23,22 +23,24 @@ class DevicesTest {
   @Test
   @Tag("rest")
   void devicesThatAppearAreRenamedAndVanish(Lab lab) {
-    Segment near = lab.segment("near");
-    Segment far = lab.segment("far");
-    Host client = near.join(lab.host("client"), "10.95.1.9/24");
-    Host host = near.join(lab.host("director"), "10.95.1.1/24");
+    VirtualSwitch near = lab.segment("near");
+    VirtualSwitch far = lab.segment("far");
+    LabHost client = near.join(lab.host("client"), "10.95.1.9/24");
+    LabHost host = near.join(lab.host("director"), "10.95.1.1/24");
     host.sysctl("net.ipv4.ip_forward", "1");
     host.address("eth0", VIP + "/32");
-    Host web = far.join(lab.host("web"), WEB + "/24");
+    LabHost web = far.join(lab.host("web"), WEB + "/24");
     web.ip("route", "add", "default", "via", "10.95.2.1");
-    WebServer.start(web, 80, 100);
-    Director director = Director.of(host, Requirements.sluice(), CONFIGURATION).start();
+    LabWebServer.start(web, 80, 100);
+    LabDirector director = LabDirector.of(host, Requirements.sluice(), CONFIGURATION).start();
     director.awaitHook("eth0", "tcx");
 
     far.join(host, "eth1", "10.95.2.1/24");
     director.awaitHook("eth1", "tcx");
     director.awaitReal(WEB, "up");
-    assertThat(Probe.sequence(client, VIP, 80, 5).failures()).as("%s", lab.logs(20)).isEmpty();
+    assertThat(HttpTrafficProbe.runSequentially(client, VIP, 80, 5).failures())
+        .as("%s", lab.logs(20))
+        .isEmpty();
 
     host.ip("link", "set", "eth1", "down");
     // Otherwise the next "up" could be the old one, with a failed check still to come.
@@ -48,55 +50,59 @@ class DevicesTest {
     director.awaitHook("servers0", "tcx");
     director.awaitReal(WEB, "up");
     assertThat(plane(director)).doesNotContain("eth1");
-    assertThat(Probe.sequence(client, VIP, 80, 5).failures()).as("%s", lab.logs(20)).isEmpty();
+    assertThat(HttpTrafficProbe.runSequentially(client, VIP, 80, 5).failures())
+        .as("%s", lab.logs(20))
+        .isEmpty();
 
     host.ip("link", "delete", "servers0");
     director.awaitReal(WEB, "down");
     Await.until(
         "servers0 to be gone",
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () -> !plane(director).contains("servers0"),
         () -> plane(director) + lab.logs(20));
     far.join(host, "eth1", "10.95.2.1/24");
     director.awaitHook("eth1", "tcx");
     director.awaitReal(WEB, "up");
-    assertThat(Probe.sequence(client, VIP, 80, 5).failures()).as("%s", lab.logs(20)).isEmpty();
+    assertThat(HttpTrafficProbe.runSequentially(client, VIP, 80, 5).failures())
+        .as("%s", lab.logs(20))
+        .isEmpty();
   }
 
   /** Where another program has the hook that was asked for, it is named, and its end is seen. */
   @Test
   void anotherXdpProgramIsNamed(Lab lab) {
-    Host host = lab.segment("near").join(lab.host("director"), "10.95.1.1/24");
+    LabHost host = lab.segment("near").join(lab.host("director"), "10.95.1.1/24");
     Path object = BpfSource.compile(lab, "stranger");
     host.ip("link", "set", "dev", "eth0", "xdpdrv", "object", object.toString(), "section", "xdp");
     Path runtime = lab.folder("run");
     LabProcess native0 = run(host, runtime, "native");
-    native0.awaitLog("not forwarding on eth0", Lab.PATIENCE);
+    native0.awaitLog("not forwarding on eth0", Lab.AWAIT_TIMEOUT);
     assertThat(native0.log())
         .containsPattern("XDP program [0-9]+ 'stranger' is attached there")
         .contains("ip -d link show eth0");
-    native0.terminate(Lab.PATIENCE);
+    native0.terminate(Lab.AWAIT_TIMEOUT);
 
     // Behind it there is room, and it is said that the other one comes first.
     LabProcess auto = run(host, runtime, "auto");
-    auto.awaitLog("forwarding on eth0 by tcx", Lab.PATIENCE);
-    auto.awaitLog("receives the packets before sluice", Lab.PATIENCE);
+    auto.awaitLog("forwarding on eth0 by tcx", Lab.AWAIT_TIMEOUT);
+    auto.awaitLog("receives the packets before sluice", Lab.AWAIT_TIMEOUT);
     assertThat(auto.log())
         .containsPattern("XDP program [0-9]+ 'stranger' receives the packets before sluice");
-    auto.terminate(Lab.PATIENCE);
+    auto.terminate(Lab.AWAIT_TIMEOUT);
 
     LabProcess waiting = run(host, runtime, "native");
-    waiting.awaitLog("not forwarding on eth0", Lab.PATIENCE);
+    waiting.awaitLog("not forwarding on eth0", Lab.AWAIT_TIMEOUT);
     host.ip("link", "set", "dev", "eth0", "xdpdrv", "off");
-    waiting.awaitLog("forwarding on eth0 by xdp-native", Lab.PATIENCE);
-    waiting.terminate(Lab.PATIENCE);
+    waiting.awaitLog("forwarding on eth0 by xdp-native", Lab.AWAIT_TIMEOUT);
+    waiting.terminate(Lab.AWAIT_TIMEOUT);
   }
 
   /** The plane works on eth1, so it has not failed; but the clients come by eth0. */
   @Test
   @Tag("rest")
   void aMasterThatCannotForwardSaysSoEverywhere(Lab lab) {
-    Host host = lab.segment("near").join(lab.host("director"), "10.95.1.1/24");
+    LabHost host = lab.segment("near").join(lab.host("director"), "10.95.1.1/24");
     lab.segment("far").join(host, "eth1", "10.95.2.1/24");
     host.sysctl("net.ipv4.ip_forward", "1");
     Path object = BpfSource.compile(lab, "stranger");
@@ -104,8 +110,8 @@ class DevicesTest {
     String instance =
         "vrrp_instance web {\ninterface eth0\nvirtual_router_id 51\nvirtual_ipaddress {\n%s/24\n}\n}\n"
             .formatted(VIP);
-    Director director =
-        Director.of(
+    LabDirector director =
+        LabDirector.of(
                 host, Requirements.sluice(), instance + ConfigBlocks.service(VIP, "NAT", "", WEB))
             .options("--xdp-mode", "native")
             .start();
@@ -115,14 +121,14 @@ class DevicesTest {
     director.awaitOutput("events --no-wait", "plane: not attached to eth0");
     director.awaitOutput("metrics", metric);
     director.awaitOutput("status", "UP 1/1, not forwarded");
-    assertThat(director.verb("doctor").out())
+    assertThat(director.runCommand("doctor").out())
         .containsPattern("fail +plane +the forwarding plane is not attached to eth0")
         .doesNotContainPattern("(?m)^ok +(plane|eth0|clients) ");
 
     host.ip("link", "set", "dev", "eth0", "xdpdrv", "off");
     director.awaitOutput("events --no-wait", "plane: attached to eth0 now");
     director.awaitOutput("status", "UP 1/1  connections");
-    assertThat(director.verb("metrics").out()).doesNotContain(metric);
+    assertThat(director.runCommand("metrics").out()).doesNotContain(metric);
   }
 
   /** The warning in {@code status} about a rule that no packet of the service will meet. */
@@ -130,19 +136,23 @@ class DevicesTest {
   @Tag("rest")
   void rulesOfTheFirewallThatNameTheServiceAreNamed(Lab lab) {
     Requirements.tool("nft", "nftables");
-    Host host = lab.segment("near").join(lab.host("director"), "10.95.1.1/24");
+    LabHost host = lab.segment("near").join(lab.host("director"), "10.95.1.1/24");
     host.exec("nft", "add", "table", "inet", "filter");
     host.exec("nft", "add", "chain", "inet", "filter", "input");
     host.exec("nft", "add", "rule", "inet", "filter", "input", "ip", "daddr", VIP, "drop");
-    Director director = Director.of(host, Requirements.sluice(), CONFIGURATION).start();
+    LabDirector director = LabDirector.of(host, Requirements.sluice(), CONFIGURATION).start();
     Await.until(
         "the warning",
-        Lab.PATIENCE,
-        () -> director.verb("status").out().contains("firewall: " + VIP + " appears in table inet"),
-        () -> director.verb("status").out() + lab.logs(20));
+        Lab.AWAIT_TIMEOUT,
+        () ->
+            director
+                .runCommand("status")
+                .out()
+                .contains("firewall: " + VIP + " appears in table inet"),
+        () -> director.runCommand("status").out() + lab.logs(20));
   }
 
-  private static LabProcess run(Host host, Path runtime, String mode) {
+  private static LabProcess run(LabHost host, Path runtime, String mode) {
     return host.start(
         "sluice-" + mode,
         List.of(
@@ -156,7 +166,7 @@ class DevicesTest {
             runtime.toString()));
   }
 
-  private static String plane(Director director) {
-    return director.ask("status").get("plane").toString();
+  private static String plane(LabDirector director) {
+    return director.query("status").get("plane").toString();
   }
 }

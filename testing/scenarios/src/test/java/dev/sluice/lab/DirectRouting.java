@@ -36,17 +36,17 @@ final class DirectRouting {
       """;
 
   final Lab lab;
-  final Segment segment;
-  final Host client;
-  final Director director;
-  final List<Host> webs;
+  final VirtualSwitch segment;
+  final LabHost client;
+  final LabDirector director;
+  final List<LabHost> webs;
 
   private DirectRouting(Lab lab) {
     this.lab = lab;
     this.segment = lab.segment("lan");
     this.client = segment.join(lab.host("client"), CLIENT + "/24");
-    Host host = segment.join(lab.host("director"), "10.91.0.1/24");
-    this.director = Director.of(host, Requirements.sluice(), configuration(WEIGHTS));
+    LabHost host = segment.join(lab.host("director"), "10.91.0.1/24");
+    this.director = LabDirector.of(host, Requirements.sluice(), configuration(WEIGHTS));
     this.webs =
         List.of(
             segment.join(lab.host("web01"), REALS.get(0) + "/24").hideVip(VIP),
@@ -62,7 +62,7 @@ final class DirectRouting {
   /** The network with web servers and a daemon that serve. */
   static DirectRouting serving(Lab lab) {
     var net = build(lab);
-    net.webs.forEach(web -> WebServer.start(web, 80, 2_000));
+    net.webs.forEach(web -> LabWebServer.start(web, 80, 2_000));
     net.startDirector();
     return net;
   }
@@ -86,9 +86,10 @@ final class DirectRouting {
   }
 
   /** A client that asks every 20 ms and never stops. */
-  Probe load() {
-    Probe probe = Probe.start(client, new Probe.Plan(VIP, 80, "/", 20, 5_000, 0));
-    probe.awaitAnswers(10, Lab.PATIENCE);
+  HttpTrafficProbe load() {
+    HttpTrafficProbe probe =
+        HttpTrafficProbe.start(client, new HttpTrafficProbe.Plan(VIP, 80, "/", 20, 5_000, 0));
+    probe.awaitResponses(10, Lab.AWAIT_TIMEOUT);
     return probe;
   }
 

@@ -22,12 +22,13 @@ class DirectRoutingTest {
   void requestsAreSharedExactlyByWeightAndSeenWithTheClientsOwnAddress(Lab lab) {
     Requirements.nginx();
     var net = DirectRouting.build(lab);
-    List<Nginx> servers = net.webs.stream().map(web -> Nginx.web(web, 80)).toList();
+    List<LabNginx> servers = net.webs.stream().map(web -> LabNginx.web(web, 80)).toList();
     net.director.configure(
         DirectRouting.configuration(DirectRouting.WEIGHTS) + DirectRouting.EACH_IN_TURN);
     net.startDirector();
 
-    Probe.Summary all = Probe.sequence(net.client, DirectRouting.VIP, 80, 60);
+    HttpTrafficProbe.Summary all =
+        HttpTrafficProbe.runSequentially(net.client, DirectRouting.VIP, 80, 60);
 
     assertThat(all.failures()).isEmpty();
     assertThat(all.perServer()).isEqualTo(DirectRouting.exactShares(60, 3, 2, 1));
@@ -50,24 +51,25 @@ class DirectRoutingTest {
     Requirements.nginx();
     Requirements.tool("tcpdump", "tcpdump");
     var net = DirectRouting.build(lab);
-    for (Host web : net.webs) {
+    for (LabHost web : net.webs) {
       Path root = lab.folder(web.name() + "-root");
       Files.writeString(root.resolve("big"), web.name() + " -\n" + "x".repeat(BIG_BYTES));
-      Nginx.start(
+      LabNginx.start(
           web, "0.0.0.0", 80, "server { listen 80; location / { root %s; } }".formatted(root));
     }
     net.startDirector();
     LabProcess capture = replyCapture(net);
-    Counters director = net.segment.counters(net.director.host());
-    Counters client = net.segment.counters(net.client);
+    DeviceCounters director = net.segment.counters(net.director.host());
+    DeviceCounters client = net.segment.counters(net.client);
 
-    Probe probe =
-        Probe.start(net.client, new Probe.Plan(DirectRouting.VIP, 80, "/big", 0, 5_000, 30));
-    probe.awaitDone(Lab.PATIENCE);
+    HttpTrafficProbe probe =
+        HttpTrafficProbe.start(
+            net.client, new HttpTrafficProbe.Plan(DirectRouting.VIP, 80, "/big", 0, 5_000, 30));
+    probe.awaitDone(Lab.AWAIT_TIMEOUT);
 
     assertThat(probe.summary(Long.MIN_VALUE).failures()).isEmpty();
-    Counters toClient = net.segment.counters(net.client).since(client);
-    Counters through = net.segment.counters(net.director.host()).since(director);
+    DeviceCounters toClient = net.segment.counters(net.client).since(client);
+    DeviceCounters through = net.segment.counters(net.director.host()).since(director);
     assertThat(toClient.rxBytes()).isGreaterThan(30L * BIG_BYTES);
     // Requests and acknowledgements pass the director, both ways of its cable; a single answer more
     // would show.
@@ -75,7 +77,7 @@ class DirectRoutingTest {
     assertThat(through.rxBytes()).isLessThan(toClient.rxBytes() / 5);
     assertThat(through.txBytes()).isLessThan(toClient.rxBytes() / 5);
     capture.signal("INT");
-    capture.awaitLog("captured", Lab.PATIENCE);
+    capture.awaitLog("captured", Lab.AWAIT_TIMEOUT);
     assertThat(capture.log().lines()).contains("0 packets captured");
   }
 
@@ -83,15 +85,15 @@ class DirectRoutingTest {
   void aServerThatDiesUnderLoadIsTakenOutAndComesBack(Lab lab) {
     Requirements.nginx();
     var net = DirectRouting.build(lab);
-    List<Nginx> servers = net.webs.stream().map(web -> Nginx.web(web, 80)).toList();
+    List<LabNginx> servers = net.webs.stream().map(web -> LabNginx.web(web, 80)).toList();
     net.startDirector();
-    Probe probe = net.load();
+    HttpTrafficProbe probe = net.load();
 
     servers.get(1).process().kill();
     net.awaitReal(DirectRouting.REALS.get(1), "down");
     long out = System.nanoTime();
-    probe.awaitAnswers(100, Lab.PATIENCE);
-    Probe.Summary without = probe.summary(out);
+    probe.awaitResponses(100, Lab.AWAIT_TIMEOUT);
+    HttpTrafficProbe.Summary without = probe.summary(out);
     assertThat(without.failures()).isEmpty();
     assertThat(without.perServer()).containsOnlyKeys("web01", "web03");
 
@@ -107,7 +109,7 @@ class DirectRoutingTest {
     LabProcess capture =
         net.segment.capture(
             net.director.host(), "src host " + DirectRouting.VIP + " and tcp src port 80");
-    capture.awaitLog("listening on", Lab.PATIENCE);
+    capture.awaitLog("listening on", Lab.AWAIT_TIMEOUT);
     return capture;
   }
 }

@@ -29,10 +29,10 @@ class DoctorAgreesTest {
   private static final int CONNECT_MILLIS = 1200;
 
   /** The client is on eth0, and the server on eth1. */
-  private record Machine(Director director, Host client) {
+  private record Machine(LabDirector director, LabHost client) {
     Machine serving(String vip, String kind, String server) {
       director.configure(ConfigBlocks.service(vip, kind, "", server));
-      var _ = director.verb("reload").orThrow();
+      var _ = director.runCommand("reload").orThrow();
       return this;
     }
 
@@ -82,7 +82,7 @@ class DoctorAgreesTest {
       var problems = new LiveProblems(director);
       Await.until(
           "the obstacles " + subjects,
-          Lab.PATIENCE,
+          Lab.AWAIT_TIMEOUT,
           () ->
               problems.all().stream()
                   .filter(Machine::isObstacle)
@@ -100,7 +100,10 @@ class DoctorAgreesTest {
     /** Those that it finds by itself: what it repeats from the daemon has other subjects. */
     private List<String> doctorsComplaints() {
       List<String> lines =
-          Json.parse(director.verb("doctor", "--json").out()).get("findings").items().stream()
+          LenientJson.parse(director.runCommand("doctor", "--json").out())
+              .get("findings")
+              .items()
+              .stream()
               .filter(f -> Set.of("ip_forward", "local address").contains(f.get("subject").text()))
               .map(f -> f.get("level").text() + " " + f.get("fact").text())
               .toList();
@@ -109,19 +112,19 @@ class DoctorAgreesTest {
     }
   }
 
-  private static void addIpv6(Host host, String device, String address) {
+  private static void addIpv6(LabHost host, String device, String address) {
     host.sysctl("net.ipv6.conf." + device + ".disable_ipv6", "0");
     host.ip("address", "add", address + "/64", "dev", device, "nodad");
   }
 
   @Test
   void onForwardingAndLocalAddresses(Lab lab) {
-    Segment front = lab.segment("front");
-    Segment back = lab.segment("back");
-    Host client = front.join(lab.host("client"), "10.97.1.9/24");
-    Host host = front.join(lab.host("director"), "10.97.1.1/24").address("eth0", VIP + "/32");
+    VirtualSwitch front = lab.segment("front");
+    VirtualSwitch back = lab.segment("back");
+    LabHost client = front.join(lab.host("client"), "10.97.1.9/24");
+    LabHost host = front.join(lab.host("director"), "10.97.1.1/24").address("eth0", VIP + "/32");
     back.join(host, "eth1", "10.97.2.1/24");
-    Host web = back.join(lab.host("web"), SERVER + "/24");
+    LabHost web = back.join(lab.host("web"), SERVER + "/24");
     addIpv6(client, "eth0", "2001:db8:1::9");
     addIpv6(host, "eth0", VIP6);
     addIpv6(host, "eth1", "2001:db8:2::1");
@@ -129,8 +132,8 @@ class DoctorAgreesTest {
     web.ip("route", "add", "default", "via", "10.97.2.1");
     web.ip("route", "add", "default", "via", "2001:db8:2::1");
     var _ = NamedServer.start(web);
-    Director director =
-        Director.of(host, Requirements.sluice(), ConfigBlocks.service(VIP, "NAT", "", SERVER))
+    LabDirector director =
+        LabDirector.of(host, Requirements.sluice(), ConfigBlocks.service(VIP, "NAT", "", SERVER))
             .start();
     director.awaitReal(SERVER, "unchecked");
     var machine = new Machine(director, client);

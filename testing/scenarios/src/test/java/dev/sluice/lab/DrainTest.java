@@ -41,43 +41,46 @@ class DrainTest {
     var net = new NatNetwork(lab, "10.97.1", "10.97.2");
     net.director.address("eth0", VIP + "/32");
     for (int i = 1; i <= 2; i++) {
-      WebServer.start(net.web(i), 80, 0);
+      LabWebServer.start(net.web(i), 80, 0);
     }
-    Director director = Director.sluice(net.director, Requirements.launcher(), SERVICE).start();
+    LabDirector director =
+        LabDirector.sluice(net.director, Requirements.launcher(), SERVICE).start();
     director.awaitReal("10.97.2.11", "up");
     director.awaitReal("10.97.2.12", "up");
 
-    Probe probe = Probe.start(net.client, new Probe.Plan(VIP, 80, "/", 10, 30_000, 0));
+    HttpTrafficProbe probe =
+        HttpTrafficProbe.start(net.client, new HttpTrafficProbe.Plan(VIP, 80, "/", 10, 30_000, 0));
     lab.await("requests", () -> probe.samples(Long.MIN_VALUE).size() > 50);
     String first = only(probe.summary(Long.MIN_VALUE));
     String real = "10.97.2.1" + first.charAt(first.length() - 1);
-    try (var download = LastingConnection.open(net.client, VIP, 80)) {
-      download.awaitMore(Lab.PATIENCE);
-      Command.Result drained = director.verb("drain", "real", real);
+    try (var download = LongLivedConnection.open(net.client, VIP, 80)) {
+      download.awaitMore(Lab.AWAIT_TIMEOUT);
+      ExternalCommand.Result drained = director.runCommand("drain", "real", real);
       assertThat(drained.status()).as(drained.err()).isZero();
       long after = System.nanoTime();
       lab.await("requests after that", () -> probe.samples(after).size() > 50);
       assertThat(only(probe.summary(after))).isNotEqualTo(first);
-      download.awaitMore(Lab.PATIENCE);
+      download.awaitMore(Lab.AWAIT_TIMEOUT);
 
       director.process().kill();
       director.start();
       director.awaitReal(real, "draining");
-      download.awaitMore(Lab.PATIENCE);
+      download.awaitMore(Lab.AWAIT_TIMEOUT);
 
-      Command.Result late =
-          director.verb("drain", "real", real, "--deadline", "2s", "--then", "reset", "--wait");
+      ExternalCommand.Result late =
+          director.runCommand(
+              "drain", "real", real, "--deadline", "2s", "--then", "reset", "--wait");
       assertThat(late.status()).as("no").isEqualTo(3);
       assertThat(late.err()).has(phrases("1 connection is left at the deadline"));
-      lab.await("the client to be reset", () -> download.end().contains("reset"));
+      lab.await("the client to be reset", () -> download.endReason().contains("reset"));
     }
-    assertThat(director.verb("undrain", "real", real).status()).isZero();
+    assertThat(director.runCommand("undrain", "real", real).status()).isZero();
     director.awaitReal(real, "up");
     assertThat(probe.summary(Long.MIN_VALUE).failures()).isEmpty();
-    assertThat(director.ask("status").get("overrides").items()).isEmpty();
+    assertThat(director.query("status").get("overrides").items()).isEmpty();
   }
 
-  private static String only(Probe.Summary summary) {
+  private static String only(HttpTrafficProbe.Summary summary) {
     Map<String, Integer> servers = summary.perServer();
     assertThat(servers).as("persistence").hasSize(1);
     return List.copyOf(servers.keySet()).getFirst();

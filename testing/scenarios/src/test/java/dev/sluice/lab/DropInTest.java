@@ -73,8 +73,8 @@ class DropInTest {
     Path script =
         Requirements.launcher().resolveSibling("testing/scenarios/src/test/sh/drop-in/run");
     for (String daemon : daemons) {
-      Command.Result result =
-          Command.run(List.of(script.toString(), daemon, name), "", Duration.ofMinutes(5));
+      ExternalCommand.Result result =
+          ExternalCommand.run(List.of(script.toString(), daemon, name), "", Duration.ofMinutes(5));
       assertThat(result.status())
           .as("%s under %s:%n%s%s", name, daemon, result.out(), result.err())
           .isZero();

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.linux.Errno;
 import dev.sluice.linux.NetworkNamespace;
-import dev.sluice.linux.socket.StreamSocket;
+import dev.sluice.linux.socket.TcpClientSocket;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,9 +24,9 @@ class DroppedRefusalsTest {
   void onlyTheNamedPortsAreSilent(String vip, String network, int length, Lab lab)
       throws Exception {
     Requirements.tool("nft", "nftables");
-    Segment lan = lab.segment("lan");
-    Host client = lan.join(lab.host("client"), "10.94.0.1/24");
-    Host server = lan.join(lab.host("server"), "10.94.0.2/24");
+    VirtualSwitch lan = lab.segment("lan");
+    LabHost client = lan.join(lab.host("client"), "10.94.0.1/24");
+    LabHost server = lan.join(lab.host("server"), "10.94.0.2/24");
     client.ip("addr", "add", network + "1/" + length, "dev", "eth0", "nodad");
     server.ip("addr", "add", network + "2/" + length, "dev", "eth0", "nodad");
     client.ip("route", "add", vip, "via", network + "2");
@@ -53,33 +53,35 @@ class DroppedRefusalsTest {
   }
 
   /** Connects with a priority, as a check with {@code through_vip} does. */
-  private static int errorOfCheck(Host from, String vip) throws Exception {
-    var options = new StreamSocket.Options(null, 0, null, 0, 1);
-    try (StreamSocket socket =
+  private static int errorOfCheck(LabHost from, String vip) throws Exception {
+    var options = new TcpClientSocket.Options(null, 0, null, 0, 1);
+    try (TcpClientSocket socket =
         NetworkNamespace.in(
             from.namespaceFile(),
-            () -> StreamSocket.connect(InetAddress.ofLiteral(vip), 80, options))) {
+            () -> TcpClientSocket.connect(InetAddress.ofLiteral(vip), 80, options))) {
       int[] error = new int[1];
       from.lab().await("a refusal", () -> (error[0] = socket.connectError()) != 0);
       return error[0];
     }
   }
 
-  private static void assertRefused(Host from, String address, int port) {
+  private static void assertRefused(LabHost from, String address, int port) {
     assertThat(failure(from, address, port, 30_000)).contains("refused");
   }
 
-  private static String failure(Host from, String address, int port, int timeoutMillis) {
-    Probe probe = Probe.start(from, new Probe.Plan(address, port, "/", 0, timeoutMillis, 1));
-    probe.awaitDone(Lab.PATIENCE);
+  private static String failure(LabHost from, String address, int port, int timeoutMillis) {
+    HttpTrafficProbe probe =
+        HttpTrafficProbe.start(
+            from, new HttpTrafficProbe.Plan(address, port, "/", 0, timeoutMillis, 1));
+    probe.awaitDone(Lab.AWAIT_TIMEOUT);
     return probe.samples(Long.MIN_VALUE).getFirst().detail();
   }
 
-  private static String realserver(Host server, String... words) {
+  private static String realserver(LabHost server, String... words) {
     List<String> command =
         new ArrayList<>(List.of(Requirements.launcher().toString(), "realserver"));
     command.addAll(List.of(words));
     command.addAll(List.of("--runtime-dir", server.lab().folder("run").toString()));
-    return server.lab().verbs().run(server, command, Duration.ofMinutes(2)).orThrow();
+    return server.lab().commandRunner().run(server, command, Duration.ofMinutes(2)).orThrow();
   }
 }

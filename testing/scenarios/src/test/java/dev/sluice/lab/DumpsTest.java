@@ -54,12 +54,12 @@ class DumpsTest {
   @Test
   @Tag("keepalived")
   void monitorsReadTheSameFromBoth(Lab lab) throws IOException {
-    Director ours = alone(lab, "ours", Requirements.sluice());
-    Director theirs = alone(lab, "theirs", Requirements.keepalived());
+    LabDirector ours = alone(lab, "ours", Requirements.sluice());
+    LabDirector theirs = alone(lab, "theirs", Requirements.keepalived());
     Path temporary = lab.folder("tmp");
     ours.start();
     theirs.start();
-    for (Director each : List.of(ours, theirs)) {
+    for (LabDirector each : List.of(ours, theirs)) {
       lab.await("it to be MASTER", () -> each.isMaster("web", VIP));
     }
 
@@ -81,8 +81,9 @@ class DumpsTest {
     assertThat(withoutNumbers(ourStats)).isEqualTo(withoutNumbers(theirStats));
     assertThat(ourStats).has(phrases("Became master: 1"));
 
-    Json ourJson = Json.parse(dump(ours, "RTMIN+2", temporary, "keepalived.json"));
-    Json theirJson = Json.parse(dump(theirs, "RTMIN+2", temporary, "keepalived.json"));
+    LenientJson ourJson = LenientJson.parse(dump(ours, "RTMIN+2", temporary, "keepalived.json"));
+    LenientJson theirJson =
+        LenientJson.parse(dump(theirs, "RTMIN+2", temporary, "keepalived.json"));
     for (String field :
         List.of(
             "iname",
@@ -105,25 +106,25 @@ class DumpsTest {
     assertThat(dump(ours, "USR2", temporary, "keepalived.stats")).has(phrases("Became master: 0"));
   }
 
-  private static String data(Json dump, String field) {
-    Json value = dump.items().getFirst().get("data").get(field);
+  private static String data(LenientJson dump, String field) {
+    LenientJson value = dump.items().getFirst().get("data").get(field);
     return field.endsWith("vips") ? value.items().toString() : value.text();
   }
 
-  private static Director alone(Lab lab, String name, Director.Program program) {
-    Host host = lab.segment(name + "-lan").join(lab.host(name), "10.90.0.1/24");
-    return Director.of(host, program, CONFIGURATION);
+  private static LabDirector alone(Lab lab, String name, LabDirector.Program program) {
+    LabHost host = lab.segment(name + "-lan").join(lab.host(name), "10.90.0.1/24");
+    return LabDirector.of(host, program, CONFIGURATION);
   }
 
   /** Both write to the same folder: the file is removed, asked for, awaited whole. */
-  private static String dump(Director of, String signal, Path folder, String name)
+  private static String dump(LabDirector of, String signal, Path folder, String name)
       throws IOException {
     Path file = folder.resolve(name);
     Files.deleteIfExists(file);
     of.process().signal(signal);
     Await.until(
         name + " from " + of,
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () -> Files.exists(file) && complete(file),
         of.process()::log);
     return Files.readString(file);

@@ -40,26 +40,27 @@ class DyingServerTest {
   void aSilentServerIsPausedAndItsNewClientsGoToOthers(Lab lab) {
     Requirements.nginx();
     var net = DirectRouting.build(lab);
-    net.webs.forEach(web -> Nginx.web(web, 80));
+    net.webs.forEach(web -> LabNginx.web(web, 80));
     net.director.configure(DirectRouting.VRRP + SERVICE);
     net.startDirector();
 
     net.segment.cut(net.webs.get(1));
-    Probe first =
-        Probe.start(net.client, new Probe.Plan(DirectRouting.VIP, 80, "/", 20, 60_000, 30));
+    HttpTrafficProbe first =
+        HttpTrafficProbe.start(
+            net.client, new HttpTrafficProbe.Plan(DirectRouting.VIP, 80, "/", 20, 60_000, 30));
     lab.await("all requests to end", () -> first.samples(Long.MIN_VALUE).size() == 30);
     assertThat(first.summary(Long.MIN_VALUE).failures()).isEmpty();
     awaitLog(net, "redispatched to other servers");
-    assertThat(net.director.verb("why", "real", DYING).out())
+    assertThat(net.director.runCommand("why", "real", DYING).out())
         .has(phrases("is paused, weight 0 of 1", "redispatched from it"));
     String labels = "{service=\"%s:80/tcp\",real=\"%s:80\"} ".formatted(DirectRouting.VIP, DYING);
-    assertThat(net.director.verb("metrics").out())
+    assertThat(net.director.runCommand("metrics").out())
         .contains("sluice_real_paused" + labels + "1", "sluice_real_redispatched_total" + labels)
         .doesNotContain("sluice_real_redispatched_total" + labels + "0");
 
-    net.segment.mend(net.webs.get(1));
+    net.segment.reconnect(net.webs.get(1));
     awaitLog(net, DYING + ":80 is no longer paused");
-    Probe later = net.load();
+    HttpTrafficProbe later = net.load();
     lab.await(
         "web02 to answer", () -> later.summary(Long.MIN_VALUE).perServer().containsKey("web02"));
   }

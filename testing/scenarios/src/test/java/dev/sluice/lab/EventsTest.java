@@ -34,8 +34,8 @@ class EventsTest {
 
   @Test
   void followsFromOneDaemonToTheNext(Lab lab) {
-    Host host = lab.segment("lan").join(lab.host("director"), "10.90.0.1/24");
-    Director director = Director.of(host, Requirements.sluice(), CONFIGURATION).start();
+    LabHost host = lab.segment("lan").join(lab.host("director"), "10.90.0.1/24");
+    LabDirector director = LabDirector.of(host, Requirements.sluice(), CONFIGURATION).start();
     director.awaitMaster("web", VIP);
     LabProcess follower =
         host.start(
@@ -47,29 +47,34 @@ class EventsTest {
                 "json",
                 "--runtime-dir",
                 director.runtimeDirectory().toString()));
-    follower.awaitLog("\"after\":\"MASTER\"", Lab.PATIENCE);
+    follower.awaitLog("\"after\":\"MASTER\"", Lab.AWAIT_TIMEOUT);
 
     director.process().kill();
-    follower.awaitLog("waiting for a daemon", Lab.PATIENCE);
+    follower.awaitLog("waiting for a daemon", Lab.AWAIT_TIMEOUT);
     director.start();
-    follower.awaitLog("another daemon runs now", Lab.PATIENCE);
+    follower.awaitLog("another daemon runs now", Lab.AWAIT_TIMEOUT);
     director.awaitMaster("web", VIP);
     director.reload();
-    follower.awaitLog("generation 2 from", Lab.PATIENCE);
+    follower.awaitLog("generation 2 from", Lab.AWAIT_TIMEOUT);
 
-    List<Json> events =
-        follower.log().lines().filter(line -> line.startsWith("{")).map(Json::parse).toList();
+    List<LenientJson> events =
+        follower
+            .log()
+            .lines()
+            .filter(line -> line.startsWith("{"))
+            .map(LenientJson::parse)
+            .toList();
     assertThat(events).extracting(e -> e.get("id").number()).isSorted().doesNotHaveDuplicates();
     assertThat(events).filteredOn(e -> e.get("type").text().equals("started")).hasSize(2);
 
     long last = events.getLast().get("id").number();
-    assertThat(director.verb("events", "--no-wait", "--since", "" + (last - 1)).out().lines())
+    assertThat(director.runCommand("events", "--no-wait", "--since", "" + (last - 1)).out().lines())
         .hasSizeGreaterThanOrEqualTo(1)
         .first()
         .asString()
         .endsWith(events.getLast().get("text").text());
-    director.process().terminate(Lab.PATIENCE);
-    assertThat(director.verb("events").status()).isEqualTo(1);
+    director.process().terminate(Lab.AWAIT_TIMEOUT);
+    assertThat(director.runCommand("events").status()).isEqualTo(1);
   }
 
   /**
@@ -77,11 +82,11 @@ class EventsTest {
    */
   @Test
   void lastNightsFailoverIsExplainedAfterAReboot(Lab lab) throws IOException {
-    Segment lan = lab.segment("lan");
+    VirtualSwitch lan = lab.segment("lan");
     Path flag = Files.writeString(lab.folder("tracked").resolve("flag"), "0\n");
     String tracked = "track_file flag {\n  file " + flag + "\n}\n";
-    Director a =
-        Director.of(
+    LabDirector a =
+        LabDirector.of(
                 lan.join(lab.host("lb1"), "10.90.0.1/24"),
                 Requirements.sluice(),
                 tracked
@@ -89,17 +94,17 @@ class EventsTest {
                         150, "0.5", VIP + "/24", "track_file {", "flag weight -100", "}"))
             .start();
     a.awaitMaster("web", VIP);
-    Director b =
-        Director.of(
+    LabDirector b =
+        LabDirector.of(
                 lan.join(lab.host("lb2"), "10.90.0.2/24"),
                 Requirements.sluice(),
                 ConfigBlocks.instance(100, "0.5", VIP + "/24"))
             .start();
     lab.await("lb2 to follow lb1", () -> b.vrrp("web").get("master").text().equals("10.90.0.1"));
-    for (Director next : List.of(b, a, b, a)) {
+    for (LabDirector next : List.of(b, a, b, a)) {
       Files.writeString(flag, next.equals(b) ? "1\n" : "0\n");
       next.awaitMaster("web", VIP);
-      Director other = next.equals(a) ? b : a;
+      LabDirector other = next.equals(a) ? b : a;
       lab.await(other + " to yield", () -> other.vrrpState("web").equals("BACKUP"));
     }
     a.process().kill();
@@ -107,9 +112,11 @@ class EventsTest {
     Path stored = b.runtimeDirectory().resolve("state/events/failovers.jsonl");
     lab.await(
         "the event to be stored",
-        () -> Command.run(List.of("grep", "-q", "fell silent", stored.toString())).status() == 0);
+        () ->
+            ExternalCommand.run(List.of("grep", "-q", "fell silent", stored.toString())).status()
+                == 0);
     b.process().kill();
-    Command.run(
+    ExternalCommand.run(
             List.of(
                 "find",
                 b.runtimeDirectory().toString(),
@@ -130,20 +137,21 @@ class EventsTest {
     b.start();
     lab.await(
         "the flapping to be Trouble",
-        () -> b.ask("status").get("flapping").toString().contains("web is flapping"));
-    assertThat(b.verb("status").orThrow()).containsSubsequence("Trouble", "web is flapping");
+        () -> b.query("status").get("flapping").toString().contains("web is flapping"));
+    assertThat(b.runCommand("status").orThrow()).containsSubsequence("Trouble", "web is flapping");
 
     String[] night = {
       "web: BACKUP -> MASTER (priority 100): preempted 10.90.0.1 (priority 100 over 50)",
       "web: MASTER -> BACKUP (priority 100): preempted by 10.90.0.1 (priority 150 over 100)",
       "web: BACKUP -> MASTER (priority 100): master 10.90.0.1 fell silent for "
     };
-    assertThat(b.verb("events", "--since", "12h", "--no-wait").orThrow())
+    assertThat(b.runCommand("events", "--since", "12h", "--no-wait").orThrow())
         .containsSubsequence(night);
-    assertThat(b.verb("why", "vip", VIP).orThrow())
+    assertThat(b.runCommand("why", "vip", VIP).orThrow())
         .containsSubsequence("Before this daemon started", night[2], night[1], night[0]);
-    assertThat(b.verb("events", "--since", "yesterday").err()).contains("expected an age such as");
-    assertThat(b.verb("metrics").orThrow())
+    assertThat(b.runCommand("events", "--since", "yesterday").err())
+        .contains("expected an age such as");
+    assertThat(b.runCommand("metrics").orThrow())
         .has(
             phrases(
                 "sluice_vrrp_flapping{instance=\"web\"} 1",

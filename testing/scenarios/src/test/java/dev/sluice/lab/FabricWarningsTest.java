@@ -18,21 +18,23 @@ class FabricWarningsTest {
   }
 
   private static String file(String line) {
-    return "announce {\n virtual_ipaddress {\n %s\n %s\n }\n}\n".formatted(Fabric.VIP, Fabric.VIP6)
-        + service(Fabric.VIP, "203.0.113.21", line)
-        + service(Fabric.VIP6, "2001:db8:9::21", line);
+    return "announce {\n virtual_ipaddress {\n %s\n %s\n }\n}\n"
+            .formatted(EcmpTestNetwork.VIP, EcmpTestNetwork.VIP6)
+        + service(EcmpTestNetwork.VIP, "203.0.113.21", line)
+        + service(EcmpTestNetwork.VIP6, "2001:db8:9::21", line);
   }
 
-  private static String check(Director director, String file) {
+  private static String check(LabDirector director, String file) {
     director.configure(file);
-    Command.Result result = director.verb("check", director.configurationFile().toString());
+    ExternalCommand.Result result =
+        director.runCommand("check", director.configurationFile().toString());
     assertThat(result.status()).as(result.out()).isZero();
     return result.out();
   }
 
   @Test
   void localAddressesThatServersMayNotReach(Lab lab) {
-    Host host = lab.segment("left").join(lab.host("director"), "192.0.2.1/25");
+    LabHost host = lab.segment("left").join(lab.host("director"), "192.0.2.1/25");
     lab.segment("right").join(host, "eth1", "192.0.2.129/25");
     host.ip("address", "add", "2001:db8:1::1/64", "dev", "eth0", "nodad");
     host.ip("address", "add", "2001:db8:2::1/64", "dev", "eth1", "nodad");
@@ -56,7 +58,7 @@ class FabricWarningsTest {
         "nexthop",
         "via",
         "2001:db8:2::2");
-    Director director = Director.of(host, Requirements.sluice(), file(""));
+    LabDirector director = LabDirector.of(host, Requirements.sluice(), file(""));
     assertThat(check(director, file("")))
         .contains("[announced-full-nat]", "[local-address-of-uplink]")
         .contains("see the local address 192.0.2.", "see the local address 2001:db8:");
@@ -67,7 +69,7 @@ class FabricWarningsTest {
     assertThat(check(director, named))
         .contains("arp_ignore", "{ 192.0.2.11 dev eth0 }", "{ 2001:db8:1::11 dev eth0 }")
         .doesNotContain("local-address-of-uplink");
-    assertThat(director.verb("doctor", "-f", director.configurationFile().toString()).out())
+    assertThat(director.runCommand("doctor", "-f", director.configurationFile().toString()).out())
         .contains("192.0.2.11 is on lo", "FNAT is announced without connection_sync");
 
     host.ip("address", "add", "192.0.2.11", "dev", "eth0");

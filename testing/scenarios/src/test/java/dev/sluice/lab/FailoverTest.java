@@ -53,11 +53,11 @@ class FailoverTest {
 
   /** The number of connections to three servers that outlive the master, by scheduler. */
   private static Map<String, Integer> kept(Lab lab, String kind, boolean adopt) {
-    Segment near = lab.segment("near");
-    Segment far = lab.segment("far");
-    Host client = near.join(lab.host("client"), "10.94.1.9/24");
+    VirtualSwitch near = lab.segment("near");
+    VirtualSwitch far = lab.segment("far");
+    LabHost client = near.join(lab.host("client"), "10.94.1.9/24");
     for (int i = 1; i <= 3; i++) {
-      Host web = far.join(lab.host("web0" + i), "10.94.2.1" + i + "/24");
+      LabHost web = far.join(lab.host("web0" + i), "10.94.2.1" + i + "/24");
       if (kind.equals("NAT")) {
         web.ip("route", "add", "default", "via", "10.94.2.100");
       } else {
@@ -65,15 +65,15 @@ class FailoverTest {
       }
       HeldConnections.serve(web, FIRST_PORT, ALL.size());
     }
-    Host power = near.join(lab.host("a"), "10.94.1.1/24");
+    LabHost power = near.join(lab.host("a"), "10.94.1.1/24");
     far.join(power, "eth1", "10.94.2.1/24");
-    Host spare = near.join(lab.host("b"), "10.94.1.2/24");
+    LabHost spare = near.join(lab.host("b"), "10.94.1.2/24");
     far.join(spare, "eth1", "10.94.2.2/24");
-    for (Host host : List.of(power, spare)) {
+    for (LabHost host : List.of(power, spare)) {
       host.sysctl("net.ipv4.ip_forward", "1");
     }
-    Director a = Director.of(power, Requirements.sluice(), configuration(150, kind, adopt));
-    Director b = Director.of(spare, Requirements.sluice(), configuration(100, kind, adopt));
+    LabDirector a = LabDirector.of(power, Requirements.sluice(), configuration(150, kind, adopt));
+    LabDirector b = LabDirector.of(spare, Requirements.sluice(), configuration(100, kind, adopt));
     a.start();
     b.start();
     a.awaitMaster("web", VIP);
@@ -90,7 +90,7 @@ class FailoverTest {
     return kept;
   }
 
-  private static void awaitServers(Director director) {
+  private static void awaitServers(LabDirector director) {
     for (int i = 1; i <= 3; i++) {
       director.awaitRealEverywhere("10.94.2.1" + i, "up");
     }

@@ -40,22 +40,23 @@ class FastFailoverTest {
         .formatted(priority, more.replace("PEER", "10.96.0." + (3 - number)), VIP);
   }
 
-  private static boolean inSession(Director director) {
-    return director.ask("status").get("bfd").items().stream()
+  private static boolean inSession(LabDirector director) {
+    return director.query("status").get("bfd").items().stream()
         .anyMatch(session -> session.get("state").text().equals("up"));
   }
 
   /** The client's outage when the master's cable is pulled, in milliseconds. */
-  private static double outage(Lab lab, Segment lan, Director master, List<Director> backups) {
-    Host client = lan.join(lab.host("client"), "10.96.0.9/24");
+  private static double outage(
+      Lab lab, VirtualSwitch lan, LabDirector master, List<LabDirector> backups) {
+    LabHost client = lan.join(lab.host("client"), "10.96.0.9/24");
     var probe = new IcmpProbe(client.namespaceFile(), Inet4Address.ofLiteral(VIP));
     try (probe) {
-      lab.await("answers", probe::answersNow);
+      lab.await("answers", probe::isResponding);
       lan.cut(master.host());
       lab.await("a backup to take over", () -> backups.stream().anyMatch(each -> each.holds(VIP)));
-      lab.await("answers again", probe::answersNow);
+      lab.await("answers again", probe::isResponding);
     }
-    return probe.longestGapMillis();
+    return probe.maxGapMillis();
   }
 
   @Test
@@ -71,16 +72,16 @@ class FastFailoverTest {
   }
 
   private static void pullTheCable(String more, Lab lab) {
-    Segment lan = lab.segment("lan");
+    VirtualSwitch lan = lab.segment("lan");
     String lines = "fast_failover on\n" + more;
-    Director a =
-        Director.of(
+    LabDirector a =
+        LabDirector.of(
                 lan.join(lab.host("a"), "10.96.0.1/24"),
                 Requirements.sluice(),
                 router(1, 150, lines))
             .start();
-    Director b =
-        Director.of(
+    LabDirector b =
+        LabDirector.of(
                 lan.join(lab.host("b"), "10.96.0.2/24"),
                 Requirements.sluice(),
                 router(2, 100, lines))
@@ -94,7 +95,7 @@ class FastFailoverTest {
     assertThat(outage).as(() -> lab.logs(40)).isLessThan(PLAIN_MILLIS / 2.0);
     b.awaitOutput("why instance web", "BFD lost contact with master 10.96.0.1: MASTER after ");
 
-    lan.mend(a.host());
+    lan.reconnect(a.host());
     lab.await("a to be MASTER again", () -> a.isMaster("web", VIP) && !b.holds(VIP));
     lab.await("a session with the new master", () -> inSession(a) && inSession(b));
   }
@@ -102,14 +103,14 @@ class FastFailoverTest {
   @Test
   @Tag("rest")
   void ofThreeBackupsOneIsLeft(Lab lab) {
-    Segment lan = lab.segment("lan");
-    List<Director> all = new ArrayList<>();
+    VirtualSwitch lan = lab.segment("lan");
+    List<LabDirector> all = new ArrayList<>();
     for (int i = 1; i <= 4; i++) {
-      Host host = lan.join(lab.host("r" + i), "10.96.0." + i + "/24");
+      LabHost host = lan.join(lab.host("r" + i), "10.96.0." + i + "/24");
       String configuration = router(i, 150 - 10 * i, "fast_failover on");
-      all.add(Director.of(host, Requirements.sluice(), configuration).start());
+      all.add(LabDirector.of(host, Requirements.sluice(), configuration).start());
     }
-    Director master = all.getFirst();
+    LabDirector master = all.getFirst();
     master.awaitMaster("web", VIP);
     all.subList(1, 4).forEach(backup -> backup.awaitBackupOf("web", "10.96.0.1"));
     lab.await("a BFD session each", () -> all.stream().allMatch(FastFailoverTest::inSession));
@@ -130,15 +131,15 @@ class FastFailoverTest {
   @Tag("keepalived")
   @Tag("rest")
   void withKeepalivedAllIsAsItWas(Lab lab) {
-    Segment lan = lab.segment("lan");
-    Director a =
-        Director.of(
+    VirtualSwitch lan = lab.segment("lan");
+    LabDirector a =
+        LabDirector.of(
                 lan.join(lab.host("a"), "10.96.0.1/24"),
                 Requirements.keepalived(),
                 router(1, 150, ""))
             .start();
-    Director b =
-        Director.of(
+    LabDirector b =
+        LabDirector.of(
                 lan.join(lab.host("b"), "10.96.0.2/24"),
                 Requirements.sluice(),
                 router(2, 100, "fast_failover on"))

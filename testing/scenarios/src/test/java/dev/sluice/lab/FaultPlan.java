@@ -8,10 +8,10 @@ import java.util.stream.Stream;
 
 /** Random faults that a seed stands for: the same seed is the same plan. */
 final class FaultPlan {
-  private static final int MOST_AT_ONCE = 5;
-  private static final int LONGEST_PAUSE_MILLIS = 1500;
+  private static final int MAX_CONCURRENT_FAULTS = 5;
+  private static final int MAX_PAUSE_MILLIS = 1500;
   private static final int SHORTEST_MILLIS = 100;
-  private static final int LONGEST_MILLIS = 6000;
+  private static final int MAX_DURATION_MILLIS = 6000;
 
   private FaultPlan() {}
 
@@ -84,7 +84,7 @@ final class FaultPlan {
   }
 
   private static List<Fault> faults(Random random) {
-    int count = random.nextInt(3) == 0 ? 1 : 2 + random.nextInt(MOST_AT_ONCE - 1);
+    int count = random.nextInt(3) == 0 ? 1 : 2 + random.nextInt(MAX_CONCURRENT_FAULTS - 1);
     List<Fault> faults = new ArrayList<>();
     int begins = 0;
     for (int i = 0; i < count; i++) {
@@ -94,10 +94,10 @@ final class FaultPlan {
               kinds[random.nextInt(kinds.length)],
               random.nextInt(2),
               begins,
-              random.nextInt(SHORTEST_MILLIS, LONGEST_MILLIS));
+              random.nextInt(SHORTEST_MILLIS, MAX_DURATION_MILLIS));
       if (faults.stream().noneMatch(fault::disturbs)) {
         faults.add(fault);
-        begins += random.nextInt(LONGEST_PAUSE_MILLIS);
+        begins += random.nextInt(MAX_PAUSE_MILLIS);
       }
     }
     return List.copyOf(faults);

@@ -22,15 +22,15 @@ final class FaultyPair implements AutoCloseable {
   /** Connections to each service, so that all servers get some. */
   private static final int CONNECTIONS = 6;
 
-  private final Segment near;
-  private final Segment far;
-  private final Host client;
+  private final VirtualSwitch near;
+  private final VirtualSwitch far;
+  private final LabHost client;
   private final Path folder;
-  private final List<Host> servers = new ArrayList<>();
+  private final List<LabHost> servers = new ArrayList<>();
   private final List<LabThreads> programs = new ArrayList<>();
-  private final List<Director> directors = new ArrayList<>();
-  private final Set<Director> frozen = new HashSet<>();
-  private final List<LastingConnection> connections = new ArrayList<>();
+  private final List<LabDirector> directors = new ArrayList<>();
+  private final Set<LabDirector> frozen = new HashSet<>();
+  private final List<LongLivedConnection> connections = new ArrayList<>();
   private Settings settings = Settings.FIRST;
 
   FaultyPair(Lab lab) throws IOException {
@@ -40,20 +40,20 @@ final class FaultyPair implements AutoCloseable {
     client = near.join(lab.host("client"), PairConfiguration.CLIENT + "/24");
     ipv6(client, "eth0", "fd00:97:1::9/64");
     for (int i = 1; i <= 3; i++) {
-      Host server = near.join(lab.host("web" + i), "10.97.1.1" + i + "/24");
+      LabHost server = near.join(lab.host("web" + i), "10.97.1.1" + i + "/24");
       server.hideVip(PairConfiguration.VIP);
       ipv6(server, "eth0", "fd00:97:1::1" + i + "/64");
       ipv6(server, "lo", PairConfiguration.VIP6 + "/128");
       servers.add(server);
     }
-    Host nat = far.join(lab.host("nat"), "10.97.2.11/24");
+    LabHost nat = far.join(lab.host("nat"), "10.97.2.11/24");
     nat.ip("route", "add", "default", "via", PairConfiguration.FAR_VIP);
     servers.add(nat);
-    for (Host server : servers) {
-      programs.add(WebServer.start(server, PairConfiguration.PORT, 0));
+    for (LabHost server : servers) {
+      programs.add(LabWebServer.start(server, PairConfiguration.PORT, 0));
     }
     for (int i = 0; i < 2; i++) {
-      Host host = lab.host("director" + i);
+      LabHost host = lab.host("director" + i);
       joinNear(host, i);
       joinFar(host, i);
       host.sysctl("net.ipv4.ip_forward", "1");
@@ -61,22 +61,22 @@ final class FaultyPair implements AutoCloseable {
       Files.writeString(notify, "#!/bin/sh\necho \"$2 $3\" >>%s.said\n".formatted(notify));
       Files.setPosixFilePermissions(notify, PosixFilePermissions.fromString("rwxr-xr-x"));
       directors.add(
-          Director.of(host, Requirements.sluice(), PairConfiguration.file(i, settings, folder)));
+          LabDirector.of(host, Requirements.sluice(), PairConfiguration.file(i, settings, folder)));
     }
     SyncKey.writeTo(folder.resolve("sync.key"));
-    directors.forEach(Director::start);
+    directors.forEach(LabDirector::start);
   }
 
-  private static void ipv6(Host host, String device, String address) {
+  private static void ipv6(LabHost host, String device, String address) {
     host.ip("addr", "add", address, "dev", device, "nodad");
   }
 
-  private void joinNear(Host host, int director) {
+  private void joinNear(LabHost host, int director) {
     near.join(host, "eth0", "10.97.1.%d/24".formatted(director + 1));
     ipv6(host, "eth0", "fd00:97:1::%d/64".formatted(director + 1));
   }
 
-  private void joinFar(Host host, int director) {
+  private void joinFar(LabHost host, int director) {
     far.join(host, "eth1", "10.97.2.%d/24".formatted(director + 1));
   }
 
@@ -97,8 +97,8 @@ final class FaultyPair implements AutoCloseable {
   }
 
   private void begin(Fault fault, Settings next) {
-    Director director = directors.get(fault.at());
-    Host host = director.host();
+    LabDirector director = directors.get(fault.at());
+    LabHost host = director.host();
     switch (fault.kind()) {
       case CABLE -> near.cut(host);
       case FAR_CABLE -> far.cut(host, "eth1");
@@ -131,18 +131,18 @@ final class FaultyPair implements AutoCloseable {
   }
 
   private void end(Fault fault) {
-    Director director = directors.get(fault.at());
-    Host host = director.host();
+    LabDirector director = directors.get(fault.at());
+    LabHost host = director.host();
     switch (fault.kind()) {
-      case CABLE -> near.mend(host);
-      case FAR_CABLE -> far.mend(host, "eth1");
+      case CABLE -> near.reconnect(host);
+      case FAR_CABLE -> far.reconnect(host, "eth1");
       case SILENCE -> near.readmit(host);
       case INTERFACE -> joinNear(host, fault.at());
       case FAR_INTERFACE -> joinFar(host, fault.at());
       case DEAF -> host.exec("nft", "delete", "table", "inet", "deaf");
       case KILL -> director.start();
       case STOP -> {
-        director.process().terminate(Lab.PATIENCE);
+        director.process().terminate(Lab.AWAIT_TIMEOUT);
         director.start();
       }
       case FREEZE -> {
@@ -152,7 +152,7 @@ final class FaultyPair implements AutoCloseable {
       case BROKEN_FILE -> reload(fault.at(), 1);
       case SERVER ->
           programs.set(
-              fault.at(), WebServer.start(servers.get(fault.at()), PairConfiguration.PORT, 0));
+              fault.at(), LabWebServer.start(servers.get(fault.at()), PairConfiguration.PORT, 0));
       case RELOAD, ADDRESSES, ROUTES -> {
         // The daemon sees to it.
       }
@@ -160,7 +160,7 @@ final class FaultyPair implements AutoCloseable {
   }
 
   /** Drops what the other director sends; its answers to neighbour discovery pass. */
-  private static void deafen(Host host, int other) {
+  private static void deafen(LabHost host, int other) {
     host.exec("nft", "add table inet deaf");
     host.exec("nft", "add chain inet deaf in { type filter hook input priority -200; }");
     host.exec(
@@ -176,16 +176,16 @@ final class FaultyPair implements AutoCloseable {
    * Where there is none of it, the command fails: on the backup, and while the interface is away.
    */
   private void onBoth(String command, List<String> things) {
-    for (Director director : directors) {
+    for (LabDirector director : directors) {
       for (String thing : things) {
-        Command.Result _ = director.host().run(command.formatted(thing).split(" ", -1));
+        ExternalCommand.Result _ = director.host().run(command.formatted(thing).split(" ", -1));
       }
     }
   }
 
   /** Has a director read its file, or as much of it. One that does not run will when it starts. */
   private void reload(int number, double share) {
-    Director director = directors.get(number);
+    LabDirector director = directors.get(number);
     String file = PairConfiguration.file(number, settings, folder);
     director.configure(file.substring(0, (int) (file.length() * share)));
     awaitAnswer(director);
@@ -193,14 +193,14 @@ final class FaultyPair implements AutoCloseable {
   }
 
   /** Signals of a program that only starts would end it. */
-  private void awaitAnswer(Director director) {
+  private void awaitAnswer(LabDirector director) {
     Await.until(
         director + " to answer",
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () ->
             frozen.contains(director)
                 || !director.process().alive()
-                || director.ask("status").present(),
+                || director.query("status").present(),
         director.process()::log);
   }
 
@@ -209,23 +209,23 @@ final class FaultyPair implements AutoCloseable {
     close();
     for (int i = 0; i < CONNECTIONS; i++) {
       connections.add(
-          LastingConnection.open(client, PairConfiguration.VIP, PairConfiguration.PORT));
+          LongLivedConnection.open(client, PairConfiguration.VIP, PairConfiguration.PORT));
       connections.add(
-          LastingConnection.open(client, PairConfiguration.VIP6, PairConfiguration.PORT));
+          LongLivedConnection.open(client, PairConfiguration.VIP6, PairConfiguration.PORT));
       connections.add(
-          LastingConnection.open(client, PairConfiguration.VIP, PairConfiguration.NAT_PORT));
+          LongLivedConnection.open(client, PairConfiguration.VIP, PairConfiguration.NAT_PORT));
     }
     awaitAnswers();
   }
 
   /** Fails when an open connection has ended. */
   void awaitAnswers() {
-    connections.forEach(each -> each.awaitMore(Lab.PATIENCE));
+    connections.forEach(each -> each.awaitMore(Lab.AWAIT_TIMEOUT));
   }
 
   @Override
   public void close() {
-    connections.forEach(LastingConnection::close);
+    connections.forEach(LongLivedConnection::close);
     connections.clear();
   }
 
@@ -233,7 +233,7 @@ final class FaultyPair implements AutoCloseable {
    * Starts a daemon again that could not run yet as one of its interfaces was away; systemd would
    * do so.
    */
-  private static void startAgain(Director director) {
+  private static void startAgain(LabDirector director) {
     LabProcess daemon = director.process();
     if (!daemon.alive() && daemon.exitStatus() == 1) {
       director.start();

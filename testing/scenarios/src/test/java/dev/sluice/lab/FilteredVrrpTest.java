@@ -29,12 +29,12 @@ class FilteredVrrpTest {
   private static final Duration TAKEOVER = Duration.ofSeconds(1);
 
   private Lab lab;
-  private Segment lan;
+  private VirtualSwitch lan;
   private Path key;
   private String file;
-  private Director lb1;
-  private Director lb2;
-  private Probe probe;
+  private LabDirector lb1;
+  private LabDirector lb2;
+  private HttpTrafficProbe probe;
   private long cutAt;
 
   @BeforeEach
@@ -49,26 +49,26 @@ class FilteredVrrpTest {
     var problems = new LiveProblems(lb2);
     drop(lb2, "input", VRRP);
     Problem notice = problems.awaitRaised(ProblemCode.ADVERTS_FILTERED, "IP protocol 112");
-    assertThat(lb2.verb("why", "instance", "web").out()).contains("only the copies arrive");
-    assertThat(lb2.verb("doctor").out()).contains("depends on their copies");
+    assertThat(lb2.runCommand("why", "instance", "web").out()).contains("only the copies arrive");
+    assertThat(lb2.runCommand("doctor").out()).contains("depends on their copies");
     lab.await(
         "the notice in the log", () -> lab.logs(60).contains("problem adverts_filtered began"));
     lb2.configure(file + "connection_sync {\n  key " + key + "\n  port 8850\n}\n");
-    Command.Result refused = lb2.verb("reload");
+    ExternalCommand.Result refused = lb2.runCommand("reload");
     assertThat(refused.status()).isNotZero();
     assertThat(refused.out() + refused.err()).contains("changes the sync port");
     lb2.configure(file);
     lb2.host().exec("nft", "delete table inet f");
     problems.awaitEnded(notice);
 
-    for (Director director : List.of(lb1, lb2)) {
+    for (LabDirector director : List.of(lb1, lb2)) {
       drop(director, "input", VRRP);
       drop(director, "output", VRRP);
     }
     for (String step : List.of("--add", "--drop-old")) {
       lb1.host().exec(Requirements.launcher().toString(), "sync-key", step, key.toString());
-      for (Director director : List.of(lb1, lb2)) {
-        director.verb("reload").orThrow();
+      for (LabDirector director : List.of(lb1, lb2)) {
+        director.runCommand("reload").orThrow();
         awaitCopies(lb2);
       }
     }
@@ -82,12 +82,12 @@ class FilteredVrrpTest {
     assertThat(counter(lb2, "became_master")).isZero();
     assertOnlyNotices(lb1);
 
-    lb1.verb("switchover", "web").orThrow();
+    lb1.runCommand("switchover", "web").orThrow();
     awaitCopies(lb1);
-    lb1.verb("switchover", "web", "--back").orThrow();
+    lb1.runCommand("switchover", "web", "--back").orThrow();
     awaitPair();
 
-    lb1.process().terminate(Lab.PATIENCE);
+    lb1.process().terminate(Lab.AWAIT_TIMEOUT);
     assertThat(lb2.holds(VIP)).isTrue();
     lb1.start();
     awaitPair();
@@ -104,13 +104,15 @@ class FilteredVrrpTest {
   }
 
   @Test
-  void neitherDoesAFilterForTheUdpPort(Lab lab) {
+  void aFilterForTheUdpPortCausesNoSecondMaster(Lab lab) {
     build(lab);
     drop(lb1, "input", "udp dport 8849");
     drop(lb2, "input", "udp dport 8849");
     startPairAndClients();
-    assertThat(lb2.verb("why", "instance", "web").out()).contains("no answer from 192.0.2.11");
-    assertThat(lb2.verb("doctor").out()).contains("no copies of adverts arrive from 192.0.2.11");
+    assertThat(lb2.runCommand("why", "instance", "web").out())
+        .contains("no answer from 192.0.2.11");
+    assertThat(lb2.runCommand("doctor").out())
+        .contains("no copies of adverts arrive from 192.0.2.11");
     assertThat(counter(lb2, "became_master")).isZero();
     assertThat(counter(lb2, "copy_used")).isZero();
     // Without records, the backup does not know the connections of the last scan interval.
@@ -121,64 +123,65 @@ class FilteredVrrpTest {
     lab = in;
     lan = lab.segment("lan");
     for (int n = 1; n <= 2; n++) {
-      WebServer.start(lan.join(lab.host("web" + n), "192.0.2.2" + n + "/24").hideVip(VIP), 80, 0);
+      LabWebServer.start(
+          lan.join(lab.host("web" + n), "192.0.2.2" + n + "/24").hideVip(VIP), 80, 0);
     }
     key = lab.folder("key").resolve("sync.key");
     SyncKey.writeTo(key);
     file = ClusterPairTest.FILE.replace("/etc/sluice/sync.key", key.toString());
-    lb1 = Director.of(lan.join(lab.host("lb1"), "192.0.2.11/24"), Requirements.sluice(), file);
-    lb2 = Director.of(lan.join(lab.host("lb2"), "192.0.2.12/24"), Requirements.sluice(), file);
+    lb1 = LabDirector.of(lan.join(lab.host("lb1"), "192.0.2.11/24"), Requirements.sluice(), file);
+    lb2 = LabDirector.of(lan.join(lab.host("lb2"), "192.0.2.12/24"), Requirements.sluice(), file);
   }
 
   private void startPairAndClients() {
     lb1.start().awaitMaster("web", VIP);
     lb2.start();
     awaitPair();
-    Host client = lan.join(lab.host("client"), "192.0.2.9/24");
-    probe = Probe.start(client, new Probe.Plan(VIP, 80, "/", 20, 10_000, 0));
-    probe.awaitAnswers(20, Lab.PATIENCE);
+    LabHost client = lan.join(lab.host("client"), "192.0.2.9/24");
+    probe = HttpTrafficProbe.start(client, new HttpTrafficProbe.Plan(VIP, 80, "/", 20, 10_000, 0));
+    probe.awaitResponses(20, Lab.AWAIT_TIMEOUT);
   }
 
   private void awaitPair() {
     lb1.awaitMaster("web", VIP);
     lb2.awaitBackupOf("web", "192.0.2.11");
-    for (Director director : List.of(lb1, lb2)) {
-      director.awaitInStep();
+    for (LabDirector director : List.of(lb1, lb2)) {
+      director.awaitInSync();
       director.awaitReal("192.0.2.21", "up");
       director.awaitReal("192.0.2.22", "up");
     }
   }
 
-  private static void drop(Director director, String hook, String match) {
-    Host host = director.host();
+  private static void drop(LabDirector director, String hook, String match) {
+    LabHost host = director.host();
     host.exec("nft", "add table inet f");
     host.exec("nft", "add chain inet f %1$s { type filter hook %1$s priority 0; }".formatted(hook));
     host.exec("nft", "add rule inet f %s %s drop".formatted(hook, match));
   }
 
-  private static long counter(Director director, String name) {
+  private static long counter(LabDirector director, String name) {
     return director.vrrp("web").get("counters").get(name).number();
   }
 
   /** Waits for longer than a backup would wait for a silent master. */
-  private void awaitCopies(Director backup) {
+  private void awaitCopies(LabDirector backup) {
     long enough = Math.max(0, counter(backup, "copy_used")) + 5;
     lab.await("copies to arrive", () -> counter(backup, "copy_used") >= enough);
   }
 
-  private static void assertOnlyNotices(Director director) {
+  private static void assertOnlyNotices(LabDirector director) {
     assertThat(new LiveProblems(director).all()).allMatch(p -> p.severity() == Severity.NOTICE);
   }
 
   /** Returns the requests that have failed since the start. */
-  private List<Probe.Sample> cutPower() {
+  private List<HttpTrafficProbe.Sample> cutPower() {
     lan.isolate(lb1.host());
     cutAt = System.nanoTime();
     Instant cut = Instant.now();
     lab.await("lb2 to take over", () -> lb2.vrrpState("web").equals("MASTER"));
     Duration took = Duration.between(cut, Instant.parse(lb2.vrrp("web").get("since").text()));
-    probe.awaitAnswers(100, Lab.PATIENCE);
-    List<Probe.Sample> samples = probe.awaitOutcomes(Lab.PATIENCE);
+    probe.awaitResponses(100, Lab.AWAIT_TIMEOUT);
+    List<HttpTrafficProbe.Sample> samples = probe.awaitOutcomes(Lab.AWAIT_TIMEOUT);
     System.out.printf("takeover after %d ms, %d requests%n", took.toMillis(), samples.size());
     assertThat(took).isLessThan(TAKEOVER);
     return samples.stream().filter(sample -> !sample.ok()).toList();

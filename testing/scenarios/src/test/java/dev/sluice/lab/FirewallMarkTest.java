@@ -28,14 +28,15 @@ class FirewallMarkTest {
     Requirements.nginx();
     Requirements.tool("curl", "curl");
     var net = new NatNetwork(lab, "10.93.1", "10.93.2");
-    Host client = net.client;
+    LabHost client = net.client;
     net.director.address("eth0", VIP + "/32");
     CLIENTS.forEach(address -> client.address("eth0", address + "/24"));
     client.ip("route", "add", "203.0.113.0/24", "via", "10.93.1.1");
     for (int i = 1; i <= 2; i++) {
       web(net.web(i));
     }
-    Director sluice = Director.of(net.director, Requirements.sluice(), configuration()).start();
+    LabDirector sluice =
+        LabDirector.of(net.director, Requirements.sluice(), configuration()).start();
     for (String real : List.of("10.93.2.11", "10.93.2.12")) {
       sluice.awaitReal(real, "up");
     }
@@ -54,20 +55,21 @@ class FirewallMarkTest {
     assertThat(servers).containsExactlyInAnyOrder("web01", "web02");
 
     // The mark 8 is the firewall's, which the plane never sees; the servers are alive all the same.
-    assertThat(sluice.verb("get", "services").out()).contains("NEVER_REACHED");
-    assertThat(sluice.verb("metrics").out().lines())
+    assertThat(sluice.runCommand("get", "services").out()).contains("NEVER_REACHED");
+    assertThat(sluice.runCommand("metrics").out().lines())
         .contains(
             "sluice_service_up{service=\"fwmark 7:0/tcp\"} 1",
             "sluice_service_up{service=\"fwmark 8:0/tcp\"} 1");
     for (String address : List.of(VIP, VIP + ":443", OTHER)) {
-      assertThat(sluice.verb("why", "service", address).out()).startsWith("fwmark 7:0/tcp is up");
+      assertThat(sluice.runCommand("why", "service", address).out())
+          .startsWith("fwmark 7:0/tcp is up");
     }
-    assertThat(sluice.verb("why", "service", VIP + ":81").err()).contains("has no service");
+    assertThat(sluice.runCommand("why", "service", VIP + ":81").err()).contains("has no service");
   }
 
   /** Answers with its name, the port it was asked at, and the client's address. */
-  private static void web(Host host) {
-    Nginx.start(
+  private static void web(LabHost host) {
+    LabNginx.start(
         host,
         "0.0.0.0",
         443,
@@ -81,7 +83,7 @@ class FirewallMarkTest {
             .formatted(host.name()));
   }
 
-  private static String ask(Host client, String from, String url) {
+  private static String ask(LabHost client, String from, String url) {
     return client.run("curl", "-sS", "-m", "10", "--interface", from, url).out();
   }
 

@@ -52,10 +52,10 @@ class FirstIpv6ServiceTest {
 
   @Test
   void noIpv4DatagramIsLostAndTheNewServiceAnswers(Lab lab) throws IOException {
-    Segment lan = lab.segment("lan");
-    Host client = join(lan, lab.host("client"), 9);
-    Host host = join(lan, lab.host("director"), 1);
-    Host web = join(lan, lab.host("web"), 11);
+    VirtualSwitch lan = lab.segment("lan");
+    LabHost client = join(lan, lab.host("client"), 9);
+    LabHost host = join(lan, lab.host("director"), 1);
+    LabHost web = join(lan, lab.host("web"), 11);
     for (String vip : List.of(TRACKED, UNTRACKED)) {
       DatagramFlow.serve(web.hideVip(vip), vip);
       host.address("eth0", vip + "/32");
@@ -64,14 +64,14 @@ class FirstIpv6ServiceTest {
     host.ip("address", "add", VIP6 + "/128", "dev", "eth0", "nodad", "preferred_lft", "0");
     DatagramFlow.serve(web, VIP6);
     String ipv4 = service(TRACKED, "10.93.1.11", "") + service(UNTRACKED, "10.93.1.11", "ops");
-    Director director = Director.of(host, Requirements.sluice(), ipv4).start();
+    LabDirector director = LabDirector.of(host, Requirements.sluice(), ipv4).start();
     director.awaitHook("eth0", "tcx");
     for (String vip : List.of(TRACKED, UNTRACKED)) {
       assertThat(DatagramFlow.open(client, vip).ask()).isEqualTo("web");
     }
 
     if (KernelVersion.current().atLeast(6, 9)) {
-      assertThat(PinnedPlanes.of(host).getFirst().toFile().list())
+      assertThat(PinnedPlaneDirectories.of(host).getFirst().toFile().list())
           .anyMatch(pin -> pin.endsWith("-sluice_tc4"))
           .noneMatch(pin -> pin.endsWith("-sluice_tc6"));
     }
@@ -81,16 +81,16 @@ class FirstIpv6ServiceTest {
     try {
       awaitAnswers(lab, traffic);
       director.configure(ipv4 + service(VIP6, "fd00:93:1::11", ""));
-      director.verb("reload").orThrow();
+      director.runCommand("reload").orThrow();
       assertThat(DatagramFlow.open(client, VIP6).ask()).isEqualTo("web");
       awaitAnswers(lab, traffic);
     } finally {
       over.set(true);
     }
-    assertThat(traffic).as("%s", lab.logs(40)).succeedsWithin(Lab.PATIENCE);
+    assertThat(traffic).as("%s", lab.logs(40)).succeedsWithin(Lab.AWAIT_TIMEOUT);
   }
 
-  private static Host join(Segment lan, Host host, int number) {
+  private static LabHost join(VirtualSwitch lan, LabHost host, int number) {
     lan.join(host, "10.93.1." + number + "/24");
     host.ip("address", "add", "fd00:93:1::" + number + "/64", "dev", "eth0", "nodad");
     return host;

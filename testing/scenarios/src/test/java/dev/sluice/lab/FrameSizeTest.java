@@ -40,7 +40,7 @@ class FrameSizeTest {
     String[] ipv6 =
         "-6 route replace fd00:93::/64 dev eth1 metric 256 mtu lock 1300".split(" ", -1);
     site.gateway.ip(ipv6);
-    for (Host web : site.webs) {
+    for (LabHost web : site.webs) {
       web.ip("link", "set", "eth0", "mtu", "1400");
       boast(web);
     }
@@ -56,7 +56,7 @@ class FrameSizeTest {
       // Twice each, so that both servers have their turn.
       for (int i = 0; i < 2; i++) {
         String up = "put/%s-%d".formatted(way, i);
-        Command.Result done =
+        ExternalCommand.Result done =
             site.client.run(
                 "sh",
                 "-c",
@@ -75,7 +75,7 @@ class FrameSizeTest {
   }
 
   /** Has clients send segments for 1500 bytes, as where the narrow link is further on. */
-  private static void boast(Host web) {
+  private static void boast(LabHost web) {
     for (String table : List.of("main", "100")) {
       String via = table.equals("main") ? "254" : "1";
       web.ip(
@@ -101,13 +101,13 @@ class FrameSizeTest {
     Requirements.tool("iperf3", "iperf3");
     Requirements.tool("ethtool", "ethtool");
     Site site = Site.build(lab);
-    for (Segment segment : List.of(site.home, site.near, site.far)) {
+    for (VirtualSwitch segment : List.of(site.home, site.near, site.far)) {
       segment.mtu(9000);
     }
-    for (Host host : List.of(site.client, site.gateway, site.router, site.director.host())) {
+    for (LabHost host : List.of(site.client, site.gateway, site.router, site.director.host())) {
       host.ip("link", "set", "eth0", "mtu", "9000");
     }
-    for (Host host : List.of(site.gateway, site.router, site.director.host())) {
+    for (LabHost host : List.of(site.gateway, site.router, site.director.host())) {
       host.ip("link", "set", "eth1", "mtu", "9000");
     }
     site.webs.forEach(web -> web.ip("link", "set", "eth0", "mtu", "9000"));
@@ -119,9 +119,9 @@ class FrameSizeTest {
     site.serve(Site.services(Site.all(), "TCP", PORT, "rr", 1));
     site.awaitServer(0, "up");
     for (Way way : Way.values()) {
-      Counters before = site.far.counters(site.webs.getFirst());
+      DeviceCounters before = site.far.counters(site.webs.getFirst());
       long bytes = Throughput.received(Throughput.send(site.client, way.vip, PORT, 1));
-      Counters through = site.far.counters(site.webs.getFirst()).since(before);
+      DeviceCounters through = site.far.counters(site.webs.getFirst()).since(before);
       assertThat(bytes).as("%s", way).isGreaterThan(10_000_000);
       assertThat(through.rxBytes() / through.rxPackets()).as("%s", way).isGreaterThan(4_000);
     }

@@ -27,13 +27,13 @@ class FullNatFailoverTest {
   private static final class Pair {
     final Lab lab;
     final String kind;
-    final Segment near;
-    final Segment far;
-    final Host client;
-    final List<Host> webs = new ArrayList<>();
+    final VirtualSwitch near;
+    final VirtualSwitch far;
+    final LabHost client;
+    final List<LabHost> webs = new ArrayList<>();
     final Path key;
-    final Director a;
-    final Director b;
+    final LabDirector a;
+    final LabDirector b;
 
     Pair(Lab lab, boolean shares) {
       this(lab, shares, "FNAT");
@@ -46,7 +46,7 @@ class FullNatFailoverTest {
       far = lab.segment("far");
       client = near.join(lab.host("client"), "10.96.1.9/24");
       for (int i = 1; i <= 2; i++) {
-        Host web = far.join(lab.host("web0" + i), "10.96.2.1" + i + "/24");
+        LabHost web = far.join(lab.host("web0" + i), "10.96.2.1" + i + "/24");
         webs.add(web);
         web.ip("route", "add", "default", "via", SEEN); // only NAT needs it
         HeldConnections.serve(web, PORT, 2);
@@ -69,11 +69,11 @@ class FullNatFailoverTest {
       return this;
     }
 
-    private Director director(String name, int number, int priority) {
-      Host host = near.join(lab.host(name), "10.96.1." + number + "/24");
+    private LabDirector director(String name, int number, int priority) {
+      LabHost host = near.join(lab.host(name), "10.96.1." + number + "/24");
       far.join(host, "eth1", "10.96.2." + number + "/24");
       host.sysctl("net.ipv4.ip_forward", "1");
-      return Director.of(host, Requirements.sluice(), configuration(priority, kind, kind));
+      return LabDirector.of(host, Requirements.sluice(), configuration(priority, kind, kind));
     }
 
     /** The first service may have another kind than the others. */
@@ -104,7 +104,7 @@ class FullNatFailoverTest {
     }
 
     private long reloads() {
-      return a.ask("status").get("generation").number();
+      return a.query("status").get("generation").number();
     }
 
     void powerFails() {
@@ -141,16 +141,16 @@ class FullNatFailoverTest {
     Path files = lab.folder("files");
     String sum = Site.bigFile(files.resolve("big"), FILE_BYTES);
     Pair pair = new Pair(lab, true, kind).withSpare();
-    for (Host web : pair.webs) {
-      Nginx _ =
-          Nginx.start(
+    for (LabHost web : pair.webs) {
+      LabNginx _ =
+          LabNginx.start(
               web,
               "0.0.0.0",
               80,
               "server { listen 80; root %s; dav_methods PUT; client_max_body_size 0; }"
                   .formatted(files));
     }
-    pair.b.awaitInStep();
+    pair.b.awaitInSync();
     HeldConnections holder = HeldConnections.hold(pair.client, VIP, PORT, 1, CONNECTIONS);
     LabProcess download =
         pair.client.start(
@@ -188,7 +188,7 @@ class FullNatFailoverTest {
   @Tag("rest")
   void connectionsOutliveTheDaemonAndReloads(Lab lab) {
     Pair pair = new Pair(lab, false);
-    pair.a.process().terminate(Lab.PATIENCE);
+    pair.a.process().terminate(Lab.AWAIT_TIMEOUT);
     pair.a.configure(pair.configuration(150, "NAT", "NAT"));
     pair.a.start();
     pair.a.awaitMaster("web", VIP);
@@ -203,9 +203,9 @@ class FullNatFailoverTest {
     pair.a.start();
     pair.a.awaitMaster("web", VIP);
     pair.reload("NAT", "FNAT\n  local_address 10.96.2.1");
-    assertThat(pair.a.verb("drain", "real", "10.96.2.12").status()).isZero();
+    assertThat(pair.a.runCommand("drain", "real", "10.96.2.12").status()).isZero();
     HeldConnections more = HeldConnections.hold(pair.client, VIP, PORT + 1, 1, CONNECTIONS);
-    assertThat(pair.a.verb("undrain", "real", "10.96.2.12").status()).isZero();
+    assertThat(pair.a.runCommand("undrain", "real", "10.96.2.12").status()).isZero();
     pair.assertKept(nat);
     pair.assertKept(holder);
     pair.assertKept(more);
@@ -219,14 +219,14 @@ class FullNatFailoverTest {
   @Tag("rest")
   void newConnectionsOfTheNewMasterFindTheirPorts(Lab lab) {
     Pair pair = new Pair(lab, false).withSpare();
-    for (Host web : pair.webs) {
-      WebServer.start(web, 80, 0);
+    for (LabHost web : pair.webs) {
+      LabWebServer.start(web, 80, 0);
     }
-    Probe.Summary before = Probe.sequence(pair.client, VIP, 80, 200);
+    HttpTrafficProbe.Summary before = HttpTrafficProbe.runSequentially(pair.client, VIP, 80, 200);
     assertThat(before.failures()).as("%s", lab.logs(30)).isEmpty();
     pair.powerFails();
     pair.b.awaitMaster("web", VIP);
-    Probe.Summary after = Probe.sequence(pair.client, VIP, 80, 200);
+    HttpTrafficProbe.Summary after = HttpTrafficProbe.runSequentially(pair.client, VIP, 80, 200);
     assertThat(after.failures()).as("%s", lab.logs(30)).isEmpty();
   }
 }

@@ -3,7 +3,7 @@ package dev.sluice.lab;
 import static dev.sluice.lab.Phrases.phrases;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.lab.Probe.Plan;
+import dev.sluice.lab.HttpTrafficProbe.Plan;
 import dev.sluice.linux.NetworkNamespace;
 import java.io.IOException;
 import java.net.DatagramPacket;
@@ -35,24 +35,24 @@ class FullNatPathTest {
 
   /** client -- edge -- director -- inner -- server, by both families. */
   private static final class Way {
-    final Host client;
-    final Host director;
-    final Host inner;
-    final Host server;
-    final Segment near;
+    final LabHost client;
+    final LabHost director;
+    final LabHost inner;
+    final LabHost server;
+    final VirtualSwitch near;
 
     Way(Lab lab) {
-      Segment home = lab.segment("home");
+      VirtualSwitch home = lab.segment("home");
       near = lab.segment("near");
-      Segment far = lab.segment("far");
+      VirtualSwitch far = lab.segment("far");
       client = join(home, lab.host("client"), "eth0", 0, 9);
-      Host edge = join(home, lab.host("edge"), "eth0", 0, 1);
+      LabHost edge = join(home, lab.host("edge"), "eth0", 0, 1);
       join(near, edge, "eth1", 1, 3);
       director = join(near, lab.host("director"), "eth0", 1, 1);
       inner = join(near, lab.host("inner"), "eth0", 1, 2);
       join(far, inner, "eth1", 3, 1);
       server = join(far, lab.host("server"), "eth0", 3, 11);
-      for (Host router : List.of(edge, director, inner)) {
+      for (LabHost router : List.of(edge, director, inner)) {
         router.sysctl("net.ipv4.ip_forward", "1");
         router.sysctl("net.ipv6.conf.all.forwarding", "1");
       }
@@ -68,7 +68,8 @@ class FullNatPathTest {
       director.ip("-6", "addr", "add", "fd94:1::100/128", "dev", "eth0", "nodad");
     }
 
-    private static Host join(Segment segment, Host host, String device, int net, int last) {
+    private static LabHost join(
+        VirtualSwitch segment, LabHost host, String device, int net, int last) {
       segment.join(host, device, address("-4", net, last) + "/24");
       host.ip("-6", "addr", "add", address("-6", net, last) + "/64", "dev", device, "nodad");
       return host;
@@ -82,14 +83,14 @@ class FullNatPathTest {
       return (family.equals("-6") ? "fd94:%d::/64" : "10.94.%d.0/24").formatted(net);
     }
 
-    private static void route(Host host, String to, int net, int last) {
+    private static void route(LabHost host, String to, int net, int last) {
       for (String family : List.of("-4", "-6")) {
         host.ip(family, "route", "add", to, "via", address(family, net, last));
       }
     }
 
     /** The router sends no longer packets to this network; the hosts there do not know. */
-    private static void narrow(Host router, String family, String device, int net, int mtu) {
+    private static void narrow(LabHost router, String family, String device, int net, int mtu) {
       String metric = family.equals("-6") ? "256" : "0";
       router.ip(
           (family
@@ -141,10 +142,10 @@ class FullNatPathTest {
 
   private static void learnOfNarrowLinks(Lab lab, String kind) {
     Way way = new Way(lab);
-    WebServer.start(way.server, 8080, 300_000);
+    LabWebServer.start(way.server, 8080, 300_000);
     Way.route(way.inner, "default", 1, 1); // only NAT needs it
     String services = services(SAME, "TCP", 80, 8080).replace("FNAT", kind);
-    Director director = Director.of(way.director, Requirements.sluice(), services).start();
+    LabDirector director = LabDirector.of(way.director, Requirements.sluice(), services).start();
     director.awaitReal("fd94:3::11", "unchecked");
     for (String vip : List.of(IPV4, IPV6)) {
       String seen = transfer(way, director, vip).detail();
@@ -169,18 +170,18 @@ class FullNatPathTest {
   /** NAT64 and NAT46, whose ends learn of narrow links by errors of the other family. */
   private static void transferAcross(Lab lab, boolean driver) {
     Way way = new Way(lab);
-    WebServer.start(way.server, 8080, 300_000);
-    Director director =
-        Director.of(way.director, Requirements.sluice(), services(OTHER, "TCP", 80, 8080));
+    LabWebServer.start(way.server, 8080, 300_000);
+    LabDirector director =
+        LabDirector.of(way.director, Requirements.sluice(), services(OTHER, "TCP", 80, 8080));
     if (driver) {
-      way.near.asHardware(way.director, "eth0");
+      way.near.emulatePhysicalNic(way.director, "eth0");
       director.options("--xdp-mode", "native");
     }
     director.start();
     director.awaitReal("fd94:3::11", "unchecked");
     director.awaitHook("eth0", driver ? "xdp-native" : "tcx");
     for (String vip : List.of(IPV4, IPV6)) {
-      Probe.Sample last = transfer(way, director, vip);
+      HttpTrafficProbe.Sample last = transfer(way, director, vip);
       assertThat(last.detail().contains(":")).as("%s", last).isEqualTo(vip.equals(IPV4));
       int differ = vip.equals(IPV4) ? -20 : 20;
       assertThat(way.client.ip("route", "get", vip)).has(phrases("mtu " + (1350 + differ)));
@@ -190,12 +191,16 @@ class FullNatPathTest {
   }
 
   /** Three long requests with long answers; the last one. */
-  private static Probe.Sample transfer(Way way, Director director, String vip) {
+  private static HttpTrafficProbe.Sample transfer(Way way, LabDirector director, String vip) {
     String path = "/" + "long".repeat(5_000);
-    Probe probe = Probe.start(way.client, new Plan(vip, 80, path, 0, TIMEOUT_MILLIS, 3));
-    probe.awaitDone(Lab.PATIENCE);
-    List<Probe.Sample> all = probe.samples(Long.MIN_VALUE);
-    assertThat(all).as("%s: %s", vip, director.ask("status")).hasSize(3).allMatch(Probe.Sample::ok);
+    HttpTrafficProbe probe =
+        HttpTrafficProbe.start(way.client, new Plan(vip, 80, path, 0, TIMEOUT_MILLIS, 3));
+    probe.awaitDone(Lab.AWAIT_TIMEOUT);
+    List<HttpTrafficProbe.Sample> all = probe.samples(Long.MIN_VALUE);
+    assertThat(all)
+        .as("%s: %s", vip, director.query("status"))
+        .hasSize(3)
+        .allMatch(HttpTrafficProbe.Sample::ok);
     return all.getLast();
   }
 
@@ -203,10 +208,10 @@ class FullNatPathTest {
   @Test
   void clientsAndServersOnTheDirectorAndServicesOfManyPorts(Lab lab) {
     Way way = new Way(lab);
-    WebServer.start(way.server, 8080, 10_000);
-    WebServer.start(way.director, 8081, 10_000);
-    Director director =
-        Director.of(
+    LabWebServer.start(way.server, 8080, 10_000);
+    LabWebServer.start(way.director, 8081, 10_000);
+    LabDirector director =
+        LabDirector.of(
                 way.director,
                 Requirements.sluice(),
                 services(SAME, "TCP", 80, 8080)
@@ -249,7 +254,7 @@ class FullNatPathTest {
     way.director.address("eth0", "10.94.1.101/32").address("eth0", "10.94.1.102/32");
     director.awaitReal("10.94.1.1", "unchecked");
     director.awaitHook("eth0", "tcx");
-    Map<String, Probe> all = new TreeMap<>();
+    Map<String, HttpTrafficProbe> all = new TreeMap<>();
     all.put("a client here", ask(way.director, IPV4, 80));
     all.put("a client here, by IPv6", ask(way.director, IPV6, 80));
     all.put("a server here", ask(way.client, IPV4, 81));
@@ -259,21 +264,22 @@ class FullNatPathTest {
     all.put("a firewall mark", ask(way.client, "10.94.1.102", 82));
     Map<String, List<String>> failures = new TreeMap<>();
     all.forEach((what, probe) -> {
-      probe.awaitDone(Lab.PATIENCE);
+      probe.awaitDone(Lab.AWAIT_TIMEOUT);
       failures.put(what, probe.summary(Long.MIN_VALUE).failures());
     });
     assertThat(failures.values()).as("%s\n%s", failures, lab.logs(10)).allMatch(List::isEmpty);
   }
 
-  private static Probe ask(Host client, String vip, int port) {
-    return Probe.start(client, new Plan(vip, port, "/", 0, TIMEOUT_MILLIS, 3));
+  private static HttpTrafficProbe ask(LabHost client, String vip, int port) {
+    return HttpTrafficProbe.start(client, new Plan(vip, port, "/", 0, TIMEOUT_MILLIS, 3));
   }
 
   @Test
   void datagramsInFragmentsArriveWhole(Lab lab) throws Exception {
     Way way = new Way(lab);
-    Director director =
-        Director.of(way.director, Requirements.sluice(), services(SAME, "UDP", 53, 5353)).start();
+    LabDirector director =
+        LabDirector.of(way.director, Requirements.sluice(), services(SAME, "UDP", 53, 5353))
+            .start();
     director.awaitReal("fd94:3::11", "unchecked");
     try (DatagramSocket server = socket(way.server, 5353)) {
       for (String vip : List.of(IPV4, IPV6)) {
@@ -301,7 +307,7 @@ class FullNatPathTest {
 
   /** Sends again, as a program does: with IPv6 the first one only tells how narrow the way is. */
   private static DatagramPacket exchange(
-      DatagramSocket from, DatagramPacket sent, DatagramSocket to, Director director)
+      DatagramSocket from, DatagramPacket sent, DatagramSocket to, LabDirector director)
       throws IOException {
     var packet = new DatagramPacket(new byte[65_536], 65_536);
     to.setSoTimeout(TIMEOUT_MILLIS / TRIES);
@@ -314,10 +320,10 @@ class FullNatPathTest {
         // Nothing came, or an ICMP error did.
       }
     }
-    throw new AssertionError("nothing came: " + director.ask("status").get("plane"));
+    throw new AssertionError("nothing came: " + director.query("status").get("plane"));
   }
 
-  private static DatagramSocket socket(Host host, int port) throws Exception {
+  private static DatagramSocket socket(LabHost host, int port) throws Exception {
     var made =
         new FutureTask<>(() -> {
           NetworkNamespace.enter(host.namespaceFile());

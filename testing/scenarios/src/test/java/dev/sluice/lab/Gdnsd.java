@@ -10,14 +10,14 @@ import java.util.concurrent.TimeUnit;
 final class Gdnsd {
   private static final String ADDRESS = "203.0.113.53";
 
-  private final Host client;
+  private final LabHost client;
   private String cached = "";
   private long expires = System.nanoTime();
 
   /** Starts it in the client's network. */
-  Gdnsd(TwoSites sites, String configuration, String record) throws IOException {
+  Gdnsd(TwoSiteNetwork sites, String configuration, String record) throws IOException {
     client = sites.client();
-    Host host = sites.joinOutside("ns", ADDRESS);
+    LabHost host = sites.joinOutside("ns", ADDRESS);
     Path folder = host.lab().folder("gdnsd");
     Files.writeString(
         folder.resolve("config"),
@@ -33,7 +33,7 @@ final class Gdnsd {
         """
             .formatted(ADDRESS, record));
     host.start("gdnsd", List.of("gdnsd", "-c", folder.toString(), "start"))
-        .awaitLog("DNS listeners started", Lab.PATIENCE);
+        .awaitLog("DNS listeners started", Lab.AWAIT_TIMEOUT);
   }
 
   /** The address that it gives out now. */

@@ -36,16 +36,16 @@ class GeneratedClientTest {
   private static final Path GENERATOR = TOOLS.resolve("openapi-generator-cli.jar");
   private static final String LIBRARIES =
       GENERATOR + ":" + TOOLS.resolve("javax.annotation-api.jar");
-  private static final Duration PATIENCE = Duration.ofMinutes(5);
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
   @Test
   void aGeneratedClientDrivesTheDaemon(Lab lab) throws IOException {
     Requirements.tool("curl", "curl");
     Assumptions.assumeTrue(Files.exists(GENERATOR), "needs the generator that ./dev test fetches");
-    Host host = lab.host("director");
-    Host _ = lab.segment("lan").join(host, "192.0.2.1/24");
-    Director director =
-        Director.sluice(
+    LabHost host = lab.host("director");
+    LabHost _ = lab.segment("lan").join(host, "192.0.2.1/24");
+    LabDirector director =
+        LabDirector.sluice(
                 host,
                 Requirements.launcher(),
                 "api {\n  listen 127.0.0.1:9180\n}\n"
@@ -57,7 +57,7 @@ class GeneratedClientTest {
     String url = "http://127.0.0.1:9180/api/v1/openapi.json";
     Await.until(
         "the document",
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () -> host.run("curl", "-sf", "-o", document, url).status() == 0,
         director.process()::log);
 
@@ -86,7 +86,7 @@ class GeneratedClientTest {
       long _ = Files.copy(Objects.requireNonNull(source), program);
     }
     director.awaitMaster("web", "192.0.2.10");
-    String token = director.verb("token", "make", "client", "--admin").orThrow().strip();
+    String token = director.runCommand("token", "make", "client", "--admin").orThrow().strip();
 
     assertThat(java(host, "client", "-cp", LIBRARIES, program.toString(), token).lines())
         .containsSubsequence(
@@ -110,13 +110,13 @@ class GeneratedClientTest {
   }
 
   /** Runs a JVM on the director to its successful end; returns its output. */
-  private static String java(Host host, String name, String... arguments) {
+  private static String java(LabHost host, String name, String... arguments) {
     var command = new ArrayList<String>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"));
     command.addAll(List.of(arguments));
     LabProcess process = host.start(name, command);
-    Await.until(name + " to end", PATIENCE, () -> !process.alive(), process::log);
+    Await.until(name + " to end", TIMEOUT, () -> !process.alive(), process::log);
     assertThat(process.exitStatus()).as(process::log).isZero();
     return process.log();
   }

@@ -19,7 +19,7 @@ class GenhashParityTest {
   @Test
   void genhashPrintsTheSame(Lab lab) throws Exception {
     Requirements.tool("genhash", "keepalived");
-    Host host = lab.host("director");
+    LabHost host = lab.host("director");
     SSLContext tls = VerdictParityTest.certificate(lab.folder("genhash"));
     try (TestServers _ =
         NetworkNamespace.in(host.namespaceFile(), () -> new TestServers(tls, List.of()))) {

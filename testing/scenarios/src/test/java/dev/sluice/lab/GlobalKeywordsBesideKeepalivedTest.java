@@ -58,12 +58,12 @@ class GlobalKeywordsBesideKeepalivedTest {
       """;
 
   /** A daemon, and the folder of the files that its configuration names. */
-  private record Side(Director director, Path folder) {
-    static Side of(Lab lab, String name, Director.Program program) {
-      Host host = lab.segment(name + "-lan").join(lab.host(name), "10.97.0.1/24");
+  private record Side(LabDirector director, Path folder) {
+    static Side of(Lab lab, String name, LabDirector.Program program) {
+      LabHost host = lab.segment(name + "-lan").join(lab.host(name), "10.97.0.1/24");
       Path folder = lab.folder(name + "-files");
-      Director director =
-          Director.of(host, program, CONFIGURATION.replace("DIR", folder.toString()));
+      LabDirector director =
+          LabDirector.of(host, program, CONFIGURATION.replace("DIR", folder.toString()));
       return new Side(director.environment("TMPDIR", folder.toString()), folder);
     }
 
@@ -115,7 +115,7 @@ class GlobalKeywordsBesideKeepalivedTest {
 
     theirs.director.host().exec("ipvsadm", "-A", "-t", FOREIGN);
     for (Side each : both) {
-      var _ = each.director.process().terminate(Lab.PATIENCE);
+      var _ = each.director.process().terminate(Lab.AWAIT_TIMEOUT);
       lab.await("the script of the quorum", () -> each.has("quorum-down"));
       assertThat(each.has("server-down")).isFalse();
     }
@@ -158,10 +158,10 @@ class GlobalKeywordsBesideKeepalivedTest {
   }
 
   private static void keepsThePlaneThatItAdopts(Side ours) {
-    assertThat(ours.director.verb("ipvsadm", "-A", "-t", BY_HAND).status()).isZero();
+    assertThat(ours.director.runCommand("ipvsadm", "-A", "-t", BY_HAND).status()).isZero();
     ours.director.process().kill();
     ours.director.start();
-    ours.director.process().awaitLog("restored 1 services", Lab.PATIENCE);
+    ours.director.process().awaitLog("restored 1 services", Lab.AWAIT_TIMEOUT);
     assertThat(ours.table()).has(phrases(CONFIGURED, BY_HAND));
   }
 

@@ -43,7 +43,7 @@ class GrowingPlaneTest {
   private static final int SOURCE = 26;
 
   /** The kernel reads the new programs for seconds, and on a busy machine for a minute. */
-  private static final Duration PATIENCE = Duration.ofMinutes(5);
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
   private static final String GROWN = "the forwarding plane was replaced by one";
 
@@ -53,8 +53,8 @@ class GrowingPlaneTest {
   void aCrowdFindsRoomAndNobodyNotices(Lab lab) throws IOException {
     Assumptions.assumeTrue(memoryGigabytes() >= 9, "needs 10 GB of memory, for two tables' sizes");
     Site site = Site.build(lab);
-    for (Host web : site.webs) {
-      WebServer.start(web, 80, 0);
+    for (LabHost web : site.webs) {
+      LabWebServer.start(web, 80, 0);
       HeldConnections.serve(web, 7000, 1);
     }
     site.serve(
@@ -65,8 +65,10 @@ class GrowingPlaneTest {
       site.director.awaitReal(Way.DR.real(web), "up");
     }
     String vips = BOTH.stream().map(way -> way.vip).collect(Collectors.joining(","));
-    Probe load = Probe.start(site.client, new Probe.Plan(vips, 80, "/", 20, 20_000, 0));
-    load.awaitAnswers(50, Lab.PATIENCE);
+    HttpTrafficProbe load =
+        HttpTrafficProbe.start(
+            site.client, new HttpTrafficProbe.Plan(vips, 80, "/", 20, 20_000, 0));
+    load.awaitResponses(50, Lab.AWAIT_TIMEOUT);
     List<HeldConnections> held =
         BOTH.stream()
             .map(way -> HeldConnections.hold(site.client, way.vip, 7000, 1, HELD))
@@ -77,13 +79,13 @@ class GrowingPlaneTest {
     // A busy machine loses some of so many, and their clients ask again.
     Await.until(
         "a larger plane",
-        PATIENCE,
+        TIMEOUT,
         () -> {
           send(site);
           return site.director.process().log().contains(GROWN);
         },
         () -> lab.logs(40));
-    load.awaitAnswers(100, Lab.PATIENCE);
+    load.awaitResponses(100, Lab.AWAIT_TIMEOUT);
 
     assertThat(load.summary(start).failures()).as("%s", lab.logs(40)).isEmpty();
     assertThat(total(site, Way.DR, 514, "connections")).isGreaterThan(CROWD - 2000);
@@ -98,7 +100,7 @@ class GrowingPlaneTest {
 
   /** A service's total, as the daemon counts it. */
   private static long total(Site site, Way way, int port, String what) {
-    return site.director.ask("status").get("services").items().stream()
+    return site.director.query("status").get("services").items().stream()
         .filter(service -> service.get("vip").text().equals(way.vip))
         .filter(service -> service.get("port").number() == port)
         .mapToLong(service -> service.get(what).number())

@@ -27,7 +27,7 @@ final class GuestTest {
   private GuestTest() {}
 
   public static void main(String[] arguments) throws ReflectiveOperationException {
-    Await.spareProcessors();
+    Await.enableThrottling();
     Class<?> type = Class.forName(arguments[0]);
     Method test = type.getDeclaredMethod(arguments[1], Lab.class);
     test.setAccessible(true);

@@ -31,9 +31,11 @@ class HairpinTest {
     }
     String vips = Site.all().stream().map(way -> way.vip).collect(Collectors.joining(","));
     int requests = Way.values().length * 6;
-    Probe probe = Probe.start(site.client, new Probe.Plan(vips, 80, "/name", 0, 5_000, requests));
-    probe.awaitDone(Lab.PATIENCE);
-    Probe.Summary all = probe.summary(Long.MIN_VALUE);
+    HttpTrafficProbe probe =
+        HttpTrafficProbe.start(
+            site.client, new HttpTrafficProbe.Plan(vips, 80, "/name", 0, 5_000, requests));
+    probe.awaitDone(Lab.AWAIT_TIMEOUT);
+    HttpTrafficProbe.Summary all = probe.summary(Long.MIN_VALUE);
     assertThat(all.failures()).as("%s", lab.logs(20)).isEmpty();
     assertThat(all.perServer().keySet()).isEqualTo(both);
     assertThat(all.perServer().values()).allMatch(count -> count == 3);

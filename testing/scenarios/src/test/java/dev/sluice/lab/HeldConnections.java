@@ -25,14 +25,14 @@ public final class HeldConnections {
   private final Map<Integer, Integer> kept = new TreeMap<>();
   private boolean paused;
 
-  private HeldConnections(Host host, int connections) {
+  private HeldConnections(LabHost host, int connections) {
     threads = host.threads("holder");
     opened = new CountDownLatch(connections);
     ended = new CountDownLatch(connections);
   }
 
   /** Starts the server. */
-  public static LabThreads serve(Host host, int firstPort, int ports) {
+  public static LabThreads serve(LabHost host, int firstPort, int ports) {
     LabThreads server = host.threads("echo");
     for (int i = 0; i < ports; i++) {
       server.listen(firstPort + i, one -> one.getInputStream().transferTo(one.getOutputStream()));
@@ -42,7 +42,7 @@ public final class HeldConnections {
 
   /** Opens so many connections to each port, and waits until each has an answer or has failed. */
   public static HeldConnections hold(
-      Host host, String address, int firstPort, int ports, int connections) {
+      LabHost host, String address, int firstPort, int ports, int connections) {
     var held = new HeldConnections(host, ports * connections);
     for (int i = 0; i < ports * connections; i++) {
       var to = new InetSocketAddress(address, firstPort + i % ports);
@@ -81,7 +81,7 @@ public final class HeldConnections {
   }
 
   private void await(String what, CountDownLatch latch) {
-    Await.until(what, Lab.PATIENCE, () -> latch.getCount() == 0, this::log);
+    Await.until(what, Lab.AWAIT_TIMEOUT, () -> latch.getCount() == 0, this::log);
   }
 
   private void keep(InetSocketAddress to) throws InterruptedException {
@@ -100,7 +100,7 @@ public final class HeldConnections {
       ask(socket, in);
       count(to, 1);
     } catch (IOException e) {
-      threads.say("lost " + to.getPort() + " " + e);
+      threads.appendLog("lost " + to.getPort() + " " + e);
       count(to, 0);
     }
     if (!open) {

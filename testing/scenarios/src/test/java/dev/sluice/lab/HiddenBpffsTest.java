@@ -30,30 +30,32 @@ class HiddenBpffsTest {
   @Test
   void aPlaneThatCannotBeFoundStaysAndIsObeyed(Lab lab) throws IOException {
     Requirements.tool("unshare", "util-linux");
-    Segment lan = lab.segment("lan");
-    Host client = lan.join(lab.host("client"), "10.98.1.9/24");
-    Host host = lan.join(lab.host("director"), "10.98.1.1/24").address("eth0", VIP + "/32");
-    WebServer.start(lan.join(lab.host("web01"), FIRST + "/24").hideVip(VIP), 80, 0);
-    WebServer.start(lan.join(lab.host("web02"), SECOND + "/24").hideVip(VIP), 80, 0);
-    Director director = Director.sluice(host, launcher(lab), configuration(65_536, FIRST)).start();
+    VirtualSwitch lan = lab.segment("lan");
+    LabHost client = lan.join(lab.host("client"), "10.98.1.9/24");
+    LabHost host = lan.join(lab.host("director"), "10.98.1.1/24").address("eth0", VIP + "/32");
+    LabWebServer.start(lan.join(lab.host("web01"), FIRST + "/24").hideVip(VIP), 80, 0);
+    LabWebServer.start(lan.join(lab.host("web02"), SECOND + "/24").hideVip(VIP), 80, 0);
+    LabDirector director =
+        LabDirector.sluice(host, launcher(lab), configuration(65_536, FIRST)).start();
     awaitOnly(director, client, FIRST, "web01");
 
     String namespace = "--mount=/proc/" + director.process().pid() + "/ns/mnt";
-    Command.run(List.of("nsenter", namespace, "sh", "-c", MOUNT)).orThrow();
+    ExternalCommand.run(List.of("nsenter", namespace, "sh", "-c", MOUNT)).orThrow();
     director.configure(configuration(131_072, FIRST));
     director.reload();
     director
         .process()
-        .awaitLog("could not be enlarged: its files in /sys/fs/bpf cannot be found", Lab.PATIENCE);
+        .awaitLog(
+            "could not be enlarged: its files in /sys/fs/bpf cannot be found", Lab.AWAIT_TIMEOUT);
 
     director.configure(configuration(131_072, SECOND));
     director.reload();
     awaitOnly(director, client, SECOND, "web02");
   }
 
-  private static void awaitOnly(Director director, Host client, String server, String name) {
+  private static void awaitOnly(LabDirector director, LabHost client, String server, String name) {
     director.awaitReal(server, "up");
-    Probe.Summary summary = Probe.sequence(client, VIP, 80, 10);
+    HttpTrafficProbe.Summary summary = HttpTrafficProbe.runSequentially(client, VIP, 80, 10);
     assertThat(summary.failures()).isEmpty();
     assertThat(summary.perServer()).containsOnlyKeys(name);
   }

@@ -22,7 +22,7 @@ import java.util.concurrent.locks.LockSupport;
 final class HttpLoad implements AutoCloseable {
   private static final int TIMEOUT_MILLIS = 20_000;
 
-  private final Host client;
+  private final LabHost client;
   private final InetSocketAddress to;
   private final List<Thread> threads = new ArrayList<>();
   private final Queue<Failure> failures = new ConcurrentLinkedQueue<>();
@@ -36,7 +36,7 @@ final class HttpLoad implements AutoCloseable {
   /** A request that failed; {@code openedNanos} is when its connection was begun. */
   record Failure(String path, long openedNanos, String reason) {}
 
-  HttpLoad(Host client, String address) {
+  HttpLoad(LabHost client, String address) {
     this.client = client;
     this.to = new InetSocketAddress(address, 80);
   }

@@ -27,36 +27,36 @@ class HttpTest {
     Requirements.tool("openssl", "openssl");
   }
 
-  private static Director director(Lab lab, String configuration) {
-    Host host = lab.host("director");
-    Host _ = lab.segment("lan").join(host, ADDRESS + "/24");
-    return Director.sluice(host, Requirements.launcher(), configuration);
+  private static LabDirector director(Lab lab, String configuration) {
+    LabHost host = lab.host("director");
+    LabHost _ = lab.segment("lan").join(host, ADDRESS + "/24");
+    return LabDirector.sluice(host, Requirements.launcher(), configuration);
   }
 
   /** Body and status, as {@code …200}. */
-  private static String ask(Director director, String... words) {
+  private static String ask(LabDirector director, String... words) {
     var command = new ArrayList<>(List.of("curl", "-sS", "-m", "30", "-w", "%{http_code}"));
     command.addAll(List.of(words));
-    Command.Result result = director.host().run(command.toArray(String[]::new));
+    ExternalCommand.Result result = director.host().run(command.toArray(String[]::new));
     return result.status() == 0 ? result.out() : result.err();
   }
 
-  private static void await(Director director, String end, String... words) {
+  private static void await(LabDirector director, String end, String... words) {
     Await.until(
         String.join(" ", words) + " to answer " + end,
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () -> ask(director, words).endsWith(end),
         () -> ask(director, words) + "\n" + director.process().log());
   }
 
-  private static Json json(Director director, String token, String path) {
+  private static LenientJson json(LabDirector director, String token, String path) {
     String answer = ask(director, "-H", "Authorization: Bearer " + token, HERE + path);
     assertThat(answer).as(path).endsWith("200");
-    return Json.parse(answer.substring(0, answer.length() - 3));
+    return LenientJson.parse(answer.substring(0, answer.length() - 3));
   }
 
   /** Posts one change: its operation and further fields, with single quotes. */
-  private static String change(Director director, String token, String fields) {
+  private static String change(LabDirector director, String token, String fields) {
     String body = ("{'changes':[{'operation':" + fields + "}]}").replace('\'', '"');
     return ask(
         director, "-H", "Authorization: Bearer " + token, "-d", body, HERE + "/api/v1/changes");
@@ -64,7 +64,7 @@ class HttpTest {
 
   @Test
   void answersAreAsDescribed(Lab lab) {
-    Director director =
+    LabDirector director =
         director(
                 lab,
                 "api {\n  listen 127.0.0.1:9180\n}\n"
@@ -78,9 +78,9 @@ class HttpTest {
     assertThat(ask(director, HERE + "/healthz"))
         .isEqualTo("{\"error\":\"no service that clients reach here is up\"}\n503");
 
-    String token = director.verb("token", "make", "test").orThrow().strip();
-    String _ = director.verb("drain", "real", "192.0.2.1").orThrow();
-    String admin = director.verb("token", "make", "admin", "--admin").orThrow().strip();
+    String token = director.runCommand("token", "make", "test").orThrow().strip();
+    String _ = director.runCommand("drain", "real", "192.0.2.1").orThrow();
+    String admin = director.runCommand("token", "make", "admin", "--admin").orThrow().strip();
     String block =
         "'block','network':'198.51.100.0/24','service':'192.0.2.10','deadline_seconds':600";
     assertThat(change(director, token, block)).endsWith("403");
@@ -117,7 +117,7 @@ class HttpTest {
     assertThat(ask(director, "-H", "Authorization: Bearer " + token, HERE + "/api/v1/which"))
         .endsWith("400");
 
-    assertThat(director.verb("token", "withdraw", "test").status()).isZero();
+    assertThat(director.runCommand("token", "withdraw", "test").status()).isZero();
     assertThat(ask(director, "-H", "Authorization: Bearer " + token, HERE + "/api/v1/connections"))
         .endsWith("401");
   }
@@ -137,7 +137,7 @@ class HttpTest {
         }
         """
             .formatted(ADDRESS, folder, folder);
-    Director director = director(lab, block).start();
+    LabDirector director = director(lab, block).start();
     String url = "https://" + ADDRESS + ":9443/healthz";
     String[] trusting = {"--cacert", folder.resolve("fullchain.pem").toString(), url};
     await(director, "200", trusting);
@@ -150,8 +150,8 @@ class HttpTest {
     Files.writeString(folder.resolve("fullchain.pem"), "no certificate");
     Await.until(
         "the broken file to be reported",
-        Lab.PATIENCE,
-        () -> director.verb("status").out().contains("the previous certificate stays in use"),
+        Lab.AWAIT_TIMEOUT,
+        () -> director.runCommand("status").out().contains("the previous certificate stays in use"),
         director.process()::log);
     assertThat(ask(director, "-k", url)).endsWith("200");
 
@@ -180,7 +180,7 @@ class HttpTest {
             folder.resolve(name + ".pem").toString(),
             "-keyout",
             folder.resolve(name + ".key").toString()));
-    String _ = Command.run(command).orThrow();
+    String _ = ExternalCommand.run(command).orThrow();
     for (String[] file : new String[][] {{".pem", "fullchain.pem"}, {".key", "privkey.pem"}}) {
       Path link = folder.resolve(file[1] + ".new");
       Path _ = Files.createSymbolicLink(link, folder.resolve(name + file[0]));

@@ -81,7 +81,7 @@ final class InKernelWithIpvs
     invocation.skip();
     Requirements.root();
     var _ = Requirements.launcher();
-    GuestKernel.lacking().ifPresent(reason -> Assumptions.abort("needs " + reason));
+    GuestKernel.missingPrerequisite().ifPresent(reason -> Assumptions.abort("needs " + reason));
     Guest guest =
         context
             .getParent()
@@ -95,7 +95,7 @@ final class InKernelWithIpvs
             List.of(test.getTargetClass().getName(), test.getExecutable().getName()));
     Timeout own = test.getExecutable().getAnnotation(Timeout.class);
     Duration limit = own == null ? LIMIT : Duration.of(own.value(), own.unit().toChronoUnit());
-    Command.Result result = guest.kernel().run(command, limit);
+    ExternalCommand.Result result = guest.kernel().run(command, limit);
     switch (result.status()) {
       case 0 -> {}
       case GuestTest.SKIPPED -> Assumptions.abort(result.out().strip());

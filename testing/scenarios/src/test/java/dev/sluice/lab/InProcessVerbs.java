@@ -19,7 +19,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the verbs of {@link Director#verb} in the test's JVM, where that makes no difference. */
+/**
+ * Runs the verbs of {@link LabDirector#runCommand} in the test's JVM, where that makes no
+ * difference.
+ */
 final class InProcessVerbs {
   /**
    * These know only their arguments and the daemon's runtime directory. Others look at their own
@@ -49,8 +52,8 @@ final class InProcessVerbs {
 
   private InProcessVerbs() {}
 
-  /** A {@link Lab.Verbs}. */
-  static Command.Result run(Host host, List<String> command, Duration deadline) {
+  /** A {@link Lab.CommandRunner}. */
+  static ExternalCommand.Result run(LabHost host, List<String> command, Duration deadline) {
     // A test's own launcher changes the rights or the mounts of what it starts.
     boolean plain = command.getFirst().startsWith(Requirements.repository() + "/");
     if (!plain || !VERBS.contains(command.get(1))) {
@@ -70,7 +73,7 @@ final class InProcessVerbs {
       throw new LabException("interrupted while running " + String.join(" ", command));
     } finally {
       thread.interrupt();
-      Command.spend(System.nanoTime() - start);
+      ExternalCommand.addSpentNanos(System.nanoTime() - start);
     }
   }
 
@@ -91,7 +94,7 @@ final class InProcessVerbs {
     return build;
   }
 
-  private static Command.Result call(List<String> command)
+  private static ExternalCommand.Result call(List<String> command)
       throws IOException, ReflectiveOperationException {
     ClassLoader loader = build();
     Thread.currentThread().setContextClassLoader(loader);
@@ -107,7 +110,7 @@ final class InProcessVerbs {
                 .loadClass("dev.sluice.cli.Main")
                 .getMethod("run", List.class, type)
                 .invoke(null, command.subList(1, command.size()), terminal);
-    return new Command.Result(
+    return new ExternalCommand.Result(
         command,
         status,
         out.toString(StandardCharsets.UTF_8),

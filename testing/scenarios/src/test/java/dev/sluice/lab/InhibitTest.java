@@ -26,17 +26,17 @@ class InhibitTest {
   void theClientsOfADeadServerAreServedByAnotherOne(Lab lab) throws IOException {
     Requirements.tool("dnsmasq", "dnsmasq-base");
     var net = new NatNetwork(lab, "10.97.1", "10.97.2");
-    Host client = net.client;
+    LabHost client = net.client;
     net.director.address("eth0", VIP + "/32");
     List<LabThreads> webs = new ArrayList<>();
     List<LabProcess> resolvers = new ArrayList<>();
     for (int i = 1; i <= 2; i++) {
-      Host server = net.web(i);
-      webs.add(WebServer.start(server, 80, 0));
+      LabHost server = net.web(i);
+      webs.add(LabWebServer.start(server, 80, 0));
       resolvers.add(Resolver.serve(server, webs.size()));
     }
-    Director director =
-        Director.of(
+    LabDirector director =
+        LabDirector.of(
                 net.director,
                 Requirements.sluice(),
                 service("TCP", 80, 300) + service("UDP", 53, 0))
@@ -44,7 +44,7 @@ class InhibitTest {
     director.awaitRealEverywhere(WEBS.getFirst(), "up");
     director.awaitRealEverywhere(WEBS.getLast(), "up");
 
-    String first = onlyServer(Probe.sequence(client, VIP, 80, 3));
+    String first = onlyServer(HttpTrafficProbe.runSequentially(client, VIP, 80, 3));
     try (var socket = Resolver.socket(client)) {
       socket.setSoTimeout(5_000);
       socket.connect(new InetSocketAddress(VIP, 53));
@@ -54,12 +54,13 @@ class InhibitTest {
       resolvers.get(web - 1).kill();
       director.awaitRealEverywhere(WEBS.get(web - 1), "down");
       assertThat(director.realState(WEBS.get(2 - web))).isEqualTo("up");
-      assertThat(onlyServer(Probe.sequence(client, VIP, 80, 3))).isNotEqualTo(first);
+      assertThat(onlyServer(HttpTrafficProbe.runSequentially(client, VIP, 80, 3)))
+          .isNotEqualTo(first);
       assertThat(Resolver.ask(socket)).as("was %s", resolver).isEqualTo(3 - web);
     }
   }
 
-  private static String onlyServer(Probe.Summary summary) {
+  private static String onlyServer(HttpTrafficProbe.Summary summary) {
     assertThat(summary.failures()).isEmpty();
     assertThat(summary.perServer()).hasSize(1);
     return summary.perServer().keySet().iterator().next();

@@ -9,8 +9,8 @@ final class InterruptedLab {
 
   public static void main(String[] arguments) throws InterruptedException {
     Lab lab = Lab.open();
-    Host host = lab.segment("lan").join(lab.host("web01"), "10.77.0.1/24");
-    WebServer.start(host, 80, 0);
+    LabHost host = lab.segment("lan").join(lab.host("web01"), "10.77.0.1/24");
+    LabWebServer.start(host, 80, 0);
     long pid = host.start("sleep", List.of("sleep", "1000")).pid();
     System.out.println("lab " + lab.prefix() + " " + lab.folder("x").getParent() + " " + pid);
     new CountDownLatch(1).await();

@@ -36,13 +36,13 @@ final class IpvsGuest {
    *
    * @param host has joined a segment with an eth0 of its own, whose address the guest gets
    */
-  static LabProcess start(Host host, String address, String configuration) {
+  static LabProcess start(LabHost host, String address, String configuration) {
     String keepalived = "keepalived -n -l -D -p /run/k.pid -r /run/v.pid -c /run/c.pid";
     return start(host, address, configuration, keepalived, "256M");
   }
 
   /** The same with sluice, whose predecessor forwarded by XDP. */
-  static LabProcess startSluice(Host host, String address, String configuration) {
+  static LabProcess startSluice(LabHost host, String address, String configuration) {
     String sluice =
         "mkdir -p /run/sluice/state && echo xdp >/run/sluice/state/plane && '%s' run --plane ipvs"
                 .formatted(Requirements.launcher())
@@ -51,7 +51,7 @@ final class IpvsGuest {
   }
 
   private static LabProcess start(
-      Host host, String address, String configuration, String daemon, String memory) {
+      LabHost host, String address, String configuration, String daemon, String memory) {
     host.ip("address", "flush", "dev", "eth0");
     host.ip("link", "add", "bridge", "type", "bridge", "forward_delay", "0", "mcast_snooping", "0");
     host.ip("tuntap", "add", "dev", "guest", "mode", "tap");

@@ -28,22 +28,22 @@ class IpvsPairTest {
   @Test
   void connectionsOutliveChangesOfTheirDirector(Lab lab) {
     IpvsGuest.need();
-    Segment lan = lab.segment("lan");
-    Host client = lan.join(lab.host("client"), "10.96.1.9/24");
-    Host web = lan.join(lab.host("web"), "10.96.1.11/24").hideVip(VIP);
+    VirtualSwitch lan = lab.segment("lan");
+    LabHost client = lan.join(lab.host("client"), "10.96.1.9/24");
+    LabHost web = lan.join(lab.host("web"), "10.96.1.11/24").hideVip(VIP);
     HeldConnections.serve(web, PORT, 1);
     LabProcess old =
         IpvsGuest.start(
             lan.join(lab.host("old"), "10.96.1.1/24"), "10.96.1.1/24", configuration("vec0", 150));
-    old.awaitLog("known 0", Lab.PATIENCE);
-    Director ours =
-        Director.sluice(
+    old.awaitLog("known 0", Lab.AWAIT_TIMEOUT);
+    LabDirector ours =
+        LabDirector.sluice(
                 lan.join(lab.host("new"), "10.96.1.2/24"),
                 Requirements.launcher(),
                 configuration("eth0", 100))
             .start();
     ours.awaitBackupOf("web", "10.96.1.1");
-    ours.process().awaitLog("1 service added", Lab.PATIENCE);
+    ours.process().awaitLog("1 service added", Lab.AWAIT_TIMEOUT);
     awaitService(lab, client);
 
     HeldConnections first = HeldConnections.hold(client, VIP, PORT, 1, CONNECTIONS);
@@ -54,9 +54,9 @@ class IpvsPairTest {
     ours.reload();
     lab.await("sluice to be MASTER", () -> ours.holds(VIP));
     HeldConnections second = HeldConnections.hold(client, VIP, PORT, 1, CONNECTIONS);
-    old.awaitLog("known " + 2 * CONNECTIONS, Lab.PATIENCE);
+    old.awaitLog("known " + 2 * CONNECTIONS, Lab.AWAIT_TIMEOUT);
 
-    ours.process().terminate(Lab.PATIENCE);
+    ours.process().terminate(Lab.AWAIT_TIMEOUT);
     awaitService(lab, client);
     for (HeldConnections holder : List.of(first, second)) {
       assertThat(holder.kept()).as(holder.log()).isEqualTo(Map.of(PORT, CONNECTIONS));
@@ -73,11 +73,11 @@ class IpvsPairTest {
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
   void connectionsOutliveChangesOfThePlane(Lab lab) throws IOException {
     IpvsGuest.need();
-    Segment lan = lab.segment("lan");
-    Host client = lan.join(lab.host("client"), "10.96.1.9/24");
+    VirtualSwitch lan = lab.segment("lan");
+    LabHost client = lan.join(lab.host("client"), "10.96.1.9/24");
     HeldConnections.serve(lan.join(lab.host("web"), "10.96.1.11/24").hideVip(VIP), PORT, 1);
-    Director xdp =
-        Director.sluice(
+    LabDirector xdp =
+        LabDirector.sluice(
                 lan.join(lab.host("xdp"), "10.96.1.2/24"),
                 Requirements.launcher(),
                 configuration("eth0", 100))
@@ -89,10 +89,11 @@ class IpvsPairTest {
     LabProcess ipvs =
         IpvsGuest.startSluice(
             lan.join(lab.host("ipvs"), "10.96.1.1/24"), "10.96.1.1/24", configuration("vec0", 150));
-    ipvs.awaitLog("the plane changes from xdp to ipvs: connections survive through", Lab.PATIENCE);
+    ipvs.awaitLog(
+        "the plane changes from xdp to ipvs: connections survive through", Lab.AWAIT_TIMEOUT);
     lab.await("IPVS to take over", () -> xdp.vrrpState("web").equals("BACKUP"));
 
-    xdp.process().terminate(Lab.PATIENCE);
+    xdp.process().terminate(Lab.AWAIT_TIMEOUT);
     Files.writeString(xdp.runtimeDirectory().resolve("state/plane"), "ipvs\n");
     xdp.configure(configuration("eth0", 200));
     xdp.start().awaitMaster("web", VIP);
@@ -100,24 +101,24 @@ class IpvsPairTest {
     assertThat(holder.kept()).as(holder.log()).isEqualTo(Map.of(PORT, CONNECTIONS));
   }
 
-  private static void awaitService(Lab lab, Host client) {
+  private static void awaitService(Lab lab, LabHost client) {
     String connect = "exec 3<>/dev/tcp/%s/%d".formatted(VIP, PORT);
     lab.await(
         "the service to answer",
         () -> client.run("timeout", "2", "bash", "-c", connect).status() == 0);
   }
 
-  private static void awaitKnown(Lab lab, Director director, int connections) {
+  private static void awaitKnown(Lab lab, LabDirector director, int connections) {
     Await.until(
         director + " to know " + connections + " connections",
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () ->
-            director.ask("status").get("services").items().stream()
+            director.query("status").get("services").items().stream()
                     .flatMap(service -> service.get("reals").items().stream())
                     .mapToLong(real -> real.get("active").number())
                     .sum()
                 == connections,
-        () -> director.verb("status").out() + lab.logs(40));
+        () -> director.runCommand("status").out() + lab.logs(40));
   }
 
   /** The configuration of one director; both differ in the interface's name and the priority. */

@@ -42,12 +42,12 @@ class IpvsadmTest {
   @Test
   @Tag("rest")
   void theFlowOfTheKernelsOwnTest(Lab lab) throws IOException {
-    Segment near = lab.segment("near");
-    Segment far = lab.segment("far");
-    Segment second = lab.segment("second");
-    Host client = near.join(lab.host("client"), "eth0", "10.0.1.2/24");
-    Host director = near.join(lab.host("director"), "eth0", "10.0.1.1/24");
-    Host server = far.join(lab.host("server"), "eth0", SERVER + "/24");
+    VirtualSwitch near = lab.segment("near");
+    VirtualSwitch far = lab.segment("far");
+    VirtualSwitch second = lab.segment("second");
+    LabHost client = near.join(lab.host("client"), "eth0", "10.0.1.2/24");
+    LabHost director = near.join(lab.host("director"), "eth0", "10.0.1.1/24");
+    LabHost server = far.join(lab.host("server"), "eth0", SERVER + "/24");
     far.join(director, "eth1", "10.0.2.1/24");
     second.join(client, "eth1", "10.0.3.2/24");
     second.join(server, "eth1", "10.0.3.3/24");
@@ -58,7 +58,7 @@ class IpvsadmTest {
     server.sysctl("net.ipv4.conf.eth0.rp_filter", "0");
     client.ip("route", "add", VIP + "/32", "via", "10.0.1.1");
     LabProcess daemon = daemon(lab, director);
-    WebServer.start(server, 8080, 0);
+    LabWebServer.start(server, 8080, 0);
     // A server's first answer is slow, and must not use up the client's two seconds.
     assertThat(answer(server, SERVER, 30)).contains("200 OK");
 
@@ -95,15 +95,15 @@ class IpvsadmTest {
         "-A -t %s -s rr%n-a -t %s -r %s:8080 -m -w 1%n".formatted(SERVICE, SERVICE, SERVER),
         "-Sn");
     assertThat(answer(client, VIP)).as("after the restart\n%s", lab.logs(40)).contains("200 OK");
-    daemon.terminate(Lab.PATIENCE);
+    daemon.terminate(Lab.AWAIT_TIMEOUT);
     daemon = daemon(lab, director);
     expect(director, 0, "", "-Sn");
     manyAddressesByOneRoute(lab, director, client);
-    daemon.terminate(Lab.PATIENCE);
+    daemon.terminate(Lab.AWAIT_TIMEOUT);
   }
 
   /** The last of 600 services answers as soon as the first. */
-  private void manyAddressesByOneRoute(Lab lab, Host director, Host client) {
+  private void manyAddressesByOneRoute(Lab lab, LabHost director, LabHost client) {
     String last = "10.9.2.200";
     String restore =
         """
@@ -127,10 +127,10 @@ class IpvsadmTest {
   @ValueSource(booleans = {false, true})
   @Tag("rest")
   void nobodyIsRefusedWhileTheAddressComes(boolean forwards, Lab lab) throws Exception {
-    Segment lan = lab.segment("lan");
-    Host client = lan.join(lab.host("client"), "10.0.1.2/24");
-    Host director = lan.join(lab.host("director"), "10.0.1.1/24");
-    Host server = lan.join(lab.host("server"), "10.0.1.3/24");
+    VirtualSwitch lan = lab.segment("lan");
+    LabHost client = lan.join(lab.host("client"), "10.0.1.2/24");
+    LabHost director = lan.join(lab.host("director"), "10.0.1.1/24");
+    LabHost server = lan.join(lab.host("server"), "10.0.1.3/24");
     director.sysctl("net.ipv4.ip_forward", forwards ? "1" : "0");
     director.sysctl("net.ipv4.conf.all.send_redirects", "0");
     director.ip("route", "add", "default", "via", "10.0.1.254");
@@ -147,7 +147,7 @@ class IpvsadmTest {
         "permanent");
     client.ip("route", "add", VIP + "/32", "via", "10.0.1.1");
     server.hideVip(VIP);
-    WebServer.start(server, 8080, 0);
+    LabWebServer.start(server, 8080, 0);
     LabProcess daemon = daemon(lab, director);
     expect(director, 0, "", "-A", "-t", SERVICE, "-s", "rr");
     expect(director, 0, "", "-a", "-t", SERVICE, "-r", "10.0.1.3:8080");
@@ -166,17 +166,17 @@ class IpvsadmTest {
     } finally {
       enough.set(true);
     }
-    var _ = asking.get(Lab.PATIENCE.toSeconds(), TimeUnit.SECONDS);
+    var _ = asking.get(Lab.AWAIT_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     for (SocketChannel channel : channels) {
       // Throws where it was refused.
       lab.await("a connection", () -> connected(channel));
       channel.close();
     }
-    daemon.terminate(Lab.PATIENCE);
+    daemon.terminate(Lab.AWAIT_TIMEOUT);
   }
 
   /** Opens a connection after the other until it is enough, and waits for none. */
-  private static void ask(Host client, Queue<SocketChannel> channels, AtomicBoolean enough) {
+  private static void ask(LabHost client, Queue<SocketChannel> channels, AtomicBoolean enough) {
     try {
       int _ =
           NetworkNamespace.in(
@@ -206,18 +206,18 @@ class IpvsadmTest {
 
   @Test
   void besideAConfiguration(Lab lab) throws IOException {
-    Host host = lab.segment("lan").join(lab.host("director"), "10.0.1.1/24");
-    Director director =
-        Director.of(host, Requirements.sluice(), configuration("10.0.1.11")).start();
+    LabHost host = lab.segment("lan").join(lab.host("director"), "10.0.1.1/24");
+    LabDirector director =
+        LabDirector.of(host, Requirements.sluice(), configuration("10.0.1.11")).start();
     link(lab, director.runtimeDirectory());
-    lab.await("an answer", () -> !director.ask("status").get("version").text().isEmpty());
+    lab.await("an answer", () -> !director.query("status").get("version").text().isEmpty());
     onlyInItsNamespace(lab, host, director.runtimeDirectory());
     expect(host, 0, "", "-A", "-u", "10.0.1.51:53", "-s", "rr");
     expect(host, 0, "", "-a", "-u", "10.0.1.51:53", "-r", "10.0.1.12");
-    Command.Result taken = ipvsadm(host, "-A", "-t", "10.0.1.50:80");
+    ExternalCommand.Result taken = ipvsadm(host, "-A", "-t", "10.0.1.50:80");
     assertThat(taken.status()).isEqualTo(255);
     assertThat(taken.err()).startsWith("Service already exists\n");
-    Command.Result theirs = ipvsadm(host, "-d", "-t", "10.0.1.50:80", "-r", "10.0.1.11");
+    ExternalCommand.Result theirs = ipvsadm(host, "-d", "-t", "10.0.1.50:80", "-r", "10.0.1.11");
     assertThat(theirs.status()).isEqualTo(255);
     assertThat(theirs.err()).contains("belongs to the configuration");
 
@@ -237,13 +237,13 @@ class IpvsadmTest {
             -A -u 10.0.1.51:53 -s rr
             -a -u 10.0.1.51:53 -r 10.0.1.12:53 -g -w 1
             """);
-    assertThat(director.verb("get", "services").out()).contains("added with ipvsadm");
+    assertThat(director.runCommand("get", "services").out()).contains("added with ipvsadm");
     expect(host, 0, "", "-C");
     assertThat(ipvsadm(host, "-Sn").out()).doesNotContain("10.0.1.51");
   }
 
   /** A daemon without a runtime directory of its own: the same /run, another network. */
-  private static void onlyInItsNamespace(Lab lab, Host host, Path runtime) {
+  private static void onlyInItsNamespace(Lab lab, LabHost host, Path runtime) {
     String[] line = {
       "unshare",
       "--mount",
@@ -255,7 +255,7 @@ class IpvsadmTest {
       Requirements.launcher().toString()
     };
     assertThat(host.run(line).out()).has(phrases("-A -t 10.0.1.50:80"));
-    Command.Result elsewhere = lab.host("elsewhere").run(line);
+    ExternalCommand.Result elsewhere = lab.host("elsewhere").run(line);
     assertThat(elsewhere.status()).isEqualTo(255);
     assertThat(elsewhere.out()).isEmpty();
     assertThat(elsewhere.err()).contains("network namespace", "--runtime-dir");
@@ -274,7 +274,7 @@ class IpvsadmTest {
         .formatted(server);
   }
 
-  private LabProcess daemon(Lab lab, Host host) throws IOException {
+  private LabProcess daemon(Lab lab, LabHost host) throws IOException {
     Path directory = lab.folder("daemon").resolve("run");
     LabProcess daemon =
         host.start(
@@ -289,7 +289,8 @@ class IpvsadmTest {
     link(lab, directory);
     lab.await(
         "the daemon's answer",
-        () -> Director.ask(directory, "status").present() && ipvsadm(host, "-Ln").status() == 0);
+        () ->
+            LabDirector.query(directory, "status").present() && ipvsadm(host, "-Ln").status() == 0);
     return daemon;
   }
 
@@ -303,24 +304,24 @@ class IpvsadmTest {
     environment.addAll(List.of("env", "SLUICE_RUNTIME_DIR=" + runtime, link.toString()));
   }
 
-  private Command.Result ipvsadm(Host host, String... words) {
+  private ExternalCommand.Result ipvsadm(LabHost host, String... words) {
     List<String> line = new ArrayList<>(environment);
     line.addAll(List.of(words));
     return host.run(line.toArray(String[]::new));
   }
 
-  private void expect(Host host, int status, String out, String... words) {
-    Command.Result result = ipvsadm(host, words);
+  private void expect(LabHost host, int status, String out, String... words) {
+    ExternalCommand.Result result = ipvsadm(host, words);
     assertThat(result.status()).as("%s", result).isEqualTo(status);
     assertThat(result.out()).isEqualTo(out);
   }
 
   /** One try of a client that gives up after two seconds. */
-  private static String answer(Host client, String vip) {
+  private static String answer(LabHost client, String vip) {
     return answer(client, vip, 2);
   }
 
-  private static String answer(Host client, String vip, int seconds) {
+  private static String answer(LabHost client, String vip, int seconds) {
     return client
         .run(
             "timeout",

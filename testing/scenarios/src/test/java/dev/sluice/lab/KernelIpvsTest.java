@@ -30,13 +30,13 @@ class KernelIpvsTest {
   @Test
   void clientsAreServedThroughDeathsAndADrain(Lab lab) {
     Requirements.tool("ipvsadm", "ipvsadm");
-    Segment near = lab.segment("near");
-    Segment far = lab.segment("far");
-    Host client = near.join(lab.host("client"), "10.98.1.9/24");
-    Host host = near.join(lab.host("director"), "10.98.1.1/24");
+    VirtualSwitch near = lab.segment("near");
+    VirtualSwitch far = lab.segment("far");
+    LabHost client = near.join(lab.host("client"), "10.98.1.9/24");
+    LabHost host = near.join(lab.host("director"), "10.98.1.1/24");
     far.join(host, "eth1", "10.98.2.1/24");
     host.sysctl("net.ipv4.ip_forward", "1");
-    Host direct = near.join(lab.host("direct"), "10.98.1.11/24").hideVip(DR).hideVip(TUN);
+    LabHost direct = near.join(lab.host("direct"), "10.98.1.11/24").hideVip(DR).hideVip(TUN);
     direct.exec(
         "sh",
         "-c",
@@ -46,22 +46,23 @@ class KernelIpvsTest {
             + "/32 dev sluice0 && ip link set sluice0 up");
     var _ = NamedServer.start(direct);
     var _ = NamedServer.start(behind(far, lab.host("web1"), "10.98.2.11"));
-    Host web2 = behind(far, lab.host("web2"), "10.98.2.12");
+    LabHost web2 = behind(far, lab.host("web2"), "10.98.2.12");
     NamedServer second = NamedServer.start(web2);
     host.exec("ipvsadm", "-A", "-t", FOREIGN, "-s", "wrr");
     String before = host.exec("ipvsadm", "-Sn");
 
-    Director director = Director.sluice(host, Requirements.launcher(), configuration()).start();
+    LabDirector director =
+        LabDirector.sluice(host, Requirements.launcher(), configuration()).start();
     director.awaitMaster("web", DR);
     assertThat(NamedServer.answers(client, DR, 2)).isEqualTo(Map.of("direct", 2));
     assertThat(NamedServer.answers(client, TUN, 2)).isEqualTo(Map.of("direct", 2));
     assertThat(NamedServer.answers(client, NAT, 4)).isEqualTo(Map.of("web1", 2, "web2", 2));
-    Json plane = director.ask("status").get("plane");
+    LenientJson plane = director.query("status").get("plane");
     assertThat(plane.get("kind").text()).isEqualTo("ipvs");
     assertThat(plane.get("reason").text()).isEqualTo("lvs_plane requests it");
     lab.await(
         "the entry of another to be named",
-        () -> director.ask("status").get("warnings").toString().contains(FOREIGN));
+        () -> director.query("status").get("warnings").toString().contains(FOREIGN));
 
     second.close();
     lab.await("the dead server to go", () -> !host.exec("ipvsadm", "-Sn").contains("10.98.2.12"));
@@ -78,16 +79,16 @@ class KernelIpvsTest {
       director.awaitMaster("web", DR);
       lab.await(
           "the table to be adopted",
-          () -> director.ask("status").get("plane").get("adopted").text().equals("true"));
+          () -> director.query("status").get("plane").get("adopted").text().equals("true"));
       lab.await(
           "the server to return", () -> NamedServer.answers(client, NAT, 2).containsKey("web2"));
       assertThat(call.ask()).as("after the restart").isEqualTo("web1");
 
-      director.verb("drain", "real", "10.98.2.11").orThrow();
+      director.runCommand("drain", "real", "10.98.2.11").orThrow();
       assertThat(NamedServer.answers(client, NAT, 4)).isEqualTo(Map.of("web2", 4));
       assertThat(call.ask()).as("while it is drained").isEqualTo("web1");
-      Command.Result late =
-          director.verb(
+      ExternalCommand.Result late =
+          director.runCommand(
               "drain", "real", "10.98.2.11", "--wait", "--deadline", "3s", "--then", "reset");
       assertThat(late.status()).as(late.err()).isEqualTo(3);
       assertThatThrownBy(() -> call.in().readLine())
@@ -95,7 +96,7 @@ class KernelIpvsTest {
           .hasMessageContaining("reset");
     }
 
-    assertThat(director.process().terminate(Lab.PATIENCE)).isNotNull();
+    assertThat(director.process().terminate(Lab.AWAIT_TIMEOUT)).isNotNull();
     assertThat(host.exec("ipvsadm", "-Sn")).isEqualTo(before);
   }
 
@@ -103,11 +104,11 @@ class KernelIpvsTest {
   @Test
   @Tag("long")
   void aClustersServicesAreServedOrNamed(Lab lab) throws IOException {
-    Segment near = lab.segment("near");
-    Host client = near.join(lab.host("client"), "10.98.1.9/24");
+    VirtualSwitch near = lab.segment("near");
+    LabHost client = near.join(lab.host("client"), "10.98.1.9/24");
     var _ = NamedServer.start(near.join(lab.host("direct"), "10.98.1.11/24").hideVip(DR));
-    Director director =
-        Director.sluice(
+    LabDirector director =
+        LabDirector.sluice(
             near.join(lab.host("director"), "10.98.1.1/24"),
             Requirements.launcher(),
             "global_defs {\n  lvs_plane ipvs\n}\n"
@@ -127,11 +128,15 @@ class KernelIpvsTest {
     lab.await(
         "the source ranges to be refused",
         () ->
-            director.ask("status").get("warnings").toString().contains("IPVS has no access lists"));
+            director
+                .query("status")
+                .get("warnings")
+                .toString()
+                .contains("IPVS has no access lists"));
     assertThat(director.host().exec("ipvsadm", "-Sn")).contains(DR).doesNotContain(NAT);
   }
 
-  private static Host behind(Segment far, Host web, String address) {
+  private static LabHost behind(VirtualSwitch far, LabHost web, String address) {
     far.join(web, address + "/24").ip("route", "add", "default", "via", "10.98.2.1");
     return web;
   }

@@ -80,17 +80,17 @@ class KernelIpvsadmTest {
   @Test
   @Timeout(value = 15, unit = TimeUnit.MINUTES)
   void throughTheDaemonItIsTheRealOne(Lab lab) {
-    Host host = lab.host("ours");
-    Director director =
-        Director.sluice(host, Requirements.launcher(), "").options("--plane", "ipvs");
+    LabHost host = lab.host("ours");
+    LabDirector director =
+        LabDirector.sluice(host, Requirements.launcher(), "").options("--plane", "ipvs");
     director.start();
-    lab.await("the daemon to answer", () -> director.ask("status").get("generation").present());
+    lab.await("the daemon to answer", () -> director.query("status").get("generation").present());
     compare(lab, host, "--runtime-dir", director.runtimeDirectory().toString());
   }
 
-  private static void compare(Lab lab, Host ours, String... options) {
+  private static void compare(Lab lab, LabHost ours, String... options) {
     Requirements.tool("ipvsadm", "ipvsadm");
-    Host theirs = lab.host("theirs");
+    LabHost theirs = lab.host("theirs");
     List<String> command = ours(options);
     assertThat(run(ours, command, "-R", RULES))
         .isEqualTo(run(theirs, List.of("ipvsadm"), "-R", RULES));
@@ -107,13 +107,13 @@ class KernelIpvsadmTest {
   @Test
   void theDaemonListsAndChangesWhatOthersHaveMade(Lab lab) {
     Requirements.tool("ipvsadm", "ipvsadm");
-    Segment lan = lab.segment("lan");
-    Host client = lan.join(lab.host("client"), "10.98.0.9/24");
+    VirtualSwitch lan = lab.segment("lan");
+    LabHost client = lan.join(lab.host("client"), "10.98.0.9/24");
     var _ = NamedServer.start(lan.join(lab.host("web"), "10.98.0.11/24").hideVip(VIP));
-    Host host = lan.join(lab.host("director"), "10.98.0.1/24").address("eth0", VIP + "/32");
+    LabHost host = lan.join(lab.host("director"), "10.98.0.1/24").address("eth0", VIP + "/32");
     host.exec("ipvsadm", "-A", "-f", "7");
-    Director director =
-        Director.sluice(
+    LabDirector director =
+        LabDirector.sluice(
                 host, Requirements.launcher(), ConfigBlocks.service(VIP, "DR", "", "10.98.0.11"))
             .options("--plane", "ipvs")
             .start();
@@ -144,7 +144,7 @@ class KernelIpvsadmTest {
   @Test
   void theTableOfAStoppedDirectorWithXdpIsNotTheKernels(Lab lab) throws IOException {
     Requirements.tool("ipvsadm", "ipvsadm");
-    Host host = lab.host("director");
+    LabHost host = lab.host("director");
     assertThat(host.exec("ipvsadm", "-Sn")).isEmpty();
     Path runtime = lab.folder("run");
     Files.writeString(Files.createDirectories(runtime.resolve("state")).resolve("plane"), "xdp\n");
@@ -161,11 +161,11 @@ class KernelIpvsadmTest {
   @Test
   void theFlowOfTheKernelsOwnTest(Lab lab) {
     for (String method : List.of("-g", "-m", "-i")) {
-      Segment front = lab.segment("front" + method);
-      Segment back = lab.segment("back" + method);
-      Host client = front.join(lab.host("client" + method), "10.98.1.2/24");
-      Host director = front.join(lab.host("director" + method), "10.98.1.1/24");
-      Host server = back.join(lab.host("server" + method), "10.98.2.2/24");
+      VirtualSwitch front = lab.segment("front" + method);
+      VirtualSwitch back = lab.segment("back" + method);
+      LabHost client = front.join(lab.host("client" + method), "10.98.1.2/24");
+      LabHost director = front.join(lab.host("director" + method), "10.98.1.1/24");
+      LabHost server = back.join(lab.host("server" + method), "10.98.2.2/24");
       back.join(director, "eth1", "10.98.2.1/24");
       client.ip("route", "add", VIP, "via", "10.98.1.1");
       director.sysctl("net.ipv4.ip_forward", method.equals("-i") ? "0" : "1");
@@ -193,10 +193,11 @@ class KernelIpvsadmTest {
   }
 
   /** Exit code, output and complaints. */
-  private static String run(Host host, List<String> command, String line, String input) {
+  private static String run(LabHost host, List<String> command, String line, String input) {
     var words = new ArrayList<>(command);
     words.addAll(List.of(line.split(" ")));
-    Command.Result result = Command.run(host.inside(words), input, Lab.PATIENCE);
+    ExternalCommand.Result result =
+        ExternalCommand.run(host.inside(words), input, Lab.AWAIT_TIMEOUT);
     return result.status() + "\n" + result.out() + result.err();
   }
 }

@@ -1,7 +1,7 @@
 package dev.sluice.lab;
 
-import static dev.sluice.lab.KubernetesCluster.CLIENT;
-import static dev.sluice.lab.KubernetesCluster.SERVICES;
+import static dev.sluice.lab.LabKubernetesCluster.CLIENT;
+import static dev.sluice.lab.LabKubernetesCluster.SERVICES;
 import static dev.sluice.lab.Phrases.phrases;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -56,29 +56,30 @@ class KubernetesTest {
   private static final String TO_PODS = "'sluice.dev/method':'pods'";
   private static final String TO_NODE_PORTS = "'sluice.dev/method':'nodeport'";
   private static final String OTHER_CLIENT = "192.0.2.8";
-  private static final Duration PATIENCE = Duration.ofSeconds(90);
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
   private Lab lab;
-  private KubernetesCluster cluster;
-  private KubernetesApi api;
-  private Director first;
-  private Director second;
-  private KubernetesPod web1;
+  private LabKubernetesCluster cluster;
+  private KubernetesAdminClient api;
+  private LabDirector first;
+  private LabDirector second;
+  private SimulatedKubernetesPod web1;
 
   @BeforeAll
   void start() {
     Requirements.root();
     Path launcher = Requirements.launcher();
     Assumptions.assumeTrue(
-        KubernetesCluster.programs(launcher).isPresent(), KubernetesCluster.MISSING);
+        LabKubernetesCluster.programs(launcher).isPresent(),
+        LabKubernetesCluster.MISSING_PROGRAMS_MESSAGE);
     lab = Lab.open();
-    lab.verbs(InProcessVerbs::run);
-    cluster = new KubernetesCluster(lab, launcher);
+    lab.commandRunner(InProcessVerbs::run);
+    cluster = new LabKubernetesCluster(lab, launcher);
     api = cluster.api();
     cluster.client().address("eth0", OTHER_CLIENT + "/24");
     String _ = cluster.shell(cluster.control(), printed("kubernetes.md", "sh")).orThrow();
-    List<Director> pair =
-        cluster.pair(
+    List<LabDirector> pair =
+        cluster.createDirectorPair(
             """
             kubeconfig %s
             pool public 192.0.2.100-192.0.2.199 2001:db8::100/120
@@ -92,8 +93,8 @@ class KubernetesTest {
     first = pair.getFirst().start();
     second = pair.getLast().start();
     web1 = cluster.pod("web1", 1, "web");
-    KubernetesPod _ = cluster.pod("web2", 2, "web");
-    first.awaitMaster("cluster", KubernetesCluster.VIP);
+    SimulatedKubernetesPod _ = cluster.pod("web2", 2, "web");
+    first.awaitMaster("cluster", LabKubernetesCluster.VIP);
   }
 
   @AfterAll
@@ -110,7 +111,7 @@ class KubernetesTest {
     cluster.service("mutable", "web", "'description':'\\u00e4\\u4e2d'", "");
     String address = cluster.awaitAddress("mutable");
     awaitServers(address, 80, "web1", "web2");
-    Json service = api.get(SERVICES + "/mutable");
+    LenientJson service = api.get(SERVICES + "/mutable");
     assertThat(service.get("metadata").get("finalizers").items()).isEmpty();
     assertThat(ipMode("mutable")).isEqualTo("VIP");
     await(
@@ -193,7 +194,7 @@ class KubernetesTest {
             Stream.generate(() -> LabSockets.get(cluster.client(), null, address, 80, 20_000))
                 .limit(20))
         .as("no allocated address is a local one")
-        .allMatch(answer -> answer.endsWith(" " + KubernetesCluster.VIP));
+        .allMatch(answer -> answer.endsWith(" " + LabKubernetesCluster.VIP));
 
     patch(
         "natted",
@@ -209,13 +210,13 @@ class KubernetesTest {
   @Test
   @Tag("rest")
   void udpFromOnePortFollowsAReplacedPod() {
-    KubernetesPod old = cluster.pod("dns1", 1, "dns");
+    SimulatedKubernetesPod old = cluster.pod("dns1", 1, "dns");
     String ports = ",'ports':[{'port':53,'targetPort':8080,'protocol':'UDP'}]";
     cluster.service("dns", "dns", "", LOCAL + ports);
     cluster.service("dns-pods", "dns", TO_PODS, ports);
     List<String> addresses = List.of(cluster.awaitAddress("dns"), cluster.awaitAddress("dns-pods"));
     addresses.forEach(address -> await("dns1", () -> ask(5353, address, 53), "dns1"::equals));
-    KubernetesPod _ = cluster.pod("dns2", 2, "dns");
+    SimulatedKubernetesPod _ = cluster.pod("dns2", 2, "dns");
     old.remove();
     addresses.forEach(address -> await("dns2", () -> ask(5353, address, 53), "dns2"::equals));
   }
@@ -223,7 +224,7 @@ class KubernetesTest {
   @Test
   @Tag("rest")
   void policyLocalShowsClientsAndWeighsNodesInBothFamilies() {
-    KubernetesPod _ = cluster.pod("local1", 1, "local");
+    SimulatedKubernetesPod _ = cluster.pod("local1", 1, "local");
     cluster.service("local", "local", "", LOCAL + ",'ipFamilyPolicy':'RequireDualStack'");
     String address = cluster.awaitAddress("local");
     awaitWeights("local", Map.of("n1", 1L));
@@ -231,8 +232,8 @@ class KubernetesTest {
     awaitAnswer("2001:db8::9", cluster.addresses("local").get(1), 80, "local1 2001:db8::9");
     assertThat(why("real", "n2"))
         .containsPattern("default/local.*, node n2: it has no pod of the Service");
-    KubernetesPod _ = cluster.pod("local2", 2, "local");
-    KubernetesPod _ = cluster.pod("local3", 2, "local");
+    SimulatedKubernetesPod _ = cluster.pod("local2", 2, "local");
+    SimulatedKubernetesPod _ = cluster.pod("local3", 2, "local");
     awaitWeights("local", Map.of("n1", 1L, "n2", 2L));
     awaitServers(address, 80, "local1", "local2", "local3");
     await(
@@ -243,20 +244,21 @@ class KubernetesTest {
 
   @Test
   void aRollingUpdateLosesNothing() {
-    KubernetesPod old = cluster.pod("roll1", 1, "roll");
+    SimulatedKubernetesPod old = cluster.pod("roll1", 1, "roll");
     cluster.service("roll", "roll", "", LOCAL);
     cluster.service("roll-pods", "roll", TO_PODS, "");
     List<String> addresses =
         List.of(cluster.awaitAddress("roll"), cluster.awaitAddress("roll-pods"));
     addresses.forEach(address -> awaitServers(address, 80, "roll1"));
-    List<LastingConnection> downloads =
-        addresses.stream().map(a -> LastingConnection.open(cluster.client(), a, 80)).toList();
-    Probe probe =
-        Probe.start(
-            cluster.client(), new Probe.Plan(String.join(",", addresses), 80, "/", 20, 20_000, 0));
-    probe.awaitAnswers(10, PATIENCE);
+    List<LongLivedConnection> downloads =
+        addresses.stream().map(a -> LongLivedConnection.open(cluster.client(), a, 80)).toList();
+    HttpTrafficProbe probe =
+        HttpTrafficProbe.start(
+            cluster.client(),
+            new HttpTrafficProbe.Plan(String.join(",", addresses), 80, "/", 20, 20_000, 0));
+    probe.awaitResponses(10, TIMEOUT);
 
-    KubernetesPod _ = cluster.pod("roll2", 2, "roll");
+    SimulatedKubernetesPod _ = cluster.pod("roll2", 2, "roll");
     addresses.forEach(address -> awaitServers(address, 80, "roll1", "roll2"));
     old.terminate();
     awaitWeights("roll", Map.of("n1", 0L, "n2", 1L));
@@ -265,10 +267,10 @@ class KubernetesTest {
         .contains(
             "it is terminating; it keeps its connections", "node n1: its pods are terminating")
         .doesNotContain("operator");
-    LastingConnection.awaitMore(downloads, PATIENCE);
-    downloads.forEach(LastingConnection::close);
+    LongLivedConnection.awaitMore(downloads, TIMEOUT);
+    downloads.forEach(LongLivedConnection::close);
     old.remove();
-    probe.awaitAnswers(50, PATIENCE);
+    probe.awaitResponses(50, TIMEOUT);
     probe.kill();
     assertThat(probe.summary(Long.MIN_VALUE).failures()).isEmpty();
   }
@@ -280,8 +282,8 @@ class KubernetesTest {
     String address = cluster.awaitAddress("nodes");
     awaitWeights("nodes", Map.of("n1", 1L, "n2", 1L));
     awaitServers(address, 80, "web1", "web2");
-    List<LastingConnection> downloads =
-        Stream.generate(() -> LastingConnection.open(cluster.client(), address, 80))
+    List<LongLivedConnection> downloads =
+        Stream.generate(() -> LongLivedConnection.open(cluster.client(), address, 80))
             .limit(2)
             .toList();
     String label =
@@ -289,16 +291,16 @@ class KubernetesTest {
     try {
       api.patch("/api/v1/nodes/n1", "{'spec':{'unschedulable':true}}");
       awaitWeights("nodes", Map.of("n1", 0L, "n2", 1L));
-      LastingConnection.awaitMore(downloads, PATIENCE);
+      LongLivedConnection.awaitMore(downloads, TIMEOUT);
       api.patch("/api/v1/nodes/n2", label.formatted("''"));
       awaitWeights("nodes", Map.of("n1", 1L, "n2", 0L));
-      LastingConnection.awaitMore(downloads, PATIENCE);
+      LongLivedConnection.awaitMore(downloads, TIMEOUT);
       assertThat(why("service", "default/nodes"))
           .contains("node n1: it is cordoned", "node n2: it has the label");
     } finally {
       api.patch("/api/v1/nodes/n1", "{'spec':{'unschedulable':null}}");
       api.patch("/api/v1/nodes/n2", label.formatted("null"));
-      downloads.forEach(LastingConnection::close);
+      downloads.forEach(LongLivedConnection::close);
     }
   }
 
@@ -316,18 +318,18 @@ class KubernetesTest {
         "why",
         () -> why("service", "default/b-waiting"),
         text -> text.contains("is pending: pool tiny has no free IPv4 address"));
-    assertThat(first.verb("status").out())
+    assertThat(first.runCommand("status").out())
         .has(
             phrases(
                 "Service default/b-waiting: pool tiny", "default/a-older", "pool tiny: 1 of 1"));
-    assertThat(first.verb("top").out()).contains("default/a-older");
+    assertThat(first.runCommand("top").out()).contains("default/a-older");
     await(
         "the dashboard's data",
-        () -> first.ask("overview"),
+        () -> first.query("overview"),
         all ->
             all.get("services").text().contains("default/a-older")
                 && all.get("directors").text().contains("192.0.2.200"));
-    assertThat(first.verb("metrics").out())
+    assertThat(first.runCommand("metrics").out())
         .has(phrases("sluice_kubernetes_pending_services 1", "name=\"default/a-older\""));
 
     // As a second master would have done it.
@@ -352,7 +354,7 @@ class KubernetesTest {
 
   @Test
   @Tag("rest")
-  void theAddressesOfMachinesArePassedOver() {
+  void theAddressesOfHostsArePassedOver() {
     cluster.service("among-hosts", "web", "'sluice.dev/pool':'hosts'", "");
     try {
       assertThat(cluster.awaitAddress("among-hosts")).isEqualTo("192.0.2.6");
@@ -378,7 +380,7 @@ class KubernetesTest {
             .isTrue();
         String _ = first.host().exec("nft", "flush", "ruleset");
       }
-      LabSockets.connect(cluster.client(), null, KubernetesCluster.VIP, 22, 20_000).close();
+      LabSockets.connect(cluster.client(), null, LabKubernetesCluster.VIP, 22, 20_000).close();
     } finally {
       api.delete(SERVICES + "/ports");
     }
@@ -435,17 +437,17 @@ class KubernetesTest {
     String file =
         printed("applications.md", "\n## Kubernetes", "conf")
             .replace("/etc/sluice/sync.key", cluster.folder().resolve("sync.key").toString());
-    Director director = Director.of(cluster.control(), Requirements.sluice(), file).start();
+    LabDirector director = LabDirector.of(cluster.control(), Requirements.sluice(), file).start();
     director.awaitMaster("api", "192.0.2.99");
     director.awaitReal("192.0.2.5", "up");
     director.awaitReal("192.0.2.6", "down");
-    for (Host host : List.of(cluster.client(), cluster.control())) {
+    for (LabHost host : List.of(cluster.client(), cluster.control())) {
       assertThat(
               cluster.shell(host, "kubectl --server https://192.0.2.99:6443 get nodes").orThrow())
           .contains("n1", "n2");
     }
     await("the count", () -> service(director, null).get("connections").number(), n -> n >= 2);
-    Duration _ = director.process().terminate(PATIENCE);
+    Duration _ = director.process().terminate(TIMEOUT);
   }
 
   /** A stopped process takes connections, and answers nothing. */
@@ -459,7 +461,7 @@ class KubernetesTest {
     lab.await("the backup to have it", () -> service(second, "slow").present());
     cluster.pauseApiServer(true);
     try {
-      Duration _ = first.process().terminate(PATIENCE);
+      Duration _ = first.process().terminate(TIMEOUT);
       second.awaitMaster("cluster", address);
       awaitServers(address, 80, "web1", "web2");
 
@@ -480,20 +482,20 @@ class KubernetesTest {
   @Test
   @Order(LAST + 1)
   @Tag("rest")
-  void aMasterWithoutTheBlockGivesWay() throws IOException {
+  void aMasterWithoutTheBlockStepsDown() throws IOException {
     cluster.service("carried", "web", "", "");
     String address = cluster.awaitAddress("carried");
     lab.await("the backup to have it", () -> service(second, "carried").present());
     String whole = Files.readString(first.configurationFile());
     try {
       first.configure(whole.substring(0, whole.indexOf("kubernetes {")));
-      Command.Result reload = first.verb("reload");
+      ExternalCommand.Result reload = first.runCommand("reload");
       assertThat(reload.orThrow() + reload.err())
           .contains("not served with this file", "default/carried at " + address);
       second.awaitMaster("cluster", address);
       awaitAnswer(CLIENT, address, 80, "web");
       awaitWarning(first, "serves Kubernetes Services in this instance");
-      assertThat(second.verb("switchover", "cluster").status()).isNotZero();
+      assertThat(second.runCommand("switchover", "cluster").status()).isNotZero();
       assertThat(second.holds(address)).isTrue();
     } finally {
       first.configure(whole);
@@ -506,8 +508,8 @@ class KubernetesTest {
   @Order(LAST + 2)
   @Tag("rest")
   void forwardingAndFailoverOutliveTheApiServerAndItsRestore() {
-    KubernetesPod doomed = cluster.pod("last1", 1, "last");
-    KubernetesPod _ = cluster.pod("last2", 2, "last");
+    SimulatedKubernetesPod doomed = cluster.pod("last1", 1, "last");
+    SimulatedKubernetesPod _ = cluster.pod("last2", 2, "last");
     cluster.service("direct", "web", "", LOCAL);
     cluster.service("pods", "last", TO_PODS, "");
     String direct = cluster.awaitAddress("direct");
@@ -524,22 +526,24 @@ class KubernetesTest {
     awaitWarning(first, "the last known Services are served");
     doomed.crash();
     awaitWeights("pods", Map.of("default/last1", 0L, "default/last2", 1L));
-    Duration _ = second.process().terminate(PATIENCE);
+    Duration _ = second.process().terminate(TIMEOUT);
     second.start();
     await(
         "the stored state",
         () -> weights(second, "pods"),
         Map.of("default/last1", 0L, "default/last2", 1L)::equals);
-    second.awaitInStep();
-    List<LastingConnection> downloads =
-        Stream.of(direct, pods).map(a -> LastingConnection.open(cluster.client(), a, 80)).toList();
-    LastingConnection.awaitMore(downloads, PATIENCE);
+    second.awaitInSync();
+    List<LongLivedConnection> downloads =
+        Stream.of(direct, pods)
+            .map(a -> LongLivedConnection.open(cluster.client(), a, 80))
+            .toList();
+    LongLivedConnection.awaitMore(downloads, TIMEOUT);
     lab.await("the backup to know the connections", () -> second.connections() >= downloads.size());
     cluster.lan().cut(first.host());
     first.process().kill();
     second.awaitMaster("cluster", direct);
-    LastingConnection.awaitMore(downloads, PATIENCE);
-    downloads.forEach(LastingConnection::close);
+    LongLivedConnection.awaitMore(downloads, TIMEOUT);
+    downloads.forEach(LongLivedConnection::close);
     List.of(direct, newer).forEach(address -> awaitAnswer(CLIENT, address, 80, "web"));
 
     String _ =
@@ -596,7 +600,7 @@ class KubernetesTest {
   }
 
   private String why(String kind, String name) {
-    Command.Result result = first.verb("why", kind, name);
+    ExternalCommand.Result result = first.runCommand("why", kind, name);
     return result.out() + result.err();
   }
 
@@ -635,27 +639,27 @@ class KubernetesTest {
     await(
         "'" + beginning + "' from " + address,
         () -> get(from, address, port),
-        answer -> answer.startsWith(beginning) && Phrase.isIn(answer, beginning));
+        answer -> answer.startsWith(beginning) && PhraseMatcher.isIn(answer, beginning));
   }
 
   /** The first service of this name in a director's status; of any, without one. */
-  private static Json service(Director director, @Nullable String name) {
-    return director.ask("status").get("services").items().stream()
+  private static LenientJson service(LabDirector director, @Nullable String name) {
+    return director.query("status").get("services").items().stream()
         .filter(service -> name == null || service.get("name").text().equals("default/" + name))
         .findFirst()
-        .orElse(new Json(null));
+        .orElse(new LenientJson(null));
   }
 
-  private static Map<String, Long> weights(Director director, String service) {
+  private static Map<String, Long> weights(LabDirector director, String service) {
     return service(director, service).get("reals").items().stream()
         .collect(
             Collectors.toMap(real -> real.get("name").text(), real -> real.get("weight").number()));
   }
 
-  private void awaitWarning(Director director, String words) {
+  private void awaitWarning(LabDirector director, String words) {
     await(
         "the warning",
-        () -> director.ask("status").get("warnings").text(),
+        () -> director.query("status").get("warnings").text(),
         text -> text.contains(words));
   }
 
@@ -668,6 +672,6 @@ class KubernetesTest {
 
   private <T> void await(String what, Supplier<T> value, Predicate<T> expected) {
     Await.until(
-        what, PATIENCE, () -> expected.test(value.get()), () -> value.get() + "\n" + lab.logs(15));
+        what, TIMEOUT, () -> expected.test(value.get()), () -> value.get() + "\n" + lab.logs(15));
   }
 }

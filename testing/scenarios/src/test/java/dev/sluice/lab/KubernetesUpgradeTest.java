@@ -22,12 +22,12 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Tag("xdp")
 @Isolated("a control plane takes both processors")
 class KubernetesUpgradeTest {
-  private static final Duration PATIENCE = Duration.ofMinutes(3);
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
   private Lab lab;
-  private KubernetesCluster cluster;
-  private List<Director> pair;
-  private Probe clients;
+  private LabKubernetesCluster cluster;
+  private List<LabDirector> pair;
+  private HttpTrafficProbe clients;
   private int markers;
 
   @AfterEach
@@ -41,17 +41,18 @@ class KubernetesUpgradeTest {
   void apiServersTokenAndNodesAreReplacedAndNoRequestFails() {
     Requirements.root();
     Assumptions.assumeTrue(
-        KubernetesCluster.programs(Requirements.launcher()).isPresent(), KubernetesCluster.MISSING);
+        LabKubernetesCluster.programs(Requirements.launcher()).isPresent(),
+        LabKubernetesCluster.MISSING_PROGRAMS_MESSAGE);
     lab = Lab.open();
-    lab.verbs(InProcessVerbs::run);
-    cluster = new KubernetesCluster(lab, Requirements.launcher());
+    lab.commandRunner(InProcessVerbs::run);
+    cluster = new LabKubernetesCluster(lab, Requirements.launcher());
     shell(KubernetesTest.printed("kubernetes.md", "sh"));
     pair =
-        cluster.pair(
+        cluster.createDirectorPair(
             "kubeconfig %s/kubeconfig\npool public 192.0.2.100-192.0.2.199\npod_network 10.244.0.0/16\n"
                 .formatted(cluster.folder()));
-    pair.forEach(Director::start);
-    List<KubernetesPod> pods =
+    pair.forEach(LabDirector::start);
+    List<SimulatedKubernetesPod> pods =
         List.of(cluster.pod("web1", 1, "web"), cluster.pod("web2", 2, "web"));
     startClients();
 
@@ -66,8 +67,8 @@ class KubernetesUpgradeTest {
     changeServices(3, 4);
 
     // A request that hangs is counted only when it times out.
-    clients.awaitAnswers(250, PATIENCE);
-    Probe.Summary summary = clients.summary(Long.MIN_VALUE);
+    clients.awaitResponses(250, TIMEOUT);
+    HttpTrafficProbe.Summary summary = clients.summary(Long.MIN_VALUE);
     System.out.println(summary);
     assertThat(summary.failures())
         .as(() ->
@@ -100,9 +101,10 @@ class KubernetesUpgradeTest {
                       LabSockets.get(cluster.client(), null, address, 80, 2000).startsWith("web")));
     }
     clients =
-        Probe.start(
-            cluster.client(), new Probe.Plan(String.join(",", addresses), 80, "/", 50, 10_000, 0));
-    clients.awaitAnswers(20, PATIENCE);
+        HttpTrafficProbe.start(
+            cluster.client(),
+            new HttpTrafficProbe.Plan(String.join(",", addresses), 80, "/", 50, 10_000, 0));
+    clients.awaitResponses(20, TIMEOUT);
   }
 
   private void rotateToken() {
@@ -117,7 +119,7 @@ class KubernetesUpgradeTest {
     lab.await(
         "the old token to be refused",
         () -> {
-          clients.awaitAnswers(40, PATIENCE);
+          clients.awaitResponses(40, TIMEOUT);
           return cluster
               .shell(cluster.control(), "kubectl --kubeconfig revoked get --raw /api/v1/nodes")
               .err()
@@ -125,9 +127,9 @@ class KubernetesUpgradeTest {
         });
   }
 
-  private void replaceNode(int old, KubernetesPod pod) {
+  private void replaceNode(int old, SimulatedKubernetesPod pod) {
     int next = cluster.startNode();
-    KubernetesPod _ = cluster.pod("web" + next, next, "web");
+    SimulatedKubernetesPod _ = cluster.pod("web" + next, next, "web");
     changeServices(old, old + 1, next);
     cluster.api().patch("/api/v1/nodes/n" + old, "{'spec':{'unschedulable':true}}");
     pod.terminate();
@@ -136,7 +138,7 @@ class KubernetesUpgradeTest {
         "kube-proxy to leave the pod",
         () -> {
           long since = System.nanoTime();
-          clients.awaitAnswers(100, PATIENCE);
+          clients.awaitResponses(100, TIMEOUT);
           return !clients.summary(since).perServer().containsKey(pod.name());
         });
     pod.remove();
@@ -146,11 +148,12 @@ class KubernetesUpgradeTest {
   /** Replaces a Service, and waits until both directors have the cluster's, on these nodes. */
   private void changeServices(int... nodes) {
     if (markers > 0) {
-      cluster.api().delete(KubernetesCluster.SERVICES + "/marker" + markers);
+      cluster.api().delete(LabKubernetesCluster.SERVICES + "/marker" + markers);
     }
     cluster.service("marker" + ++markers, "web", "", "");
     Set<String> expected = new TreeSet<>();
-    for (Json service : cluster.api().get(KubernetesCluster.SERVICES).get("items").items()) {
+    for (LenientJson service :
+        cluster.api().get(LabKubernetesCluster.SERVICES).get("items").items()) {
       String name = service.get("metadata").get("name").text();
       if (service.get("spec").get("type").text().equals("LoadBalancer")) {
         expected.add(
@@ -164,22 +167,22 @@ class KubernetesUpgradeTest {
       }
     }
     int all = cluster.api().get("/api/v1/nodes").get("items").items().size();
-    for (Director director : pair) {
+    for (LabDirector director : pair) {
       Await.until(
           expected + " at " + director,
-          PATIENCE,
+          TIMEOUT,
           () -> {
-            Json status = director.ask("status");
+            LenientJson status = director.query("status");
             return services(status).equals(expected)
                 && status.get("kubernetes").get("connected").text().equals("true")
                 && status.get("services").items().stream()
                     .allMatch(s -> s.get("reals").items().size() <= all);
           },
-          () -> services(director.ask("status")) + "\n" + lab.logs(30));
+          () -> services(director.query("status")) + "\n" + lab.logs(30));
     }
   }
 
-  private static Set<String> services(Json status) {
+  private static Set<String> services(LenientJson status) {
     return status.get("services").items().stream()
         .map(s ->
             s.get("name").text()

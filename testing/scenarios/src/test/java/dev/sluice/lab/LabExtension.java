@@ -40,9 +40,9 @@ public final class LabExtension
   public Lab resolveParameter(ParameterContext parameter, ExtensionContext context) {
     Requirements.root();
     Lab lab = Lab.open();
-    lab.verbs(InProcessVerbs::run);
+    lab.commandRunner(InProcessVerbs::run);
     if (!context.getRequiredTestClass().isAnnotationPresent(Isolated.class)) {
-      lab.shareMachine();
+      lab.enableFairShare();
       spareCompiler(lab);
     }
     context.getStore(STORE).put("lab", lab);

@@ -45,25 +45,25 @@ class LastingConnectionsTest {
   @Test
   @Tag("rest")
   void allGoOnWhileDirectorsComeAndGo(Lab lab) {
-    Segment near = lab.segment("near");
-    Segment far = lab.segment("far");
-    Host client = near.join(lab.host("client"), "10.95.1.9/24");
+    VirtualSwitch near = lab.segment("near");
+    VirtualSwitch far = lab.segment("far");
+    LabHost client = near.join(lab.host("client"), "10.95.1.9/24");
     ipv6(client, "eth0", "fd00:95:1::9/64");
     for (int i = 1; i <= 3; i++) {
       web(lab, near, far, i);
     }
     Path key = lab.folder("key").resolve("sync.key");
-    Host power = director(lab, near, far, "a", 1);
-    Host spare = director(lab, near, far, "b", 2);
-    Director a = Director.of(power, Requirements.sluice(), configuration(150, key));
-    Director b = Director.of(spare, Requirements.sluice(), configuration(100, key));
+    LabHost power = director(lab, near, far, "a", 1);
+    LabHost spare = director(lab, near, far, "b", 2);
+    LabDirector a = LabDirector.of(power, Requirements.sluice(), configuration(150, key));
+    LabDirector b = LabDirector.of(spare, Requirements.sluice(), configuration(100, key));
     SyncKey.writeTo(key);
     a.start();
     b.start();
     a.awaitMaster("web", VIP);
     awaitServers(a);
     awaitServers(b);
-    b.awaitInStep();
+    b.awaitInSync();
 
     List<HeldConnections> holders =
         List.of(
@@ -75,13 +75,13 @@ class LastingConnectionsTest {
     b.awaitMaster("web", VIP);
 
     // It knows nothing of what happened meanwhile, and waits until it does.
-    a.process().terminate(Lab.PATIENCE);
+    a.process().terminate(Lab.AWAIT_TIMEOUT);
     near.readmit(power);
     far.readmit(power, "eth1");
     a.start();
     a.awaitMaster("web", VIP);
 
-    b.awaitInStep();
+    b.awaitInSync();
     a.process().kill();
     b.awaitMaster("web", VIP);
     a.start();
@@ -92,36 +92,36 @@ class LastingConnectionsTest {
   /** Packets come with the first advert. One director has ip_forward on, the other off. */
   @Test
   void allGoOnWhenAVirtualMacMoves(Lab lab) {
-    Segment lan = lab.segment("lan");
-    Host client = lan.join(lab.host("client"), "10.95.1.9/24");
+    VirtualSwitch lan = lab.segment("lan");
+    LabHost client = lan.join(lab.host("client"), "10.95.1.9/24");
     for (int i = 1; i <= 2; i++) {
-      Host web = lan.join(lab.host("web0" + i), "10.95.1.1" + i + "/24").hideVip(VIP);
+      LabHost web = lan.join(lab.host("web0" + i), "10.95.1.1" + i + "/24").hideVip(VIP);
       HeldConnections.serve(web, FIRST_PORT, 1);
     }
     Path key = lab.folder("key").resolve("sync.key");
-    List<Director> pair = new ArrayList<>();
+    List<LabDirector> pair = new ArrayList<>();
     for (int i = 1; i <= 2; i++) {
-      Host host = lan.join(lab.host("lb" + i), "10.95.1." + i + "/24");
+      LabHost host = lan.join(lab.host("lb" + i), "10.95.1." + i + "/24");
       host.sysctl("net.ipv4.ip_forward", i == 1 ? "1" : "0");
       String text =
           ConfigBlocks.connectionSync(key, "10.95.1.1", "10.95.1.2")
               + ConfigBlocks.instance(200 - 50 * i, "0.2", VIP + "/24", "use_vmac")
               + patientService(FIRST_PORT);
-      pair.add(Director.of(host, Requirements.sluice(), text));
+      pair.add(LabDirector.of(host, Requirements.sluice(), text));
     }
-    Director a = pair.getFirst();
-    Director b = pair.getLast();
+    LabDirector a = pair.getFirst();
+    LabDirector b = pair.getLast();
     SyncKey.writeTo(key);
-    pair.forEach(Director::start);
+    pair.forEach(LabDirector::start);
     a.awaitMaster("web", VIP);
-    b.awaitInStep();
+    b.awaitInSync();
     HeldConnections holder = HeldConnections.hold(client, VIP, FIRST_PORT, 1, BUSY);
     awaitConnections(lab, b, BUSY);
 
     a.awaitSuccessor();
-    assertThat(a.verb("switchover", "web").status()).isZero();
+    assertThat(a.runCommand("switchover", "web").status()).isZero();
     b.awaitMaster("web", VIP);
-    b.process().terminate(Lab.PATIENCE);
+    b.process().terminate(Lab.AWAIT_TIMEOUT);
     a.awaitMaster("web", VIP);
     assertKept(lab, holder, BUSY);
   }
@@ -143,23 +143,24 @@ class LastingConnectionsTest {
     Requirements.tool("nft", "nftables");
     Path files = lab.folder("files");
     String sum = Site.bigFile(files.resolve("big"), DOWNLOAD_BYTES);
-    Segment lan = lab.segment("lan");
-    Host client = lan.join(lab.host("client"), "10.95.1.9/24");
-    List<Host> webs = new ArrayList<>();
+    VirtualSwitch lan = lab.segment("lan");
+    LabHost client = lan.join(lab.host("client"), "10.95.1.9/24");
+    List<LabHost> webs = new ArrayList<>();
     for (int i = 1; i <= 2; i++) {
-      Host web = lan.join(lab.host("web0" + i), "10.95.1.1" + i + "/24").hideVip(VIP);
+      LabHost web = lan.join(lab.host("web0" + i), "10.95.1.1" + i + "/24").hideVip(VIP);
       webs.add(web);
       HeldConnections.serve(web, FIRST_PORT, 1);
-      Nginx _ = Nginx.start(web, "0.0.0.0", 80, "server { listen 80; root %s; }".formatted(files));
+      LabNginx _ =
+          LabNginx.start(web, "0.0.0.0", 80, "server { listen 80; root %s; }".formatted(files));
     }
     Path key = lab.folder("key").resolve("sync.key");
-    Director a =
-        Director.of(
+    LabDirector a =
+        LabDirector.of(
             lan.join(lab.host("a"), "10.95.1.1/24"),
             Requirements.sluice(),
             smallConfiguration(150, key));
-    Director b =
-        Director.of(
+    LabDirector b =
+        LabDirector.of(
             lan.join(lab.host("b"), "10.95.1.2/24"),
             Requirements.sluice(),
             smallConfiguration(100, key));
@@ -167,11 +168,11 @@ class LastingConnectionsTest {
     a.start();
     b.start();
     a.awaitMaster("web", VIP);
-    for (Director director : List.of(a, b)) {
+    for (LabDirector director : List.of(a, b)) {
       director.awaitReal("10.95.1.11", "up");
       director.awaitReal("10.95.1.12", "up");
     }
-    b.awaitInStep();
+    b.awaitInSync();
     HeldConnections holder = HeldConnections.hold(client, VIP, FIRST_PORT, 1, CONNECTIONS);
     LabProcess download =
         client.start(
@@ -185,7 +186,7 @@ class LastingConnectionsTest {
     a.awaitReal("10.95.1.11", "down");
     a.awaitReal("10.95.1.12", "down");
     loseFirstTries(webs.getFirst());
-    lan.mend(a.host());
+    lan.reconnect(a.host());
     a.awaitMaster("web", VIP);
     assertKept(lab, holder, CONNECTIONS);
     lab.await("the download to end", () -> !download.alive());
@@ -193,7 +194,7 @@ class LastingConnectionsTest {
   }
 
   /** The check of each service passes only three seconds after the cable is back. */
-  private static void loseFirstTries(Host web) {
+  private static void loseFirstTries(LabHost web) {
     for (int port : List.of(FIRST_PORT, 80)) {
       String chain = "in" + port;
       web.exec("nft", "add table inet lossy");
@@ -242,8 +243,8 @@ class LastingConnectionsTest {
     return text.append("}\n").toString();
   }
 
-  private static void web(Lab lab, Segment near, Segment far, int number) {
-    Host web = far.join(lab.host("web0" + number), "10.95.2.1" + number + "/24");
+  private static void web(Lab lab, VirtualSwitch near, VirtualSwitch far, int number) {
+    LabHost web = far.join(lab.host("web0" + number), "10.95.2.1" + number + "/24");
     near.join(web, "eth1", "10.95.1.1" + number + "/24");
     web.hideVip(VIP);
     ipv6(web, "eth0", "fd00:95:2::1" + number + "/64");
@@ -256,17 +257,18 @@ class LastingConnectionsTest {
     HeldConnections.serve(web, FIRST_PORT, SERVICES.size());
   }
 
-  private static void ipv6(Host host, String device, String address) {
+  private static void ipv6(LabHost host, String device, String address) {
     host.ip("-6", "addr", "add", address, "dev", device, "nodad");
   }
 
-  private static void goesBack(Host web, String family, String own, String director) {
+  private static void goesBack(LabHost web, String family, String own, String director) {
     web.ip(family, "rule", "add", "from", own, "lookup", "100");
     web.ip(family, "route", "add", "default", "via", director, "table", "100");
   }
 
-  private static Host director(Lab lab, Segment near, Segment far, String name, int number) {
-    Host host = near.join(lab.host(name), "10.95.1." + number + "/24");
+  private static LabHost director(
+      Lab lab, VirtualSwitch near, VirtualSwitch far, String name, int number) {
+    LabHost host = near.join(lab.host(name), "10.95.1." + number + "/24");
     far.join(host, "eth1", "10.95.2." + number + "/24");
     ipv6(host, "eth0", "fd00:95:1::" + number + "/64");
     ipv6(host, "eth1", "fd00:95:2::" + number + "/64");
@@ -275,7 +277,7 @@ class LastingConnectionsTest {
     return host;
   }
 
-  private static void awaitServers(Director director) {
+  private static void awaitServers(LabDirector director) {
     for (int i = 1; i <= 3; i++) {
       for (String real : List.of("10.95.2.1" + i, "fd00:95:2::1" + i)) {
         director.awaitReal(real, "up");
@@ -283,7 +285,7 @@ class LastingConnectionsTest {
     }
   }
 
-  private static void awaitConnections(Lab lab, Director director, int all) {
+  private static void awaitConnections(Lab lab, LabDirector director, int all) {
     lab.await(director + " to know " + all + " connections", () -> director.connections() == all);
   }
 

@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** The problems of a running director, as a program reads them from its status. */
-record LiveProblems(Director director) {
+record LiveProblems(LabDirector director) {
   /** Waits for an answer: a daemon that gives none must not look healthy. */
   List<Problem> all() {
     List<Problem> all = new ArrayList<>();
@@ -20,15 +20,15 @@ record LiveProblems(Director director) {
         .await(
             "the problems of " + director,
             () -> {
-              Json problems = director.ask("status").get("problems");
+              LenientJson problems = director.query("status").get("problems");
               problems.items().forEach(one -> all.add(problem(one)));
               return problems.present();
             });
     return all;
   }
 
-  private static Problem problem(Json json) {
-    Json subject = json.get("subject");
+  private static Problem problem(LenientJson json) {
+    LenientJson subject = json.get("subject");
     return new Problem(
         json.get("code").text(),
         Severity.of(json.get("severity").text()),
@@ -42,11 +42,13 @@ record LiveProblems(Director director) {
   Problem awaitRaised(ProblemCode code, String words) {
     List<Problem> found = new ArrayList<>();
     Await.until(
-        code.word() + " with '" + words + "'",
-        Lab.PATIENCE,
+        code.wireName() + " with '" + words + "'",
+        Lab.AWAIT_TIMEOUT,
         () ->
             found.addAll(
-                all().stream().filter(p -> p.is(code) && Phrase.isIn(p.summary(), words)).toList()),
+                all().stream()
+                    .filter(p -> p.is(code) && PhraseMatcher.isIn(p.summary(), words))
+                    .toList()),
         () -> all().toString());
     return ProblemLifecycle.raised(code, () -> found).problem();
   }
@@ -55,7 +57,7 @@ record LiveProblems(Director director) {
   void awaitEnded(Problem problem) {
     Await.until(
         "the end of " + problem.key(),
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () -> all().stream().noneMatch(p -> p.key().equals(problem.key())),
         () -> all().toString());
   }

@@ -21,17 +21,17 @@ class LocalAddressTest {
   void serversSeeTheGroupsAddresses(Lab lab) {
     Requirements.root();
     Path launcher = Requirements.launcher();
-    Segment front = lab.segment("front");
-    Segment back = lab.segment("back");
-    Host client = front.join(lab.host("client"), "10.94.1.9/24");
-    Host machine = front.join(lab.host("director"), "10.94.1.1/24");
+    VirtualSwitch front = lab.segment("front");
+    VirtualSwitch back = lab.segment("back");
+    LabHost client = front.join(lab.host("client"), "10.94.1.9/24");
+    LabHost machine = front.join(lab.host("director"), "10.94.1.1/24");
     back.join(machine, "eth1", "10.94.2.1/24");
-    Host server = back.join(lab.host("web"), "10.94.2.11/24");
-    LabThreads web = WebServer.start(server, 8080, 100);
+    LabHost server = back.join(lab.host("web"), "10.94.2.11/24");
+    LabThreads web = LabWebServer.start(server, 8080, 100);
     machine.address("eth0", VIP + "/32");
     machine.sysctl("net.ipv4.ip_forward", "1");
-    Director director =
-        Director.sluice(
+    LabDirector director =
+        LabDirector.sluice(
                 machine,
                 launcher,
                 """
@@ -55,9 +55,9 @@ class LocalAddressTest {
                     .formatted(VIP))
             .start();
     director.awaitReal("10.94.2.11", "up");
-    director.process().awaitLog("1 service added", Lab.PATIENCE);
+    director.process().awaitLog("1 service added", Lab.AWAIT_TIMEOUT);
     lab.await("its addresses", () -> machine.holds("10.94.2.201") && machine.holds("10.94.2.202"));
-    Probe.Summary all = Probe.sequence(client, VIP, 80, 20);
+    HttpTrafficProbe.Summary all = HttpTrafficProbe.runSequentially(client, VIP, 80, 20);
     assertThat(all.failures()).as("%s", lab.logs(30)).isEmpty();
     assertThat(web.log()).contains("request 10.94.2.201 ", "request 10.94.2.202 ");
   }

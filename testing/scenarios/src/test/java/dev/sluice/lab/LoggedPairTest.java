@@ -40,7 +40,7 @@ class LoggedPairTest {
     Path ofA = folder.resolve("150/connections.log");
     Path ofB = folder.resolve("100/connections.log");
     var pair = new SyncedPair(lab, priority -> file(priority, (priority == 150 ? ofA : ofB) + ""));
-    for (Director director : pair.both()) {
+    for (LabDirector director : pair.both()) {
       director.host().sysctl("net.ipv4.ip_forward", "1");
       director.start();
     }
@@ -58,7 +58,7 @@ class LoggedPairTest {
 
     String good = Files.readString(pair.a.configurationFile());
     pair.a.configure(good.replace(ofA.toString(), "connections.log"));
-    assertThat(pair.a.verb("reload").err()).contains("refused", "is not an absolute path");
+    assertThat(pair.a.runCommand("reload").err()).contains("refused", "is not an absolute path");
     pair.a.configure(good);
 
     rotate(pair.a.host(), ofA);
@@ -83,13 +83,13 @@ class LoggedPairTest {
   }
 
   private static void assertLogsOpenConnections(
-      List<String> lines, Host client, LabProcess follower, Lab lab) {
+      List<String> lines, LabHost client, LabProcess follower, Lab lab) {
     assertThat(pairs(lines, "client", "vip"))
         .containsExactlyInAnyOrderElementsOf(sockets(client).toList());
     lab.await("the follower", () -> follower.log().lines().toList().containsAll(lines));
   }
 
-  private static LabProcess follow(Director director) {
+  private static LabProcess follow(LabDirector director) {
     List<String> command =
         List.of(
             Requirements.launcher().toString(),
@@ -98,12 +98,12 @@ class LoggedPairTest {
             "--runtime-dir",
             director.runtimeDirectory().toString());
     LabProcess follower = director.host().start("follower", command);
-    follower.awaitLog("waiting for new connections", Lab.PATIENCE);
+    follower.awaitLog("waiting for new connections", Lab.AWAIT_TIMEOUT);
     return follower;
   }
 
   /** With the manual's settings, and the {@code create} of distributions. */
-  private static void rotate(Host host, Path log) throws IOException {
+  private static void rotate(LabHost host, Path log) throws IOException {
     Path settings = log.resolveSibling("logrotate.conf");
     Files.writeString(
         settings, log + " {\n rotate 14\n missingok\n create\n compress\n delaycompress\n}\n");
@@ -129,13 +129,13 @@ class LoggedPairTest {
 
   private static List<String> pairs(List<String> lines, String own, String peer) {
     return lines.stream()
-        .map(Json::parse)
+        .map(LenientJson::parse)
         .map(line -> line.get(own).text() + " " + line.get(peer).text())
         .toList();
   }
 
   /** The own and the peer's end of each established connection. */
-  private static Stream<String> sockets(Host host) {
+  private static Stream<String> sockets(LabHost host) {
     return host.exec("ss", "-Htn", "state", "established")
         .lines()
         .map(line -> line.replaceAll("\\[::ffff:([\\d.]+)]", "$1").strip().split("\\s+", -1))

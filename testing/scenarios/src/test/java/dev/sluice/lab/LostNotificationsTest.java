@@ -34,15 +34,15 @@ class LostNotificationsTest {
       }
       """;
 
-  private static Director director(Lab lab, String configuration) {
-    Host host = lab.segment("lan").join(lab.host("director"), "10.91.0.1/24");
-    return Director.of(host, Requirements.sluice(), configuration);
+  private static LabDirector director(Lab lab, String configuration) {
+    LabHost host = lab.segment("lan").join(lab.host("director"), "10.91.0.1/24");
+    return LabDirector.of(host, Requirements.sluice(), configuration);
   }
 
-  private static void await(Director director, String state) {
+  private static void await(LabDirector director, String state) {
     Await.until(
         "the instance in " + state,
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () -> director.vrrpState("web").equals(state),
         () -> director.vrrp("web").get("state").text() + "\n" + director.host().lab().logs(40));
   }
@@ -50,9 +50,9 @@ class LostNotificationsTest {
   // --- links ------------------------------------------------------------------------------------
 
   @Test
-  void aDeviceWhoseNewsWereLostIsSeenAsItIs(Lab lab) {
-    Director director = director(lab, SMALL_BUFFER + DirectRouting.VRRP);
-    Host host = director.host();
+  void aDeviceWhoseNotificationsWereLostIsResynchronized(Lab lab) {
+    LabDirector director = director(lab, SMALL_BUFFER + DirectRouting.VRRP);
+    LabHost host = director.host();
     director.start();
     await(director, "MASTER");
     for (int i = 0; i < ROUNDS; i++) {
@@ -83,10 +83,10 @@ class LostNotificationsTest {
   @Tag("xdp")
   void aServerWhoseNewAddressWasLostGetsItsPacketsThere(Lab lab) {
     DirectRouting net = DirectRouting.build(lab);
-    net.webs.forEach(web -> WebServer.start(web, 80, 200));
+    net.webs.forEach(web -> LabWebServer.start(web, 80, 200));
     net.startDirector();
-    Host web = net.webs.getFirst();
-    Host director = net.director.host();
+    LabHost web = net.webs.getFirst();
+    LabHost director = net.director.host();
     for (int i = 1; i <= ROUNDS; i++) {
       String old = mac(web);
       String other = "02:00:00:00:91:%02x".formatted(i);
@@ -101,14 +101,15 @@ class LostNotificationsTest {
       lab.await(
           "web01 to answer at its new address",
           () -> {
-            Probe.Summary all = Probe.sequence(net.client, VIP, 80, 12);
+            HttpTrafficProbe.Summary all =
+                HttpTrafficProbe.runSequentially(net.client, VIP, 80, 12);
             return all.failures().isEmpty() && all.perServer().containsKey(web.name());
           });
     }
   }
 
-  private static String mac(Host web) {
-    return Json.parse(web.ip("-j", "link", "show", "eth0"))
+  private static String mac(LabHost web) {
+    return LenientJson.parse(web.ip("-j", "link", "show", "eth0"))
         .items()
         .getFirst()
         .get("address")
@@ -116,7 +117,7 @@ class LostNotificationsTest {
   }
 
   /** Makes the entry look like an answer; permanent, so that no later news come. */
-  private static void neighbour(Host director, String mac) {
+  private static void neighbour(LabHost director, String mac) {
     director.ip(
         "neigh",
         "replace",
@@ -132,13 +133,13 @@ class LostNotificationsTest {
   // --- overruns ---------------------------------------------------------------------------------
 
   /** Changes a device until every subscription of the daemon to the network has lost some. */
-  private static void loseNews(Director director) {
+  private static void loseNews(LabDirector director) {
     long pid = director.process().pid();
     Map<String, Long> before = lost(pid);
     assertThat(before).as("subscriptions of the daemon").isNotEmpty();
     Await.until(
         "news to be lost",
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () -> {
           makeNews(director);
           Map<String, Long> now = lost(pid);
@@ -150,13 +151,13 @@ class LostNotificationsTest {
   /**
    * Hundreds of changes, of a link as its news are the longest: of these the fewest fill a queue.
    */
-  private static void makeNews(Director director) {
+  private static void makeNews(LabDirector director) {
     String batch =
         IntStream.range(0, 400)
             .mapToObj(i -> "link set dev lo txqueuelen %d%n".formatted(1000 + i % 2))
             .collect(Collectors.joining());
     List<String> ip = List.of("ip", "-n", director.host().namespace(), "-batch", "-");
-    String _ = Command.run(ip, batch, Lab.PATIENCE).orThrow();
+    String _ = ExternalCommand.run(ip, batch, Lab.AWAIT_TIMEOUT).orThrow();
   }
 
   /** The losses of each subscription of a process, by its socket: proc(5), netlink(7). */

@@ -22,19 +22,19 @@ import org.junit.jupiter.api.parallel.Isolated;
 class MemoryTest {
   @Test
   void aDaemonAtRestIsWithinAFifthOfTheFigure(Lab lab) throws IOException {
-    Host host = lab.segment("lan").join(lab.host("director"), "192.0.2.11/24");
+    LabHost host = lab.segment("lan").join(lab.host("director"), "192.0.2.11/24");
     Path key = lab.folder("etc").resolve("sync.key");
     SyncKey.writeTo(key);
-    Director director =
-        Director.of(
+    LabDirector director =
+        LabDirector.of(
                 host,
                 Requirements.sluice(),
                 ClusterPairTest.FILE.replace("/etc/sluice/sync.key", key.toString()))
             .environment("SLUICE_JAVA_OPTS", "-XX:TrimNativeHeapInterval=1000")
             .start();
     // Polling the status would keep it from resting.
-    director.process().awaitLog("-> MASTER", Lab.PATIENCE);
-    director.process().awaitLog("forwarding on", Lab.PATIENCE);
+    director.process().awaitLog("-> MASTER", Lab.AWAIT_TIMEOUT);
+    director.process().awaitLog("forwarding on", Lab.AWAIT_TIMEOUT);
 
     Path usage = Path.of("/proc", Long.toString(director.process().pid()), "smaps_rollup");
     int promised =
@@ -46,7 +46,7 @@ class MemoryTest {
     assertThat(read(usage.resolveSibling("cmdline"))).contains("TrimNativeHeapInterval=60000");
     Await.until(
         "at most a fifth more than " + promised + " MB",
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () -> number(usage, "\\bRss:\\s*(\\d+) kB") / 1024.0 <= promised * 1.2,
         () -> read(usage));
   }

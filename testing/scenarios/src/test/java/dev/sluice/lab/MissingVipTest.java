@@ -24,7 +24,7 @@ class MissingVipTest {
   private static DirectRouting network(Lab lab, String keyword, String check) {
     Requirements.nginx();
     var net = DirectRouting.build(lab);
-    net.webs.forEach(web -> Nginx.web(web, 80));
+    net.webs.forEach(web -> LabNginx.web(web, 80));
     var reals = new StringBuilder();
     DirectRouting.REALS.forEach(
         real -> reals.append("real_server %s 80 {%n%s%n}%n".formatted(real, check)));
@@ -52,19 +52,19 @@ class MissingVipTest {
   @Test
   void aCheckThroughTheVipFindsOut(Lab lab) {
     var net = network(lab, "through_vip", "HTTP_GET {\nurl {\npath /\n}\n}");
-    Probe load = net.load();
+    HttpTrafficProbe load = net.load();
 
     vip(net, "del");
     net.awaitReal(LOST, "down");
     long out = System.nanoTime();
-    load.awaitAnswers(50, Lab.PATIENCE);
+    load.awaitResponses(50, Lab.AWAIT_TIMEOUT);
     assertThat(load.summary(out).failures()).isEmpty();
     assertThat(load.summary(out).perServer()).containsOnlyKeys("web01", "web03");
-    assertThat(net.director.verb("why", "real", LOST).out())
+    assertThat(net.director.runCommand("why", "real", LOST).out())
         .contains("HTTP_GET 10.91.0.100:80 at " + LOST + " /", "no connection within 1 s");
-    assertThat(net.director.verb("get", "checks", "-o", "wide").out())
+    assertThat(net.director.runCommand("get", "checks", "-o", "wide").out())
         .contains("HTTP_GET 10.91.0.100:80 at " + LOST + " /  down", "HTTP 200");
-    String metrics = net.director.verb("metrics").out();
+    String metrics = net.director.runCommand("metrics").out();
     String service = "{service=\"10.91.0.100:80/tcp\"";
     assertThat(metrics.lines())
         .contains(
@@ -85,7 +85,7 @@ class MissingVipTest {
   @Test
   void clientsWithoutAnAnswerAreNoticed(Lab lab) {
     var net = network(lab, "passive_check 5", "TCP_CHECK {\n}");
-    List<Probe> load = List.of(net.load(), net.load(), net.load());
+    List<HttpTrafficProbe> load = List.of(net.load(), net.load(), net.load());
 
     vip(net, "del");
     lab.await(

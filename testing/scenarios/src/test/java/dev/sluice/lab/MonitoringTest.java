@@ -44,7 +44,7 @@ class MonitoringTest {
         List.of(
             List.of("promtool", "check", "rules", folder.resolve("alerts.yml").toString()),
             List.of("promtool", "test", "rules", played.toString()))) {
-      Command.Result result = Command.run(words, "", Lab.PATIENCE);
+      ExternalCommand.Result result = ExternalCommand.run(words, "", Lab.AWAIT_TIMEOUT);
       assertThat(result.status()).as(result.out() + result.err()).isZero();
     }
   }
@@ -131,8 +131,9 @@ class MonitoringTest {
                   - {expr: "%s", eval_time: %ds, exp_samples: [{labels: '{}', value: %d}]}
             """
                 .formatted(evaluation, STEP, String.join(", ", series), query, second, expected));
-    Command.Result result =
-        Command.run(List.of("promtool", "test", "rules", test.toString()), "", Lab.PATIENCE);
+    ExternalCommand.Result result =
+        ExternalCommand.run(
+            List.of("promtool", "test", "rules", test.toString()), "", Lab.AWAIT_TIMEOUT);
     assertThat(result.status()).as(result.out() + result.err()).isZero();
   }
 

@@ -38,22 +38,22 @@ class MonitorsTest {
     Requirements.tool("unshare", "util-linux");
   }
 
-  private static Command.Result as(String group, Director director, String... words) {
+  private static ExternalCommand.Result as(String group, LabDirector director, String... words) {
     List<String> command =
         new ArrayList<>(
             List.of("setpriv", "--reuid", NOBODY, "--regid", NOBODY, "--groups", group, "--"));
     command.add(Requirements.launcher().toString());
     command.addAll(List.of(words));
     command.addAll(List.of("--runtime-dir", director.runtimeDirectory().toString()));
-    return Command.run(command, "", Lab.PATIENCE);
+    return ExternalCommand.run(command, "", Lab.AWAIT_TIMEOUT);
   }
 
   @Test
-  void monitorsLookAndOperatorsChange(Lab lab) throws IOException {
-    Director director = director(lab).start();
+  void monitorsReadAndOperatorsChange(Lab lab) throws IOException {
+    LabDirector director = director(lab).start();
     Await.until(
         "the daemon",
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () -> !director.realState("10.0.0.11").isEmpty(),
         director.process()::log);
 
@@ -63,9 +63,10 @@ class MonitorsTest {
     assertThat(as(MONITORS, director, "metrics").out())
         .contains("sluice_real_up{service=\"192.0.2.10:80/tcp\",real=\"10.0.0.11:80\"} 1\n");
     assertThat(as(MONITORS, director, "ipvsadm", "-Ln").out()).has(phrases("TCP  192.0.2.10:80"));
-    Command.Result connections = as(MONITORS, director, "which", "198.51.100.7", "192.0.2.10:80");
+    ExternalCommand.Result connections =
+        as(MONITORS, director, "which", "198.51.100.7", "192.0.2.10:80");
     assertThat(connections.err()).contains("'which' is for root and for members of group sluice;");
-    Command.Result refused = as(MONITORS, director, "reload");
+    ExternalCommand.Result refused = as(MONITORS, director, "reload");
     assertThat(refused.status()).isEqualTo(1);
     assertThat(refused.err()).contains("'reload' is for root and for members of group sluice;");
     assertThat(as(MONITORS, director, "stop").status()).isEqualTo(1);
@@ -77,14 +78,14 @@ class MonitorsTest {
   }
 
   /** A daemon on a machine that has both groups. */
-  private static Director director(Lab lab) throws IOException {
+  private static LabDirector director(Lab lab) throws IOException {
     Path launcher = Requirements.launcher();
     Path folder = lab.folder("director");
     for (Path open : List.of(folder, folder.getParent())) {
       Files.setPosixFilePermissions(open, PosixFilePermissions.fromString("rwx--x--x"));
     }
-    Command.Result reads =
-        Command.run(
+    ExternalCommand.Result reads =
+        ExternalCommand.run(
             List.of("setpriv", "--reuid", NOBODY, "--clear-groups", "test", "-r", launcher + ""));
     Assumptions.assumeTrue(reads.status() == 0, "needs a checkout that others may read");
     Path groups =
@@ -101,6 +102,7 @@ class MonitorsTest {
             """
                 .formatted(launcher, groups));
     Files.setPosixFilePermissions(wrapper, PosixFilePermissions.fromString("rwxr-xr-x"));
-    return Director.sluice(lab.host("director"), wrapper, CONFIGURATION).options("--plane", "none");
+    return LabDirector.sluice(lab.host("director"), wrapper, CONFIGURATION)
+        .options("--plane", "none");
   }
 }

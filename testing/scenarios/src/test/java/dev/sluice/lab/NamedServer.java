@@ -28,7 +28,7 @@ final class NamedServer implements AutoCloseable {
   }
 
   /** Starts one, which ends with the lab. */
-  static NamedServer start(Host host) {
+  static NamedServer start(LabHost host) {
     try {
       var server =
           new NamedServer(
@@ -73,7 +73,7 @@ final class NamedServer implements AutoCloseable {
   }
 
   /** Who answers how many of so many new connections; a failure counts under its own words. */
-  static Map<String, Integer> answers(Host client, String address, int connections) {
+  static Map<String, Integer> answers(LabHost client, String address, int connections) {
     var answers = new TreeMap<String, Integer>();
     for (int i = 0; i < connections; i++) {
       try (Call call = Call.open(client, address)) {
@@ -87,7 +87,7 @@ final class NamedServer implements AutoCloseable {
 
   /** One connection. */
   record Call(Socket socket, BufferedReader in) implements AutoCloseable {
-    static Call open(Host client, String address) {
+    static Call open(LabHost client, String address) {
       try {
         Socket socket =
             NetworkNamespace.in(

@@ -43,7 +43,7 @@ class NamesTest {
       }
       """;
 
-  private static String get(Director director, String token, String path) {
+  private static String get(LabDirector director, String token, String path) {
     return director
         .host()
         .run("curl", "-fsS", "-H", "Authorization: Bearer " + token, "http://127.0.0.1:9180" + path)
@@ -56,27 +56,29 @@ class NamesTest {
     var net = new NatNetwork(lab, "10.149.1", "10.149.2");
     net.director.address("eth0", VIP + "/32");
     for (int i = 1; i <= 2; i++) {
-      WebServer.start(net.web(i), 80, 0);
+      LabWebServer.start(net.web(i), 80, 0);
     }
-    Director lb = Director.sluice(net.director, Requirements.launcher(), CONFIGURATION).start();
+    LabDirector lb =
+        LabDirector.sluice(net.director, Requirements.launcher(), CONFIGURATION).start();
     lb.awaitReal("10.149.2.11", "up");
     lb.awaitReal("10.149.2.12", "up");
-    lb.process().awaitLog("serving HTTP at", Lab.PATIENCE);
-    String token = lb.verb("token", "make", "test").orThrow().strip();
+    lb.process().awaitLog("serving HTTP at", Lab.AWAIT_TIMEOUT);
+    String token = lb.runCommand("token", "make", "test").orThrow().strip();
 
-    assertThat(lb.verb("drain", "real", "web2", "--wait").orThrow())
+    assertThat(lb.runCommand("drain", "real", "web2", "--wait").orThrow())
         .contains("web2 (10.149.2.12:80) of " + SERVICE);
-    assertThat(Probe.sequence(net.client, VIP, 80, 4).perServer()).hasSize(1);
-    assertThat(lb.verb("status").orThrow())
+    assertThat(HttpTrafficProbe.runSequentially(net.client, VIP, 80, 4).perServer()).hasSize(1);
+    assertThat(lb.runCommand("status").orThrow())
         .contains(SERVICE, WEB1, "web2 (10.149.2.12:80) of " + SERVICE);
-    assertThat(lb.verb("drain", "real", "web1", "--dry-run").err())
+    assertThat(lb.runCommand("drain", "real", "web1", "--dry-run").err())
         .contains("the last healthy server of " + SERVICE);
-    assertThat(lb.verb("why", "real", "web1").orThrow()).startsWith(WEB1 + " of shop/web (");
-    assertThat(lb.verb("which", CLIENT, "shop/web").orThrow())
+    assertThat(lb.runCommand("why", "real", "web1").orThrow()).startsWith(WEB1 + " of shop/web (");
+    assertThat(lb.runCommand("which", CLIENT, "shop/web").orThrow())
         .startsWith(CLIENT + " to " + SERVICE + ": " + WEB1);
-    assertThat(lb.verb("help", "--names", "real").orThrow().lines()).contains("web1", "web2");
-    Probe load = Probe.start(net.client, new Probe.Plan(VIP, 80, "/", 20, 5_000, 0));
-    load.awaitAnswers(1, Lab.PATIENCE);
+    assertThat(lb.runCommand("help", "--names", "real").orThrow().lines()).contains("web1", "web2");
+    HttpTrafficProbe load =
+        HttpTrafficProbe.start(net.client, new HttpTrafficProbe.Plan(VIP, 80, "/", 20, 5_000, 0));
+    load.awaitResponses(1, Lab.AWAIT_TIMEOUT);
     for (String path :
         List.of(
             "/api/v1/services/shop/web",
@@ -93,7 +95,7 @@ class NamesTest {
     lab.await("a traced packet", () -> get(lb, token, traced).contains("name\":\"web1\""));
     assertThat(get(lb, token, trace)).contains("packets");
 
-    Json before = Json.parse(get(lb, token, "/api/v1/why/real/web1"));
+    LenientJson before = LenientJson.parse(get(lb, token, "/api/v1/why/real/web1"));
     lb.configure(CONFIGURATION.replace("web1", "blue").replace("web2", "green"));
     lb.reload();
     String labels = "{service=\"10.149.1.100:80/tcp\",real=\"10.149.2.11:80\"";
@@ -101,46 +103,48 @@ class NamesTest {
         "the new name",
         () -> get(lb, token, "/metrics").contains("real_info" + labels + ",name=\"blue\"} 1"));
     lb.process()
-        .awaitLog(SERVICE + " changed (real_server blue (10.149.2.11:80) name", Lab.PATIENCE);
-    Json old = server(before);
-    Json now = server(Json.parse(get(lb, token, "/api/v1/why/real/blue")));
+        .awaitLog(SERVICE + " changed (real_server blue (10.149.2.11:80) name", Lab.AWAIT_TIMEOUT);
+    LenientJson old = server(before);
+    LenientJson now = server(LenientJson.parse(get(lb, token, "/api/v1/why/real/blue")));
     assertThat(now.get("connections").number())
         .isGreaterThanOrEqualTo(old.get("connections").number());
     assertThat(check(now).get("runs").number())
         .isGreaterThanOrEqualTo(check(old).get("runs").number());
     assertThat(get(lb, token, "/metrics")).has(phrases("sluice_real_up" + labels + "} 1"));
-    assertThat(lb.verb("undrain", "real", "green").orThrow()).contains("new connections again");
+    assertThat(lb.runCommand("undrain", "real", "green").orThrow())
+        .contains("new connections again");
 
     var _ =
-        lb.verb("add", "real", "10.149.2.13", "--service", "shop/web", "--name", "red").orThrow();
+        lb.runCommand("add", "real", "10.149.2.13", "--service", "shop/web", "--name", "red")
+            .orThrow();
     lab.await(
         "the event of a server that does not answer",
         () -> get(lb, token, "/api/v1/events?since=0").contains("\"real_name\":\"red\""));
     lab.await(
         "its line in the log",
         () -> lb.process().log().contains(SERVICE + ": real server red (10.149.2.13:80) is down"));
-    assertThat(lb.verb("undrain", "real", "red", "--wait", "--deadline", "1s").err())
+    assertThat(lb.runCommand("undrain", "real", "red", "--wait", "--deadline", "1s").err())
         .contains("red (10.149.2.13:80) of " + SERVICE);
 
     net.director.sysctl("net.ipv4.ip_forward", "0");
     String obstacle = SERVICE + ": servers with NAT";
     Pattern symptom = Pattern.compile(Pattern.quote(SERVICE) + ": \\d+ of \\d+ connections");
     lab.await("a symptom in the log", () -> shows(lb.process().log(), symptom, obstacle));
-    lab.await("the same in status", () -> symptom.matcher(lb.verb("status").out()).find());
+    lab.await("the same in status", () -> symptom.matcher(lb.runCommand("status").out()).find());
     lab.await(
         "the doctor's findings",
-        () -> shows(lb.verb("doctor").out(), symptom, "full NAT of " + SERVICE));
+        () -> shows(lb.runCommand("doctor").out(), symptom, "full NAT of " + SERVICE));
   }
 
   private static boolean shows(String output, Pattern pattern, String text) {
     return pattern.matcher(output).find() && output.contains(text);
   }
 
-  private static Json server(Json why) {
+  private static LenientJson server(LenientJson why) {
     return why.get("places").items().getFirst().get("real");
   }
 
-  private static Json check(Json server) {
+  private static LenientJson check(LenientJson server) {
     return server.get("checks").items().getFirst();
   }
 }

@@ -5,10 +5,10 @@ package dev.sluice.lab;
  * device on each.
  */
 final class NatNetwork {
-  final Host client;
-  final Host director;
+  final LabHost client;
+  final LabHost director;
   private final Lab lab;
-  private final Segment far;
+  private final VirtualSwitch far;
   private final String farNetwork;
 
   /**
@@ -20,7 +20,7 @@ final class NatNetwork {
   NatNetwork(Lab lab, String nearNetwork, String farNetwork) {
     this.lab = lab;
     this.farNetwork = farNetwork;
-    Segment near = lab.segment("near");
+    VirtualSwitch near = lab.segment("near");
     far = lab.segment("far");
     client = near.join(lab.host("client"), nearNetwork + ".9/24");
     director = near.join(lab.host("director"), nearNetwork + ".1/24");
@@ -29,8 +29,8 @@ final class NatNetwork {
   }
 
   /** Adds server web01 to web09 with address .11 to .19, which answers by the director. */
-  Host web(int number) {
-    Host web = far.join(lab.host("web0" + number), farNetwork + ".1" + number + "/24");
+  LabHost web(int number) {
+    LabHost web = far.join(lab.host("web0" + number), farNetwork + ".1" + number + "/24");
     web.ip("route", "add", "default", "via", farNetwork + ".1");
     return web;
   }

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 @ExtendWith(LabExtension.class)
 @Tag("rest")
 class NativeXdpRestartTest {
-  private static final int PATIENCE_MILLIS = 60_000;
+  private static final int TIMEOUT_MILLIS = 60_000;
 
   /**
    * The daemon is killed, started again and given other tables: downloads arrive byte for byte, and
@@ -72,7 +72,7 @@ class NativeXdpRestartTest {
   private static Object ask(Site site, Way way, AtomicLong answers, AtomicBoolean end)
       throws IOException {
     try (DatagramSocket socket = Resolver.socket(site.client)) {
-      socket.setSoTimeout(PATIENCE_MILLIS);
+      socket.setSoTimeout(TIMEOUT_MILLIS);
       socket.connect(new InetSocketAddress(way.vip, 53));
       while (!end.get()) {
         int _ = Resolver.ask(socket);
@@ -84,7 +84,7 @@ class NativeXdpRestartTest {
 
   private static void awaitMore(AtomicLong answers) {
     long before = answers.get();
-    Await.until("2000 answers more", Lab.PATIENCE, () -> answers.get() - before >= 2000);
+    Await.until("2000 answers more", Lab.AWAIT_TIMEOUT, () -> answers.get() - before >= 2000);
   }
 
   private static String services(int weight) {

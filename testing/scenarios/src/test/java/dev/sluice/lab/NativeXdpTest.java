@@ -31,7 +31,7 @@ class NativeXdpTest {
   @Test
   void serversBehindABridge(Lab lab) throws IOException {
     Site site = site(lab);
-    Host host = site.director.host();
+    LabHost host = site.director.host();
     host.ip("link", "add", "br0", "type", "bridge", "forward_delay", "0");
     host.ip("link", "set", "br0", "up");
     host.ip("addr", "flush", "dev", "eth1");
@@ -58,12 +58,12 @@ class NativeXdpTest {
     site.director.awaitHook("eth0", "xdp-native");
     assertThat(Resolver.ask(site.client, Way.DR.vip)).isEqualTo(1);
     for (boolean takes : new boolean[] {false, true}) {
-      site.far.takeFrames(site.director.host(), "eth1", takes);
+      site.far.acceptXdpFrames(site.director.host(), "eth1", takes);
       Await.until(
           "an answer",
-          Lab.PATIENCE,
+          Lab.AWAIT_TIMEOUT,
           () -> Resolver.answers(site.client, Way.DR.vip),
-          () -> site.director.ask("status").get("plane") + site.lab.logs(20));
+          () -> site.director.query("status").get("plane") + site.lab.logs(20));
     }
   }
 
@@ -88,8 +88,8 @@ class NativeXdpTest {
     Requirements.tool("ethtool", "ethtool");
     Requirements.tool("dnsmasq", "dnsmasq-base");
     Site site = Site.build(lab);
-    site.near.asHardware(site.director.host(), "eth0");
-    site.far.asHardware(site.director.host(), "eth1");
+    site.near.emulatePhysicalNic(site.director.host(), "eth0");
+    site.far.emulatePhysicalNic(site.director.host(), "eth1");
     site.director.options("--xdp-mode", "native");
     return site;
   }

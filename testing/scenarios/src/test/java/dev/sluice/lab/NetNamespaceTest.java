@@ -19,47 +19,50 @@ class NetNamespaceTest {
 
   @Test
   void everythingHappensInTheNamespace(Lab lab) throws IOException {
-    Host inside = lab.segment("lan").join(lab.host("inside"), "10.90.0.1/24");
-    Host outside = lab.host("outside");
+    LabHost inside = lab.segment("lan").join(lab.host("inside"), "10.90.0.1/24");
+    LabHost outside = lab.host("outside");
     Path output = lab.folder("output").resolve("namespace");
-    Director director =
-        Director.of(outside, Requirements.sluice(), configuration(inside.namespace(), output))
+    LabDirector director =
+        LabDirector.of(outside, Requirements.sluice(), configuration(inside.namespace(), output))
             .start();
-    Await.until("the VIP inside", Lab.PATIENCE, () -> inside.holds(VIP), director.process()::log);
+    Await.until(
+        "the VIP inside", Lab.AWAIT_TIMEOUT, () -> inside.holds(VIP), director.process()::log);
     lab.await("the daemon to say MASTER", () -> director.vrrpState("web").equals("MASTER"));
     Await.until(
         "the notify script",
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () -> Files.exists(output) && !read(output).isEmpty(),
         () -> "");
     assertThat(read(output)).isEqualTo("net:[" + inode(inside) + "]");
 
     director.configure(configuration(outside.namespace(), output));
     director.reload();
-    director.process().awaitLog("a running daemon stays in '" + inside.namespace(), Lab.PATIENCE);
+    director
+        .process()
+        .awaitLog("a running daemon stays in '" + inside.namespace(), Lab.AWAIT_TIMEOUT);
     assertThat(director.vrrpState("web")).isEqualTo("MASTER");
 
-    director.process().terminate(Lab.PATIENCE);
+    director.process().terminate(Lab.AWAIT_TIMEOUT);
     assertThat(inside.holds(VIP)).isFalse();
   }
 
   @Test
   void aNamespaceThatDoesNotExistIsSaidSo(Lab lab) {
-    Director director =
-        Director.of(
+    LabDirector director =
+        LabDirector.of(
                 lab.host("outside"),
                 Requirements.sluice(),
                 configuration("slc-certainly-not-there", lab.folder("output").resolve("namespace")))
             .start();
     Await.until(
-        "its end", Lab.PATIENCE, () -> !director.process().alive(), director.process()::log);
+        "its end", Lab.AWAIT_TIMEOUT, () -> !director.process().alive(), director.process()::log);
     assertThat(director.process().exitStatus()).isEqualTo(1);
     assertThat(director.process().log())
         .contains("ip netns add slc-certainly-not-there")
         .doesNotContain("\tat ");
   }
 
-  private static long inode(Host host) throws IOException {
+  private static long inode(LabHost host) throws IOException {
     return ((Number) Files.getAttribute(host.namespaceFile(), "unix:ino")).longValue();
   }
 

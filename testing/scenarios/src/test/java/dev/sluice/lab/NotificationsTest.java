@@ -36,14 +36,14 @@ class NotificationsTest {
           List.of("GROUP \"G\" BACKUP 0", "GROUP \"G\" MASTER 0", "GROUP \"G\" STOP 0"));
 
   @Test
-  void sluiceTellsEveryObjectInKeepalivedsWords(Lab lab) throws IOException {
+  void sluiceNotifiesOfEveryObjectInKeepalivedsFormat(Lab lab) throws IOException {
     check(lab, Requirements.sluice());
   }
 
   @Test
   @Tag("keepalived")
   @Tag("rest")
-  void keepalivedTellsTheSame(Lab lab) throws IOException {
+  void keepalivedSendsTheSameNotifications(Lab lab) throws IOException {
     check(lab, Requirements.keepalived());
   }
 
@@ -101,14 +101,14 @@ class NotificationsTest {
         .formatted(folder);
   }
 
-  private static void check(Lab lab, Director.Program program) throws IOException {
+  private static void check(Lab lab, LabDirector.Program program) throws IOException {
     Path folder = lab.folder("notify");
     Path number = Files.writeString(folder.resolve("number"), "0\n");
-    Host host = lab.segment("lan").join(lab.host("one"), "10.90.0.1/24");
-    Director director = Director.of(host, program, configuration(folder));
+    LabHost host = lab.segment("lan").join(lab.host("one"), "10.90.0.1/24");
+    LabDirector director = LabDirector.of(host, program, configuration(folder));
     director.start();
     Path fifo = folder.resolve("fifo");
-    Await.until("the pipe", Lab.PATIENCE, () -> Files.exists(fifo), director.process()::log);
+    Await.until("the pipe", Lab.AWAIT_TIMEOUT, () -> Files.exists(fifo), director.process()::log);
     Queue<String> lines = new ConcurrentLinkedQueue<>();
     // The daemon holds it open, too: opening does not wait, and its end is the daemon's.
     Thread reader = Thread.ofPlatform().daemon().start(() -> read(fifo, lines));
@@ -117,7 +117,7 @@ class NotificationsTest {
     Path _ = Files.writeString(number, "3\n");
     seen(lines, "INSTANCE \"C\" MASTER_PRIORITY 96", director);
     director.process().signal("TERM");
-    Await.until("the end", Lab.PATIENCE, () -> !reader.isAlive(), director.process()::log);
+    Await.until("the end", Lab.AWAIT_TIMEOUT, () -> !reader.isAlive(), director.process()::log);
 
     List<String> objects = List.of("INSTANCE \"A\"", "INSTANCE \"B\"", "INSTANCE \"C\"", "GROUP");
     assertThat(
@@ -135,7 +135,7 @@ class NotificationsTest {
     Path calls = folder.resolve("calls");
     Await.until(
         "the scripts",
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () -> Files.exists(calls) && linesOf(calls).size() >= 3,
         director.process()::log);
     // keepalived's run side by side, so only their words are compared.
@@ -144,8 +144,8 @@ class NotificationsTest {
             "INSTANCE A BACKUP 100", "INSTANCE A MASTER 100", "INSTANCE A STOP 100");
   }
 
-  private static void seen(Queue<String> lines, String line, Director director) {
-    Await.until(line, Lab.PATIENCE, () -> lines.contains(line), director.process()::log);
+  private static void seen(Queue<String> lines, String line, LabDirector director) {
+    Await.until(line, Lab.AWAIT_TIMEOUT, () -> lines.contains(line), director.process()::log);
   }
 
   private static void read(Path fifo, Queue<String> into) {

@@ -54,12 +54,12 @@ final class OperatorShell {
   }
 
   /** Lets {@code ssh root@ADDRESS} reach a host. */
-  void allowLogin(String address, Host host) {
+  void allowLogin(String address, LabHost host) {
     write("root@" + address, host.namespaceFile().toString());
   }
 
   /** Runs a command line on a director. If it starts the unit sluice, the daemon is started. */
-  Command.Result run(Director director, String commandLine) {
+  ExternalCommand.Result run(LabDirector director, String commandLine) {
     Path startRequest = director.configurationFile().resolveSibling("start-requested");
     List<String> command =
         List.of(
@@ -75,7 +75,8 @@ final class OperatorShell {
             WITH_PRIVATE_ETC,
             scratch.toString(),
             commandLine);
-    Command.Result result = Command.run(director.host().inside(command), "", Lab.PATIENCE);
+    ExternalCommand.Result result =
+        ExternalCommand.run(director.host().inside(command), "", Lab.AWAIT_TIMEOUT);
     if (startRequest.toFile().delete()) {
       director.start();
     }

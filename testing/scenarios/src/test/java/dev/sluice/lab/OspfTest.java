@@ -1,7 +1,7 @@
 package dev.sluice.lab;
 
-import static dev.sluice.lab.Fabric.VIP;
-import static dev.sluice.lab.Fabric.VIP6;
+import static dev.sluice.lab.EcmpTestNetwork.VIP;
+import static dev.sluice.lab.EcmpTestNetwork.VIP6;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.scenarios.ConfigBlocks;
@@ -49,62 +49,64 @@ class OspfTest {
       exit
       """;
 
-  private static Director director(Host host, String daemon, Path socket, Path key) {
+  private static LabDirector director(LabHost host, String daemon, Path socket, Path key) {
     String file =
         "announce {\n virtual_ipaddress {\n %s\n %s\n }\n routing_daemon %s\n control_socket %s\n}\n"
                 .formatted(VIP, VIP6, daemon, socket)
             + ConfigBlocks.connectionSync(key, "192.0.2.11", "192.0.2.12")
             + ConfigBlocks.service(VIP, "DR", "", "192.0.2.1")
             + ConfigBlocks.service(VIP6, "DR", "", "2001:db8::1");
-    return Director.of(host, Requirements.sluice(), file);
+    return LabDirector.of(host, Requirements.sluice(), file);
   }
 
-  private static Host join(Lab lab, Segment lan, String name, int number) {
-    Host host = lan.join(lab.host(name), "192.0.2." + number + "/24");
+  private static LabHost join(Lab lab, VirtualSwitch lan, String name, int number) {
+    LabHost host = lan.join(lab.host(name), "192.0.2." + number + "/24");
     host.ip("address", "add", "2001:db8::" + number + "/64", "dev", "eth0", "nodad");
     return host;
   }
 
   /** Waits until the router has so many next hops with this metric, for both addresses. */
-  private static void awaitRoutes(Bird router, int metric, int nextHops) {
+  private static void awaitRoutes(LabBirdDaemon router, int metric, int nextHops) {
     for (String prefix : List.of(VIP + "/32", VIP6 + "/128")) {
       Await.until(
           nextHops + " next hops to " + prefix,
-          Lab.PATIENCE,
+          Lab.AWAIT_TIMEOUT,
           () -> {
-            String route = router.ask("show route " + prefix);
+            String route = router.runCommand("show route " + prefix);
             return route.contains("/" + metric + ")")
                 && route.split("via ", -1).length == nextHops + 1;
           },
-          () -> router.ask("show ospf state ospf1") + router.ask("show ospf state ospf2"));
+          () ->
+              router.runCommand("show ospf state ospf1")
+                  + router.runCommand("show ospf state ospf2"));
     }
   }
 
-  private static void awaitStatus(Director of, String text, int times) {
+  private static void awaitStatus(LabDirector of, String text, int times) {
     Await.until(
         "'" + text + "' in the status, without trouble",
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () -> {
-          String status = of.verb("status").out();
+          String status = of.runCommand("status").out();
           return status.split(text, -1).length == times + 1 && !status.contains("announce: ");
         },
-        () -> of.verb("status").out());
+        () -> of.runCommand("status").out());
   }
 
   @Test
   void addressesAndTheirClassesReachTheRouter(Lab lab) {
     Requirements.tool("bird", "bird2");
     Assumptions.assumeTrue(Frr.installed("ospf6d"), "needs FRR: apt-get install frr");
-    Segment lan = lab.segment("lan");
-    var router = new Bird(join(lab, lan, "router", 1));
+    VirtualSwitch lan = lab.segment("lan");
+    var router = new LabBirdDaemon(join(lab, lan, "router", 1));
     LabProcess _ = router.start(ROUTER);
-    Host hostA = join(lab, lan, "a", 11);
-    Host hostB = join(lab, lan, "b", 12);
+    LabHost hostA = join(lab, lan, "a", 11);
+    LabHost hostB = join(lab, lan, "b", 12);
     Path launcher = Requirements.launcher();
-    var bird = new Bird(hostA);
+    var bird = new LabBirdDaemon(hostA);
     String birdFile =
         "router id 192.0.2.11;\nprotocol device {}\n"
-            + Fabric.printed(launcher, hostA, "#", "bird", "--ospf")
+            + EcmpTestNetwork.announceConfig(launcher, hostA, "#", "bird", "--ospf")
                 .replace("bfd on;", TIMERS + " priority 0;");
     LabProcess _ = bird.start(birdFile);
     var frr = new Frr(hostB, "");
@@ -115,21 +117,22 @@ class OspfTest {
         "FRR",
         () -> Stream.of("ospfd.vty", "ospf6d.vty").allMatch(s -> Files.exists(folder.resolve(s))));
     // As at boot, vtysh gives each daemon its lines of frr.conf.
-    frr.configure(Fabric.printed(launcher, hostB, "!", "frr", "--ospf") + FRR_TIMERS);
+    frr.configure(
+        EcmpTestNetwork.announceConfig(launcher, hostB, "!", "frr", "--ospf") + FRR_TIMERS);
     hostB.exec("vtysh", "--vty_socket", folder.toString(), "-f", folder + "/frr.conf");
     Path key = lab.folder("key").resolve("sync.key");
-    Director a = director(hostA, "bird", bird.socket(), key);
-    Director b = director(hostB, "frr", frr.folder().resolve("bgpd.vty"), key);
+    LabDirector a = director(hostA, "bird", bird.socket(), key);
+    LabDirector b = director(hostB, "frr", frr.folder().resolve("bgpd.vty"), key);
     SyncKey.writeTo(key);
     a.start();
     b.start();
     awaitRoutes(router, 20, 2);
 
-    for (Director each : List.of(a, b)) {
+    for (LabDirector each : List.of(a, b)) {
       awaitStatus(each, "to ospf[46]? +also by", 2);
-      lab.await("the drain", () -> each.verb("drain", "director").status() == 0);
+      lab.await("the drain", () -> each.runCommand("drain", "director").status() == 0);
       awaitRoutes(router, 20, 1);
-      lab.await("its end", () -> each.verb("undrain", "director").status() == 0);
+      lab.await("its end", () -> each.runCommand("undrain", "director").status() == 0);
       awaitRoutes(router, 20, 2);
     }
 
@@ -138,6 +141,7 @@ class OspfTest {
             + "protocol static { ipv4; route 198.51.100.0/24 blackhole; }\n"
             + "protocol static { ipv6; route 2001:db8:100::/48 blackhole; }\n");
     awaitStatus(a, "to ospf[46] in (198.51.100.0/24|2001:db8:100::/48)", 2);
-    assertThat(a.verb("drain", "director").out()).contains("an aggregate without a route class");
+    assertThat(a.runCommand("drain", "director").out())
+        .contains("an aggregate without a route class");
   }
 }

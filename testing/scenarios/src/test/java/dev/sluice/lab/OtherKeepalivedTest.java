@@ -21,7 +21,7 @@ class OtherKeepalivedTest {
   @Test
   void onlyRootsKeepalivedIsOne(Lab lab) throws IOException {
     Requirements.tool("setpriv", "util-linux");
-    Host host = lab.segment("lan").join(lab.host("one"), "10.95.0.1/24");
+    LabHost host = lab.segment("lan").join(lab.host("one"), "10.95.0.1/24");
     Path folder = lab.folder("strangers");
     Path same =
         Files.writeString(
@@ -29,7 +29,7 @@ class OtherKeepalivedTest {
     Path pipe = folder.resolve("pipe");
     // It runs with "-f FILE", as keepalived does, for as long as one likes.
     Path keepalived = folder.resolve("keepalived");
-    Files.copy(Command.find("tail").orElseThrow(), keepalived);
+    Files.copy(ExternalCommand.find("tail").orElseThrow(), keepalived);
     host.exec("mkfifo", "-m", "666", pipe.toString());
     host.exec("chmod", "755", lab.folder("") + "", folder + "", keepalived + "");
     for (Path file : List.of(same, pipe)) {
@@ -37,11 +37,12 @@ class OtherKeepalivedTest {
       awaitName(host.start("stranger", List.of("sh", "-c", nobody + keepalived + " -f " + file)));
     }
 
-    Director director =
-        Director.sluice(
+    LabDirector director =
+        LabDirector.sluice(
                 host, Requirements.launcher(), ConfigBlocks.instance(100, "0.3", VIP + "/24"))
             .start();
-    Await.until("the address", Lab.PATIENCE, () -> director.holds(VIP), director.process()::log);
+    Await.until(
+        "the address", Lab.AWAIT_TIMEOUT, () -> director.holds(VIP), director.process()::log);
     director.configure(ConfigBlocks.instance(110, "0.3", VIP + "/24"));
     director.reload();
     awaitPriority(director, 110);
@@ -50,7 +51,9 @@ class OtherKeepalivedTest {
     awaitName(rival);
     director.configure(ConfigBlocks.instance(120, "0.3", VIP + "/24"));
     director.reload();
-    director.process().awaitLog("keepalived runs here as process " + rival.pid(), Lab.PATIENCE);
+    director
+        .process()
+        .awaitLog("keepalived runs here as process " + rival.pid(), Lab.AWAIT_TIMEOUT);
     assertThat(director.vrrp("web").get("priority").number()).isEqualTo(110);
     rival.kill();
     director.reload();
@@ -61,7 +64,7 @@ class OtherKeepalivedTest {
     Path name = Path.of("/proc", Long.toString(process.pid()), "comm");
     Await.until(
         process + " to be called keepalived",
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () -> {
           try {
             return Files.readString(name).equals("keepalived\n");
@@ -72,10 +75,10 @@ class OtherKeepalivedTest {
         process::log);
   }
 
-  private static void awaitPriority(Director director, int priority) {
+  private static void awaitPriority(LabDirector director, int priority) {
     Await.until(
         "priority " + priority,
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () -> director.vrrp("web").get("priority").number() == priority,
         director.process()::log);
   }

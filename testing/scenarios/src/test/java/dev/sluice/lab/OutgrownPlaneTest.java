@@ -32,27 +32,28 @@ class OutgrownPlaneTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"add", "ipvsadm"})
-  void theServerIsInForceWhenItsCommandEnds(String verb, Lab lab) throws IOException {
-    Segment lan = lab.segment("lan");
+  void theServerIsActiveWhenItsCommandEnds(String verb, Lab lab) throws IOException {
+    VirtualSwitch lan = lab.segment("lan");
     lan.join(lab.host("web"), "10.93.1.11/24");
-    Host host = lan.join(lab.host("director"), "10.93.1.1/24");
+    LabHost host = lan.join(lab.host("director"), "10.93.1.1/24");
     host.sysctl("net.ipv4.ip_forward", "1");
     host.address("eth0", "10.93.1.100/32");
-    Director director = Director.of(host, Requirements.sluice(), service(80, "DR")).start();
+    LabDirector director = LabDirector.of(host, Requirements.sluice(), service(80, "DR")).start();
     director.awaitOutput("status", "10.93.1.11");
 
     if (verb.equals("add")) {
       Path block = Files.writeString(lab.folder("blocks").resolve("new"), service(81, "FNAT"));
-      director.verb("add", "service", block.toString()).orThrow();
+      director.runCommand("add", "service", block.toString()).orThrow();
     } else {
-      director.verb("ipvsadm", "-A", "-t", "10.93.1.100:81", "-s", "rr").orThrow();
+      director.runCommand("ipvsadm", "-A", "-t", "10.93.1.100:81", "-s", "rr").orThrow();
       director
-          .verb("ipvsadm", "-a", "-t", "10.93.1.100:81", "-r", "10.93.1.11:80", "--fullnat")
+          .runCommand("ipvsadm", "-a", "-t", "10.93.1.100:81", "-r", "10.93.1.11:80", "--fullnat")
           .orThrow();
     }
 
-    assertThat(director.verb("status").out()).doesNotContain("no room");
-    assertThat(director.verb("ipvsadm", "-Sn").orThrow()).has(phrases(":81 -r 10.93.1.11:80"));
+    assertThat(director.runCommand("status").out()).doesNotContain("no room");
+    assertThat(director.runCommand("ipvsadm", "-Sn").orThrow())
+        .has(phrases(":81 -r 10.93.1.11:80"));
     lab.await("the log", () -> director.process().log().contains("plane was replaced"));
     assertThat(director.process().log()).doesNotContain("no room");
   }

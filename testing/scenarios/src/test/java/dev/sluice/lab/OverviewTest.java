@@ -18,9 +18,9 @@ class OverviewTest {
   private static final String SERVICE =
       ConfigBlocks.service(VIP, "DR", "TCP_CHECK {\n    }", "10.95.0.11");
 
-  private static Director director(
-      Lab lab, Segment lan, String name, int number, Path key, String services) {
-    return Director.of(
+  private static LabDirector director(
+      Lab lab, VirtualSwitch lan, String name, int number, Path key, String services) {
+    return LabDirector.of(
         lan.join(lab.host(name), "10.95.0." + number + "/24"),
         Requirements.sluice(),
         "api {\n  listen 127.0.0.1:9180\n}\n"
@@ -29,14 +29,14 @@ class OverviewTest {
             + services);
   }
 
-  private static List<Json> directors(Director asked) {
-    Command.Result answer =
+  private static List<LenientJson> directors(LabDirector asked) {
+    ExternalCommand.Result answer =
         asked.host().run("curl", "-sS", "-m", "30", "http://127.0.0.1:9180/api/v1/overview");
-    return Json.parse(answer.orThrow()).get("directors").items();
+    return LenientJson.parse(answer.orThrow()).get("directors").items();
   }
 
-  private static boolean says(Json director, String name, String state) {
-    List<Json> instances = director.get("instances").items();
+  private static boolean says(LenientJson director, String name, String state) {
+    List<LenientJson> instances = director.get("instances").items();
     return director.get("name").present()
         && director.get("name").text().equals(name)
         && instances.size() == 1
@@ -46,34 +46,34 @@ class OverviewTest {
   @Test
   void directorsWithoutServicesKnowEachOther(Lab lab) {
     Requirements.tool("curl", "curl");
-    Segment lan = lab.segment("lan");
+    VirtualSwitch lan = lab.segment("lan");
     Path key = lab.folder("key").resolve("sync.key");
-    Director a = director(lab, lan, "a", 1, key, "");
-    Director b = director(lab, lan, "b", 2, key, "");
+    LabDirector a = director(lab, lan, "a", 1, key, "");
+    LabDirector b = director(lab, lan, "b", 2, key, "");
     SyncKey.writeTo(key);
     a.start();
     b.start();
     a.awaitMaster("web", VIP);
-    b.process().awaitLog("serving HTTP at", Lab.PATIENCE);
+    b.process().awaitLog("serving HTTP at", Lab.AWAIT_TIMEOUT);
     lab.await("b to tell of a", () -> says(directors(b).getLast(), "a", "MASTER"));
   }
 
   @Test
-  void eachTellsOfAllAndOfWhoIsGone(Lab lab) {
+  void eachDirectorReportsAllDirectorsIncludingLostOnes(Lab lab) {
     Requirements.tool("curl", "curl");
-    Segment lan = lab.segment("lan");
+    VirtualSwitch lan = lab.segment("lan");
     Path key = lab.folder("key").resolve("sync.key");
-    Director a = director(lab, lan, "a", 1, key, SERVICE);
-    Director b = director(lab, lan, "b", 2, key, SERVICE);
+    LabDirector a = director(lab, lan, "a", 1, key, SERVICE);
+    LabDirector b = director(lab, lan, "b", 2, key, SERVICE);
     SyncKey.writeTo(key);
     a.start();
     b.start();
     a.awaitMaster("web", VIP);
-    b.process().awaitLog("serving HTTP at", Lab.PATIENCE);
+    b.process().awaitLog("serving HTTP at", Lab.AWAIT_TIMEOUT);
     lab.await(
         "b to tell of a",
         () -> {
-          List<Json> seen = directors(b);
+          List<LenientJson> seen = directors(b);
           return seen.size() == 2
               && says(seen.getFirst(), "b", "BACKUP")
               && says(seen.getLast(), "a", "MASTER");
@@ -82,7 +82,7 @@ class OverviewTest {
     lab.await(
         "b to miss a",
         () -> {
-          List<Json> seen = directors(b);
+          List<LenientJson> seen = directors(b);
           return says(seen.getFirst(), "b", "MASTER")
               && !seen.getLast().get("reason").text().isEmpty()
               && seen.getLast().get("name").text().equals("a")

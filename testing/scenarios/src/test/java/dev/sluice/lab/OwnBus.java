@@ -9,10 +9,10 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /** A D-Bus of a test's own, as strict as a system bus, with the policy of our packages. */
-record OwnBus(Host host, Path folder) {
+record OwnBus(LabHost host, Path folder) {
   static final String NAME = "org.keepalived.Vrrp1";
 
-  static OwnBus on(Host host) {
+  static OwnBus on(LabHost host) {
     return new OwnBus(host, host.lab().folder(host.name() + "-bus"));
   }
 
@@ -21,7 +21,7 @@ record OwnBus(Host host, Path folder) {
   }
 
   /** The same director, which takes this for the system bus. */
-  Director use(Director director) {
+  LabDirector use(LabDirector director) {
     return director
         .environment("DBUS_SYSTEM_BUS_ADDRESS", address())
         .environment("TMPDIR", folder.toString());
@@ -61,11 +61,11 @@ record OwnBus(Host host, Path folder) {
                 "--nosyslog",
                 "--print-address",
                 "--config-file=" + file));
-    bus.awaitLog("guid=", Lab.PATIENCE);
+    bus.awaitLog("guid=", Lab.AWAIT_TIMEOUT);
     return bus;
   }
 
-  Command.Result busctl(String... words) {
+  ExternalCommand.Result busctl(String... words) {
     return host.run(command(words).toArray(String[]::new));
   }
 
@@ -93,7 +93,7 @@ record OwnBus(Host host, Path folder) {
             "monitor",
             command(
                 "--json=short", "--match=type=signal,path_namespace=/org/keepalived", "monitor"));
-    monitor.awaitLog("Monitoring bus message stream", Lab.PATIENCE);
+    monitor.awaitLog("Monitoring bus message stream", Lab.AWAIT_TIMEOUT);
     return monitor;
   }
 
@@ -101,13 +101,13 @@ record OwnBus(Host host, Path folder) {
   static Map<String, List<String>> signals(LabProcess monitor) {
     var heard = new TreeMap<String, List<String>>();
     for (String line : monitor.log().lines().filter(l -> l.endsWith("}}")).toList()) {
-      Json signal = Json.parse(line);
+      LenientJson signal = LenientJson.parse(line);
       String path = signal.get("path").text();
       if (path.startsWith("/org/keepalived")) {
-        Json payload = signal.get("payload");
+        LenientJson payload = signal.get("payload");
         var words = new StringBuilder(signal.get("interface").text().replace(NAME + ".", ""));
         words.append('.').append(signal.get("member").text());
-        for (Json argument : payload.get("data").items()) {
+        for (LenientJson argument : payload.get("data").items()) {
           words
               .append(' ')
               .append(payload.get("type").text())

@@ -49,10 +49,10 @@ class OwnSourceTest {
   @Test
   void checksDoNotComeFromAVirtualAddress(Lab lab) {
     Requirements.nginx();
-    Segment lan = lab.segment("lan");
-    Host host = lan.join(lab.host("director"), "eth0", "10.94.0.1/24");
+    VirtualSwitch lan = lab.segment("lan");
+    LabHost host = lan.join(lab.host("director"), "eth0", "10.94.0.1/24");
     host.ip("addr", "add", "fd94::200/64", "dev", "eth0", "nodad");
-    Host server = lan.join(lab.host("server"), "eth0", "10.94.0.11/24");
+    LabHost server = lan.join(lab.host("server"), "eth0", "10.94.0.11/24");
     server.address("eth0", "10.94.9.11/24");
     server.ip("addr", "add", "fd94::11/64", "dev", "eth0", "nodad");
     server.ip("addr", "add", "fd94::21/64", "dev", "eth0", "nodad");
@@ -64,8 +64,8 @@ class OwnSourceTest {
       }
     }
     String sites = "server { listen 80; listen [::]:80; return 200; }";
-    Nginx web = Nginx.start(server, "0.0.0.0", 80, sites);
-    Director sluice = Director.of(host, Requirements.sluice(), configuration()).start();
+    LabNginx web = LabNginx.start(server, "0.0.0.0", 80, sites);
+    LabDirector sluice = LabDirector.of(host, Requirements.sluice(), configuration()).start();
     lab.await("MASTER", () -> sluice.isMaster("web", Way.FOUR.vip));
     for (Way way : List.of(Way.FOUR, Way.PREFERRED, Way.ALONE)) {
       assertThat(host.ip("route", "get", way.real)).has(phrases(" src " + way.vip));
@@ -78,7 +78,7 @@ class OwnSourceTest {
     awaitServers(sluice, "up");
     sluice
         .process()
-        .awaitLog("this machine has only the virtual address 10.94.9.1/24", Lab.PATIENCE);
+        .awaitLog("this machine has only the virtual address 10.94.9.1/24", Lab.AWAIT_TIMEOUT);
   }
 
   private static String configuration() {
@@ -94,7 +94,7 @@ class OwnSourceTest {
         + services;
   }
 
-  private static void awaitServers(Director director, String state) {
+  private static void awaitServers(LabDirector director, String state) {
     for (Way way : Way.values()) {
       director.awaitReal(way.real, state);
     }

@@ -14,13 +14,13 @@ import java.util.TreeMap;
 /** Looks at one director of a {@link FaultyPair} when all is calm. */
 final class PairCheck {
   private final int number;
-  private final Director director;
+  private final LabDirector director;
   private final Settings settings;
   private final Path folder;
   private final boolean master;
   private final List<String> complaints = new ArrayList<>();
 
-  PairCheck(int number, Director director, Settings settings, Path folder) {
+  PairCheck(int number, LabDirector director, Settings settings, Path folder) {
     this.number = number;
     this.director = director;
     this.settings = settings;
@@ -30,7 +30,7 @@ final class PairCheck {
 
   /** The differences from the expected state. */
   List<String> complaints() {
-    Json status = director.ask("status");
+    LenientJson status = director.query("status");
     if (!status.present()) {
       return List.of(director + " does not answer");
     }
@@ -43,7 +43,7 @@ final class PairCheck {
     }
     same("peers", List.of("in_step in_step"), peers(status));
     same("services", 3, status.get("services").items().size());
-    for (Json service : status.get("services").items()) {
+    for (LenientJson service : status.get("services").items()) {
       List<String> reals = service.get("reals").items().stream().map(PairCheck::state).toList();
       boolean nat = service.get("port").number() == PairConfiguration.NAT_PORT;
       int servers = nat ? 1 : settings.spare() ? 3 : 2;
@@ -74,7 +74,7 @@ final class PairCheck {
   }
 
   /** States, and what the notify scripts heard of them last. */
-  private void states(Json status) {
+  private void states(LenientJson status) {
     String state = master ? "MASTER" : "BACKUP";
     Map<String, String> expected = new TreeMap<>();
     PairConfiguration.NAMES.forEach(name -> expected.put(name, state));
@@ -100,7 +100,7 @@ final class PairCheck {
   }
 
   /** The states of receiving connections from the other director, and of sending them there. */
-  private static List<String> peers(Json status) {
+  private static List<String> peers(LenientJson status) {
     return status.get("peers").items().stream()
         .map(peer -> state(peer.get("taking")) + " " + state(peer.get("giving")))
         .toList();
@@ -111,11 +111,11 @@ final class PairCheck {
         .host()
         .exec(command.split(" ", -1))
         .lines()
-        .filter(line -> Phrase.isIn(line, words))
+        .filter(line -> PhraseMatcher.isIn(line, words))
         .count();
   }
 
-  private static String state(Json of) {
+  private static String state(LenientJson of) {
     return of.get("state").text();
   }
 

@@ -19,6 +19,6 @@ class PhraseTest {
     "sluice 0.1, sluice 0., true"
   })
   void numbersAreWhole(String text, String phrase, boolean found) {
-    assertThat(Phrase.isIn(text, phrase)).isEqualTo(found);
+    assertThat(PhraseMatcher.isIn(text, phrase)).isEqualTo(found);
   }
 }

@@ -8,10 +8,10 @@ import org.assertj.core.api.Condition;
 public final class Phrases {
   private Phrases() {}
 
-  /** A text has them all, each as a {@link Phrase}. */
+  /** A text has them all, each as a {@link PhraseMatcher}. */
   public static Condition<String> phrases(String... all) {
     return new Condition<>(
-        text -> Stream.of(all).allMatch(phrase -> Phrase.isIn(text, phrase)),
+        text -> Stream.of(all).allMatch(phrase -> PhraseMatcher.isIn(text, phrase)),
         "the phrases %s",
         List.of(all));
   }

@@ -88,10 +88,10 @@ class PipeReaderTest {
   }
 
   /** The reader that came last, and has heard of both instances and the group. */
-  private static long informed(Path log, int count, Director director) {
+  private static long informed(Path log, int count, LabDirector director) {
     Await.until(
         "reader " + count + " to know the group",
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () -> {
           List<String> starts = lines(log).stream().filter(l -> l.endsWith(" starts")).toList();
           return starts.size() == count
@@ -106,20 +106,21 @@ class PipeReaderTest {
   }
 
   @Test
-  void theScriptThatIsStartedAgainIsToldEverythingOnce(Lab lab) throws IOException {
+  void aRestartedScriptReceivesAllStatesOnce(Lab lab) throws IOException {
     Path folder = lab.folder("pipe");
     Path log = folder.resolve("log");
-    Host host = lab.segment("lan").join(lab.host("one"), "10.90.0.1/24");
+    LabHost host = lab.segment("lan").join(lab.host("one"), "10.90.0.1/24");
     String script = "vrrp_notify_fifo_script " + reader(folder);
-    Director director =
-        Director.of(host, Requirements.sluice(), CONFIGURATION.formatted(folder, script)).start();
+    LabDirector director =
+        LabDirector.of(host, Requirements.sluice(), CONFIGURATION.formatted(folder, script))
+            .start();
     long first = informed(log, 1, director);
     ProcessHandle.of(first).orElseThrow().destroyForcibly();
     long second = informed(log, 2, director);
     director.process().signal("TERM");
     Await.until(
         "the end",
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () -> heard(log, second).contains("GROUP \"G\" STOP 0"),
         director.process()::log);
     List<String> heard = heard(log, second);
@@ -129,16 +130,16 @@ class PipeReaderTest {
   }
 
   @Test
-  void soIsAReaderThatSomebodyElseStarts(Lab lab) throws IOException {
+  void anExternalReaderReceivesAllStatesOnce(Lab lab) throws IOException {
     Path folder = lab.folder("pipe");
     Path log = folder.resolve("log");
-    Host host = lab.segment("lan").join(lab.host("one"), "10.90.0.1/24");
+    LabHost host = lab.segment("lan").join(lab.host("one"), "10.90.0.1/24");
     String reader = reader(folder).toString();
     String fifo = folder.resolve("fifo").toString();
-    Director director =
-        Director.of(host, Requirements.sluice(), CONFIGURATION.formatted(folder, "")).start();
+    LabDirector director =
+        LabDirector.of(host, Requirements.sluice(), CONFIGURATION.formatted(folder, "")).start();
     Await.until(
-        "the pipe", Lab.PATIENCE, () -> Files.exists(Path.of(fifo)), director.process()::log);
+        "the pipe", Lab.AWAIT_TIMEOUT, () -> Files.exists(Path.of(fifo)), director.process()::log);
     host.start("reader", List.of(reader, fifo));
     long first = informed(log, 1, director);
     assertThat(heard(log, first)).contains("GROUP \"G\" BACKUP 0");

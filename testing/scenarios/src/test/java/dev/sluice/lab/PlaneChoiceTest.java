@@ -34,29 +34,30 @@ class PlaneChoiceTest {
 
   @Test
   void withoutTheRightToBpfTheKernelForwards(Lab lab) {
-    Segment lan = lab.segment("lan");
-    Host client = lan.join(lab.host("client"), "10.98.1.9/24");
+    VirtualSwitch lan = lab.segment("lan");
+    LabHost client = lan.join(lab.host("client"), "10.98.1.9/24");
     var _ = NamedServer.start(lan.join(lab.host("web"), "10.98.1.11/24").hideVip(VIP));
-    Host host = lan.join(lab.host("director"), "10.98.1.1/24").address("eth0", VIP + "/32");
+    LabHost host = lan.join(lab.host("director"), "10.98.1.1/24").address("eth0", VIP + "/32");
     String limited = SERVICE.replace("protocol TCP", "protocol TCP\n  max_new_connections 5");
-    Director director =
-        Director.sluice(host, Requirements.launcherWithoutBpf(lab), limited).start();
+    LabDirector director =
+        LabDirector.sluice(host, Requirements.launcherWithoutBpf(lab), limited).start();
     director.awaitReal("10.98.1.11", "unchecked");
 
     assertThat(NamedServer.answers(client, VIP, 2)).isEqualTo(Map.of("web", 2));
     String why = "as the daemon may not load BPF programs";
-    assertThat(director.verb("status").out()).contains("ipvs, " + why, "has max_new_connections");
-    assertThat(director.verb("doctor").out())
+    assertThat(director.runCommand("status").out())
+        .contains("ipvs, " + why, "has max_new_connections");
+    assertThat(director.runCommand("doctor").out())
         .contains("ipvs forwards, " + why)
         .doesNotContain("CAP_BPF", "the kernel's IPVS holds");
 
     director.configure(SERVICE.replace("protocol TCP", "protocol TCP\n  deny 10.98.9.0/24"));
-    Command.Result refused = director.verb("reload");
+    ExternalCommand.Result refused = director.runCommand("reload");
     assertThat(refused.status()).isNotZero();
     assertThat(refused.err()).contains("allow or deny", "firewall's input chain", "--force");
 
     director.configure("global_defs {\n lvs_plane xdp\n}\n" + SERVICE);
-    Command.Result later = director.verb("reload");
+    ExternalCommand.Result later = director.runCommand("reload");
     assertThat(later.out() + later.err())
         .contains("ipvs forwards until the next start", "connections through this director end");
     assertThat(NamedServer.answers(client, VIP, 2)).isEqualTo(Map.of("web", 2));
@@ -70,23 +71,23 @@ class PlaneChoiceTest {
   /** This kernel has BPF, and no compiler for it: it refuses the plane's programs. */
   @Test
   void aRefusedFirstPlaneGivesIpvsIfThatServesTheFile(Lab lab) {
-    Segment lan = lab.segment("lan");
-    Host client = lan.join(lab.host("client"), "10.98.1.9/24");
+    VirtualSwitch lan = lab.segment("lan");
+    LabHost client = lan.join(lab.host("client"), "10.98.1.9/24");
     var _ = NamedServer.start(lan.join(lab.host("web"), "10.98.1.11/24").hideVip(VIP));
-    Host host = lan.join(lab.host("director"), "10.98.1.1/24");
+    LabHost host = lan.join(lab.host("director"), "10.98.1.1/24");
     String file =
         "global_defs {\n lvs_sync_daemon eth0 inst web\n}\n"
             + ConfigBlocks.instance(100, "0.3", VIP, "vip_lease 0")
             + SERVICE.replace("protocol TCP", "protocol TCP\n  max_new_connections 5");
     String denying = file.replace("protocol TCP", "protocol TCP\n  deny 10.98.9.0/24");
-    Director director = Director.sluice(host, Requirements.launcher(), denying).start();
+    LabDirector director = LabDirector.sluice(host, Requirements.launcher(), denying).start();
     var problems = new LiveProblems(director);
     var _ = problems.awaitRaised(ProblemCode.PLANE_FAILED, "has allow or deny");
     director.configure(file.replace("lb_algo rr", "lb_algo maglev"));
-    var _ = director.verb("reload");
+    var _ = director.runCommand("reload");
     var _ = problems.awaitRaised(ProblemCode.PLANE_FAILED, "has lb_algo maglev");
     assertThat(host.exec("ipvsadm", "-Sn")).isEmpty();
-    assertThat(director.verb("doctor").out()).containsPattern("fail +bpf +" + REFUSED);
+    assertThat(director.runCommand("doctor").out()).containsPattern("fail +bpf +" + REFUSED);
 
     director.configure(file);
     director.reload();
@@ -115,9 +116,9 @@ class PlaneChoiceTest {
   /** As after a reboot into another kernel. */
   @Test
   void aDirectorThatHadEbpfChangesItsPlaneOnlyOnRequest(Lab lab) throws IOException {
-    Host host = lab.segment("lan").join(lab.host("director"), "10.98.1.1/24");
+    LabHost host = lab.segment("lan").join(lab.host("director"), "10.98.1.1/24");
     String file = ConfigBlocks.instance(100, "0.3", VIP) + SERVICE;
-    Director director = Director.sluice(host, Requirements.launcher(), file);
+    LabDirector director = LabDirector.sluice(host, Requirements.launcher(), file);
     Path state = Files.createDirectories(director.runtimeDirectory().resolve("state"));
     Files.writeString(state.resolve("plane"), "xdp\n");
     director.start();
@@ -134,11 +135,11 @@ class PlaneChoiceTest {
   /** A filter that takes every packet stands in for the programs, which this kernel refuses. */
   @Test
   void whatAKilledDaemonLeftOfXdpGoesBeforeIpvsBegins(Lab lab) throws NoSuchAlgorithmException {
-    Segment lan = lab.segment("lan");
-    Host client = lan.join(lab.host("client"), "10.98.1.9/24");
+    VirtualSwitch lan = lab.segment("lan");
+    LabHost client = lan.join(lab.host("client"), "10.98.1.9/24");
     var _ = NamedServer.start(lan.join(lab.host("web"), "10.98.1.11/24").hideVip(VIP));
-    Host host = lan.join(lab.host("director"), "10.98.1.1/24").address("eth0", VIP + "/32");
-    Director director = Director.sluice(host, Requirements.launcher(), SERVICE);
+    LabHost host = lan.join(lab.host("director"), "10.98.1.1/24").address("eth0", VIP + "/32");
+    LabDirector director = LabDirector.sluice(host, Requirements.launcher(), SERVICE);
     byte[] instance =
         MessageDigest.getInstance("SHA-256")
             .digest(director.runtimeDirectory().toString().getBytes(StandardCharsets.UTF_8));
@@ -148,7 +149,8 @@ class PlaneChoiceTest {
                 host.exec("stat", "-Lc", "%i", "/proc/self/ns/net").strip(),
                 HexFormat.of().formatHex(instance, 0, 6));
     String mount = "mountpoint -q /sys/fs/bpf || mount -t bpf bpf /sys/fs/bpf";
-    Command.run(List.of("sh", "-c", mount + " && mkdir -p " + pins + "/map-conns")).orThrow();
+    ExternalCommand.run(List.of("sh", "-c", mount + " && mkdir -p " + pins + "/map-conns"))
+        .orThrow();
     host.exec(
         "sh",
         "-c",
@@ -162,21 +164,21 @@ class PlaneChoiceTest {
 
   @Test
   void theKernelsSyncDaemonFollowsVrrp(Lab lab) {
-    Segment lan = lab.segment("lan");
-    Host client = lan.join(lab.host("client"), "10.98.1.9/24");
+    VirtualSwitch lan = lab.segment("lan");
+    LabHost client = lan.join(lab.host("client"), "10.98.1.9/24");
     var _ = NamedServer.start(lan.join(lab.host("web"), "10.98.1.11/24").hideVip(VIP));
-    Director one = director(lan.join(lab.host("one"), "10.98.1.1/24"), 150).start();
+    LabDirector one = director(lan.join(lab.host("one"), "10.98.1.1/24"), 150).start();
     one.awaitMaster("web", VIP);
     awaitRole(lab, one, "master");
     try (var call = NamedServer.Call.open(client, VIP)) {
       // A backup that comes late learns of a connection that is in use.
-      Director two = director(lan.join(lab.host("two"), "10.98.1.2/24"), 100).start();
+      LabDirector two = director(lan.join(lab.host("two"), "10.98.1.2/24"), 100).start();
       awaitRole(lab, two, "backup");
       lab.await(
           "the backup to know the connection",
           () -> call.ask().equals("web") && two.connections() == 1);
 
-      one.process().terminate(Lab.PATIENCE);
+      one.process().terminate(Lab.AWAIT_TIMEOUT);
       assertThat(one.host().exec("ipvsadm", "-L", "--daemon")).isEmpty();
       two.awaitMaster("web", VIP);
       awaitRole(lab, two, "master");
@@ -184,7 +186,7 @@ class PlaneChoiceTest {
 
       // Its adverts leave a successor time to go on as MASTER.
       two.configure(configuration(100, "20"));
-      two.verb("reload").orThrow();
+      two.runCommand("reload").orThrow();
       lab.await("the new interval", () -> two.vrrp("web").get("timer_ms").number() > 2_000);
       String thread = syncThread(two);
       two.process().kill();
@@ -196,11 +198,11 @@ class PlaneChoiceTest {
     }
   }
 
-  private static String syncThread(Director of) {
+  private static String syncThread(LabDirector of) {
     return of.host().run("sh", "-c", "grep -l '^ipvs-m' /proc/[0-9]*/comm").out();
   }
 
-  private static void awaitRole(Lab lab, Director director, String role) {
+  private static void awaitRole(Lab lab, LabDirector director, String role) {
     lab.await(
         director + " to have the " + role + " sync daemon alone",
         () ->
@@ -210,8 +212,8 @@ class PlaneChoiceTest {
                 .matches(role + " sync daemon .mcast=eth0, syncid=51.*\\s*"));
   }
 
-  private static Director director(Host host, int priority) {
-    return Director.sluice(host, Requirements.launcher(), configuration(priority, "1"))
+  private static LabDirector director(LabHost host, int priority) {
+    return LabDirector.sluice(host, Requirements.launcher(), configuration(priority, "1"))
         .options("--plane", "ipvs");
   }
 

@@ -10,19 +10,19 @@ import java.util.regex.Pattern;
  *
  * @param text the lines below its heading: the summary and the remedy
  */
-record PrintedProblem(Director director, ProblemCode code, String text) {
+record PrintedProblem(LabDirector director, ProblemCode code, String text) {
   /** Waits until the director prints a problem of its own with this code. */
-  static PrintedProblem await(Director director, ProblemCode code) {
+  static PrintedProblem await(LabDirector director, ProblemCode code) {
     Pattern entry =
-        Pattern.compile("(?m)^  \\w+ " + code.word() + "(?: for .*)?\\n((?:   .*\\n)+)");
+        Pattern.compile("(?m)^  \\w+ " + code.wireName() + "(?: for .*)?\\n((?:   .*\\n)+)");
     return Await.value(
-        code.word() + " in the status of " + director,
-        Lab.PATIENCE,
+        code.wireName() + " in the status of " + director,
+        Lab.AWAIT_TIMEOUT,
         () ->
-            Optional.of(entry.matcher(director.verb("status").out()))
+            Optional.of(entry.matcher(director.runCommand("status").out()))
                 .filter(Matcher::find)
                 .map(found -> new PrintedProblem(director, code, found.group(1))),
-        () -> director.verb("status") + "\n" + director.host().lab().logs(20));
+        () -> director.runCommand("status") + "\n" + director.host().lab().logs(20));
   }
 
   /**
@@ -34,7 +34,7 @@ record PrintedProblem(Director director, ProblemCode code, String text) {
         Pattern.compile("'(%1$s[^'\\n]*)'|(%1$s[^;\\n]*)".formatted(Pattern.quote(firstWords)))
             .matcher(text);
     if (!found.find()) {
-      throw new AssertionError(code.word() + " does not advise '" + firstWords + "':\n" + text);
+      throw new AssertionError(code.wireName() + " does not advise '" + firstWords + "':\n" + text);
     }
     return found.group(1) != null ? found.group(1) : found.group(2);
   }
@@ -43,9 +43,9 @@ record PrintedProblem(Director director, ProblemCode code, String text) {
   void awaitEnd() {
     var problems = new LiveProblems(director);
     Await.until(
-        "the end of " + code.word() + " after its remedy:\n" + text,
-        Lab.PATIENCE,
+        "the end of " + code.wireName() + " after its remedy:\n" + text,
+        Lab.AWAIT_TIMEOUT,
         () -> problems.all().stream().noneMatch(problem -> problem.is(code)),
-        () -> director.verb("status").out());
+        () -> director.runCommand("status").out());
   }
 }

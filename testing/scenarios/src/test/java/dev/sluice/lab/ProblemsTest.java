@@ -49,9 +49,9 @@ class ProblemsTest {
     var pair =
         new SyncedPair(
             lab, priority -> ConfigBlocks.instance(priority, "1", VIP + "/24") + services);
-    Director a = pair.a.start();
+    LabDirector a = pair.a.start();
     a.awaitMaster("web", VIP);
-    Director b = pair.b.start();
+    LabDirector b = pair.b.start();
     var problems = new LiveProblems(a);
     String outage = VIP + ":9000/tcp is down";
     Problem down = problems.awaitRaised(ProblemCode.SERVICE_DOWN, outage);
@@ -62,24 +62,24 @@ class ProblemsTest {
 
     assertThat(problems.all().getFirst().key()).isEqualTo(down.key());
     assertThat(a.status().get("warnings").items().getFirst().text()).startsWith(outage);
-    assertThat(a.verb("status").out())
+    assertThat(a.runCommand("status").out())
         .containsSubsequence("Trouble", "service_down", "servers_down")
         .has(phrases("199 more"));
-    assertThat(a.verb("top").out()).contains(outage);
+    assertThat(a.runCommand("top").out()).contains(outage);
     lab.await("the outage first at the peer", () -> isCriticalFirst(b, outage));
     assertThat(new LiveProblems(b).awaitRaised(ProblemCode.SERVICE_DOWN, outage).severity())
         .as("the backup does not page, too")
         .isEqualTo(Severity.WARNING);
 
-    WebServer.start(pair.servers.getFirst(), 82, 0);
+    LabWebServer.start(pair.servers.getFirst(), 82, 0);
     problems.awaitEnded(down);
     String event = "problem service_down ended: " + down.subject().id();
-    lab.await(event, () -> a.verb("events", "--no-wait").out().contains(event));
+    lab.await(event, () -> a.runCommand("events", "--no-wait").out().contains(event));
     lab.await("its end at the peer", () -> !isCriticalFirst(b, outage));
   }
 
-  private static boolean isCriticalFirst(Director observer, String summary) {
-    return observer.ask("status").get("peers").items().stream()
+  private static boolean isCriticalFirst(LabDirector observer, String summary) {
+    return observer.query("status").get("peers").items().stream()
         .flatMap(peer -> peer.get("state").get("problem_groups").items().stream().limit(1))
         .map(group -> group.get("problem"))
         .anyMatch(p ->
@@ -87,16 +87,16 @@ class ProblemsTest {
                 && p.get("summary").text().startsWith(summary));
   }
 
-  private static Director director(Lab lab, String file) {
-    return Director.of(
+  private static LabDirector director(Lab lab, String file) {
+    return LabDirector.of(
         lab.segment("lan").join(lab.host("a"), SyncedPair.A + "/24"), Requirements.sluice(), file);
   }
 
   @Test
-  void faultsOfTheMachineEndWithoutAReload(Lab lab) throws IOException {
+  void faultsOfTheHostEndWithoutAReload(Lab lab) throws IOException {
     Path list = lab.folder("files").resolve("servers");
     Path tracked = Files.writeString(list.resolveSibling("tracked"), "1");
-    Director a =
+    LabDirector a =
         director(
             lab,
             """
@@ -149,7 +149,7 @@ class ProblemsTest {
             + ConfigBlocks.service(VIP, "DR", "", SERVERS);
     Requirements.tool("openssl", "openssl");
     Path pem = lab.folder("files").resolve("client.pem");
-    Director a =
+    LabDirector a =
         director(
             lab,
             good
@@ -195,7 +195,7 @@ class ProblemsTest {
     a.configure(good);
     raised.add(problems.awaitRaised(ProblemCode.CONFIG_EDITED, "not reloaded"));
 
-    a.verb("token", "revoke", "deploy").orThrow();
+    a.runCommand("token", "revoke", "deploy").orThrow();
     a.host().exec("nft", "delete table ip f");
     a.reload();
     raised.forEach(problems::awaitEnded);

@@ -33,45 +33,45 @@ class ProgramConnectionsTest {
     Requirements.tool("nft", "nftables");
     lab = in;
     network = new DemoNetwork(lab);
-    WebServer.start(network.webs.getFirst(), 80, 0);
+    LabWebServer.start(network.webs.getFirst(), 80, 0);
     LabProcess proxy1 = haproxy(network.director1);
     LabProcess proxy2 = haproxy(network.director2);
     LabProcess container = haproxy(network.webs.getLast());
-    Director lb1 = director(network.director1);
-    Director lb2 = director(network.director2);
-    lb1.verb("sync-key", key().toString()).orThrow();
+    LabDirector lb1 = director(network.director1);
+    LabDirector lb2 = director(network.director2);
+    lb1.runCommand("sync-key", key().toString()).orThrow();
     lb1.start().awaitMaster("web", VIP);
     lb2.start();
     lb1.awaitSuccessor();
 
     // Each proxy serves two clients, and its queue holds two more.
-    List<LastingConnection> atContainer = downloads(CONTAINER, 4);
-    List<LastingConnection> clients = downloads(VIP, 4);
+    List<LongLivedConnection> atContainer = downloads(CONTAINER, 4);
+    List<LongLivedConnection> clients = downloads(VIP, 4);
     lab.await("a download of five seconds", () -> hasLasted(clients) && hasLasted(atContainer));
     assertThat(lb1.holds(VIP)).as("the full proxy has its VIP").isTrue();
     lb1.awaitOutput("status", "clients are waiting", "may only be overloaded");
     assertThat(lb1.process().log()).doesNotContain("is down");
     assertThat(proxy2.log()).as("the connections of the backup's proxy").doesNotContain("web/");
-    atContainer.forEach(LastingConnection::close);
+    atContainer.forEach(LongLivedConnection::close);
 
     var willBreak = phrases("4 connections to " + VIP + " will break");
-    assertThat(lb1.verb("switchover", "web", "--dry-run").orThrow()).has(willBreak);
-    assertThat(lb1.verb("drain", "director", "--dry-run").orThrow()).has(willBreak);
-    assertThat(clients).allMatch(client -> client.end().isEmpty());
-    assertThat(lb1.verb("drain", "director", "--wait").orThrow())
+    assertThat(lb1.runCommand("switchover", "web", "--dry-run").orThrow()).has(willBreak);
+    assertThat(lb1.runCommand("drain", "director", "--dry-run").orThrow()).has(willBreak);
+    assertThat(clients).allMatch(client -> client.endReason().isEmpty());
+    assertThat(lb1.runCommand("drain", "director", "--wait").orThrow())
         .has(phrases("4 connections to " + VIP + " broke"));
     assertReset(clients);
-    lb1.verb("undrain", "director").orThrow();
+    lb1.runCommand("undrain", "director").orThrow();
 
-    List<LastingConnection> beforeFreeze = runningDownload();
+    List<LongLivedConnection> beforeFreeze = runningDownload();
     proxy2.freeze();
     assertReset(beforeFreeze);
     lb1.awaitMaster("web", VIP);
     proxy2.signal("CONT");
     lb1.awaitSuccessor();
 
-    List<LastingConnection> beforeStop = runningDownload();
-    lb1.process().terminate(Lab.PATIENCE);
+    List<LongLivedConnection> beforeStop = runningDownload();
+    lb1.process().terminate(Lab.AWAIT_TIMEOUT);
     assertReset(beforeStop);
     assertThat(lb1.holds(VIP)).isFalse();
     assertThat(proxy1.alive()).isTrue();
@@ -87,27 +87,28 @@ class ProgramConnectionsTest {
     lb2.awaitOutput("status", "haproxy is down (port 80: no connection within");
   }
 
-  private static boolean hasLasted(List<LastingConnection> downloads) {
+  private static boolean hasLasted(List<LongLivedConnection> downloads) {
     return downloads.stream()
-        .anyMatch(one -> one.lines() > LINES_OF_FIVE_SECONDS || !one.end().isEmpty());
+        .anyMatch(one -> one.lines() > LINES_OF_FIVE_SECONDS || !one.endReason().isEmpty());
   }
 
-  private List<LastingConnection> downloads(String address, int count) {
-    return Stream.generate(() -> LastingConnection.open(network.client, address, 80))
+  private List<LongLivedConnection> downloads(String address, int count) {
+    return Stream.generate(() -> LongLivedConnection.open(network.client, address, 80))
         .limit(count)
         .toList();
   }
 
-  private List<LastingConnection> runningDownload() {
-    List<LastingConnection> one = downloads(VIP, 1);
-    LastingConnection.awaitMore(one, Lab.PATIENCE);
+  private List<LongLivedConnection> runningDownload() {
+    List<LongLivedConnection> one = downloads(VIP, 1);
+    LongLivedConnection.awaitMore(one, Lab.AWAIT_TIMEOUT);
     return one;
   }
 
-  private void assertReset(List<LastingConnection> clients) {
-    lab.await("the downloads to end", () -> clients.stream().noneMatch(c -> c.end().isEmpty()));
-    assertThat(clients).extracting(LastingConnection::end).containsOnly("Connection reset");
-    clients.forEach(LastingConnection::close);
+  private void assertReset(List<LongLivedConnection> clients) {
+    lab.await(
+        "the downloads to end", () -> clients.stream().noneMatch(c -> c.endReason().isEmpty()));
+    assertThat(clients).extracting(LongLivedConnection::endReason).containsOnly("Connection reset");
+    clients.forEach(LongLivedConnection::close);
   }
 
   private Path key() {
@@ -115,7 +116,7 @@ class ProgramConnectionsTest {
   }
 
   /** Its port 8080 is published as a container runtime does it: by NAT, without a listener. */
-  private Director director(Host host) {
+  private LabDirector director(LabHost host) {
     host.exec(
         "nft",
         "add table ip published;"
@@ -123,7 +124,7 @@ class ProgramConnectionsTest {
             + " add rule ip published out tcp dport 8080 dnat to "
             + CONTAINER
             + ":80");
-    return Director.sluice(
+    return LabDirector.sluice(
         host,
         Requirements.launcher(),
         """
@@ -153,7 +154,7 @@ class ProgramConnectionsTest {
   }
 
   /** It logs every connection, and passes each on to the backend. */
-  private LabProcess haproxy(Host host) throws IOException {
+  private LabProcess haproxy(LabHost host) throws IOException {
     Path file = lab.folder("haproxy").resolve(host.name() + ".cfg");
     Files.writeString(
         file,

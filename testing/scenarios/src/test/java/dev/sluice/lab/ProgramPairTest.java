@@ -28,13 +28,13 @@ import org.junit.jupiter.api.parallel.Isolated;
 class ProgramPairTest {
   private static final String VIP = DemoNetwork.VIP;
   private static final int ROUNDS = Integer.getInteger("sluice.rounds", 1);
-  private static final int MOST_ROUNDS = 4;
+  private static final int MAX_ROUNDS = 4;
   private static final Duration AFTER_END = Duration.ofSeconds(2);
   private static final Duration AFTER_HANG = Duration.ofSeconds(4);
 
   private Lab lab;
   private DemoNetwork network;
-  private List<Director> directors;
+  private List<LabDirector> directors;
   private String ssh;
   private Path file;
 
@@ -43,11 +43,11 @@ class ProgramPairTest {
     Requirements.tool("sshd", "openssh-server");
     lab = in;
     network = new DemoNetwork(lab);
-    network.webs.forEach(web -> WebServer.start(web, 80, 0));
+    network.webs.forEach(web -> LabWebServer.start(web, 80, 0));
     directors =
         List.of(
-            Director.sluice(network.director1, Requirements.launcher(), "").start(),
-            Director.sluice(network.director2, Requirements.launcher(), "").start());
+            LabDirector.sluice(network.director1, Requirements.launcher(), "").start(),
+            LabDirector.sluice(network.director2, Requirements.launcher(), "").start());
     ssh = ApplyAllTest.startSshd(lab, directors.getLast());
     file = lab.folder("work").resolve("sluice.conf");
     lab.await("both daemons", () -> directors.stream().allMatch(d -> d.status().present()));
@@ -66,10 +66,10 @@ class ProgramPairTest {
             "--port=" + ports)
         .orThrow();
     assertThat(apply().orThrow()).contains("is active on lb1, lb2");
-    directors.forEach(Director::awaitInStep);
+    directors.forEach(LabDirector::awaitInSync);
   }
 
-  private Command.Result apply() {
+  private ExternalCommand.Result apply() {
     return ApplyAllTest.run(directors.getFirst(), "apply", file.toString(), "--all", ssh);
   }
 
@@ -78,10 +78,11 @@ class ProgramPairTest {
   void nginxInTwoCommands(Lab in) throws IOException {
     Requirements.nginx();
     install(in);
-    List<Nginx> nginx = directors.stream().map(d -> ProxyDemo.proxy(d.host())).toList();
+    List<LabNginx> nginx =
+        directors.stream().map(d -> NginxFailoverDemo.startProxy(d.host())).toList();
     initAndApply("nginx", "80");
     assertThat(nginx).allSatisfy(one -> assertThat(one.accessLog()).isEmpty());
-    assertThat(Probe.sequence(network.client, VIP, 80, 9).perServer()).hasSize(3);
+    assertThat(HttpTrafficProbe.runSequentially(network.client, VIP, 80, 9).perServer()).hasSize(3);
 
     int first = master();
     String since = directors.get(first).vrrp("web").get("since").text();
@@ -93,7 +94,7 @@ class ProgramPairTest {
     assertFastest(
         AFTER_END,
         () -> {
-          Nginx dying = nginx.get(master());
+          LabNginx dying = nginx.get(master());
           Duration took = timeToMove("nginx ends", dying.process()::kill);
           assertReturnMovesNothing("nginx", dying::restart);
           return took;
@@ -101,7 +102,7 @@ class ProgramPairTest {
     assertFastest(
         AFTER_HANG,
         () -> {
-          Nginx hanging = nginx.get(master());
+          LabNginx hanging = nginx.get(master());
           Duration took = timeToMove("nginx hangs", hanging.process()::freeze);
           hanging.process().kill();
           assertReturnMovesNothing("nginx", hanging::restart);
@@ -110,7 +111,7 @@ class ProgramPairTest {
 
     Files.writeString(file, Files.readString(file).replace("port 80", "port 81"));
     int master = master();
-    Command.Result mistyped = apply();
+    ExternalCommand.Result mistyped = apply();
     assertThat(mistyped.status()).as(mistyped.err()).isEqualTo(3);
     assertThat(mistyped.err()).has(phrases("nginx is down (port 81: connection refused"));
     assertThat(master()).isEqualTo(master);
@@ -122,22 +123,22 @@ class ProgramPairTest {
     // The master may still have the report of port 81.
     directors.get(1 - master).awaitOutput("status", "nginx is down (port 80: connection refused");
     directors.get(master).awaitOutput("status", "up here, down on lb" + (2 - master));
-    Command.Result refused = directors.get(master).verb("drain", "director");
+    ExternalCommand.Result refused = directors.get(master).runCommand("drain", "director");
     assertThat(refused.status()).as(refused.out()).isEqualTo(3);
     assertThat(refused.out() + refused.err()).has(phrases("nginx is down there"));
     nginx.get(master).process().kill();
     directors.get(1 - master).awaitOutput("status", "CRITICAL program_down on lb" + (master + 1));
-    System.out.print(directors.get(1 - master).verb("status").out());
+    System.out.print(directors.get(1 - master).runCommand("status").out());
     assertThat(master()).isEqualTo(master);
   }
 
-  private void assertStandbyTakesOver(List<Nginx> nginx) {
+  private void assertStandbyTakesOver(List<LabNginx> nginx) {
     directors.forEach(this::awaitFullPriority);
-    directors.forEach(Director::awaitInStep);
+    directors.forEach(LabDirector::awaitInSync);
     int first = master();
-    directors.get(first).verb("switchover", "web").orThrow();
+    directors.get(first).runCommand("switchover", "web").orThrow();
     assertThat(master()).isNotEqualTo(first);
-    Nginx dying = nginx.get(1 - first);
+    LabNginx dying = nginx.get(1 - first);
     timeToMove("nginx ends beside a director on standby", dying.process()::kill);
     assertReturnMovesNothing("nginx", dying::restart);
   }
@@ -205,11 +206,12 @@ class ProgramPairTest {
   }
 
   private LabProcess haproxy(int director) {
-    Host host = directors.get(director).host();
+    LabHost host = directors.get(director).host();
     host.sysctl("net.ipv4.ip_nonlocal_bind", "1");
     LabProcess process =
         host.start("haproxy", List.of("haproxy", "-f", lab.folder("haproxy") + "/haproxy.cfg"));
-    Await.until("HAProxy to listen", Lab.PATIENCE, () -> host.accepts(VIP, 25), process::log);
+    Await.until(
+        "HAProxy to listen", Lab.AWAIT_TIMEOUT, () -> host.isListening(VIP, 25), process::log);
     return process;
   }
 
@@ -224,12 +226,12 @@ class ProgramPairTest {
     do {
       times.add(round.get());
     } while (times.size() < ROUNDS
-        || (times.size() < MOST_ROUNDS && Collections.min(times).compareTo(within) >= 0));
+        || (times.size() < MAX_ROUNDS && Collections.min(times).compareTo(within) >= 0));
     assertThat(Collections.min(times)).as("%s%n%s", times, lab.logs(15)).isLessThan(within);
   }
 
   private Duration timeToMove(String what, Runnable fault) {
-    Director successor = directors.get(1 - master());
+    LabDirector successor = directors.get(1 - master());
     long start = System.nanoTime();
     fault.run();
     lab.await("the VIP to move when " + what, () -> successor.holds(VIP));
@@ -239,10 +241,10 @@ class ProgramPairTest {
   }
 
   /** The length of the restart is the input. A busy machine may stretch it beyond the promise. */
-  private void assertShortRestartMovesNothing(List<Nginx> nginx) {
+  private void assertShortRestartMovesNothing(List<LabNginx> nginx) {
     for (int pauseMillis : List.of(850, 700, 550, 400, 250, 0)) {
-      Director master = directors.get(master());
-      Nginx restarting = nginx.get(directors.indexOf(master));
+      LabDirector master = directors.get(master());
+      LabNginx restarting = nginx.get(directors.indexOf(master));
       String since = master.vrrp("web").get("since").text();
       long ended = System.nanoTime();
       restarting.process().kill();
@@ -262,20 +264,20 @@ class ProgramPairTest {
     throw new AssertionError("nginx never restarted within a second");
   }
 
-  private void awaitFullPriority(Director director) {
+  private void awaitFullPriority(LabDirector director) {
     lab.await(
         "its full priority", () -> director.vrrp("web").get("effective_priority").number() == 150);
   }
 
   private void assertReturnMovesNothing(String program, Runnable start) {
     int master = master();
-    LastingConnection download = LastingConnection.open(network.client, VIP, 80);
+    LongLivedConnection download = LongLivedConnection.open(network.client, VIP, 80);
     directors.get(master).awaitOutput("status", program + " is down");
     start.run();
     awaitFullPriority(directors.get(1 - master));
     awaitAnswersForLongerThanAFailover();
     assertThat(master()).isEqualTo(master);
-    assertThat(download.end()).isEmpty();
+    assertThat(download.endReason()).isEmpty();
     download.close();
   }
 
@@ -283,9 +285,11 @@ class ProgramPairTest {
     assertThat(probeForLongerThanAFailover().failures()).isEmpty();
   }
 
-  private Probe.Summary probeForLongerThanAFailover() {
-    Probe probe = Probe.start(network.client, new Probe.Plan(VIP, 80, "/", 100, 20_000, 22));
-    probe.awaitDone(Lab.PATIENCE);
+  private HttpTrafficProbe.Summary probeForLongerThanAFailover() {
+    HttpTrafficProbe probe =
+        HttpTrafficProbe.start(
+            network.client, new HttpTrafficProbe.Plan(VIP, 80, "/", 100, 20_000, 22));
+    probe.awaitDone(Lab.AWAIT_TIMEOUT);
     return probe.summary(Long.MIN_VALUE);
   }
 }

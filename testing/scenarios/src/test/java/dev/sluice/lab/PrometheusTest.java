@@ -52,8 +52,8 @@ class PrometheusTest {
 
   @Test
   void dashboardsOldAndNewFindTheirNumbers(Lab lab) throws IOException {
-    Host host = lab.segment("lan").join(lab.host("director"), "10.90.0.1/24");
-    Director director = Director.of(host, Requirements.sluice(), CONFIGURATION).start();
+    LabHost host = lab.segment("lan").join(lab.host("director"), "10.90.0.1/24");
+    LabDirector director = LabDirector.of(host, Requirements.sluice(), CONFIGURATION).start();
     director.awaitMaster("web", VIP);
     Path folder = lab.folder("prometheus");
     Path settings =
@@ -93,9 +93,10 @@ class PrometheusTest {
       awaitSamples(host, expected);
     }
 
-    Json dashboard = Json.parse(Files.readString(MONITORING.resolve("grafana-dashboard.json")));
+    LenientJson dashboard =
+        LenientJson.parse(Files.readString(MONITORING.resolve("grafana-dashboard.json")));
     assertThat(dashboard.get("panels").items()).isNotEmpty();
-    for (Json panel : dashboard.get("panels").items()) {
+    for (LenientJson panel : dashboard.get("panels").items()) {
       String expression =
           panel
               .get("targets")
@@ -105,7 +106,7 @@ class PrometheusTest {
               .text()
               .replace("$job", ".+")
               .replace("$__rate_interval", "1m");
-      Command.Result result = query(host, expression);
+      ExternalCommand.Result result = query(host, expression);
       assertThat(result.status()).as(expression + "\n" + result.err()).isZero();
       // Nothing is down, and nothing was dropped.
       if (!expression.contains("== 0)") && !expression.contains("verdict")) {
@@ -113,18 +114,18 @@ class PrometheusTest {
       }
     }
 
-    String metrics = director.verb("metrics", "--exporter-names").orThrow();
-    Command.Result checked =
-        Command.run(List.of("promtool", "check", "metrics"), metrics, Lab.PATIENCE);
+    String metrics = director.runCommand("metrics", "--exporter-names").orThrow();
+    ExternalCommand.Result checked =
+        ExternalCommand.run(List.of("promtool", "check", "metrics"), metrics, Lab.AWAIT_TIMEOUT);
     assertThat(checked.status()).as(checked.out() + checked.err()).isZero();
   }
 
   /** The plane's metrics appear once it is loaded, and a rate takes two scrapes. */
-  private static void awaitSamples(Host host, String expression) {
+  private static void awaitSamples(LabHost host, String expression) {
     host.lab().await("samples of " + expression, () -> !query(host, expression).out().isBlank());
   }
 
-  private static Command.Result query(Host host, String expression) {
+  private static ExternalCommand.Result query(LabHost host, String expression) {
     return host.run("promtool", "query", "instant", "http://" + PROMETHEUS, expression);
   }
 }

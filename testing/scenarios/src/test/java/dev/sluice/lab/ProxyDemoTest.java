@@ -21,8 +21,8 @@ class ProxyDemoTest {
   void theAddressFollowsALivingNginxAndThenBothServe(Lab lab) {
     Requirements.nginx();
     var shown = new ByteArrayOutputStream();
-    var output = new DemoOutput(new PrintStream(shown, true, StandardCharsets.UTF_8), false);
-    int status = new ProxyDemo(lab, Requirements.launcher(), output).run();
+    var output = new DemoStepRunner(new PrintStream(shown, true, StandardCharsets.UTF_8), false);
+    int status = new NginxFailoverDemo(lab, Requirements.launcher(), output).run();
     assertThat(status).as(shown.toString(StandardCharsets.UTF_8)).isZero();
   }
 }

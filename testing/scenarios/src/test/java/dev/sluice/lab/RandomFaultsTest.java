@@ -26,7 +26,7 @@ class RandomFaultsTest {
   private static final Duration CALM = Duration.ofMinutes(3);
 
   /** A daemon that takes a question and never answers would keep the test for ever. */
-  private static final Duration LONGEST_ROUND = Duration.ofMinutes(15);
+  private static final Duration MAX_ROUND_DURATION = Duration.ofMinutes(15);
 
   @Test
   void afterEveryRoundAllIsInItsPlace(Lab lab) throws IOException {
@@ -41,7 +41,7 @@ class RandomFaultsTest {
         Round round = rounds.get(i);
         System.out.printf("round %d: %s%n", i + 1, round);
         try {
-          assertTimeoutPreemptively(LONGEST_ROUND, () -> play(round, pair));
+          assertTimeoutPreemptively(MAX_ROUND_DURATION, () -> play(round, pair));
         } catch (LabException | AssertionFailedError e) {
           throw new AssertionError(
               "-Dsluice.faults.seed=%d, round %d: %s%n%s"

@@ -39,7 +39,7 @@ class RealTrafficTest {
     Site site = Site.build(lab);
     Path root = lab.folder("root");
     String sum = Site.bigFile(root.resolve("big"), BIG);
-    List<Nginx> servers = site.nginx(root);
+    List<LabNginx> servers = site.nginx(root);
     site.serve(services(1, 1));
     site.awaitServers();
 
@@ -47,15 +47,15 @@ class RealTrafficTest {
     for (Way way : Way.values()) {
       downloads.put(way, Download.start(site, way, "7M", 90_000_000));
     }
-    Probe load = load(site);
+    HttpTrafficProbe load = load(site);
     long start = System.nanoTime();
 
     site.director.process().kill();
-    load.awaitAnswers(100, Lab.PATIENCE);
+    load.awaitResponses(100, Lab.AWAIT_TIMEOUT);
     site.director.start();
     site.awaitServers();
     site.serve(services(3, 2));
-    load.awaitAnswers(100, Lab.PATIENCE);
+    load.awaitResponses(100, Lab.AWAIT_TIMEOUT);
     assertThat(servers(load, start)).isEqualTo(answers(0, 1));
     site.serve(services(0, 1));
     awaitServers(load, answers(1));
@@ -68,7 +68,7 @@ class RealTrafficTest {
     servers.getFirst().process().kill();
     site.awaitServer(0, "down");
     long without = System.nanoTime();
-    load.awaitAnswers(100, Lab.PATIENCE);
+    load.awaitResponses(100, Lab.AWAIT_TIMEOUT);
     assertThat(load.summary(without).failures()).isEmpty();
     assertThat(servers(load, without)).isEqualTo(answers(1));
   }
@@ -77,10 +77,12 @@ class RealTrafficTest {
     return Site.services(Site.all(), "TCP", 80, "wrr", first, second);
   }
 
-  private static Probe load(Site site) {
+  private static HttpTrafficProbe load(Site site) {
     String vips = Site.all().stream().map(way -> way.vip).collect(Collectors.joining(","));
-    Probe load = Probe.start(site.client, new Probe.Plan(vips, 80, "/name", 10, 5_000, 0));
-    load.awaitAnswers(20, Lab.PATIENCE);
+    HttpTrafficProbe load =
+        HttpTrafficProbe.start(
+            site.client, new HttpTrafficProbe.Plan(vips, 80, "/name", 10, 5_000, 0));
+    load.awaitResponses(20, Lab.AWAIT_TIMEOUT);
     return load;
   }
 
@@ -93,19 +95,19 @@ class RealTrafficTest {
     return answers;
   }
 
-  private static Set<String> servers(Probe load, long since) {
+  private static Set<String> servers(HttpTrafficProbe load, long since) {
     return load.summary(since).perServer().keySet();
   }
 
   /** Waits until the latest answers are these and no others. */
-  private static void awaitServers(Probe load, Set<String> wanted) {
+  private static void awaitServers(HttpTrafficProbe load, Set<String> wanted) {
     List<Set<String>> seen = new ArrayList<>();
     Await.until(
         "answers of " + wanted,
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () -> {
           long now = System.nanoTime();
-          load.awaitAnswers(100, Lab.PATIENCE);
+          load.awaitResponses(100, Lab.AWAIT_TIMEOUT);
           seen.add(servers(load, now));
           return seen.getLast().equals(wanted);
         },

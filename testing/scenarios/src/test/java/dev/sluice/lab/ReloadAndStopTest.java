@@ -18,10 +18,10 @@ class ReloadAndStopTest {
   private static final String VIP = "10.90.0.100";
 
   @Test
-  void reloadTellsWhatBecameOfTheFile(Lab lab) {
-    Director director = serving(lab);
+  void reloadReportsItsResult(Lab lab) {
+    LabDirector director = serving(lab);
 
-    Command.Result same = director.verb("reload");
+    ExternalCommand.Result same = director.runCommand("reload");
     assertThat(same.status()).isZero();
     assertThat(same.out())
         .isEqualTo(
@@ -29,13 +29,13 @@ class ReloadAndStopTest {
                 .formatted(director.configurationFile()));
 
     director.configure(instance("web", 120) + instance("mail", 100).replace("51", "52"));
-    Command.Result changed = director.verb("reload");
+    ExternalCommand.Result changed = director.runCommand("reload");
     assertThat(changed.status()).isZero();
     assertThat(changed.out())
         .contains("vrrp_instance web changed", "vrrp_instance mail added")
         .hasLineCount(1);
     // Who looks into the log the next morning finds it, too.
-    director.process().awaitLog("vrrp_instance web changed", Lab.PATIENCE);
+    director.process().awaitLog("vrrp_instance web changed", Lab.AWAIT_TIMEOUT);
     assertThat(director.process().log())
         .containsPattern("generation 3 from .* is active: vrrp_instance web changed");
     // It is in force when the verb ends: nothing is to be waited for.
@@ -44,39 +44,40 @@ class ReloadAndStopTest {
     director.configure(
         instance("web", 120).replace("priority", "priorty 1\n  priority")
             + instance("mail", 100).replace("51", "52"));
-    assertThat(director.verb("reload").out())
+    assertThat(director.runCommand("reload").out())
         .contains("(1 error), see 'sluice check", "unknown keyword 'priorty'");
-    assertThat(director.verb("status").out()).contains("unknown keyword 'priorty'");
+    assertThat(director.runCommand("status").out()).contains("unknown keyword 'priorty'");
 
-    assertThat(director.verb("reload", "--dry-run").orThrow()).contains("would be accepted");
+    assertThat(director.runCommand("reload", "--dry-run").orThrow()).contains("would be accepted");
     director.configure("vrrp_instance web {\n");
-    Command.Result tested = director.verb("reload", "--dry-run");
+    ExternalCommand.Result tested = director.runCommand("reload", "--dry-run");
     assertThat(tested.status()).isEqualTo(1);
     assertThat(tested.err()).contains("would be refused", "never closed");
-    assertThat(director.verb("status").out()).doesNotContain("was refused at");
+    assertThat(director.runCommand("status").out()).doesNotContain("was refused at");
 
-    Command.Result broken = director.verb("reload");
+    ExternalCommand.Result broken = director.runCommand("reload");
     assertThat(broken.status()).isEqualTo(1);
     assertThat(broken.out()).isEmpty();
     assertThat(broken.err())
         .has(phrases(director.configurationFile() + ":1", "generation 4 stays active"))
         .hasLineCount(1);
-    assertThat(director.verb("reload", "--json").out()).contains("\"result\":\"refused\"");
-    assertThat(director.verb("status").out()).contains("was refused at");
+    assertThat(director.runCommand("reload", "--json").out()).contains("\"result\":\"refused\"");
+    assertThat(director.runCommand("status").out()).contains("was refused at");
     assertThat(director.holds(VIP)).isTrue();
   }
 
   /** A file that is being written, and an include whose folder was moved away. */
   @Test
   void aReloadThatLeavesNothingHasToBeMeant(Lab lab) throws IOException {
-    Director director = serving(lab);
+    LabDirector director = serving(lab);
 
     director.configure("");
     director.reload();
     director
         .process()
-        .awaitLog("everything that is running would be removed (1 VRRP instance)", Lab.PATIENCE);
-    Command.Result refused = director.verb("reload");
+        .awaitLog(
+            "everything that is running would be removed (1 VRRP instance)", Lab.AWAIT_TIMEOUT);
+    ExternalCommand.Result refused = director.runCommand("reload");
     assertThat(refused.status()).isEqualTo(1);
     assertThat(refused.err()).contains("sluice reload --force").contains("allow_empty_reload");
     assertThat(director.holds(VIP)).isTrue();
@@ -84,44 +85,47 @@ class ReloadAndStopTest {
     Path parts = Files.createDirectories(director.configurationFile().resolveSibling("conf.d"));
     Path part = Files.writeString(parts.resolve("web.conf"), instance("web", 100));
     director.configure("include conf.d/*.conf\n");
-    assertThat(director.verb("reload").status()).isZero();
+    assertThat(director.runCommand("reload").status()).isZero();
     Files.delete(part);
-    assertThat(director.verb("reload").err())
+    assertThat(director.runCommand("reload").err())
         .has(phrases(director.configurationFile() + ":1"))
         .contains("no file matches 'conf.d/*.conf'");
     assertThat(director.holds(VIP)).isTrue();
 
-    Command.Result forced = director.verb("reload", "--force");
+    ExternalCommand.Result forced = director.runCommand("reload", "--force");
     assertThat(forced.status()).isZero();
     assertThat(forced.out()).contains("vrrp_instance web removed");
     Await.until(
-        "the address to go", Lab.PATIENCE, () -> !director.holds(VIP), director.process()::log);
+        "the address to go",
+        Lab.AWAIT_TIMEOUT,
+        () -> !director.holds(VIP),
+        director.process()::log);
   }
 
   @Test
   void ordersDuringTheStartAreObeyedAfterIt(Lab lab) {
-    Director director = director(lab).start();
+    LabDirector director = director(lab).start();
     Await.until(
         "the control socket",
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () -> Files.exists(director.runtimeDirectory().resolve("control.sock")),
         director.process()::log);
-    assertThat(director.verb("reload").out()).startsWith("generation 2 of ");
+    assertThat(director.runCommand("reload").out()).startsWith("generation 2 of ");
 
-    Command.Result stopped = director.verb("stop");
+    ExternalCommand.Result stopped = director.runCommand("stop");
     assertThat(stopped.status()).isZero();
     assertThat(stopped.out())
         .isEqualTo("the daemon has stopped (process %d)\n".formatted(director.process().pid()));
-    assertThat(director.process().awaitEnd(Lab.PATIENCE)).isTrue();
+    assertThat(director.process().awaitEnd(Lab.AWAIT_TIMEOUT)).isTrue();
     assertThat(director.process().exitStatus()).isZero();
   }
 
   /** The kernel may verify its programs for many seconds. */
   @Test
   void aStopDoesNotWaitForAPlaneThatIsBeingLoaded(Lab lab) throws IOException {
-    Host host = lab.segment("lan").join(lab.host("one"), "10.90.0.1/24");
-    Director director =
-        Director.of(
+    LabHost host = lab.segment("lan").join(lab.host("one"), "10.90.0.1/24");
+    LabDirector director =
+        LabDirector.of(
                 host,
                 Requirements.sluice(),
                 """
@@ -133,8 +137,8 @@ class ReloadAndStopTest {
                 }
                 """)
             .start();
-    director.process().awaitLog("is active", Lab.PATIENCE);
-    director.process().terminate(Lab.PATIENCE);
+    director.process().awaitLog("is active", Lab.AWAIT_TIMEOUT);
+    director.process().terminate(Lab.AWAIT_TIMEOUT);
     assertThat(director.process().exitStatus()).isZero();
     assertThat(director.process().log()).doesNotContain("forwarding on");
     String network = Files.getAttribute(host.namespaceFile(), "unix:ino") + "-";
@@ -145,26 +149,29 @@ class ReloadAndStopTest {
 
   @Test
   void stopEndsWhenTheAddressIsGone(Lab lab) {
-    Director director = serving(lab);
-    assertThat(director.verb("stop").status()).isZero();
+    LabDirector director = serving(lab);
+    assertThat(director.runCommand("stop").status()).isZero();
     assertThat(director.holds(VIP)).isFalse();
     for (String verb : new String[] {"stop", "reload"}) {
-      Command.Result nobody = director.verb(verb);
+      ExternalCommand.Result nobody = director.runCommand(verb);
       assertThat(nobody.status()).isEqualTo(1);
       assertThat(nobody.err()).startsWith("sluice: no daemon answers at ").hasLineCount(1);
     }
   }
 
-  private static Director serving(Lab lab) {
-    Director director = director(lab).start();
+  private static LabDirector serving(Lab lab) {
+    LabDirector director = director(lab).start();
     Await.until(
-        "the address", Lab.PATIENCE, () -> director.isMaster("web", VIP), director.process()::log);
+        "the address",
+        Lab.AWAIT_TIMEOUT,
+        () -> director.isMaster("web", VIP),
+        director.process()::log);
     return director;
   }
 
-  private static Director director(Lab lab) {
-    Host host = lab.segment("lan").join(lab.host("director"), "10.90.0.1/24");
-    return Director.of(host, Requirements.sluice(), instance("web", 100));
+  private static LabDirector director(Lab lab) {
+    LabHost host = lab.segment("lan").join(lab.host("director"), "10.90.0.1/24");
+    return LabDirector.of(host, Requirements.sluice(), instance("web", 100));
   }
 
   private static String instance(String name, int priority) {

@@ -33,9 +33,9 @@ class RemediesTest {
   private static final String IP_FORWARD = "net.ipv4.ip_forward";
 
   private OperatorShell shell;
-  private Host client;
-  private Director lb1;
-  private Director lb2;
+  private LabHost client;
+  private LabDirector lb1;
+  private LabDirector lb2;
 
   /** The README's file, with faster checks and with timers that a busy machine cannot miss. */
   private String configuration(String serviceLines) {
@@ -65,19 +65,19 @@ class RemediesTest {
   }
 
   @Test
-  void thePrintedRemediesEndTheTenMostCommonProblems(Lab lab) throws IOException {
-    Segment lan = lab.segment("lan");
+  void thePrintedRemediesFixTheTopTenProblems(Lab lab) throws IOException {
+    VirtualSwitch lan = lab.segment("lan");
     client = lan.join(lab.host("client"), "192.0.2.9/24");
     // The first server has the VIP but does not hide it, and the second server lacks it.
-    Host web1 = lan.join(lab.host("web1"), WEB1 + "/24").address("lo", VIP + "/32");
-    Host web2 = lan.join(lab.host("web2"), WEB2 + "/24");
-    WebServer.start(web1, 80, 0);
-    LabThreads secondServer = WebServer.start(web2, 80, 0);
+    LabHost web1 = lan.join(lab.host("web1"), WEB1 + "/24").address("lo", VIP + "/32");
+    LabHost web2 = lan.join(lab.host("web2"), WEB2 + "/24");
+    LabWebServer.start(web1, 80, 0);
+    LabThreads secondServer = LabWebServer.start(web2, 80, 0);
     shell = new OperatorShell(lab);
     shell.allowLogin(WEB1, web1);
     shell.allowLogin(WEB2, web2);
-    lb1 = Director.sluice(lan.join(lab.host("lb1"), LB1 + "/24"), Requirements.launcher(), "");
-    lb2 = Director.sluice(lan.join(lab.host("lb2"), LB2 + "/24"), Requirements.launcher(), "");
+    lb1 = LabDirector.sluice(lan.join(lab.host("lb1"), LB1 + "/24"), Requirements.launcher(), "");
+    lb2 = LabDirector.sluice(lan.join(lab.host("lb2"), LB2 + "/24"), Requirements.launcher(), "");
     lb1.configure(configuration(DIRECT_ROUTING));
     lb2.configure(configuration(DIRECT_ROUTING));
     lb1.start();
@@ -95,12 +95,12 @@ class RemediesTest {
     onlyOneDirectorHasReloaded();
     theForwardingMethodIsLeftOut();
 
-    for (Director director : List.of(lb1, lb2)) {
+    for (LabDirector director : List.of(lb1, lb2)) {
       Await.until(
           "no problem to be left on " + director,
-          Lab.PATIENCE,
+          Lab.AWAIT_TIMEOUT,
           () -> new LiveProblems(director).all().isEmpty(),
-          () -> director.verb("status").out());
+          () -> director.runCommand("status").out());
     }
   }
 
@@ -127,7 +127,8 @@ class RemediesTest {
   }
 
   private void aServerLacksTheVip() {
-    Probe clients = Probe.start(client, new Probe.Plan(VIP, 80, "/", 100, 2000, 0));
+    HttpTrafficProbe clients =
+        HttpTrafficProbe.start(client, new HttpTrafficProbe.Plan(VIP, 80, "/", 100, 2000, 0));
     var problem = PrintedProblem.await(lb1, ProblemCode.CLIENTS_UNANSWERED);
     paste(lb1, problem.advice("sluice realserver"));
     problem.awaitEnd();
@@ -136,18 +137,18 @@ class RemediesTest {
   }
 
   /** sluice cannot know how a server is started, so its command only shows what to repair. */
-  private void aServerIsDown(LabThreads server, Host host) {
+  private void aServerIsDown(LabThreads server, LabHost host) {
     server.kill();
     var problem = PrintedProblem.await(lb1, ProblemCode.SERVERS_DOWN);
     assertThat(paste(lb1, problem.advice("sluice why"))).containsPattern(WEB2 + ".*refused");
-    WebServer.start(host, 80, 0);
+    LabWebServer.start(host, 80, 0);
     problem.awaitEnd();
     assertBothServersServe();
   }
 
   private void allServersAreDrained() {
-    lb1.verb("drain", "real", WEB1).orThrow();
-    lb1.verb("drain", "real", WEB2).orThrow();
+    lb1.runCommand("drain", "real", WEB1).orThrow();
+    lb1.runCommand("drain", "real", WEB2).orThrow();
     var problem = PrintedProblem.await(lb1, ProblemCode.SERVICE_DOWN);
     paste(lb1, problem.advice("sluice undrain"));
     problem.awaitEnd();
@@ -155,7 +156,7 @@ class RemediesTest {
   }
 
   private void theBackupIsStillDrained() {
-    lb2.verb("drain", "director").orThrow();
+    lb2.runCommand("drain", "director").orThrow();
     var problem = PrintedProblem.await(lb1, ProblemCode.BACKUP_UNFIT);
     assertThat(problem.text()).containsAnyOf("lb2", LB2);
     paste(lb2, problem.advice("sluice undrain"));
@@ -201,32 +202,33 @@ class RemediesTest {
   }
 
   private void reloadBoth(String serviceLines) {
-    for (Director director : List.of(lb2, lb1)) {
+    for (LabDirector director : List.of(lb2, lb1)) {
       director.configure(configuration(serviceLines));
-      director.verb("reload").orThrow();
+      director.runCommand("reload").orThrow();
     }
   }
 
   /** Runs a command that must succeed, and returns its output. */
-  private String paste(Director director, String commandLine) {
+  private String paste(LabDirector director, String commandLine) {
     return shell.run(director, commandLine).orThrow();
   }
 
   /** No request fails, and the requests go on until each server has answered some. */
   private void assertBothServersServe() {
-    Probe clients = Probe.start(client, new Probe.Plan(VIP, 80, "/", 20, 30_000, 0));
-    clients.awaitAnswers(20, Lab.PATIENCE);
+    HttpTrafficProbe clients =
+        HttpTrafficProbe.start(client, new HttpTrafficProbe.Plan(VIP, 80, "/", 20, 30_000, 0));
+    clients.awaitResponses(20, Lab.AWAIT_TIMEOUT);
     client
         .lab()
         .await(
             "both servers to answer",
             () -> clients.summary(Long.MIN_VALUE).perServer().size() == 2);
-    clients.awaitOutcomes(Lab.PATIENCE);
+    clients.awaitOutcomes(Lab.AWAIT_TIMEOUT);
     assertThat(clients.summary(Long.MIN_VALUE).failures()).isEmpty();
     clients.kill();
   }
 
-  private static Path key(Director director) {
+  private static Path key(LabDirector director) {
     return director.configurationFile().resolveSibling("sync.key");
   }
 }

@@ -21,20 +21,20 @@ class RemovedServerTest {
 
   @Test
   void onlyADifferenceBetweenTheFilesIsWarnedOf(Lab lab) throws Exception {
-    Segment lan = lab.segment("lan");
-    Host client = lan.join(lab.host("client"), "10.94.1.9/24");
+    VirtualSwitch lan = lab.segment("lan");
+    LabHost client = lan.join(lab.host("client"), "10.94.1.9/24");
     for (int i = 1; i <= 2; i++) {
-      Host web = lan.join(lab.host("web0" + i), "10.94.1.1" + i + "/24").hideVip(VIP);
+      LabHost web = lan.join(lab.host("web0" + i), "10.94.1.1" + i + "/24").hideVip(VIP);
       HeldConnections.serve(web, PORT, 1);
     }
     Path key = lab.folder("key").resolve("sync.key");
-    Director a =
-        Director.of(
+    LabDirector a =
+        LabDirector.of(
             lan.join(lab.host("a"), "10.94.1.1/24"),
             Requirements.sluice(),
             configuration(150, 2, key));
-    Director b =
-        Director.of(
+    LabDirector b =
+        LabDirector.of(
             lan.join(lab.host("b"), "10.94.1.2/24"),
             Requirements.sluice(),
             configuration(100, 2, key));
@@ -42,36 +42,36 @@ class RemovedServerTest {
     a.start();
     b.start();
     a.awaitMaster("web", VIP);
-    b.awaitInStep();
+    b.awaitInSync();
     HeldConnections holder = HeldConnections.hold(client, VIP, PORT, 1, CONNECTIONS);
     lab.await("connections at the other one", () -> b.connections() == CONNECTIONS);
 
     b.configure(configuration(100, 1, key));
     b.reload();
-    lab.await("the reload", () -> b.ask("status").get("generation").number() == 2);
+    lab.await("the reload", () -> b.query("status").get("generation").number() == 2);
     HeldConnections more = HeldConnections.hold(client, VIP, PORT, 1, CONNECTIONS);
     lab.await("a warning about the difference", () -> !differences(b).isEmpty());
     assertThat(differences(b)).singleElement().asString().contains("10.94.1.12:8000");
     lab.await("the master to know", () -> a.status().toString().contains("not in sync: it lacks"));
-    assertThat(b.isInStep()).isFalse();
+    assertThat(b.isInSync()).isFalse();
 
     a.configure(configuration(150, 1, key));
     a.reload();
     lab.await("no difference any more", () -> differences(b).isEmpty());
-    b.awaitInStep();
+    b.awaitInSync();
 
     a.configure(configuration(50, 1, key));
     a.reload();
     b.awaitMaster("web", VIP);
-    lab.await("in step", () -> a.isInStep() && b.isInStep());
+    lab.await("in step", () -> a.isInSync() && b.isInSync());
     List.of(holder, more).forEach(HeldConnections::kept);
     assertThat(differences(a)).isEmpty();
     assertThat(differences(b)).isEmpty();
   }
 
-  private static List<String> differences(Director director) {
-    return director.ask("status").get("warnings").items().stream()
-        .map(Json::text)
+  private static List<String> differences(LabDirector director) {
+    return director.query("status").get("warnings").items().stream()
+        .map(LenientJson::text)
         .filter(warning -> warning.contains("they cannot continue here"))
         .toList();
   }

@@ -22,15 +22,15 @@ public final class Requirements {
     tool("nsenter", "util-linux");
   }
 
-  public static Director.Program keepalived() {
+  public static LabDirector.Program keepalived() {
     tool("keepalived", "keepalived");
-    return Director.Program.keepalived();
+    return LabDirector.Program.keepalived();
   }
 
   /** Debian 13's, where tools/keepalived-13 has fetched it; else the machine's. */
-  static Director.Program newestKeepalived() {
+  static LabDirector.Program newestKeepalived() {
     Path fetched = repository().resolve(".build/keepalived-13/keepalived");
-    return Files.isExecutable(fetched) ? new Director.Program.Keepalived(fetched) : keepalived();
+    return Files.isExecutable(fetched) ? new LabDirector.Program.Keepalived(fetched) : keepalived();
   }
 
   static void nginx() {
@@ -39,13 +39,13 @@ public final class Requirements {
 
   public static void tool(String program, String debianPackage) {
     Assumptions.assumeTrue(
-        Command.find(program).isPresent(),
+        ExternalCommand.find(program).isPresent(),
         () -> "needs %s: apt-get install %s".formatted(program, debianPackage));
   }
 
   /** The built launcher of this checkout. */
-  public static Director.Program sluice() {
-    return new Director.Program.Sluice(launcher());
+  public static LabDirector.Program sluice() {
+    return new LabDirector.Program.Sluice(launcher());
   }
 
   public static Path launcher() {

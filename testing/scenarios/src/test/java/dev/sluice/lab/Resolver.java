@@ -20,7 +20,7 @@ final class Resolver {
   private Resolver() {}
 
   /** A dnsmasq on this host, which says that {@code who.test} is 192.0.2.{@code number}. */
-  static LabProcess serve(Host host, int number) {
+  static LabProcess serve(LabHost host, int number) {
     LabProcess server =
         host.start(
             "dnsmasq",
@@ -36,18 +36,18 @@ final class Resolver {
                 "--address=/" + NAME + "/192.0.2." + number));
     Await.until(
         "dnsmasq on " + host,
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () -> {
           if (!server.alive()) {
             throw new LabException("dnsmasq ended: " + server.log());
           }
-          return host.accepts("0.0.0.0", 53);
+          return host.isListening("0.0.0.0", 53);
         });
     return server;
   }
 
   /** Asks once, from a port of its own: the number of the server that answered. */
-  static int ask(Host client, String server) throws IOException {
+  static int ask(LabHost client, String server) throws IOException {
     try (DatagramSocket socket = socket(client)) {
       socket.setSoTimeout(TIMEOUT_MILLIS);
       socket.connect(new InetSocketAddress(server, 53));
@@ -56,7 +56,7 @@ final class Resolver {
   }
 
   /** Whether an answer comes. */
-  static boolean answers(Host client, String server) {
+  static boolean answers(LabHost client, String server) {
     try {
       return ask(client, server) > 0;
     } catch (SocketTimeoutException e) {
@@ -81,7 +81,7 @@ final class Resolver {
   }
 
   /** A socket in that host's network. */
-  static DatagramSocket socket(Host client) {
+  static DatagramSocket socket(LabHost client) {
     var made =
         new FutureTask<>(() -> {
           NetworkNamespace.enter(client.namespaceFile());

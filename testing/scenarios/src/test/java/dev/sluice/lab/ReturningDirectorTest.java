@@ -36,18 +36,19 @@ class ReturningDirectorTest {
   private static final int ADVERTS = 8;
 
   /** Connections to port 80 that last throughout, and new ones to port 81 that last a second. */
-  private record Clients(Lab lab, HeldConnections lasting, Probe arriving) {
+  private record Clients(Lab lab, HeldConnections lasting, HttpTrafficProbe arriving) {
     static Clients start(SyncedPair pair) {
-      WebServer.start(pair.servers.getFirst(), 81, 0);
+      LabWebServer.start(pair.servers.getFirst(), 81, 0);
       HeldConnections lasting = HeldConnections.hold(pair.client, VIP, 80, 1, CONNECTIONS);
-      Probe arriving =
-          Probe.start(pair.client, new Probe.Plan(VIP, 81, "/drip/10", 100, 20_000, 0));
-      arriving.awaitAnswers(1, Lab.PATIENCE);
+      HttpTrafficProbe arriving =
+          HttpTrafficProbe.start(
+              pair.client, new HttpTrafficProbe.Plan(VIP, 81, "/drip/10", 100, 20_000, 0));
+      arriving.awaitResponses(1, Lab.AWAIT_TIMEOUT);
       return new Clients(pair.lab, lasting, arriving);
     }
 
     void assertNoneFailed() {
-      arriving.awaitAnswers(20, Lab.PATIENCE);
+      arriving.awaitResponses(20, Lab.AWAIT_TIMEOUT);
       assertThat(lasting.kept())
           .as("%s%n%s", lasting.log(), lab.logs(60))
           .isEqualTo(Map.of(80, CONNECTIONS));
@@ -76,7 +77,7 @@ class ReturningDirectorTest {
     Requirements.tool("curl", "curl");
     SyncedPair pair = pair(lab, FULL_NAT, "");
     putClientBehindGateway(pair);
-    Director a = pair.a;
+    LabDirector a = pair.a;
     var problems = new LiveProblems(a);
     String file = Files.readString(a.configurationFile());
     pair.b.host().sysctl(FORWARDING, "1");
@@ -84,7 +85,7 @@ class ReturningDirectorTest {
     Clients clients = Clients.start(pair);
 
     a.host().sysctl(FORWARDING, "0");
-    a.start().awaitInStep();
+    a.start().awaitInSync();
     Problem forwarding = problems.awaitRaised(ProblemCode.FORWARDING_OFF, FORWARDING);
     assertStaysBackup(a);
 
@@ -119,7 +120,7 @@ class ReturningDirectorTest {
     pair.lab.await("a to give way", () -> !pair.a.holds(VIP));
     assertThat(pair.serves(VIP)).isTrue();
 
-    pair.b.process().terminate(Lab.PATIENCE);
+    pair.b.process().terminate(Lab.AWAIT_TIMEOUT);
     pair.a.awaitMaster("web", VIP);
     pair.a.awaitOutput("metrics", "code=\"forwarding_off\",severity=\"critical\"} 1");
     assertThat(health(pair.a)).endsWith("503");
@@ -131,27 +132,27 @@ class ReturningDirectorTest {
   @Test
   void anUpgradeHandsOverAndComesBackButNotToADrainedPeer(Lab lab) {
     SyncedPair pair = pair(lab, "DR", "fast_failover on");
-    Director a = pair.a.start();
-    Director b = pair.b.start();
+    LabDirector a = pair.a.start();
+    LabDirector b = pair.b.start();
     a.awaitMaster("web", VIP);
     lab.await(
         "the BFD session",
         () ->
-            b.ask("status").get("bfd").items().stream()
+            b.query("status").get("bfd").items().stream()
                 .anyMatch(session -> session.get("state").text().equals("up")));
     awaitDryRun(a, "would go to " + SyncedPair.B);
     Clients clients = Clients.start(pair);
 
-    a.verb("drain", "director", "--until-restart").orThrow();
+    a.runCommand("drain", "director", "--until-restart").orThrow();
     lab.await("b to have the address", () -> b.holds(VIP));
     a.process().kill();
     a.start().awaitMaster("web", VIP);
     lab.await("b to release the address", () -> !b.holds(VIP));
 
     awaitDryRun(a, "would go to " + SyncedPair.B);
-    b.verb("drain", "director").orThrow();
+    b.runCommand("drain", "director").orThrow();
     awaitDryRun(a, "is drained");
-    Command.Result last = a.verb("drain", "director");
+    ExternalCommand.Result last = a.runCommand("drain", "director");
     assertThat(last.status()).as("%s", last).isEqualTo(3);
     assertThat(last.err()).contains("is drained", "--force");
     assertThat(a.isMaster("web", VIP)).isTrue();
@@ -166,12 +167,12 @@ class ReturningDirectorTest {
         .forEach(one -> one.host().ip("route", "add", "default", "via", GATEWAY));
   }
 
-  private static void reload(Director director, String file) {
+  private static void reload(LabDirector director, String file) {
     director.configure(file);
-    director.verb("reload").orThrow();
+    director.runCommand("reload").orThrow();
   }
 
-  private static void assertStaysBackup(Director director) {
+  private static void assertStaysBackup(LabDirector director) {
     LongSupplier received =
         () -> director.vrrp("web").get("counters").get("advert_received").number();
     long before = received.getAsLong();
@@ -186,27 +187,27 @@ class ReturningDirectorTest {
     awaitHealth(director, "503");
   }
 
-  private static void awaitDryRun(Director director, String text) {
+  private static void awaitDryRun(LabDirector director, String text) {
     director
         .host()
         .lab()
         .await(
             "'" + text + "' from a dry run",
             () -> {
-              Command.Result result = director.verb("drain", "director", "--dry-run");
-              return Phrase.isIn(result.out() + result.err(), text);
+              ExternalCommand.Result result = director.runCommand("drain", "director", "--dry-run");
+              return PhraseMatcher.isIn(result.out() + result.err(), text);
             });
   }
 
-  private static void awaitHealth(Director director, String status) {
+  private static void awaitHealth(LabDirector director, String status) {
     Await.until(
         "/healthz to answer " + status,
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () -> health(director).endsWith(status),
         () -> health(director));
   }
 
-  private static String health(Director director) {
+  private static String health(LabDirector director) {
     return director
         .host()
         .run("curl", "-s", "-m", "30", "-w", "%{http_code}", "http://127.0.0.1:9180/healthz")

@@ -33,7 +33,7 @@ class RightsTest {
   @ParameterizedTest
   @EnumSource(Way.class)
   void theDaemonHasWhatItNeedsAndItsScriptsWhatRootHas(Way way, Lab lab) throws IOException {
-    Host host = lab.segment("lan").join(lab.host("one"), "10.90.0.1/24");
+    LabHost host = lab.segment("lan").join(lab.host("one"), "10.90.0.1/24");
     Path folder = lab.folder("one");
     Path output = folder.resolve("output");
     Path file = Files.writeString(folder.resolve("keepalived.conf"), configuration(output));
@@ -52,7 +52,8 @@ class RightsTest {
     LabProcess starter =
         host.start(
             "daemon", List.of(program + "", verb, "-f", file + "", "--runtime-dir", run + ""));
-    Await.until("the notify script", Lab.PATIENCE, () -> lines(output).size() == 5, starter::log);
+    Await.until(
+        "the notify script", Lab.AWAIT_TIMEOUT, () -> lines(output).size() == 5, starter::log);
     String pid = Files.readString(run.resolve("sluice.pid")).strip();
 
     long kept = kept(launcher);
@@ -63,13 +64,14 @@ class RightsTest {
         .isNotEqualTo(List.of());
 
     host.run("kill", "-TERM", pid).orThrow();
-    Await.until("its end", Lab.PATIENCE, () -> !Files.exists(Path.of("/proc", pid)), starter::log);
+    Await.until(
+        "its end", Lab.AWAIT_TIMEOUT, () -> !Files.exists(Path.of("/proc", pid)), starter::log);
   }
 
   /** A JVM can write a line for each class that it loads. */
   @Test
   void theStartLogEndsWithTheStart(Lab lab) throws IOException {
-    Host host = lab.segment("lan").join(lab.host("one"), "10.90.0.1/24");
+    LabHost host = lab.segment("lan").join(lab.host("one"), "10.90.0.1/24");
     Path folder = lab.folder("one");
     Path file =
         Files.writeString(
@@ -80,24 +82,26 @@ class RightsTest {
             "daemon",
             List.of(Requirements.launcher() + "", "-D", "-f", file + "", "--runtime-dir", run + ""),
             Map.of("SLUICE_JAVA_OPTS", "-Xlog:class+load:stderr", "TMPDIR", folder + ""));
-    Await.until("the daemon", Lab.PATIENCE, () -> !starter.alive(), starter::log);
+    Await.until("the daemon", Lab.AWAIT_TIMEOUT, () -> !starter.alive(), starter::log);
     long size = Files.size(run.resolve("start.log"));
     assertThat(size).isPositive();
 
     String pid = Files.readString(run.resolve("sluice.pid")).strip();
     Path dump = run.resolve("keepalived.json");
     host.run("sh", "-c", "kill -s RTMIN+2 " + pid).orThrow();
-    Await.until("a dump, and its classes", Lab.PATIENCE, () -> Files.exists(dump), starter::log);
+    Await.until(
+        "a dump, and its classes", Lab.AWAIT_TIMEOUT, () -> Files.exists(dump), starter::log);
     assertThat(Files.size(run.resolve("start.log"))).isEqualTo(size);
 
     host.run("kill", "-TERM", pid).orThrow();
-    Await.until("its end", Lab.PATIENCE, () -> !Files.exists(Path.of("/proc", pid)), starter::log);
+    Await.until(
+        "its end", Lab.AWAIT_TIMEOUT, () -> !Files.exists(Path.of("/proc", pid)), starter::log);
   }
 
   /** The launcher's list, as a mask. */
   private static long kept(Path launcher) {
     String list =
-        Command.run(
+        ExternalCommand.run(
                 List.of(
                     "bash",
                     "-c",

@@ -29,8 +29,8 @@ class RollingDeploymentTest {
   private static final List<String> SERVERS = List.of("web1", "web2", "web3");
   private static final long SECOND = 1_000_000_000;
 
-  private final Map<String, Host> hosts = new HashMap<>();
-  private final Map<String, Nginx> running = new HashMap<>();
+  private final Map<String, LabHost> hosts = new HashMap<>();
+  private final Map<String, LabNginx> running = new HashMap<>();
   private final Lab lab;
   private final Path work;
 
@@ -44,18 +44,18 @@ class RollingDeploymentTest {
     Requirements.nginx();
 
     Files.write(work.resolve("download"), new byte[3_000_000]);
-    Segment lan = lab.segment("lan");
-    Host client = lan.join(lab.host("client"), "10.98.0.9/24");
+    VirtualSwitch lan = lab.segment("lan");
+    LabHost client = lan.join(lab.host("client"), "10.98.0.9/24");
     for (String name : SERVERS) {
       hosts.put(name, lan.join(lab.host(name), address(name) + "/24").hideVip(VIP));
       install(name, "old");
     }
     SyncKey.writeTo(work.resolve("sync.key"));
-    Director a = director(lan, "a", 1);
-    Director b = director(lan, "b", 2);
+    LabDirector a = director(lan, "a", 1);
+    LabDirector b = director(lan, "b", 2);
     a.awaitMaster("web", VIP);
-    for (Director director : List.of(a, b)) {
-      director.awaitInStep();
+    for (LabDirector director : List.of(a, b)) {
+      director.awaitInSync();
       SERVERS.forEach(server -> director.awaitReal(address(server), "up"));
     }
 
@@ -70,7 +70,7 @@ class RollingDeploymentTest {
       lab.await("clients at all servers", () -> load.answers().size() == 2 * SERVERS.size());
       LabProcess loop = startRunbook(a);
       awaitDrain(b, "web1");
-      a.verb("switchover", "web").orThrow();
+      a.runCommand("switchover", "web").orThrow();
       deploy(loop, "web1");
 
       awaitDrain(b, "web2");
@@ -108,7 +108,7 @@ class RollingDeploymentTest {
     return "10.98.0.1" + server.substring(3);
   }
 
-  private Director director(Segment lan, String name, int number) {
+  private LabDirector director(VirtualSwitch lan, String name, int number) {
     String servers =
         SERVERS.stream()
             .map(server ->
@@ -122,7 +122,7 @@ class RollingDeploymentTest {
             + ConfigBlocks.instance(200 - 50 * number, "0.5", VIP + "/24")
             + "virtual_server %s 80 {\ndelay_loop 1\nlb_algo rr\nlb_kind DR\nprotocol TCP\ndrain_idle 5\n%s}\n"
                 .formatted(VIP, servers);
-    return Director.of(
+    return LabDirector.of(
             lan.join(lab.host(name), "10.98.0." + number + "/24"), Requirements.sluice(), file)
         .start();
   }
@@ -140,11 +140,11 @@ class RollingDeploymentTest {
         """
             .formatted(server, release, work);
     running.put(
-        server, Nginx.start(Objects.requireNonNull(hosts.get(server)), "0.0.0.0", 80, http));
+        server, LabNginx.start(Objects.requireNonNull(hosts.get(server)), "0.0.0.0", 80, http));
   }
 
   /** Its command {@code deploy} asks this test to do the work. */
-  private LabProcess startRunbook(Director on) throws IOException {
+  private LabProcess startRunbook(LabDirector on) throws IOException {
     String page =
         Files.readString(Requirements.repository().resolve("docs/how-to/rolling-deployment.md"));
     String loop = page.split("```sh\n", 2)[1].split("```", 2)[0];
@@ -164,7 +164,7 @@ class RollingDeploymentTest {
                 on.runtimeDirectory().toString()));
   }
 
-  private void awaitDrain(Director on, String server) {
+  private void awaitDrain(LabDirector on, String server) {
     lab.await(
         server + " to drain at " + on, () -> on.realState(address(server)).equals("draining"));
   }

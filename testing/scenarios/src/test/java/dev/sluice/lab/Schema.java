@@ -7,15 +7,15 @@ import org.jspecify.annotations.Nullable;
 
 /** Compares answers with an OpenAPI document. */
 final class Schema {
-  private final Json document;
+  private final LenientJson document;
 
-  Schema(Json document) {
+  Schema(LenientJson document) {
     this.document = document;
   }
 
   /** What an answer has that the document does not say, or lacks; empty: nothing. */
-  List<String> faults(String path, Json answer) {
-    Json schema =
+  List<String> faults(String path, LenientJson answer) {
+    LenientJson schema =
         document
             .get("paths")
             .get(path)
@@ -30,7 +30,7 @@ final class Schema {
     return faults;
   }
 
-  private void compare(String at, Json schema, @Nullable Object value, List<String> faults) {
+  private void compare(String at, LenientJson schema, @Nullable Object value, List<String> faults) {
     String reference = schema.get("$ref").text();
     if (!reference.isEmpty()) {
       String name = reference.substring(reference.lastIndexOf('/') + 1);
@@ -50,21 +50,21 @@ final class Schema {
     }
   }
 
-  private boolean fits(String at, Json schema, @Nullable Object value) {
+  private boolean fits(String at, LenientJson schema, @Nullable Object value) {
     var faults = new ArrayList<String>();
     compare(at, schema, value, faults);
     return faults.isEmpty();
   }
 
-  private void members(String at, Json schema, Map<?, ?> map, List<String> faults) {
-    for (Json required : schema.get("required").items()) {
+  private void members(String at, LenientJson schema, Map<?, ?> map, List<String> faults) {
+    for (LenientJson required : schema.get("required").items()) {
       if (!map.containsKey(required.text())) {
         faults.add(at + " lacks " + required.text());
       }
     }
     map.forEach((name, value) -> {
-      Json member = schema.get("properties").get(String.valueOf(name));
-      Json any = schema.get("additionalProperties");
+      LenientJson member = schema.get("properties").get(String.valueOf(name));
+      LenientJson any = schema.get("additionalProperties");
       if (member.present() || any.present()) {
         compare(at + "." + name, member.present() ? member : any, value, faults);
       } else {
@@ -73,11 +73,11 @@ final class Schema {
     });
   }
 
-  private static boolean hasType(Json type, @Nullable Object value) {
+  private static boolean hasType(LenientJson type, @Nullable Object value) {
     List<String> types =
         type.items().isEmpty()
             ? List.of(type.text())
-            : type.items().stream().map(Json::text).toList();
+            : type.items().stream().map(LenientJson::text).toList();
     return types.stream()
         .anyMatch(each ->
             switch (each) {

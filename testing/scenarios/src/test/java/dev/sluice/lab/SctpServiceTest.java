@@ -29,13 +29,13 @@ class SctpServiceTest {
     Assumptions.assumeTrue(
         Files.isExecutable(PROGRAM), "needs " + PROGRAM + ": apt-get install libusrsctp-examples");
     Site site = Site.build(lab);
-    Host routed = site.webs.getFirst();
+    LabHost routed = site.webs.getFirst();
     // The library does not answer from an address of lo.
     routed.ip("addr", "del", Way.DR.vip + "/32", "dev", "lo");
     routed.ip("link", "add", "vip", "type", "veth", "peer", "name", "unused");
     routed.ip("addr", "add", Way.DR.vip + "/32", "dev", "vip");
     routed.ip("link", "set", "vip", "up");
-    Host translated = site.webs.getLast();
+    LabHost translated = site.webs.getLast();
     // Its packets have no source when their route is chosen, so no rule can match them.
     translated.ip("route", "replace", "default", "via", "10.93.2.1");
     LabProcess first = serve(routed, Way.DR.vip, 5001);
@@ -47,7 +47,7 @@ class SctpServiceTest {
     send(site, Way.NAT, second);
   }
 
-  private static LabProcess serve(Host host, String address, int port) {
+  private static LabProcess serve(LabHost host, String address, int port) {
     return host.start(
         "sctp-" + port, List.of(PROGRAM.toString(), "-L", address, "-p", String.valueOf(port)));
   }
@@ -68,7 +68,7 @@ class SctpServiceTest {
     // Length, messages announced, messages received, calls, bytes …
     Await.until(
         "messages by " + way,
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () -> server.log().lines().anyMatch(line -> line.startsWith(BYTES + ", " + MESSAGES + ",")),
         () -> client.log() + site.lab.logs(20));
     assertThat(server.log()).has(phrases(String.valueOf(MESSAGES * BYTES)));

@@ -209,20 +209,20 @@ class SecretsTest {
     machine
         .host()
         .start("echo", List.of("python3", "-c", ECHO))
-        .awaitLog("listening", Lab.PATIENCE);
-    Director director =
-        Director.sluice(machine.host(), Requirements.launcher(), first)
+        .awaitLog("listening", Lab.AWAIT_TIMEOUT);
+    LabDirector director =
+        LabDirector.sluice(machine.host(), Requirements.launcher(), first)
             .options("--log-level", "debug")
             .start();
     director.awaitMaster("web", "10.94.1.100");
-    String reader = director.verb("token", "make", "reader").orThrow().strip();
-    String admin = director.verb("token", "make", "admin", "--admin").orThrow().strip();
+    String reader = director.runCommand("token", "make", "reader").orThrow().strip();
+    String admin = director.runCommand("token", "make", "admin", "--admin").orThrow().strip();
     List<String> tokens = List.of("", reader, admin);
     // Each check has quoted an answer that repeats its secret.
     for (String echo : List.of("is '/health?***'", "$8 ***", "reply ***", "expected 0 (***)")) {
       Await.until(
           "a check result with " + echo,
-          Lab.PATIENCE,
+          Lab.AWAIT_TIMEOUT,
           () -> http(director, "", "/api/v1/services").contains(echo),
           () -> http(director, "", "/api/v1/services"));
     }
@@ -252,12 +252,12 @@ class SecretsTest {
     assertThat(cli(director, "reload", "--force")).contains("changed");
     searchHttp(director, tokens);
 
-    director.process().terminate(Lab.PATIENCE);
+    director.process().terminate(Lab.AWAIT_TIMEOUT);
     assertThat(search("log", director.process().log())).contains(script + " *** ");
     assertThat(leaks).isEmpty();
   }
 
-  private void searchEverything(Director director, SnmpMachine machine, List<String> tokens) {
+  private void searchEverything(LabDirector director, SnmpMachine machine, List<String> tokens) {
     searchHttp(director, tokens);
     for (String command :
         List.of(
@@ -268,7 +268,7 @@ class SecretsTest {
             "why real 10.94.1.1",
             "why instance tracking",
             "metrics")) {
-      assertThat(search(command, director.verb(command.split(" ")).orThrow())).isNotEmpty();
+      assertThat(search(command, director.runCommand(command.split(" ")).orThrow())).isNotEmpty();
     }
     machine.awaitValue(SnmpMachine.MIB + ".1.1.0", "sluice");
     assertThat(search("SNMP", machine.walk(SnmpMachine.MIB).toString())).contains("'***'");
@@ -282,7 +282,7 @@ class SecretsTest {
         });
   }
 
-  private void searchHttp(Director director, List<String> tokens) {
+  private void searchHttp(LabDirector director, List<String> tokens) {
     for (String token : tokens) {
       for (String path :
           List.of(
@@ -339,14 +339,14 @@ class SecretsTest {
         .replaceAll("(quorum_down|notify_down) \"(.*)\"", "$1 $2");
   }
 
-  private String add(Director director, String token, String block) {
+  private String add(LabDirector director, String token, String block) {
     String quoted = block.replace("\"", "\\\"").replace("\n", "\\n");
     String body = "{\"changes\":[{\"operation\":\"add\",\"block\":\"" + quoted + "\"}]}";
     return http(director, token, "/api/v1/changes", "--data-binary", body);
   }
 
   /** The body, followed by the status. */
-  private String http(Director director, String token, String path, String... options) {
+  private String http(LabDirector director, String token, String path, String... options) {
     var command = new ArrayList<>(List.of("curl", "-sS", "-m", "30", "-w", "%{http_code}"));
     command.addAll(token.isEmpty() ? List.of() : List.of("-H", "Authorization: Bearer " + token));
     command.addAll(List.of(options));
@@ -354,8 +354,8 @@ class SecretsTest {
     return search(path, director.host().run(command.toArray(String[]::new)).out());
   }
 
-  private String cli(Director director, String... words) {
-    Command.Result result = director.verb(words);
+  private String cli(LabDirector director, String... words) {
+    ExternalCommand.Result result = director.runCommand(words);
     return search("sluice " + words[0], result.out() + result.err());
   }
 

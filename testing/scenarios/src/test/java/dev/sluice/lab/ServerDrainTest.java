@@ -39,27 +39,29 @@ class ServerDrainTest {
   @Test
   void aDrainHoldsThroughAFailedCheckAndAFailover(Lab lab) throws IOException {
     Requirements.tool("curl", "curl");
-    Segment lan = lab.segment("lan");
-    Host client = lan.join(lab.host("client"), "10.98.0.9/24");
-    Host web1 = lan.join(lab.host("web1"), FIRST + "/24").hideVip(VIP);
+    VirtualSwitch lan = lab.segment("lan");
+    LabHost client = lan.join(lab.host("client"), "10.98.0.9/24");
+    LabHost web1 = lan.join(lab.host("web1"), FIRST + "/24").hideVip(VIP);
     NamedServer listener = NamedServer.start(web1);
-    Host web2 = lan.join(lab.host("web2"), SECOND + "/24").hideVip(VIP);
+    LabHost web2 = lan.join(lab.host("web2"), SECOND + "/24").hideVip(VIP);
     var _ = NamedServer.start(web2);
     List.of(web1, web2).forEach(server -> DatagramFlow.serve(server, VIP));
     Path key = lab.folder("key").resolve("sync.key");
-    Director a =
-        Director.of(lan.join(lab.host("a"), "10.98.0.1/24"), Requirements.sluice(), file(150, key));
-    Director b =
-        Director.of(lan.join(lab.host("b"), "10.98.0.2/24"), Requirements.sluice(), file(100, key));
+    LabDirector a =
+        LabDirector.of(
+            lan.join(lab.host("a"), "10.98.0.1/24"), Requirements.sluice(), file(150, key));
+    LabDirector b =
+        LabDirector.of(
+            lan.join(lab.host("b"), "10.98.0.2/24"), Requirements.sluice(), file(100, key));
     SyncKey.writeTo(key);
     a.start().awaitMaster("web", VIP);
     b.start();
-    for (Director director : List.of(a, b)) {
-      director.awaitInStep();
+    for (LabDirector director : List.of(a, b)) {
+      director.awaitInSync();
       director.awaitReal(FIRST, "up");
       director.awaitReal(SECOND, "up");
     }
-    String token = a.verb("token", "make", "deploy", "--admin").orThrow().strip();
+    String token = a.runCommand("token", "make", "deploy", "--admin").orThrow().strip();
 
     try (var call = callTo(client, "web1")) {
       assertThat(
@@ -78,7 +80,7 @@ class ServerDrainTest {
           .endsWith("200");
       assertThat(call.ask()).as("after maintenance").isEqualTo("web1");
 
-      b.verb("drain", "real", FIRST).orThrow();
+      b.runCommand("drain", "real", FIRST).orThrow();
       assertThat(
               http(
                   a,
@@ -90,10 +92,10 @@ class ServerDrainTest {
       a.awaitReal(FIRST, "down");
       b.awaitReal(FIRST, "down");
       assertThat(call.ask()).as("while its check fails").isEqualTo("web1");
-      Command.Result last = a.verb("drain", "real", SECOND, "--keep", "1");
+      ExternalCommand.Result last = a.runCommand("drain", "real", SECOND, "--keep", "1");
       assertThat(last.status()).isEqualTo(1);
       assertThat(last.err()).has(phrases("0 healthy servers left"));
-      assertThat(a.verb("drain", "real", SECOND, "--dry-run").err())
+      assertThat(a.runCommand("drain", "real", SECOND, "--dry-run").err())
           .contains("the last healthy server");
 
       lab.await(
@@ -109,14 +111,15 @@ class ServerDrainTest {
       lab.await("a to show the drain", () -> drain(a).equals("draining"));
 
       assertThat(
-              b.verb("drain", "real", FIRST, "--wait", "--deadline", "3s", "--then", "reset")
+              b.runCommand("drain", "real", FIRST, "--wait", "--deadline", "3s", "--then", "reset")
                   .status())
           .isEqualTo(3);
       assertThatThrownBy(() -> call.in().readLine())
           .as("an idle client")
           .hasMessageContaining("reset");
     }
-    assertThat(a.verb("drain", "real", FIRST, "--wait").err()).contains("no connection is left");
+    assertThat(a.runCommand("drain", "real", FIRST, "--wait").err())
+        .contains("no connection is left");
     a.awaitOutput(
         "metrics",
         "real=\"10.98.0.11:80\",state=\"drained\"} 1",
@@ -124,11 +127,13 @@ class ServerDrainTest {
         "\nsluice_director_drained_since_seconds ");
     a.awaitOutput("status", "DOWN, DRAINED");
 
-    Command.Result dead = b.verb("undrain", "real", FIRST, "--wait", "--deadline", "2s");
+    ExternalCommand.Result dead =
+        b.runCommand("undrain", "real", FIRST, "--wait", "--deadline", "2s");
     assertThat(dead.status()).isEqualTo(3);
     assertThat(dead.err()).contains("is down");
     var _ = NamedServer.start(web1);
-    assertThat(a.verb("undrain", "real", FIRST, "--wait").err()).contains("up and gets clients");
+    assertThat(a.runCommand("undrain", "real", FIRST, "--wait").err())
+        .contains("up and gets clients");
     assertThat(NamedServer.answers(client, VIP, 4)).containsOnlyKeys("web1", "web2");
 
     // Name servers would move the clients of this site; the backup counts those of the master.
@@ -140,20 +145,20 @@ class ServerDrainTest {
               http(a, token, "wait?site=north&wait_seconds=1", null)
                   .matches("(?s).*b of site north still has 1 connection.*409"));
     }
-    assertThat(a.verb("drain", "site", "north", "--force", "--wait").status()).isZero();
+    assertThat(a.runCommand("drain", "site", "north", "--force", "--wait").status()).isZero();
 
     aUdpFlowStaysWithItsDrainedServer(b, client);
   }
 
-  private static void aUdpFlowStaysWithItsDrainedServer(Director master, Host client)
+  private static void aUdpFlowStaysWithItsDrainedServer(LabDirector master, LabHost client)
       throws IOException {
     var flow = DatagramFlow.open(client, VIP);
     String server = flow.ask();
     assertThat(server).isIn("web1", "web2");
     boolean first = server.equals("web1");
 
-    Command.Result drain =
-        master.verb(
+    ExternalCommand.Result drain =
+        master.runCommand(
             "drain",
             "real",
             first ? FIRST : SECOND,
@@ -172,7 +177,7 @@ class ServerDrainTest {
     }
   }
 
-  private static NamedServer.Call callTo(Host client, String server) {
+  private static NamedServer.Call callTo(LabHost client, String server) {
     for (int i = 0; i < 20; i++) {
       var call = NamedServer.Call.open(client, VIP);
       if (call.ask().equals(server)) {
@@ -183,8 +188,8 @@ class ServerDrainTest {
     throw new AssertionError(server + " gets no client");
   }
 
-  private static String drain(Director on) {
-    return on.ask("status")
+  private static String drain(LabDirector on) {
+    return on.query("status")
         .get("services")
         .items()
         .getFirst()
@@ -197,7 +202,7 @@ class ServerDrainTest {
   }
 
   /** The body of the answer, and its status. */
-  private static String http(Director on, String token, String path, @Nullable String body) {
+  private static String http(LabDirector on, String token, String path, @Nullable String body) {
     var words =
         new ArrayList<>(
             List.of(

@@ -31,8 +31,8 @@ class SharedChangesTest {
             lab,
             priority ->
                 ConfigBlocks.instance(priority, "1", VIP + "/24") + SyncedPair.service(VIP));
-    Director a = pair.a;
-    Director b = pair.b;
+    LabDirector a = pair.a;
+    LabDirector b = pair.b;
     String withoutLine = Files.readString(b.configurationFile());
     String withLine = withoutLine.replace("sync_wait", LINE + "sync_wait");
     a.configure(Files.readString(a.configurationFile()).replace("sync_wait", LINE + "sync_wait"));
@@ -57,7 +57,7 @@ class SharedChangesTest {
             "# \u20ac\n".repeat(5_000) + SyncedPair.service(SECOND_VIP));
     assertThat(succeeds(b, "add", "service", block.toString()).out())
         .contains("also active on ", "(10.98.0.1)");
-    assertThat(a.ask("status").get("services").items()).hasSize(2);
+    assertThat(a.query("status").get("services").items()).hasSize(2);
     assertThat(succeeds(a, "add", "service", block.toString()).out()).contains("nothing to change");
     succeeds(a, "remove", "service", SECOND_VIP);
     succeeds(b, "set", "real", SERVERS[1], "weight", "7", "--local");
@@ -65,7 +65,7 @@ class SharedChangesTest {
     assertThat(overrides(b)).containsExactly("10.98.0.11:80 drain 0", "10.98.0.12:80  7");
 
     // a misses an undrain and a weight.
-    a.process().terminate(Lab.PATIENCE);
+    a.process().terminate(Lab.AWAIT_TIMEOUT);
     b.awaitMaster("web", VIP);
     lab.await(
         "b to miss a", () -> warnings(b).anyMatch(text -> text.contains("a does not answer")));
@@ -81,31 +81,31 @@ class SharedChangesTest {
         .doesNotContain("has lost to");
 
     // Neither knows of the other's change, and the later one wins.
-    b.process().terminate(Lab.PATIENCE);
+    b.process().terminate(Lab.AWAIT_TIMEOUT);
     succeeds(a, "set", "real", SERVERS[1], "weight", "4");
     a.process().kill();
     b.start();
     b.awaitReal(SERVERS[1], "up");
     succeeds(b, "set", "real", SERVERS[1], "weight", "5");
     a.start();
-    a.process().awaitLog("has lost to the weight 5", Lab.PATIENCE);
+    a.process().awaitLog("has lost to the weight 5", Lab.AWAIT_TIMEOUT);
     assertThat(a.process().log()).has(phrases("the weight 4 of 10.98.0.12:80"));
     lab.await("a to follow", () -> overrides(a).equals(List.of("10.98.0.12:80  5")));
   }
 
-  private static Command.Result succeeds(Director director, String... words) {
-    Command.Result result = director.verb(words);
+  private static ExternalCommand.Result succeeds(LabDirector director, String... words) {
+    ExternalCommand.Result result = director.runCommand(words);
     assertThat(result.status()).as("%s", result).isZero();
     return result;
   }
 
-  private static Stream<String> warnings(Director director) {
-    return director.ask("status").get("warnings").items().stream().map(Json::text);
+  private static Stream<String> warnings(LabDirector director) {
+    return director.query("status").get("warnings").items().stream().map(LenientJson::text);
   }
 
   /** Each as its server, its state and its weight. */
-  private static List<String> overrides(Director director) {
-    return director.ask("status").get("overrides").items().stream()
+  private static List<String> overrides(LabDirector director) {
+    return director.query("status").get("overrides").items().stream()
         .map(o ->
             o.get("real").text() + " " + o.get("admin").text() + " " + o.get("weight").number())
         .sorted()

@@ -50,7 +50,7 @@ class SignalsTest {
   }
 
   /** A daemon alone in its network. */
-  private record Daemon(Host host, Path folder, LabProcess starter) {
+  private record Daemon(LabHost host, Path folder, LabProcess starter) {
     Path runtime() {
       return folder.resolve("run");
     }
@@ -74,7 +74,7 @@ class SignalsTest {
     }
 
     void signal(String name) {
-      Command.run(List.of("sh", "-c", "kill -s " + name + " " + pid())).orThrow();
+      ExternalCommand.run(List.of("sh", "-c", "kill -s " + name + " " + pid())).orThrow();
     }
 
     /** Waits for a new dump, which is whole, as it comes by rename. */
@@ -94,7 +94,7 @@ class SignalsTest {
     }
 
     void await(String what, java.util.function.BooleanSupplier condition) {
-      Await.until(what, Lab.PATIENCE, condition, () -> starter.log() + startLog());
+      Await.until(what, Lab.AWAIT_TIMEOUT, condition, () -> starter.log() + startLog());
     }
 
     private String startLog() {
@@ -138,14 +138,14 @@ class SignalsTest {
 
   /** 0 while the daemon does not answer. */
   private static long priority(Daemon daemon) {
-    return Director.ask(daemon.runtime(), "status").get("vrrp").items().stream()
+    return LabDirector.query(daemon.runtime(), "status").get("vrrp").items().stream()
         .mapToLong(instance -> instance.get("priority").number())
         .findFirst()
         .orElse(0);
   }
 
   private static Daemon start(Lab lab, String name, Way way) throws IOException {
-    Host host = lab.segment(name + "-lan").join(lab.host(name), "10.90.0.1/24");
+    LabHost host = lab.segment(name + "-lan").join(lab.host(name), "10.90.0.1/24");
     Path folder = lab.folder(name);
     Path file =
         Files.writeString(
@@ -204,7 +204,7 @@ class SignalsTest {
     Path folder = launcher.resolveSibling(".build/dist");
     if (!isPackedSince(folder, build)) {
       String pack = launcher.resolveSibling("tools/dist").toString();
-      Command.run(List.of(pack, "runtime"), "", Duration.ofMinutes(10)).orThrow();
+      ExternalCommand.run(List.of(pack, "runtime"), "", Duration.ofMinutes(10)).orThrow();
     }
     return packed(folder).orElseThrow();
   }

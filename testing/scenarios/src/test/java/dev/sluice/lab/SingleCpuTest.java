@@ -27,23 +27,23 @@ class SingleCpuTest {
   @Test
   void vrrpAndBfdComeFirstWithoutARealTimeThread(Lab lab) {
     Requirements.tool("ps", "procps");
-    Host host = lab.segment("lan").join(lab.host("director"), "10.90.0.1/24");
-    Director director =
-        Director.of(host, Requirements.sluice(), CONFIGURATION)
+    LabHost host = lab.segment("lan").join(lab.host("director"), "10.90.0.1/24");
+    LabDirector director =
+        LabDirector.of(host, Requirements.sluice(), CONFIGURATION)
             .environment("SLUICE_JAVA_OPTS", "-XX:ActiveProcessorCount=1")
             .start();
-    director.process().awaitLog("-> MASTER", Lab.PATIENCE);
-    director.process().awaitLog("vrrp_rt_priority has no effect", Lab.PATIENCE);
+    director.process().awaitLog("-> MASTER", Lab.AWAIT_TIMEOUT);
+    director.process().awaitLog("vrrp_rt_priority has no effect", Lab.AWAIT_TIMEOUT);
 
     Await.until(
         "both threads have nice -20",
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () -> threads(director).containsAll(List.of("TS -20 vrrp", "TS -20 bfd")));
     assertThat(threads(director)).allMatch(thread -> thread.startsWith("TS "));
     assertThat(director.process().log()).doesNotContain("runs without");
   }
 
-  private static List<String> threads(Director director) {
+  private static List<String> threads(LabDirector director) {
     String pid = Long.toString(director.process().pid());
     String table = director.host().exec("ps", "-L", "-o", "cls=,ni=,comm=", pid);
     return table.lines().map(String::strip).toList();

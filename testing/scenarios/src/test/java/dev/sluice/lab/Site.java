@@ -71,14 +71,14 @@ final class Site {
   }
 
   final Lab lab;
-  final Segment near;
-  final Segment far;
-  final Segment home;
-  final Host client;
-  final Host gateway;
-  final Host router;
-  final Director director;
-  final List<Host> webs = new ArrayList<>();
+  final VirtualSwitch near;
+  final VirtualSwitch far;
+  final VirtualSwitch home;
+  final LabHost client;
+  final LabHost gateway;
+  final LabHost router;
+  final LabDirector director;
+  final List<LabHost> webs = new ArrayList<>();
 
   private Site(Lab lab, boolean oneLeg) {
     this.lab = lab;
@@ -88,7 +88,7 @@ final class Site {
     client = lab.host("client");
     gateway = lab.host("gateway");
     router = lab.host("router");
-    Host host = lab.host("director");
+    LabHost host = lab.host("director");
     join(home, client, "eth0", "0", "9");
     join(home, gateway, "eth1", "0", "254");
     join(near, gateway, "eth0", "1", "254");
@@ -101,7 +101,7 @@ final class Site {
       join(far, host, "eth1", "2", "1");
       join(far, router, "eth1", "2", "254");
     }
-    for (Host each : List.of(gateway, router, host)) {
+    for (LabHost each : List.of(gateway, router, host)) {
       // The director, too, as with IPVS: masqueraded packets are forwarded ones.
       each.sysctl("net.ipv4.ip_forward", "1");
       each.sysctl("net.ipv6.conf.all.forwarding", "1");
@@ -113,7 +113,7 @@ final class Site {
     for (String name : WEBS) {
       webs.add(web(name));
     }
-    director = Director.of(host, Requirements.sluice(), "");
+    director = LabDirector.of(host, Requirements.sluice(), "");
   }
 
   /** The network; no daemon and no server runs yet. */
@@ -128,27 +128,28 @@ final class Site {
     return new Site(lab, true);
   }
 
-  private static void join(Segment segment, Host host, String device, String net, String last) {
+  private static void join(
+      VirtualSwitch segment, LabHost host, String device, String net, String last) {
     segment.join(host, device, "10.93.%s.%s/24".formatted(net, last));
     ipv6(host, device, net, last);
   }
 
-  private static void addresses(Host host, String device, String net, String last) {
+  private static void addresses(LabHost host, String device, String net, String last) {
     host.address(device, "10.93.%s.%s/24".formatted(net, last));
     ipv6(host, device, net, last);
   }
 
-  private static void ipv6(Host host, String device, String net, String last) {
+  private static void ipv6(LabHost host, String device, String net, String last) {
     host.ip("-6", "addr", "add", "fd00:93:%s::%s/64".formatted(net, last), "dev", device, "nodad");
   }
 
-  private static void byDefault(Host host, String net, String last) {
+  private static void byDefault(LabHost host, String net, String last) {
     host.ip("route", "add", "default", "via", "10.93.%s.%s".formatted(net, last));
     host.ip("-6", "route", "add", "default", "via", "fd00:93:%s::%s".formatted(net, last));
   }
 
-  private static void addVips(Host host, String device, List<Way> ways) {
-    Command.ipBatch(
+  private static void addVips(LabHost host, String device, List<Way> ways) {
+    ExternalCommand.ipBatch(
         host.namespace(), ways.stream().map(way -> addVip(way.vip, device)).toArray(String[]::new));
   }
 
@@ -160,8 +161,8 @@ final class Site {
         .formatted(vip, device, device.equals("lo") ? "host" : "global");
   }
 
-  private Host web(String name) {
-    Host web = lab.host(name);
+  private LabHost web(String name) {
+    LabHost web = lab.host(name);
     String last = "1" + name.substring(4);
     join(far, web, "eth0", "2", last);
     byDefault(web, "2", "254");
@@ -174,13 +175,13 @@ final class Site {
     return web;
   }
 
-  private static void natGoesBack(Host web, String family, String own, String director) {
+  private static void natGoesBack(LabHost web, String family, String own, String director) {
     web.ip(family, "rule", "add", "from", own, "lookup", "100");
     web.ip(family, "route", "add", "default", "via", director, "table", "100");
   }
 
   /** Ends tunnels at the host's eth0, by a program, as not every kernel has devices for it. */
-  static void unwrap(Host web) {
+  static void unwrap(LabHost web) {
     web.exec("tc", "qdisc", "add", "dev", "eth0", "clsact");
     atIngress(web, "2", "tc");
   }
@@ -193,7 +194,7 @@ final class Site {
     webs.forEach(web -> atIngress(web, "1", "checked"));
   }
 
-  private static void atIngress(Host web, String place, String section) {
+  private static void atIngress(LabHost web, String place, String section) {
     Path object = BpfSource.compile(web.lab(), "unwrap");
     web.exec(
         "tc",
@@ -216,10 +217,10 @@ final class Site {
    * An nginx on each server: {@code /name} answers with who it is and at which address it was
    * asked, everything else is a file below {@code root}; PUT writes there.
    */
-  List<Nginx> nginx(Path root) {
+  List<LabNginx> nginx(Path root) {
     return webs.stream()
         .map(web ->
-            Nginx.start(
+            LabNginx.start(
                 web,
                 "0.0.0.0",
                 80,
@@ -311,6 +312,6 @@ final class Site {
   }
 
   static String sum(Path file) {
-    return Command.run(List.of("sha256sum", file.toString())).orThrow().split(" ", 2)[0];
+    return ExternalCommand.run(List.of("sha256sum", file.toString())).orThrow().split(" ", 2)[0];
   }
 }

@@ -1,9 +1,9 @@
 package dev.sluice.lab;
 
-import static dev.sluice.lab.Fabric.VIP;
+import static dev.sluice.lab.EcmpTestNetwork.VIP;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.lab.TwoSites.Place;
+import dev.sluice.lab.TwoSiteNetwork.SiteNetwork;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -41,13 +41,13 @@ class SitesFromOneFileTest {
   /** A request that takes so long has had to repeat its SYN. */
   private static final Duration RETRANSMISSION = Duration.ofSeconds(1);
 
-  private final List<LastingConnection> downloads = new ArrayList<>();
+  private final List<LongLivedConnection> downloads = new ArrayList<>();
   private Lab lab;
-  private TwoSites sites;
-  private Place north;
-  private Place south;
-  private List<Director> directors;
-  private Probe probe;
+  private TwoSiteNetwork sites;
+  private SiteNetwork north;
+  private SiteNetwork south;
+  private List<LabDirector> directors;
+  private HttpTrafficProbe probe;
 
   @BeforeEach
   void needsTools() {
@@ -60,24 +60,24 @@ class SitesFromOneFileTest {
     lab = in;
     LabExtension.spareCompiler(lab);
     SyncKey.writeTo(lab.folder("etc").resolve("sync.key"));
-    sites = new TwoSites(lab, Requirements.launcher(), BFD_MILLIS);
+    sites = new TwoSiteNetwork(lab, Requirements.launcher(), BFD_MILLIS);
     north = sites.north();
     south = sites.south();
     serve(south);
-    lab.onClose("the downloads", () -> downloads.forEach(LastingConnection::close));
+    lab.onClose("the downloads", () -> downloads.forEach(LongLivedConnection::close));
   }
 
   @Test
   void anycast(Lab lab) throws IOException {
-    assertThat(blocks("conf").getFirst()).isEqualTo(TwoSites.ANYCAST);
+    assertThat(blocks("conf").getFirst()).isEqualTo(TwoSiteNetwork.ANYCAST);
     build(lab);
-    directors = sites.start(TwoSites.ANYCAST);
-    lab.await("north's routes", () -> TwoSites.nextHops(north.router()).size() == 2);
+    directors = sites.start(TwoSiteNetwork.ANYCAST);
+    lab.await("north's routes", () -> TwoSiteNetwork.nextHops(north.router()).size() == 2);
     // Only north's own router still sends clients to north's directors.
     assertBorrowing(north.router(), VIP);
     endBorrowingWithABrokenTunnel();
-    lab.await("all directors to get clients", sites::allCarry);
-    probe = Probe.start(sites.client(), plan(VIP));
+    lab.await("all directors to get clients", sites::allDirectorsGetClients);
+    probe = HttpTrafficProbe.start(sites.client(), plan(VIP));
     awaitServedBy(north, south);
     // Their packets cross to the other site's servers in the drain, and after it.
     download(VIP, 20);
@@ -93,7 +93,7 @@ class SitesFromOneFileTest {
       leaveNorth("anycast", sites.powerOff(north));
       download(VIP, 20);
       sites.boot(north);
-      lab.await("all directors to get clients", sites::allCarry);
+      lab.await("all directors to get clients", sites::allDirectorsGetClients);
       awaitServedBy(north, south);
     }
   }
@@ -105,7 +105,7 @@ class SitesFromOneFileTest {
     String file = blocks("conf").get(1);
     assertThat(file.lines()).hasSizeLessThanOrEqualTo(40);
     build(lab);
-    for (Place place : sites.both()) {
+    for (SiteNetwork place : sites.both()) {
       place.servers().forEach(server -> server.hideVip(place.address(10)));
       place.directors().forEach(director -> director.sysctl("net.ipv4.ip_forward", "1"));
     }
@@ -115,7 +115,7 @@ class SitesFromOneFileTest {
     endBorrowing();
     var dns =
         new Gdnsd(sites, blocks("text").getFirst(), match("`(www \\d+ DYNA .*?)`").getFirst());
-    probe = Probe.start(sites.client(), plan(NAME), dns::resolve);
+    probe = HttpTrafficProbe.start(sites.client(), plan(NAME), dns::resolve);
     awaitServedBy(north);
     download(north.address(10), 2);
 
@@ -131,25 +131,25 @@ class SitesFromOneFileTest {
     for (int i = 0; i < Math.max(1, ROUNDS); i++) {
       long dark = sites.powerOff(north);
       lab.await("gdnsd to notice", () -> dns.answer(NAME).equals(south.address(10)));
-      System.out.println("gdnsd noticed after " + DemoOutput.seconds(since(dark)));
+      System.out.println("gdnsd noticed after " + DemoStepRunner.seconds(since(dark)));
       leaveNorth("DNS", dark);
       sites.boot(north);
       awaitServedBy(north);
     }
   }
 
-  private static void serve(Place place) {
-    place.servers().forEach(server -> WebServer.start(server, 80, 0));
+  private static void serve(SiteNetwork place) {
+    place.servers().forEach(server -> LabWebServer.start(server, 80, 0));
   }
 
   /** South's servers answer north's clients while north's own are down. */
-  private void assertBorrowing(Host client, String address) {
+  private void assertBorrowing(LabHost client, String address) {
     awaitNorth("BORROWING");
-    for (Director one : directors.subList(0, 2)) {
+    for (LabDirector one : directors.subList(0, 2)) {
       one.awaitReal(north.address(21), "down");
       one.awaitReal(north.address(22), "down");
     }
-    Probe.Summary borrowed = Probe.sequence(client, address, 80, 20);
+    HttpTrafficProbe.Summary borrowed = HttpTrafficProbe.runSequentially(client, address, 80, 20);
     assertThat(borrowed.failures()).isEmpty();
     assertThat(borrowed.perServer().keySet()).allMatch(server -> server.startsWith("south"));
   }
@@ -162,7 +162,7 @@ class SitesFromOneFileTest {
 
   /** South's servers go back into reserve, where only a probe can notice the broken tunnel. */
   private void endBorrowingWithABrokenTunnel() {
-    Host server = south.servers().getFirst();
+    LabHost server = south.servers().getFirst();
     server.exec(
         "nft",
         "add table ip wall; add chain ip wall in { type filter hook input priority 0; }; add rule ip wall in ip protocol 4 drop");
@@ -175,28 +175,28 @@ class SitesFromOneFileTest {
   }
 
   /** Waits until all of a director's problems together, each as "code: summary", match. */
-  private static void awaitProblems(Director director, String regex) {
+  private static void awaitProblems(LabDirector director, String regex) {
     Supplier<String> problems =
         () ->
-            director.ask("status").get("problems").items().stream()
+            director.query("status").get("problems").items().stream()
                 .map(problem -> problem.get("code").text() + ": " + problem.get("summary").text())
                 .collect(Collectors.joining("\n"));
     Await.until(
         "the problems '" + regex + "'",
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () -> problems.get().matches(regex),
         problems);
   }
 
   /** Waits until south's status shows north in this state, and south serving. */
   private void awaitNorth(String state) {
-    Director far = directors.getLast();
+    LabDirector far = directors.getLast();
     Pattern lines = Pattern.compile("\n +south +SERVING .*\n +north +" + state);
     Await.until(
         "north to be " + state,
-        Lab.PATIENCE,
-        () -> lines.matcher(far.verb("status").out()).find(),
-        () -> far.verb("status").out());
+        Lab.AWAIT_TIMEOUT,
+        () -> lines.matcher(far.runCommand("status").out()).find(),
+        () -> far.runCommand("status").out());
   }
 
   private static List<String> blocks(String language) throws IOException {
@@ -208,8 +208,8 @@ class SitesFromOneFileTest {
     return Pattern.compile(regex).matcher(page).results().map(found -> found.group(1)).toList();
   }
 
-  private static Probe.Plan plan(String host) {
-    return new Probe.Plan(host, 80, "/", INTERVAL_MILLIS, TIMEOUT_MILLIS, 0);
+  private static HttpTrafficProbe.Plan plan(String host) {
+    return new HttpTrafficProbe.Plan(host, 80, "/", INTERVAL_MILLIS, TIMEOUT_MILLIS, 0);
   }
 
   private static Duration since(long nanos) {
@@ -217,14 +217,14 @@ class SitesFromOneFileTest {
   }
 
   private void succeeds(String... words) {
-    Command.Result result = directors.getLast().verb(words);
+    ExternalCommand.Result result = directors.getLast().runCommand(words);
     assertThat(result.status()).as(result.err()).isZero();
   }
 
   /** Waits until all are in sync, and either site could take over. */
   private void awaitHealth() {
-    directors.forEach(one -> lab.await("all to meet", () -> TwoSites.inStep(one, 3)));
-    for (Place place : sites.both()) {
+    directors.forEach(one -> lab.await("all to meet", () -> TwoSiteNetwork.isInSync(one, 3)));
+    for (SiteNetwork place : sites.both()) {
       directors
           .getFirst()
           .awaitOutput("drain site " + place.name() + " --dry-run", "would be drained");
@@ -233,33 +233,34 @@ class SitesFromOneFileTest {
 
   private void download(String address, int count) {
     for (int i = 0; i < count; i++) {
-      downloads.add(LastingConnection.open(sites.client(), address, 80));
+      downloads.add(LongLivedConnection.open(sites.client(), address, 80));
     }
-    LastingConnection.awaitMore(downloads, Lab.PATIENCE);
+    LongLivedConnection.awaitMore(downloads, Lab.AWAIT_TIMEOUT);
   }
 
   private void endNorthsDownloads() {
-    List<LastingConnection> north =
+    List<LongLivedConnection> north =
         downloads.stream().filter(one -> one.server().startsWith("north")).toList();
-    north.forEach(LastingConnection::close);
+    north.forEach(LongLivedConnection::close);
     downloads.removeAll(north);
   }
 
   /** Waits until these sites serve the requests; none may have failed, nor may a download. */
-  private void awaitServedBy(Place... these) {
+  private void awaitServedBy(SiteNetwork... these) {
     awaitAnswersOf(these);
-    LastingConnection.awaitMore(downloads, Lab.PATIENCE);
-    assertThat(Probe.summary(probe.awaitOutcomes(Lab.PATIENCE)).failures()).isEmpty();
+    LongLivedConnection.awaitMore(downloads, Lab.AWAIT_TIMEOUT);
+    assertThat(HttpTrafficProbe.summary(probe.awaitOutcomes(Lab.AWAIT_TIMEOUT)).failures())
+        .isEmpty();
   }
 
-  private void awaitAnswersOf(Place... these) {
-    List<String> names = List.of(these).stream().map(Place::name).toList();
+  private void awaitAnswersOf(SiteNetwork... these) {
+    List<String> names = List.of(these).stream().map(SiteNetwork::name).toList();
     lab.await(
         "answers of " + names,
         () -> {
           long from = System.nanoTime();
-          probe.awaitAnswers(40, Lab.PATIENCE);
-          return Probe.summary(probe.samples(from)).perServer().keySet().stream()
+          probe.awaitResponses(40, Lab.AWAIT_TIMEOUT);
+          return HttpTrafficProbe.summary(probe.samples(from)).perServer().keySet().stream()
               .map(server -> server.substring(0, server.indexOf('-')))
               .distinct()
               .toList()
@@ -272,7 +273,7 @@ class SitesFromOneFileTest {
     endNorthsDownloads();
     awaitAnswersOf(south);
     long last =
-        probe.awaitOutcomes(Lab.PATIENCE).stream()
+        probe.awaitOutcomes(Lab.AWAIT_TIMEOUT).stream()
             .filter(one -> !one.ok() || one.tookNanos() >= RETRANSMISSION.toNanos())
             .mapToLong(one -> one.startNanos() - dark)
             .max()

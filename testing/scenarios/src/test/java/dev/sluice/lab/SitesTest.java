@@ -1,10 +1,10 @@
 package dev.sluice.lab;
 
-import static dev.sluice.lab.Fabric.VIP;
+import static dev.sluice.lab.EcmpTestNetwork.VIP;
 import static dev.sluice.lab.Phrases.phrases;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.lab.TwoSites.Place;
+import dev.sluice.lab.TwoSiteNetwork.SiteNetwork;
 import dev.sluice.scenarios.ConfigBlocks;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -39,9 +39,9 @@ class SitesTest {
     Requirements.tool("curl", "curl");
   }
 
-  private static TwoSites sites(Lab lab) {
+  private static TwoSiteNetwork sites(Lab lab) {
     SyncKey.writeTo(lab.folder("etc").resolve("sync.key"));
-    return new TwoSites(lab, Requirements.launcher(), BFD_MILLIS);
+    return new TwoSiteNetwork(lab, Requirements.launcher(), BFD_MILLIS);
   }
 
   /**
@@ -51,7 +51,8 @@ class SitesTest {
    * @param method by which the other site's servers are reached
    * @param check of each server
    */
-  private static String configuration(Place place, String lines, String method, String check) {
+  private static String configuration(
+      SiteNetwork place, String lines, String method, String check) {
     var servers = new StringBuilder();
     for (String address : List.of("10.1.0.21", "10.1.0.22", "10.2.0.21", "10.2.0.22")) {
       boolean own = address.startsWith("10." + place.number());
@@ -80,39 +81,43 @@ class SitesTest {
   }
 
   /** Starts a director with its BIRD; the file gets the blocks announce and connection_sync. */
-  private static Director start(TwoSites sites, Place place, int index, String file) {
-    Host host = place.directors().get(index);
+  private static LabDirector start(
+      TwoSiteNetwork sites, SiteNetwork place, int index, String file) {
+    LabHost host = place.directors().get(index);
     sites.startBird(place, host);
     String announce =
         "announce {\n virtual_ipaddress {\n %s\n}\n control_socket %s\n hold_up 1\n}\n"
-            .formatted(VIP, new Bird(host).socket());
+            .formatted(VIP, new LabBirdDaemon(host).socket());
     String peers =
         ConfigBlocks.connectionSync(
             sites.key(), "10.1.0.11", "10.1.0.12", "10.2.0.11", "10.2.0.12");
-    return Director.sluice(host, Requirements.launcher(), file + announce + peers).start();
+    return LabDirector.sluice(host, Requirements.launcher(), file + announce + peers).start();
   }
 
-  private static List<LabThreads> serve(List<Host> servers) {
-    return servers.stream().map(host -> WebServer.start(host, 80, 0)).toList();
+  private static List<LabThreads> serve(List<LabHost> servers) {
+    return servers.stream().map(host -> LabWebServer.start(host, 80, 0)).toList();
   }
 
-  private static void awaitCarrying(Lab lab, TwoSites sites, Place... these) {
-    lab.await("the edge to use " + List.of(these), () -> sites.carrying().equals(List.of(these)));
+  private static void awaitCarrying(Lab lab, TwoSiteNetwork sites, SiteNetwork... these) {
+    lab.await(
+        "the edge to use " + List.of(these),
+        () -> sites.sitesGettingClients().equals(List.of(these)));
   }
 
-  private static Set<String> answering(TwoSites sites) {
-    Probe.Summary summary = Probe.sequence(sites.client(), VIP, 80, 60);
+  private static Set<String> answering(TwoSiteNetwork sites) {
+    HttpTrafficProbe.Summary summary =
+        HttpTrafficProbe.runSequentially(sites.client(), VIP, 80, 60);
     assertThat(summary.failures()).isEmpty();
     return summary.perServer().keySet();
   }
 
-  private static String succeeds(Director on, String... words) {
-    Command.Result result = on.verb(words);
+  private static String succeeds(LabDirector on, String... words) {
+    ExternalCommand.Result result = on.runCommand(words);
     assertThat(result.status()).as(result.err()).isZero();
     return result.out();
   }
 
-  private static String health(Host from, String at, String address) {
+  private static String health(LabHost from, String at, String address) {
     return from.exec(
         "curl",
         "-s",
@@ -138,69 +143,71 @@ class SitesTest {
   @Test
   void aDrainedSiteLosesNoConnection(Lab lab) throws IOException {
     var sites = sites(lab);
-    Place north = sites.north();
-    Place south = sites.south();
+    SiteNetwork north = sites.north();
+    SiteNetwork south = sites.south();
     Path file = lab.folder("dns").resolve("health");
     String plain = configuration(north, "", "TUN", "");
-    Director first =
+    LabDirector first =
         start(sites, north, 0, configuration(north, "health_file " + file, "TUN", "") + API);
-    Director second = start(sites, north, 1, plain);
+    LabDirector second = start(sites, north, 1, plain);
     serve(north.servers());
     serve(south.servers());
-    lab.await("north's directors to meet", () -> TwoSites.inStep(first, 1));
-    assertThat(first.verb("drain", "site", "north").err()).contains("no director of another site");
-    Director far = start(sites, south, 0, configuration(south, "backup", "TUN", ""));
+    lab.await("north's directors to meet", () -> TwoSiteNetwork.isInSync(first, 1));
+    assertThat(first.runCommand("drain", "site", "north").err())
+        .contains("no director of another site");
+    LabDirector far = start(sites, south, 0, configuration(south, "backup", "TUN", ""));
     List.of(first, second, far)
-        .forEach(one -> lab.await("all to meet", () -> TwoSites.inStep(one, 2)));
+        .forEach(one -> lab.await("all to meet", () -> TwoSiteNetwork.isInSync(one, 2)));
     lab.await(
         "all to announce",
         () ->
-            TwoSites.nextHops(north.router()).size() == 2
-                && TwoSites.nextHops(south.router()).size() == 1);
+            TwoSiteNetwork.nextHops(north.router()).size() == 2
+                && TwoSiteNetwork.nextHops(south.router()).size() == 1);
     awaitCarrying(lab, sites, north);
     assertThat(answering(sites)).containsExactlyInAnyOrder("north-web1", "north-web2");
     awaitFile(lab, file, "UP");
-    Command.Result mistyped = first.verb("drain", "site", "nroth");
+    ExternalCommand.Result mistyped = first.runCommand("drain", "site", "nroth");
     assertThat(mistyped.status()).isEqualTo(3);
     assertThat(mistyped.err()).contains("but of north, south");
 
-    List<LastingConnection> downloads = new ArrayList<>();
-    lab.onClose("the downloads", () -> downloads.forEach(LastingConnection::close));
+    List<LongLivedConnection> downloads = new ArrayList<>();
+    lab.onClose("the downloads", () -> downloads.forEach(LongLivedConnection::close));
     for (int i = 0; i < 10; i++) {
-      downloads.add(LastingConnection.open(sites.client(), VIP, 80));
+      downloads.add(LongLivedConnection.open(sites.client(), VIP, 80));
     }
     lab.await(
         "south to report its route",
-        () -> first.verb("drain", "site", "north", "--dry-run").status() == 0);
+        () -> first.runCommand("drain", "site", "north", "--dry-run").status() == 0);
     assertThat(succeeds(first, "drain", "site", "north", "--wait"))
         .has(phrases("its clients go to 10.2.0.11", "not confirmed by 10.2.0.12:"));
     awaitCarrying(lab, sites, south);
     assertThat(answering(sites)).containsExactlyInAnyOrder("south-web1", "south-web2");
-    LastingConnection.awaitMore(downloads, Lab.PATIENCE);
+    LongLivedConnection.awaitMore(downloads, Lab.AWAIT_TIMEOUT);
     awaitFile(lab, file, "DOWN");
     assertThat(health(sites.client(), north.address(11), VIP))
         .contains("site north is drained")
         .endsWith("503");
-    assertThat(second.verb("why", "vip", VIP).out()).contains("'undrain site north'");
-    assertThat(far.verb("drain", "site", "south").status()).as("the last site").isEqualTo(3);
+    assertThat(second.runCommand("why", "vip", VIP).out()).contains("'undrain site north'");
+    assertThat(far.runCommand("drain", "site", "south").status()).as("the last site").isEqualTo(3);
 
     // As a new machine, it knows of the order from its peers alone.
-    second.process().terminate(Lab.PATIENCE);
+    second.process().terminate(Lab.AWAIT_TIMEOUT);
     Files.delete(second.runtimeDirectory().resolve("sites"));
     Files.delete(second.runtimeDirectory().resolve("state/sites"));
     second.start();
     lab.await(
-        "it to be drained again", () -> second.verb("why", "vip", VIP).out().contains("> drain"));
+        "it to be drained again",
+        () -> second.runCommand("why", "vip", VIP).out().contains("> drain"));
     assertThat(second.process().log()).doesNotContain("announced as up");
     List.of(first, second, far)
-        .forEach(one -> lab.await("all to meet", () -> TwoSites.inStep(one, 2)));
+        .forEach(one -> lab.await("all to meet", () -> TwoSiteNetwork.isInSync(one, 2)));
 
     for (int i = 0; i < 10; i++) {
-      downloads.add(LastingConnection.open(sites.client(), VIP, 80));
+      downloads.add(LongLivedConnection.open(sites.client(), VIP, 80));
     }
     succeeds(far, "undrain", "site", "north");
     awaitCarrying(lab, sites, north);
-    LastingConnection.awaitMore(downloads, Lab.PATIENCE);
+    LongLivedConnection.awaitMore(downloads, Lab.AWAIT_TIMEOUT);
     awaitFile(lab, file, "UP");
     assertThat(health(first.host(), VIP, "this")).endsWith("200");
     assertThat(first.process().log())
@@ -213,8 +220,8 @@ class SitesTest {
   void aCopiedSiteBlockAndDrainingEverySiteAreTrouble(Lab lab) throws IOException {
     var sites = sites(lab);
     String north = configuration(sites.north(), "", "TUN", "");
-    Director near = start(sites, sites.north(), 0, north);
-    Director far = start(sites, sites.south(), 0, north);
+    LabDirector near = start(sites, sites.north(), 0, north);
+    LabDirector far = start(sites, sites.south(), 0, north);
     awaitTrouble(lab, "was copied from another site", near, far);
 
     String south = configuration(sites.south(), "backup", "TUN", "");
@@ -222,17 +229,19 @@ class SitesTest {
     far.reload();
     lab.await(
         "the warning to end",
-        () -> TwoSites.inStep(near, 1) && !near.verb("status").out().contains("was copied"));
+        () ->
+            TwoSiteNetwork.isInSync(near, 1)
+                && !near.runCommand("status").out().contains("was copied"));
     succeeds(near, "drain", "site", "north", "--force");
     succeeds(near, "drain", "site", "south", "--force");
     awaitTrouble(lab, "every site is drained", near, far);
   }
 
-  private static void awaitTrouble(Lab lab, String text, Director... all) {
-    for (Director one : all) {
+  private static void awaitTrouble(Lab lab, String text, LabDirector... all) {
+    for (LabDirector one : all) {
       lab.await(
           "'" + text + "' in status",
-          () -> one.verb("status").out().replaceAll("\\s+", " ").contains(text));
+          () -> one.runCommand("status").out().replaceAll("\\s+", " ").contains(text));
     }
   }
 
@@ -240,27 +249,27 @@ class SitesTest {
   @Tag("long")
   void aSiteBorrowsServersAndThenGivesItsClientsAway(Lab lab) {
     var sites = sites(lab);
-    Place north = sites.north();
-    Place south = sites.south();
+    SiteNetwork north = sites.north();
+    SiteNetwork south = sites.south();
     List<LabThreads> own = serve(north.servers());
     serve(south.servers());
     sites.both().forEach(place -> place.directors().getFirst().sysctl("net.ipv4.ip_forward", "1"));
-    Director near =
+    LabDirector near =
         start(sites, north, 0, configuration(north, "borrow_below 100%", "FNAT", CHECK) + API);
-    Director _ = start(sites, south, 0, configuration(south, "backup", "FNAT", CHECK));
-    lab.await("south to announce", () -> !TwoSites.nextHops(south.router()).isEmpty());
+    LabDirector _ = start(sites, south, 0, configuration(south, "backup", "FNAT", CHECK));
+    lab.await("south to announce", () -> !TwoSiteNetwork.nextHops(south.router()).isEmpty());
     awaitCarrying(lab, sites, north);
     assertThat(answering(sites)).containsExactlyInAnyOrder("north-web1", "north-web2");
-    assertThat(near.verb("status").out()).contains("at another site, in reserve");
+    assertThat(near.runCommand("status").out()).contains("at another site, in reserve");
 
     own.getFirst().kill();
     near.awaitReal(north.address(21), "down");
     lab.await(
         "the warning",
-        () -> near.verb("status").out().contains("site north has 1 of 2 own servers"));
+        () -> near.runCommand("status").out().contains("site north has 1 of 2 own servers"));
     assertThat(answering(sites))
         .containsExactlyInAnyOrder("north-web2", "south-web1", "south-web2");
-    assertThat(sites.carrying()).containsExactly(north);
+    assertThat(sites.sitesGettingClients()).containsExactly(north);
     succeeds(near, "drain", "site", "south", "--force");
     assertThat(answering(sites))
         .as("a drained site is borrowed last")
@@ -269,7 +278,8 @@ class SitesTest {
 
     own.getLast().kill();
     awaitCarrying(lab, sites, south);
-    assertThat(near.verb("why", "vip", VIP).out()).contains("> site", "with 0 of 2 own servers");
+    assertThat(near.runCommand("why", "vip", VIP).out())
+        .contains("> site", "with 0 of 2 own servers");
     assertThat(health(sites.client(), north.address(11), VIP))
         .contains("below its quorum")
         .endsWith("503");
@@ -279,41 +289,43 @@ class SitesTest {
   @Tag("long")
   void aDirectorSaysWhatItDoesNotKnowOrCannotKeep(Lab lab) throws IOException {
     var sites = sites(lab);
-    Place north = sites.north();
+    SiteNetwork north = sites.north();
     sites.both().forEach(place -> serve(place.servers()));
     north.directors().forEach(each -> each.sysctl("net.ipv4.ip_forward", "1"));
-    Host host = north.directors().getFirst();
+    LabHost host = north.directors().getFirst();
     Path key = lab.folder("etc").resolve("sync.key");
     String peers =
         ConfigBlocks.connectionSync(key, north.address(12)).replace("}", "sync_wait 60\n}");
     String file = configuration(north, "", "FNAT", CHECK);
-    Director near = Director.sluice(host, Requirements.launcher(), file + peers + API).start();
+    LabDirector near =
+        LabDirector.sluice(host, Requirements.launcher(), file + peers + API).start();
     near.awaitReal(north.address(21), "up");
     lab.await("the plane", () -> near.process().log().contains("plane: 1 service added"));
-    near.process().awaitLog("serving HTTP at", Lab.PATIENCE);
+    near.process().awaitLog("serving HTTP at", Lab.AWAIT_TIMEOUT);
     assertThat(health(host, north.address(11), VIP)).contains("sync_wait").endsWith("503");
 
-    Director typo = start(sites, north, 1, file.replace("site north", "site nort"));
+    LabDirector typo = start(sites, north, 1, file.replace("site north", "site nort"));
     lab.await("the peer's word", () -> health(host, north.address(11), VIP).endsWith("200"));
-    lab.await("the warning", () -> near.verb("status").out().contains("but names site nort,"));
-    Command.Result refused = near.verb("drain", "site", "north", "--dry-run");
+    lab.await(
+        "the warning", () -> near.runCommand("status").out().contains("but names site nort,"));
+    ExternalCommand.Result refused = near.runCommand("drain", "site", "north", "--dry-run");
     assertThat(refused.status()).isEqualTo(3);
     assertThat(refused.err()).contains("but names site nort,");
 
     Files.createDirectories(typo.runtimeDirectory().resolve("state/sites/in-the-way"));
     Files.createDirectories(typo.runtimeDirectory().resolve("drained/in-the-way"));
-    Command.Result site = typo.verb("drain", "site", "nort", "--force");
+    ExternalCommand.Result site = typo.runCommand("drain", "site", "nort", "--force");
     assertThat(site.out()).contains("by full NAT only");
     assertThat(site.err()).contains("lost with the next start");
-    assertThat(typo.verb("drain", "director", "--force").err())
+    assertThat(typo.runCommand("drain", "director", "--force").err())
         .contains("lost with the next start");
-    assertThat(typo.verb("status").out())
+    assertThat(typo.runCommand("status").out())
         .contains("drain commands for sites would not survive", "drain commands would not survive");
 
     // Nothing listens at this port, and the first check may be a minute away.
     near.configure(
         file.replace(" 80 {", " 81 {").replace("delay_loop 1", "delay_loop 60") + peers + API);
-    near.process().terminate(Lab.PATIENCE);
+    near.process().terminate(Lab.AWAIT_TIMEOUT);
     near.start();
     lab.await("the port", () -> near.process().log().contains("serving HTTP at"));
     lab.await(

@@ -53,13 +53,13 @@ final class SnmpComparison {
   void check(int fewest, List<Explained> always, List<Explained> older, String... sluiceOptions)
       throws IOException {
     LabProcess _ = machine.agent();
-    Host host = machine.host();
+    LabHost host = machine.host();
     Seen theirs =
         seen(
-            Director.of(host, Requirements.newestKeepalived(), configuration)
+            LabDirector.of(host, Requirements.newestKeepalived(), configuration)
                 .options("--all", "--no-syslog"));
     Seen ours =
-        seen(Director.of(host, Requirements.sluice(), configuration).options(sluiceOptions));
+        seen(LabDirector.of(host, Requirements.sluice(), configuration).options(sluiceOptions));
     assertThat(theirs.objects).hasSizeGreaterThan(fewest);
     assertThat(theirs.notifications).isNotEmpty();
     var reasons = new ArrayList<>(always);
@@ -81,7 +81,7 @@ final class SnmpComparison {
         .isEmpty();
   }
 
-  private Seen seen(Director director) throws IOException {
+  private Seen seen(LabDirector director) throws IOException {
     LabProcess receiver = machine.trapReceiver();
     director.start();
     settled.forEach((name, value) -> machine.awaitValue(name.replace("K", MIB), value));
@@ -89,11 +89,11 @@ final class SnmpComparison {
         machine.walk(MIB, V2, V3).entrySet().stream()
             .filter(object -> !object.getValue().startsWith("No Such"))
             .collect(Collectors.toMap(object -> shorter(object.getKey()), Map.Entry::getValue));
-    director.process().terminate(Lab.PATIENCE);
+    director.process().terminate(Lab.AWAIT_TIMEOUT);
     // Behind the daemon's last notification: the agent has answered, so it has passed all on.
     machine.awaitValue(MIB + ".1.1.0", "No Such Object");
     machine.notify(".1.3.6.1.4.1.8072.9999");
-    receiver.awaitLog(".1.3.6.1.4.1.8072.9999", Lab.PATIENCE);
+    receiver.awaitLog(".1.3.6.1.4.1.8072.9999", Lab.AWAIT_TIMEOUT);
     receiver.kill();
     var notifications = new TreeSet<String>();
     for (String line :

@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /** A machine with Debian's snmpd, and the folder of that agent. */
-record SnmpMachine(Host host, Path folder) {
+record SnmpMachine(LabHost host, Path folder) {
   /** KEEPALIVED-MIB. */
   static final String MIB = ".1.3.6.1.4.1.9586.100.5";
 
@@ -22,7 +22,7 @@ record SnmpMachine(Host host, Path folder) {
     return on(lab.segment("lan").join(lab.host("one"), "10.94.1.1/24"));
   }
 
-  static SnmpMachine on(Host host) {
+  static SnmpMachine on(LabHost host) {
     Requirements.tool("snmpd", "snmpd");
     Requirements.tool("snmpwalk", "snmp");
     return new SnmpMachine(host, host.lab().folder("snmp"));
@@ -54,7 +54,7 @@ record SnmpMachine(Host host, Path folder) {
         """
             .formatted(socket(), AGENT, notifyBy));
     LabProcess agent = start("snmpd", "-f", "-C", "-c", file + "", "-Le", "-I", "-smux");
-    agent.awaitLog("NET-SNMP version", Lab.PATIENCE);
+    agent.awaitLog("NET-SNMP version", Lab.AWAIT_TIMEOUT);
     return agent;
   }
 
@@ -74,7 +74,7 @@ record SnmpMachine(Host host, Path folder) {
             "-On",
             "-Lo",
             "127.0.0.1:1162,tcp:127.0.0.1:1162");
-    receiver.awaitLog("NET-SNMP version", Lab.PATIENCE);
+    receiver.awaitLog("NET-SNMP version", Lab.AWAIT_TIMEOUT);
     return receiver;
   }
 
@@ -90,7 +90,7 @@ record SnmpMachine(Host host, Path folder) {
   }
 
   /** Runs one of net-snmp's clients against the agent. */
-  Command.Result run(String program, String... words) {
+  ExternalCommand.Result run(String program, String... words) {
     List<String> command =
         alone(program, "-v2c", "-c", "public", "-t10", "-r0", "-On", "-m", "", AGENT);
     command.addAll(List.of(words));
@@ -108,12 +108,13 @@ record SnmpMachine(Host host, Path folder) {
     return run(program, name).out();
   }
 
-  Command.Result set(String name, int value) {
+  ExternalCommand.Result set(String name, int value) {
     return run("snmpset", name, "i", Integer.toString(value));
   }
 
   void awaitValue(String name, String value) {
-    host.lab().await(name + " to be " + value, () -> Phrase.isIn(ask("snmpget", name), value));
+    host.lab()
+        .await(name + " to be " + value, () -> PhraseMatcher.isIn(ask("snmpget", name), value));
   }
 
   /** The objects below some names, in the order of the walks. */

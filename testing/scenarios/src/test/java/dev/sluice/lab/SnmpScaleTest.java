@@ -68,11 +68,11 @@ class SnmpScaleTest {
   @Test
   void aLongColumnIsWalkedInTimeAndDelaysNoAdvert(Lab lab) throws IOException {
     Requirements.root();
-    Segment lan = lab.segment("lan");
+    VirtualSwitch lan = lab.segment("lan");
     SnmpMachine machine = SnmpMachine.on(lan.join(lab.host("one"), "10.94.1.1/24"));
     Capture wire = Capture.on(lab, lan);
     LabProcess _ = machine.agent();
-    Director.of(machine.host(), Requirements.sluice(), configuration(machine)).start();
+    LabDirector.of(machine.host(), Requirements.sluice(), configuration(machine)).start();
     machine.awaitValue(MIB + ".2.3.1.4.1", "INTEGER: 2");
     machine.awaitValue(MIB + ".3.4.1.6." + SERVICES + "." + SERVERS, "INTEGER: 1");
 

@@ -55,35 +55,37 @@ class SnmpTest {
   void theAgentMayComeLateAndGoAgain(Lab lab) throws IOException {
     SnmpMachine machine = SnmpMachine.in(lab);
     LabProcess heard = machine.trapReceiver();
-    Director director =
-        Director.sluice(machine.host(), Requirements.launcher(), router(machine, "")).start();
-    director.process().awaitLog("no SNMP: the agent at unix:" + machine.folder(), Lab.PATIENCE);
+    LabDirector director =
+        LabDirector.sluice(machine.host(), Requirements.launcher(), router(machine, "")).start();
+    director
+        .process()
+        .awaitLog("no SNMP: the agent at unix:" + machine.folder(), Lab.AWAIT_TIMEOUT);
     LabProcess agent = machine.agent();
     machine.awaitValue(STATE, MASTER);
-    heard.awaitLog(MIB + ".2.3.1.4 = " + MASTER, Lab.PATIENCE);
+    heard.awaitLog(MIB + ".2.3.1.4 = " + MASTER, Lab.AWAIT_TIMEOUT);
 
     agent.kill();
     LabProcess _ = machine.agent();
     machine.awaitValue(STATE, MASTER);
     assertThat(director.holds("10.94.1.100")).isTrue();
-    director.process().terminate(Lab.PATIENCE);
-    heard.awaitLog(MIB + ".2.3.1.4 = INTEGER: 5", Lab.PATIENCE);
+    director.process().terminate(Lab.AWAIT_TIMEOUT);
+    heard.awaitLog(MIB + ".2.3.1.4 = INTEGER: 5", Lab.AWAIT_TIMEOUT);
     machine.awaitValue(STATE, "No Such Object");
   }
 
   @Test
   @Tag("rest")
   void priorityPreemptionAndAcceptCanBeSetUntilAReload(Lab lab) throws IOException {
-    Segment lan = lab.segment("lan");
+    VirtualSwitch lan = lab.segment("lan");
     SnmpMachine machine = SnmpMachine.on(lan.join(lab.host("one"), "10.94.1.1/24"));
-    Host other = lan.join(lab.host("two"), "10.94.1.2/24");
+    LabHost other = lan.join(lab.host("two"), "10.94.1.2/24");
     Capture wire = Capture.on(lab, lan);
     LabProcess _ = machine.agent();
-    Director one =
-        Director.sluice(machine.host(), Requirements.launcher(), router(machine, "advert_int 1"))
+    LabDirector one =
+        LabDirector.sluice(machine.host(), Requirements.launcher(), router(machine, "advert_int 1"))
             .start();
     String second = router(machine, "advert_int 1\npriority 90").replace("enable_snmp_vrrp", "");
-    Director two = Director.sluice(other, Requirements.launcher(), second).start();
+    LabDirector two = LabDirector.sluice(other, Requirements.launcher(), second).start();
     lab.await("the other to listen", () -> two.vrrpState("web").equals("BACKUP"));
     machine.awaitValue(STATE, MASTER);
 
@@ -104,8 +106,8 @@ class SnmpTest {
     lab.await("an answer", () -> answers(other));
     machine.set(ACCEPT, 2).orThrow();
     lab.await("no more answers", () -> !answers(other));
-    one.process().awaitLog("web: SNMP has set 'no_accept'", Lab.PATIENCE);
-    one.verb("reload").orThrow();
+    one.process().awaitLog("web: SNMP has set 'no_accept'", Lab.AWAIT_TIMEOUT);
+    one.runCommand("reload").orThrow();
     machine.awaitValue(PRIORITY, "INTEGER: 100");
     lab.await("an answer again", () -> answers(other));
   }
@@ -114,9 +116,9 @@ class SnmpTest {
   @Tag("xdp")
   @Tag("rest")
   void countsConnectionsAndPersistentClientsAndSetsWeights(Lab lab) throws IOException {
-    Segment lan = lab.segment("lan");
+    VirtualSwitch lan = lab.segment("lan");
     SnmpMachine machine = SnmpMachine.on(lan.join(lab.host("one"), "10.94.1.1/24"));
-    Host client = lan.join(lab.host("client"), "10.94.1.2/24");
+    LabHost client = lan.join(lab.host("client"), "10.94.1.2/24");
     lan.join(lab.host("server"), "10.94.1.21/24").hideVip(VIP);
     LabProcess _ = machine.agent();
     String more =
@@ -131,8 +133,8 @@ class SnmpTest {
           }
         }
         """;
-    Director director =
-        Director.sluice(
+    LabDirector director =
+        LabDirector.sluice(
                 machine.host(),
                 Requirements.launcher(),
                 router(machine, "").replace("enable_traps", more) + service)
@@ -142,14 +144,15 @@ class SnmpTest {
     lab.await(
         "a connection",
         () -> {
-          Command.Result _ = client.run("timeout", "1", "bash", "-c", "</dev/tcp/" + VIP + "/80");
+          ExternalCommand.Result _ =
+              client.run("timeout", "1", "bash", "-c", "</dev/tcp/" + VIP + "/80");
           return machine.ask("snmpget", MIB + ".3.3.1.27.1").matches("(?s).*32: [1-9].*");
         });
     machine.awaitValue(MIB + ".3.4.1.17.1.1", "Gauge32: 1");
     assertThat(machine.ask("snmpget", MIB + ".3.4.1.14.1.1")).containsPattern("32: [1-9]");
     machine.set(MIB + ".3.4.1.7.1.1", 7).orThrow();
     assertThat(machine.ask("snmpget", MIB + ".3.4.1.7.1.1")).has(phrases("INTEGER: 7"));
-    assertThat(director.verb("ipvsadm", "-Sn").orThrow()).has(phrases("-w 7"));
+    assertThat(director.runCommand("ipvsadm", "-Sn").orThrow()).has(phrases("-w 7"));
   }
 
   /** More than fit into the agent's socket: it must not be left waiting for us, and we for it. */
@@ -165,11 +168,11 @@ class SnmpTest {
       text.append("virtual_server " + VIP + " " + port + " {\n");
       text.append("protocol TCP\nreal_server 10.94.1.21 80 {\n}\n}\n");
     }
-    Director director =
-        Director.sluice(machine.host(), Requirements.launcher(), text.toString())
+    LabDirector director =
+        LabDirector.sluice(machine.host(), Requirements.launcher(), text.toString())
             .options("--plane", "none")
             .start();
-    director.process().awaitLog("-> MASTER", Lab.PATIENCE);
+    director.process().awaitLog("-> MASTER", Lab.AWAIT_TIMEOUT);
     LabProcess _ = machine.agent("tcp");
     lab.await(
         "one of each service",
@@ -180,7 +183,7 @@ class SnmpTest {
     assertThat(director.process().log()).containsOnlyOnce("SNMP by the agent");
   }
 
-  private static boolean answers(Host asking) {
+  private static boolean answers(LabHost asking) {
     return !asking.holds(VIP) && asking.run("ping", "-c1", "-W0.5", VIP).status() == 0;
   }
 }

@@ -219,7 +219,7 @@ class SnmpVrrpWalkTest {
   void saysWhatKeepalivedSays(Lab lab) throws IOException {
     Requirements.root();
     SnmpMachine machine = SnmpMachine.in(lab);
-    Host host = machine.host();
+    LabHost host = machine.host();
     lab.segment("second").join(host, "eth1", "10.94.6.1/24");
     lab.segment("third").join(host, "eth2", "10.94.7.1/24");
     host.ip("link", "set", "eth2", "down");

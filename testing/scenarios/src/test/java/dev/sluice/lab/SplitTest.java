@@ -54,7 +54,7 @@ class SplitTest {
   private static void splitAndFreeze(Lab lab, String blocks, String line) {
     Requirements.tool("nft", "nftables");
     var pair = new SyncedPair(lab, priority -> blocks + file(priority, line)).start();
-    Director a = pair.a;
+    LabDirector a = pair.a;
     awaitMaster(a);
 
     outlive(
@@ -94,12 +94,12 @@ class SplitTest {
                 || (isQuiet(pair.client) && pair.servers.stream().allMatch(SplitTest::isQuiet)));
     pair.lan.readmit(pair.a.host());
     if (!paused.isEmpty()) {
-      pair.a.process().awaitLog("won a conflict", Lab.PATIENCE);
+      pair.a.process().awaitLog("won a conflict", Lab.AWAIT_TIMEOUT);
     }
     paused.forEach(HeldConnections::resume);
   }
 
-  private static boolean isQuiet(Host host) {
+  private static boolean isQuiet(LabHost host) {
     return !host.exec(
             "ss", "-Htin", "state", "established", "( src " + VIP + "/31 or dst " + VIP + "/31 )")
         .contains("unacked:");
@@ -109,7 +109,7 @@ class SplitTest {
   private static void outlive(
       SyncedPair pair, String fault, Runnable begin, Consumer<List<HeldConnections>> end) {
     // Else the connections might reach the winner before their next packets do, by luck.
-    Host winner = pair.a.host();
+    LabHost winner = pair.a.host();
     winner.exec(
         "nft",
         "add table inet late; add chain inet late in { type filter hook input priority 0; };"
@@ -140,7 +140,7 @@ class SplitTest {
     return HeldConnections.hold(pair.client, vip, 80, 1, CONNECTIONS);
   }
 
-  private static void awaitMaster(Director director) {
+  private static void awaitMaster(LabDirector director) {
     director.awaitMaster("web", VIP);
     director.awaitMaster("mail", SECOND_VIP);
   }

@@ -32,14 +32,15 @@ class StrictCommandsTest {
   @Test
   void faultyCommandsAndDryRunsChangeNothing(Lab lab) throws IOException {
     Requirements.tool("curl", "curl");
-    Host host = lab.host("director");
-    Host _ = lab.segment("lan").join(host, "192.0.2.1/24");
-    Director director = Director.sluice(host, Requirements.launcher(), BASE).start();
+    LabHost host = lab.host("director");
+    LabHost _ = lab.segment("lan").join(host, "192.0.2.1/24");
+    LabDirector director = LabDirector.sluice(host, Requirements.launcher(), BASE).start();
     director.awaitMaster(NAME, "192.0.2.10");
-    var http = new Http(host, director.verb("token", "make", "t", "--admin").orThrow().strip());
+    var http =
+        new Http(host, director.runCommand("token", "make", "t", "--admin").orThrow().strip());
     Await.until(
         "HTTP",
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () -> http.post("reload?dry_run", "").endsWith("200"),
         director.process()::log);
 
@@ -48,7 +49,7 @@ class StrictCommandsTest {
     namesStayText(director);
   }
 
-  private static void faultyChangesAreRefused(Director director, Http http) throws IOException {
+  private static void faultyChangesAreRefused(LabDirector director, Http http) throws IOException {
     String remove = changes("'operation':'remove','service':'192.0.2.10','server':'192.0.2.21'");
     assertThat(http.post("changes", remove)).contains("did you mean 'real'?").endsWith("400");
     assertThat(socket(director, "{'verb':'change-services','services':" + remove + "}"))
@@ -60,11 +61,12 @@ class StrictCommandsTest {
     }
     assertThat(http.post("switchover", "{'instance':'wbe'}")).contains("'wbe'").endsWith("409");
     assertThat(socket(director, "{'verb':'stop','network':'net:[1]'}")).contains("namespace");
-    assertThat(director.verb("reset", "all", "--service", "192.0.2.10").status()).isEqualTo(2);
+    assertThat(director.runCommand("reset", "all", "--service", "192.0.2.10").status())
+        .isEqualTo(2);
     assertThat(generation(director)).isEqualTo("1");
   }
 
-  private static void dryRunsChangeNothing(Director director, Http http) throws IOException {
+  private static void dryRunsChangeNothing(LabDirector director, Http http) throws IOException {
     director.configure(BASE + MORE);
     assertThat(http.post("reload?dry_run=1", "")).contains("possible", "192.0.2.11:80/tcp added");
     assertThat(socket(director, "{'verb':'reload','generation':7}")).has(phrases("is 1, not 7"));
@@ -74,7 +76,7 @@ class StrictCommandsTest {
     // The previous file is stored in the background.
     Await.until(
         "a rollback to be possible",
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () -> http.post("rollback?dry_run=1", "").contains("192.0.2.11:80/tcp removed"),
         () -> http.post("rollback?dry_run=1", ""));
     assertThat(Files.readString(director.configurationFile())).contains("192.0.2.11");
@@ -87,15 +89,15 @@ class StrictCommandsTest {
     assertThat(generation(director)).isEqualTo("2");
   }
 
-  private static void namesStayText(Director director) throws IOException {
+  private static void namesStayText(LabDirector director) throws IOException {
     String set =
         "{'by':'ann\\nFORGED','changes':[{'operation':'set','real':'192.0.2.21','weight':2}]}";
     assertThat(socket(director, "{'verb':'change-services','services':" + set + "}"))
         .has(phrases("has weight 2"));
-    director.process().awaitLog("ann?FORGED", Lab.PATIENCE);
+    director.process().awaitLog("ann?FORGED", Lab.AWAIT_TIMEOUT);
     for (String line :
         List.of("status", "status --json", "why vip 192.0.2.10", "metrics", "switchover x")) {
-      Command.Result result = director.verb(line.split(" ", -1));
+      ExternalCommand.Result result = director.runCommand(line.split(" ", -1));
       assertThat(result.out() + result.err())
           .as(line)
           .contains("[2J")
@@ -106,8 +108,8 @@ class StrictCommandsTest {
         .doesNotContain("\u001b", "\u009b");
   }
 
-  private static String generation(Director director) {
-    return String.valueOf(director.ask("status").get("generation").number());
+  private static String generation(LabDirector director) {
+    return String.valueOf(director.query("status").get("generation").number());
   }
 
   private static String changes(String fields) {
@@ -115,7 +117,7 @@ class StrictCommandsTest {
   }
 
   /** Sends JSON that is written with single quotes. */
-  private static String socket(Director director, String json) throws IOException {
+  private static String socket(LabDirector director, String json) throws IOException {
     var address = UnixDomainSocketAddress.of(director.runtimeDirectory().resolve("control.sock"));
     try (var channel = SocketChannel.open(address)) {
       channel.write(
@@ -125,7 +127,7 @@ class StrictCommandsTest {
     }
   }
 
-  private record Http(Host host, String token) {
+  private record Http(LabHost host, String token) {
     /** The body of the answer, followed by its status. */
     String post(String route, String json) {
       return host.run(

@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SynProxyTest {
   private static final int PORT = 25;
   private static final int BYTES = 20_000_000;
-  private static final int PATIENCE_MILLIS = 30_000;
+  private static final int TIMEOUT_MILLIS = 30_000;
 
   enum Family {
     IPV4("10.93.1.100", "10.93.1.9", "10.93.2.11"),
@@ -53,18 +53,18 @@ class SynProxyTest {
   /** The client and the server each behind an interface of the director. */
   private static final class Net {
     final Family family;
-    final Host client;
-    final Host server;
-    final Director sluice;
+    final LabHost client;
+    final LabHost server;
+    final LabDirector sluice;
 
     Net(Lab lab, String mode, Family family, String kind, String words) {
       this.family = family;
       Requirements.root();
       Requirements.tool("ethtool", "ethtool");
-      Segment near = lab.segment("near");
-      Segment far = lab.segment("far");
+      VirtualSwitch near = lab.segment("near");
+      VirtualSwitch far = lab.segment("far");
       client = near.join(lab.host("client"), Family.IPV4.client + "/24");
-      Host director = near.join(lab.host("director"), "10.93.1.1/24");
+      LabHost director = near.join(lab.host("director"), "10.93.1.1/24");
       far.join(director, "eth1", "10.93.2.1/24");
       server = far.join(lab.host("server"), Family.IPV4.server + "/24");
       director.sysctl("net.ipv4.ip_forward", "1");
@@ -80,11 +80,11 @@ class SynProxyTest {
         server.ip("-6", "route", "add", "default", "via", "fd00:93:2::1");
       }
       if (mode.equals("native")) {
-        near.asHardware(director, "eth0");
-        far.asHardware(director, "eth1");
+        near.emulatePhysicalNic(director, "eth0");
+        far.emulatePhysicalNic(director, "eth1");
       }
       sluice =
-          Director.sluice(director, Requirements.launcher(), service(kind, words))
+          LabDirector.sluice(director, Requirements.launcher(), service(kind, words))
               .options("--xdp-mode", mode);
     }
 
@@ -104,16 +104,16 @@ class SynProxyTest {
 
     void reload(String kind, String words) {
       sluice.configure(service(kind, words));
-      assertThat(sluice.verb("reload").status()).isZero();
+      assertThat(sluice.runCommand("reload").status()).isZero();
     }
 
-    private static void address6(Host host, String device, String address) {
+    private static void address6(LabHost host, String device, String address) {
       host.ip("addr", "add", address, "dev", device, "nodad");
     }
 
     void start() {
       sluice.start();
-      sluice.process().awaitLog("1 service added", Lab.PATIENCE);
+      sluice.process().awaitLog("1 service added", Lab.AWAIT_TIMEOUT);
     }
 
     Socket connect() throws Exception {
@@ -129,8 +129,8 @@ class SynProxyTest {
                 Socket made = new Socket();
                 made.setReuseAddress(true);
                 made.bind(new InetSocketAddress(port));
-                made.setSoTimeout(PATIENCE_MILLIS);
-                made.connect(new InetSocketAddress(family.vip, PORT), PATIENCE_MILLIS);
+                made.setSoTimeout(TIMEOUT_MILLIS);
+                made.connect(new InetSocketAddress(family.vip, PORT), TIMEOUT_MILLIS);
                 return made;
               });
       assertThat(socket.getLocalAddress()).isEqualTo(InetAddress.ofLiteral(family.client));
@@ -174,7 +174,7 @@ class SynProxyTest {
       net.start();
       echo(net, lab, "220 here\r\n");
     }
-    Json verdicts = net.sluice.status().get("plane").get("verdicts");
+    LenientJson verdicts = net.sluice.status().get("plane").get("verdicts");
     assertThat(verdicts.get("proxied").number()).isPositive();
   }
 
@@ -273,10 +273,10 @@ class SynProxyTest {
           });
       try (Socket client = net.connect();
           Socket served = listener.accept()) {
-        assertThat(net.sluice.verb("status").out()).contains("SYN proxy on");
-        assertThat(net.sluice.verb("which", Family.IPV4.client, "10.93.1.100:25").out())
+        assertThat(net.sluice.runCommand("status").out()).contains("SYN proxy on");
+        assertThat(net.sluice.runCommand("which", Family.IPV4.client, "10.93.1.100:25").out())
             .contains("by NAT");
-        assertThat(net.sluice.verb("events", "--no-wait", "-o", "json").out())
+        assertThat(net.sluice.runCommand("events", "--no-wait", "-o", "json").out())
             .contains("\"syn_proxy\"");
         assertThat(net.sluice.status().get("plane").get("verdicts").get("proxied").number())
             .isPositive();
@@ -293,7 +293,7 @@ class SynProxyTest {
     net.start();
     assertReset(() -> net.connect(5000).getInputStream().read());
     try (ServerSocket listener = net.listen()) {
-      listener.setSoTimeout(PATIENCE_MILLIS);
+      listener.setSoTimeout(TIMEOUT_MILLIS);
       for (String after : List.of("a refusal", "a reset")) {
         try (Socket next = net.connect(5000)) {
           try (Socket served = listener.accept()) {
@@ -321,7 +321,7 @@ class SynProxyTest {
             .as("a server without window scale")
             .containsPattern("snd_wnd:\\d{5}");
         // Only the server keeps this connection.
-        assertThat(net.sluice.verb("stop").status()).isZero();
+        assertThat(net.sluice.runCommand("stop").status()).isZero();
         client.setSoLinger(true, 0);
         client.close();
         net.start();
@@ -337,7 +337,7 @@ class SynProxyTest {
   }
 
   private static void talk(Socket client, Socket server) throws IOException {
-    server.setSoTimeout(PATIENCE_MILLIS);
+    server.setSoTimeout(TIMEOUT_MILLIS);
     client.getOutputStream().write('?');
     assertThat(server.getInputStream().read()).isEqualTo('?');
     server.getOutputStream().write('!');

@@ -19,7 +19,7 @@ public final class SyncKey {
       if (bytes.length == 0) {
         List<String> make =
             List.of(Requirements.launcher().toString(), "sync-key", file.toString());
-        String _ = Command.run(make, "", Lab.PATIENCE).orThrow();
+        String _ = ExternalCommand.run(make, "", Lab.AWAIT_TIMEOUT).orThrow();
         bytes = Files.readAllBytes(file);
       } else {
         Files.setPosixFilePermissions(

@@ -9,7 +9,7 @@ import java.util.function.IntFunction;
 final class SyncedPair extends DirectorPair {
   static final String[] SERVERS = {FIRST_SERVER, SECOND_SERVER};
 
-  final List<Host> servers;
+  final List<LabHost> servers;
 
   /** Starts the servers, not the directors; {@code file} gives a configuration by its priority. */
   SyncedPair(Lab lab, IntFunction<String> file) {

@@ -9,7 +9,7 @@ final class Throughput {
   /**
    * A server on this port, for one client at a time, that answers from the address it was asked at.
    */
-  static LabProcess serve(Host host, String address, int port) {
+  static LabProcess serve(LabHost host, String address, int port) {
     LabProcess server =
         host.start(
             "iperf3",
@@ -21,12 +21,12 @@ final class Throughput {
                 address,
                 "--port",
                 String.valueOf(port)));
-    server.awaitLog("listening", Lab.PATIENCE);
+    server.awaitLog("listening", Lab.AWAIT_TIMEOUT);
     return server;
   }
 
   /** Starts a client that sends as fast as it can, for so long. */
-  static LabProcess send(Host client, String address, int port, int seconds) {
+  static LabProcess send(LabHost client, String address, int port, int seconds) {
     return client.start(
         "iperf3-" + address,
         List.of(
@@ -42,9 +42,9 @@ final class Throughput {
 
   /** Waits for a client's end: how many bytes came to the server. */
   static long received(LabProcess client) {
-    if (!client.awaitEnd(Lab.PATIENCE) || client.exitStatus() != 0) {
+    if (!client.awaitEnd(Lab.AWAIT_TIMEOUT) || client.exitStatus() != 0) {
       throw new LabException(client + ": " + client.log());
     }
-    return Json.parse(client.log()).get("end").get("sum_received").get("bytes").number();
+    return LenientJson.parse(client.log()).get("end").get("sum_received").get("bytes").number();
   }
 }

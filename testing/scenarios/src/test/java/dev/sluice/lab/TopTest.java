@@ -35,7 +35,7 @@ class TopTest {
   @TempDir Path folder;
 
   /** The terminal's settings before and after; in between whatever is written to {@code keys}. */
-  private LabProcess terminal(Host host, Director director) throws IOException {
+  private LabProcess terminal(LabHost host, LabDirector director) throws IOException {
     Path script =
         Files.writeString(
             folder.resolve("terminal.sh"),
@@ -66,23 +66,24 @@ class TopTest {
     Requirements.tool("script", "bsdutils");
     var net = new NatNetwork(lab, "10.97.1", "10.97.2");
     net.director.address("eth0", "10.97.1.100/32");
-    Director director = Director.sluice(net.director, Requirements.launcher(), SERVICE).start();
+    LabDirector director =
+        LabDirector.sluice(net.director, Requirements.launcher(), SERVICE).start();
     director.awaitReal("10.97.2.12", "unchecked");
 
     LabProcess terminal = terminal(net.director, director);
-    terminal.awaitLog("10.97.1.100:80/tcp", Lab.PATIENCE);
+    terminal.awaitLog("10.97.1.100:80/tcp", Lab.AWAIT_TIMEOUT);
     press("j\r");
-    terminal.awaitLog("10.97.2.12:80", Lab.PATIENCE);
+    terminal.awaitLog("10.97.2.12:80", Lab.AWAIT_TIMEOUT);
     press("jjd");
-    terminal.awaitLog("Do it?", Lab.PATIENCE);
+    terminal.awaitLog("Do it?", Lab.AWAIT_TIMEOUT);
     assertThat(director.realState("10.97.2.12")).isEqualTo("unchecked");
     press("y");
     director.awaitReal("10.97.2.12", "draining");
     assertThat(director.realState("10.97.2.11")).isEqualTo("unchecked");
-    terminal.awaitLog("DRAINED", Lab.PATIENCE);
+    terminal.awaitLog("DRAINED", Lab.AWAIT_TIMEOUT);
 
     press("q");
-    terminal.awaitLog("left with 0", Lab.PATIENCE);
+    terminal.awaitLog("left with 0", Lab.AWAIT_TIMEOUT);
     lab.await("the end of the terminal", () -> !terminal.alive());
     assertThat(folder.resolve("after")).hasSameTextualContentAs(folder.resolve("before"));
     assertThat(terminal.log())

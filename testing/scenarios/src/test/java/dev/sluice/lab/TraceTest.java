@@ -28,11 +28,11 @@ class TraceTest {
   @Test
   void bothSeeTheirOwn(Lab lab) {
     Requirements.tool("curl", "curl");
-    Segment lan = lab.segment("lan");
-    Host client = lan.join(lab.host("client"), CLIENT + "/24");
-    Host host = lan.join(lab.host("director"), "10.90.0.1/24");
-    Director director =
-        Director.of(
+    VirtualSwitch lan = lab.segment("lan");
+    LabHost client = lan.join(lab.host("client"), CLIENT + "/24");
+    LabHost host = lan.join(lab.host("director"), "10.90.0.1/24");
+    LabDirector director =
+        LabDirector.of(
                 host,
                 Requirements.sluice(),
                 "api {\n  listen 127.0.0.1:9180\n}\n"
@@ -40,8 +40,8 @@ class TraceTest {
                     + ConfigBlocks.service(VIP, "DR", "", "10.90.0.11"))
             .start();
     director.awaitMaster("web", VIP);
-    director.process().awaitLog("serving HTTP at", Lab.PATIENCE);
-    String token = director.verb("token", "make", "test").orThrow().strip();
+    director.process().awaitLog("serving HTTP at", Lab.AWAIT_TIMEOUT);
+    String token = director.runCommand("token", "make", "test").orThrow().strip();
     LabProcess watcher =
         host.start(
             "trace",
@@ -69,14 +69,14 @@ class TraceTest {
         "both to see a packet",
         () -> {
           for (String port : List.of("80", "81")) {
-            Command.Result _ =
+            ExternalCommand.Result _ =
                 client.run("curl", "-s", "-m", "0.2", "http://" + VIP + ":" + port + "/");
           }
           return !watcher.alive() && !byHttp.alive();
         });
     assertThat(watcher.exitStatus()).as(watcher.log()).isZero();
-    assertThat(Json.parse(watcher.log()).get("destination").text()).isEqualTo(VIP + ":81");
-    List<Json> packets = Json.parse(byHttp.log()).get("packets").items();
+    assertThat(LenientJson.parse(watcher.log()).get("destination").text()).isEqualTo(VIP + ":81");
+    List<LenientJson> packets = LenientJson.parse(byHttp.log()).get("packets").items();
     assertThat(packets).hasSizeGreaterThanOrEqualTo(3);
     assertThat(packets)
         .allSatisfy(p -> assertThat(p.get("source").text()).startsWith(CLIENT + ":"))
@@ -88,12 +88,12 @@ class TraceTest {
   void tsharkReadsWhatXdpHides(Lab lab) throws IOException {
     Requirements.tool("curl", "curl");
     Requirements.tool("tshark", "tshark");
-    Segment lan = lab.segment("lan");
-    Host client = lan.join(lab.host("client"), CLIENT + "/24");
-    Host host = lan.join(lab.host("director"), "10.90.0.1/24");
+    VirtualSwitch lan = lab.segment("lan");
+    LabHost client = lan.join(lab.host("client"), CLIENT + "/24");
+    LabHost host = lan.join(lab.host("director"), "10.90.0.1/24");
     lan.join(lab.host("server"), "10.90.0.11/24");
-    Director director =
-        Director.of(
+    LabDirector director =
+        LabDirector.of(
                 host,
                 Requirements.sluice(),
                 ConfigBlocks.instance(100, "0.3", VIP + "/24")
@@ -120,7 +120,7 @@ class TraceTest {
     lab.await(
         "both captures to end",
         () -> {
-          Command.Result _ = client.run("curl", "-s", "-m", "0.2", "http://" + VIP + "/");
+          ExternalCommand.Result _ = client.run("curl", "-s", "-m", "0.2", "http://" + VIP + "/");
           return captures.stream().noneMatch(LabProcess::alive);
         });
 
@@ -155,7 +155,7 @@ class TraceTest {
       tshark.addAll(List.of("-e", field));
     }
     List<String> packets =
-        Command.run(host.inside(tshark), "", Lab.PATIENCE).orThrow().lines().toList();
+        ExternalCommand.run(host.inside(tshark), "", Lab.AWAIT_TIMEOUT).orThrow().lines().toList();
     assertThat(packets)
         .hasSize(4)
         .allSatisfy(packet -> {
@@ -166,7 +166,7 @@ class TraceTest {
               .contains("\teth0\t" + CLIENT + "\t" + VIP + "\t1\t")
               .containsPattern("\t[a-z_]+, service " + VIP + ":80/tcp, server 10.90.0.11:80$");
         });
-    assertThat(director.verb("trace", "--pcap", folder.resolve("none/file").toString()).err())
+    assertThat(director.runCommand("trace", "--pcap", folder.resolve("none/file").toString()).err())
         .contains("cannot write", "No such file or directory");
   }
 }

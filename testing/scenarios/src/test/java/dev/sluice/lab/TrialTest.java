@@ -35,25 +35,28 @@ class TrialTest {
   void theServiceComesBackByItself(Lab lab) throws IOException {
     var net = new NatNetwork(lab, "10.96.1", "10.96.2");
     net.director.address("eth0", VIP + "/32");
-    WebServer.start(net.web(1), 80, 0);
-    Director director =
-        Director.sluice(net.director, Requirements.launcher(), SERVICE.formatted(VIP, 80)).start();
-    Probe probe = Probe.start(net.client, new Probe.Plan(VIP, 80, "/", 10, 30_000, 0));
+    LabWebServer.start(net.web(1), 80, 0);
+    LabDirector director =
+        LabDirector.sluice(net.director, Requirements.launcher(), SERVICE.formatted(VIP, 80))
+            .start();
+    HttpTrafficProbe probe =
+        HttpTrafficProbe.start(net.client, new HttpTrafficProbe.Plan(VIP, 80, "/", 10, 30_000, 0));
     awaitAnswers(lab, probe);
 
     Path wrong = Files.writeString(folder.resolve("wrong.conf"), SERVICE.formatted(VIP, 8080));
-    assertThat(director.verb("diff", wrong.toString()).out())
+    assertThat(director.runCommand("diff", wrong.toString()).out())
         .contains("virtual_server 10.96.1.100:80/tcp removed")
         .contains("virtual_server 10.96.1.100:8080/tcp added");
     // On a busy machine the trial may be over before the command has ended.
     long begun = System.nanoTime();
-    Command.Result trial = director.verb("apply", wrong.toString(), "--confirm", "2s");
+    ExternalCommand.Result trial =
+        director.runCommand("apply", wrong.toString(), "--confirm", "2s");
     assertThat(trial.status()).as(trial.err()).isZero();
 
     lab.await("failures", () -> !probe.summary(begun).failures().isEmpty());
-    lab.await("its end", () -> director.verb("diff").status() == 0);
+    lab.await("its end", () -> director.runCommand("diff").status() == 0);
     awaitAnswers(lab, probe);
-    assertThat(director.verb("status").out()).doesNotContain("Trouble");
+    assertThat(director.runCommand("status").out()).doesNotContain("Trouble");
   }
 
   /** A container engine mounts the file over the container's own, and nothing can replace it. */
@@ -62,14 +65,14 @@ class TrialTest {
   void aFileThatIsMountedByItselfIsWrittenInPlace(Lab lab) throws IOException {
     Requirements.tool("unshare", "util-linux");
     String before = SERVICE.formatted(VIP, 80);
-    Director director =
-        Director.sluice(lab.host("director"), Requirements.launcher(), before).start();
+    LabDirector director =
+        LabDirector.sluice(lab.host("director"), Requirements.launcher(), before).start();
     lab.await(
         "the daemon",
-        () -> director.ask("status").present() && director.verb("diff").status() == 0);
+        () -> director.query("status").present() && director.runCommand("diff").status() == 0);
     Path file = director.configurationFile();
     Path next = Files.writeString(folder.resolve("next.conf"), SERVICE.formatted(VIP, 8080));
-    Command.run(
+    ExternalCommand.run(
             List.of(
                 "unshare",
                 "--mount",
@@ -87,10 +90,10 @@ class TrialTest {
         .orThrow();
     assertThat(file).hasSameTextualContentAs(next);
     assertThat(file.resolveSibling(file.getFileName() + ".previous")).hasContent(before);
-    assertThat(director.verb("diff").status()).isZero();
+    assertThat(director.runCommand("diff").status()).isZero();
   }
 
-  private static void awaitAnswers(Lab lab, Probe probe) {
+  private static void awaitAnswers(Lab lab, HttpTrafficProbe probe) {
     long from = System.nanoTime();
     lab.await("answers", () -> !probe.summary(from).perServer().isEmpty());
   }

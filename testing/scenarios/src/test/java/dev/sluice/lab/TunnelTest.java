@@ -55,7 +55,7 @@ class TunnelTest {
     String listens =
         ports(pairs).map(p -> "listen " + p + "; listen [::]:" + p + ";").collect(lines());
     String answer = "location / { return 200 \"$server_port\\n\"; }";
-    Nginx.start(
+    LabNginx.start(
         site.webs.getFirst(), "0.0.0.0", FIRST_PORT, "server {\n" + listens + answer + "\n}\n");
     site.serve(ports(pairs).map(p -> service(pairs.get(p - FIRST_PORT), p)).collect(lines()));
     site.director.awaitReal(Way.DR_IPV6.real(0), "unchecked");

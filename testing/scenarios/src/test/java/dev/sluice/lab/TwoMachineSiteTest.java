@@ -24,30 +24,31 @@ class TwoMachineSiteTest {
 
   @Test
   void bothServeWhoeverIsMaster(Lab lab) {
-    Segment lan = lab.segment("lan");
-    Host client = lan.join(lab.host("client"), "10.92.0.9/24");
-    Host a = lan.join(lab.host("a"), "10.92.0.1/24").hideVip(VIP);
-    Host b = lan.join(lab.host("b"), "10.92.0.2/24").hideVip(VIP);
-    List.of(a, b).forEach(host -> WebServer.start(host, 80, 2_000));
-    Director first = Director.of(a, Requirements.sluice(), configuration(150)).start();
-    Director second = Director.of(b, Requirements.sluice(), configuration(100)).start();
+    VirtualSwitch lan = lab.segment("lan");
+    LabHost client = lan.join(lab.host("client"), "10.92.0.9/24");
+    LabHost a = lan.join(lab.host("a"), "10.92.0.1/24").hideVip(VIP);
+    LabHost b = lan.join(lab.host("b"), "10.92.0.2/24").hideVip(VIP);
+    List.of(a, b).forEach(host -> LabWebServer.start(host, 80, 2_000));
+    LabDirector first = LabDirector.of(a, Requirements.sluice(), configuration(150)).start();
+    LabDirector second = LabDirector.of(b, Requirements.sluice(), configuration(100)).start();
     awaitMaster(first, second);
     second.awaitBackupOf("web", "10.92.0.1");
 
-    Probe.Summary shared = Probe.sequence(client, VIP, 80, 40);
+    HttpTrafficProbe.Summary shared = HttpTrafficProbe.runSequentially(client, VIP, 80, 40);
     assertThat(shared.failures()).isEmpty();
     assertThat(shared.perServer()).isEqualTo(java.util.Map.of("a", 20, "b", 20));
     // A loop would show as a flood between the two.
     assertThat(lan.counters(b).txPackets()).isLessThan(5_000);
 
-    Probe load = Probe.start(client, new Probe.Plan(VIP, 80, "/", 20, 2_000, 0));
-    load.awaitAnswers(20, Lab.PATIENCE);
+    HttpTrafficProbe load =
+        HttpTrafficProbe.start(client, new HttpTrafficProbe.Plan(VIP, 80, "/", 20, 2_000, 0));
+    load.awaitResponses(20, Lab.AWAIT_TIMEOUT);
     long stop = System.nanoTime();
-    first.process().terminate(Lab.PATIENCE);
+    first.process().terminate(Lab.AWAIT_TIMEOUT);
     awaitMaster(second, second);
     long after = System.nanoTime();
-    load.awaitAnswers(50, Lab.PATIENCE);
-    Probe.Summary then = load.summary(after);
+    load.awaitResponses(50, Lab.AWAIT_TIMEOUT);
+    HttpTrafficProbe.Summary then = load.summary(after);
     assertThat(then.failures()).as("%s", lab.logs(40)).isEmpty();
     assertThat(then.perServer()).as("a is still a real server").containsOnlyKeys("a", "b");
     assertThat(load.summary(stop).failures()).hasSizeLessThanOrEqualTo(UNDER_WAY);
@@ -57,16 +58,16 @@ class TwoMachineSiteTest {
     awaitMaster(first, second);
     second.awaitBackupOf("web", "10.92.0.1");
     long back = System.nanoTime();
-    load.awaitAnswers(50, Lab.PATIENCE);
+    load.awaitResponses(50, Lab.AWAIT_TIMEOUT);
     assertThat(load.summary(back).failures()).isEmpty();
     assertThat(load.summary(back).perServer()).containsOnlyKeys("a", "b");
     assertThat(load.summary(start).failures()).hasSizeLessThanOrEqualTo(UNDER_WAY);
   }
 
   /** {@code master} is, and both servers of every director that lives passed their checks. */
-  private static void awaitMaster(Director master, Director other) {
+  private static void awaitMaster(LabDirector master, LabDirector other) {
     master.awaitMaster("web", VIP);
-    for (Director director : List.of(master, other)) {
+    for (LabDirector director : List.of(master, other)) {
       director.awaitReal("10.92.0.1", "up");
       director.awaitReal("10.92.0.2", "up");
     }

@@ -16,18 +16,18 @@ class UdpCheckTest {
 
   @Test
   void aServerThatIsSwitchedOffIsDown(Lab lab) throws IOException {
-    Segment segment = lab.segment("lan");
-    Host server = segment.join(lab.host("server"), SERVER + "/24");
-    Host host = segment.join(lab.host("director"), "10.97.3.1/24");
+    VirtualSwitch segment = lab.segment("lan");
+    LabHost server = segment.join(lab.host("server"), SERVER + "/24");
+    LabHost host = segment.join(lab.host("director"), "10.97.3.1/24");
     try (DatagramSocket mute = LabSockets.open(server, () -> new DatagramSocket(5140))) {
-      Director director =
-          Director.of(host, Requirements.sluice(), service(mute.getLocalPort())).start();
+      LabDirector director =
+          LabDirector.of(host, Requirements.sluice(), service(mute.getLocalPort())).start();
       director.awaitReal(SERVER, "up");
       segment.cut(server);
       // Known for up to a minute, and sent to for so long.
       host.ip("neigh", "flush", "dev", "eth0");
       director.awaitReal(SERVER, "down");
-      segment.mend(server);
+      segment.reconnect(server);
       director.awaitReal(SERVER, "up");
     }
   }

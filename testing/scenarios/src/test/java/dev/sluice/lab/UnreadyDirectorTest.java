@@ -35,8 +35,8 @@ class UnreadyDirectorTest {
   @Tag("rest")
   void aDirectorThatCannotForwardIsMasterOnlyWhenAlone(Lab lab) {
     SyncedPair pair = pair(lab);
-    Director a = pair.a.options("--xdp-mode", "native");
-    Director b = pair.b;
+    LabDirector a = pair.a.options("--xdp-mode", "native");
+    LabDirector b = pair.b;
     String stranger = BpfSource.compile(lab, "stranger").toString();
     a.host().ip("link", "set", "dev", "eth0", "xdpdrv", "object", stranger, "section", "xdp");
     b.start().awaitMaster("web", VIP);
@@ -45,7 +45,7 @@ class UnreadyDirectorTest {
     awaitOutput(a, List.of("status"), "Trouble", "cannot forward");
     awaitOutput(
         a, List.of("why", "service", VIP), "but the forwarding plane is not attached to eth0");
-    a.awaitInStep();
+    a.awaitInSync();
     List.of(SERVERS).forEach(server -> a.awaitReal(server, "up"));
     long heard = advertsReceived(a);
     lab.await("more adverts of b", () -> advertsReceived(a) > heard + ADVERTS);
@@ -54,7 +54,7 @@ class UnreadyDirectorTest {
     awaitOutput(b, List.of("status"), "there is no working backup", "its Trouble: ");
     assertRefused(b, List.of("switchover", "web"), SyncedPair.A, "cannot forward");
 
-    b.process().terminate(Lab.PATIENCE);
+    b.process().terminate(Lab.AWAIT_TIMEOUT);
     a.awaitMaster("web", VIP);
     b.start().awaitMaster("web", VIP);
     lab.await("a to give way", () -> !a.holds(VIP));
@@ -62,14 +62,14 @@ class UnreadyDirectorTest {
 
     a.host().ip("link", "set", "dev", "eth0", "xdpdrv", "off");
     a.awaitMaster("web", VIP);
-    lab.await("the trouble to end", () -> !a.verb("status").out().contains("cannot forward"));
+    lab.await("the trouble to end", () -> !a.runCommand("status").out().contains("cannot forward"));
   }
 
   @Test
   void aHandoverThatWouldHarmClientsHasToBeForced(Lab lab) {
     Requirements.tool("nft", "nftables");
     SyncedPair pair = pair(lab).start();
-    Director a = pair.a;
+    LabDirector a = pair.a;
     HeldConnections.hold(pair.client, VIP, 80, 1, 4);
     lab.await("the connections", () -> pair.b.connections() == 4);
 
@@ -90,24 +90,24 @@ class UnreadyDirectorTest {
         B,
         SERVICE,
         "quorum");
-    Command.Result forced = a.verb("drain", "director", "--wait", "--force");
+    ExternalCommand.Result forced = a.runCommand("drain", "director", "--wait", "--force");
     assertThat(forced.status()).as(forced.err()).isZero();
     assertThat(forced.out() + forced.err()).contains(B + " is MASTER of web", SERVICE);
     assertThat(forced.out())
         .contains("this director stays drained until 'sluice undrain director'");
     lab.await("b to have the address", () -> pair.b.holds(VIP));
-    assertThat(a.verb("status").out()).contains("drained for");
+    assertThat(a.runCommand("status").out()).contains("drained for");
 
     pair.servers.forEach(server -> server.exec("nft", "delete table inet f"));
-    pair.lab.await("the way back", () -> a.verb("undrain", "director").status() == 0);
+    pair.lab.await("the way back", () -> a.runCommand("undrain", "director").status() == 0);
     pair.awaitReady();
-    assertThat(a.verb("undrain", "director").status()).isEqualTo(3);
+    assertThat(a.runCommand("undrain", "director").status()).isEqualTo(3);
     awaitOutput(a, List.of("drain", "director"), "the other directors were asked to take over web");
     pair.b.awaitMaster("web", VIP);
   }
 
   /** Makes a server refuse one director's checks, and waits until that one has noticed. */
-  private static void refuse(SyncedPair pair, int server, Director director, String address) {
+  private static void refuse(SyncedPair pair, int server, LabDirector director, String address) {
     pair.servers
         .get(server)
         .exec(
@@ -119,28 +119,28 @@ class UnreadyDirectorTest {
   }
 
   /** A dry run waits for the peer's latest report; the command itself then changes nothing. */
-  private static void assertRefused(Director master, List<String> command, String... reasons) {
+  private static void assertRefused(LabDirector master, List<String> command, String... reasons) {
     awaitOutput(master, List.of("drain", "director", "--dry-run"), reasons);
-    Command.Result result = master.verb(command.toArray(String[]::new));
+    ExternalCommand.Result result = master.runCommand(command.toArray(String[]::new));
     assertThat(result.status()).as(result.out() + result.err()).isEqualTo(3);
     assertThat(result.err()).has(phrases(reasons)).contains("--force");
     assertThat(master.isMaster("web", VIP)).isTrue();
   }
 
-  private static void awaitOutput(Director director, List<String> command, String... texts) {
+  private static void awaitOutput(LabDirector director, List<String> command, String... texts) {
     Await.until(
         List.of(texts) + " from " + command,
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () -> phrases(texts).matches(output(director, command)),
         () -> output(director, command));
   }
 
-  private static String output(Director director, List<String> command) {
-    Command.Result result = director.verb(command.toArray(String[]::new));
+  private static String output(LabDirector director, List<String> command) {
+    ExternalCommand.Result result = director.runCommand(command.toArray(String[]::new));
     return result.out() + result.err();
   }
 
-  private static long advertsReceived(Director director) {
+  private static long advertsReceived(LabDirector director) {
     return director.vrrp("web").get("counters").get("advert_received").number();
   }
 }

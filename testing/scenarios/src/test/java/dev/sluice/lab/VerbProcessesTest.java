@@ -24,8 +24,8 @@ class VerbProcessesTest {
 
   @Test
   void eachVerbWorksAsAProcess(Lab lab) {
-    Director director =
-        Director.of(
+    LabDirector director =
+        LabDirector.of(
             lab.segment("lan").join(lab.host("director"), "10.90.0.1/24"),
             Requirements.sluice(),
             ConfigBlocks.instance(100, "0.3", VIP + "/24")
@@ -53,12 +53,12 @@ class VerbProcessesTest {
     assertThat(called).isEqualTo(InProcessVerbs.VERBS);
   }
 
-  private void expect(Director director, String line, int status, String output) {
+  private void expect(LabDirector director, String line, int status, String output) {
     List<String> command = new ArrayList<>(List.of(line.split(" ", -1)));
     called.add(command.getFirst());
     command.addFirst(Requirements.launcher().toString());
     command.add("--runtime-dir=" + director.runtimeDirectory());
-    Command.Result result = director.host().run(command, Lab.PATIENCE);
+    ExternalCommand.Result result = director.host().run(command, Lab.AWAIT_TIMEOUT);
     assertThat(result.status()).as("%s", result).isEqualTo(status);
     assertThat(result.out() + result.err()).as(line).has(phrases(output));
   }

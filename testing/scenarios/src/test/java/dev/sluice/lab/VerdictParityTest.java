@@ -67,7 +67,7 @@ class VerdictParityTest {
     Requirements.tool("cc", "gcc");
     Path folder = lab.folder("verdicts");
     List<Case> cases = cases();
-    Host host = lab.host("director");
+    LabHost host = lab.host("director");
     host.ip("address", "add", "10.99.0.100/32", "dev", "lo");
     prepare(folder);
     var addresses = new ArrayList<InetAddress>();
@@ -133,7 +133,7 @@ class VerdictParityTest {
       Files.write(source, in.readAllBytes());
     }
     String _ =
-        Command.run(
+        ExternalCommand.run(
                 List.of(
                     "cc",
                     "-shared",
@@ -145,7 +145,7 @@ class VerdictParityTest {
   }
 
   /** Writes the program's configuration and makes its pipe; answers who reads it. */
-  private static LabProcess pipe(Host host, Path folder, String program, List<Case> cases)
+  private static LabProcess pipe(LabHost host, Path folder, String program, List<Case> cases)
       throws IOException {
     Path pipe = folder.resolve(program + ".pipe");
     String _ = host.exec("mkfifo", pipe.toString());
@@ -260,7 +260,7 @@ class VerdictParityTest {
     Path store = folder.resolve("store.p12");
     String keytool = Path.of(System.getProperty("java.home"), "bin", "keytool").toString();
     String _ =
-        Command.run(
+        ExternalCommand.run(
                 List.of(
                     keytool,
                     "-genkeypair",

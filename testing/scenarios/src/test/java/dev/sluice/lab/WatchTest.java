@@ -17,9 +17,9 @@ class WatchTest {
 
   @Test
   void outlastsTheDaemonAndEndsWithCtrlC(Lab lab) {
-    Host host = lab.segment("lan").join(lab.host("director"), "10.90.0.1/24");
-    Director director =
-        Director.of(host, Requirements.sluice(), ConfigBlocks.instance(100, "0.3", VIP + "/24"))
+    LabHost host = lab.segment("lan").join(lab.host("director"), "10.90.0.1/24");
+    LabDirector director =
+        LabDirector.of(host, Requirements.sluice(), ConfigBlocks.instance(100, "0.3", VIP + "/24"))
             .start();
     director.awaitMaster("web", VIP);
     LabProcess watcher =
@@ -33,13 +33,13 @@ class WatchTest {
                 "--watch",
                 "--runtime-dir",
                 director.runtimeDirectory().toString()));
-    watcher.awaitLog("web is MASTER", Lab.PATIENCE);
+    watcher.awaitLog("web is MASTER", Lab.AWAIT_TIMEOUT);
 
     director.process().kill();
-    watcher.awaitLog("waiting for an answer", Lab.PATIENCE);
+    watcher.awaitLog("waiting for an answer", Lab.AWAIT_TIMEOUT);
     director.configure(ConfigBlocks.instance(90, "0.3", VIP + "/24"));
     director.start();
-    watcher.awaitLog("priority  90 = base 90", Lab.PATIENCE);
+    watcher.awaitLog("priority  90 = base 90", Lab.AWAIT_TIMEOUT);
 
     watcher.signal("INT");
     lab.await("the watcher to end", () -> !watcher.alive());

@@ -39,18 +39,18 @@ class WatchfulPairTest {
   @Test
   void driftAnEditedFileAndADeadPeerAreTrouble(Lab lab) throws IOException {
     SyncedPair pair = start(lab);
-    Director a = pair.a;
-    Director b = pair.b;
+    LabDirector a = pair.a;
+    LabDirector b = pair.b;
     awaitState(a, "services", "same");
-    assertThat(a.verb("diff", "--peer").orThrow())
+    assertThat(a.runCommand("diff", "--peer").orThrow())
         .contains("b (" + SyncedPair.B + ") has the same");
-    for (Director director : List.of(a, b)) {
+    for (LabDirector director : List.of(a, b)) {
       lab.await("a calm status within 80 columns", () -> isCalmAndNarrow(director));
     }
 
-    b.verb("set", "real", SERVERS[0], "weight", "5").orThrow();
+    b.runCommand("set", "real", SERVERS[0], "weight", "5").orThrow();
     Files.writeString(b.configurationFile(), "# edited\n", StandardOpenOption.APPEND);
-    Command.Result diff = a.verb("diff", "--peer");
+    ExternalCommand.Result diff = a.runCommand("diff", "--peer");
     assertThat(diff.status()).as(diff.err()).isEqualTo(3);
     assertThat(diff.out())
         .contains(SERVICE)
@@ -65,7 +65,7 @@ class WatchfulPairTest {
         "sluice_config_edited 1",
         "sluice_peer_drifted_services{peer=\"" + SyncedPair.A + "\"} 1");
 
-    b.verb("reset", "real", SERVERS[0]).orThrow();
+    b.runCommand("reset", "real", SERVERS[0]).orThrow();
     b.reload();
     lab.await("the trouble to end", () -> warnings(a).isEmpty() && warnings(b).isEmpty());
     a.awaitOutput("metrics", "sluice_vrrp_backups{instance=\"web\"} 1");
@@ -74,15 +74,15 @@ class WatchfulPairTest {
     b.awaitMaster("web", VIP);
     b.awaitOutput("status", "a does not answer on the sync port: there is no known backup");
     b.awaitOutput("metrics", "sluice_vrrp_backups{instance=\"web\"} 0");
-    assertThat(b.verb("diff", "--peer").status()).isEqualTo(1);
+    assertThat(b.runCommand("diff", "--peer").status()).isEqualTo(1);
   }
 
   @Test
-  void aMasterThatLosesItsServersGivesWayUnlessAllDo(Lab lab) {
+  void aMasterThatLosesItsServersStepsDownUnlessAllDo(Lab lab) {
     Requirements.tool("nft", "nftables");
     SyncedPair pair = start(lab, "track_quorum");
-    Director a = pair.a;
-    Director b = pair.b;
+    LabDirector a = pair.a;
+    LabDirector b = pair.b;
 
     refuseChecks(pair, SyncedPair.A + ", " + SyncedPair.B);
     List.of(SERVERS).forEach(server -> a.awaitReal(server, "down"));
@@ -99,11 +99,11 @@ class WatchfulPairTest {
     pair.servers.forEach(server -> server.exec("nft", "flush ruleset"));
     a.awaitMaster("web", VIP);
     assertThat(pair.serves(VIP)).isTrue();
-    a.process().awaitLog("track_quorum: " + SERVICE + " has lost", Lab.PATIENCE);
+    a.process().awaitLog("track_quorum: " + SERVICE + " has lost", Lab.AWAIT_TIMEOUT);
   }
 
   /** Only a backup under a master that stays receives so many adverts. */
-  private static void awaitAdverts(Lab lab, Director backup) {
+  private static void awaitAdverts(Lab lab, LabDirector backup) {
     LongSupplier received =
         () -> backup.vrrp("web").get("counters").get("advert_received").number();
     long before = received.getAsLong();
@@ -112,7 +112,7 @@ class WatchfulPairTest {
 
   /** From now on the servers refuse the checks of these directors alone. */
   private static void refuseChecks(SyncedPair pair, String directors) {
-    for (Host server : pair.servers) {
+    for (LabHost server : pair.servers) {
       server.exec(
           "nft",
           "flush ruleset; add table inet f; add chain inet f in { type filter hook input priority 0; };"
@@ -121,17 +121,19 @@ class WatchfulPairTest {
     }
   }
 
-  private static List<String> warnings(Director director) {
-    return director.ask("status").get("warnings").items().stream().map(Json::text).toList();
+  private static List<String> warnings(LabDirector director) {
+    return director.query("status").get("warnings").items().stream()
+        .map(LenientJson::text)
+        .toList();
   }
 
-  private static void awaitState(Director director, String field, String value) {
+  private static void awaitState(LabDirector director, String field, String value) {
     Await.until(
         field + " " + value + " on " + director,
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () ->
             director
-                .ask("status")
+                .query("status")
                 .get("peers")
                 .items()
                 .getFirst()
@@ -143,8 +145,8 @@ class WatchfulPairTest {
   }
 
   /** The path of the lab's configuration file may be of any length. */
-  private static boolean isCalmAndNarrow(Director director) {
-    String status = director.verb("status").out();
+  private static boolean isCalmAndNarrow(LabDirector director) {
+    String status = director.runCommand("status").out();
     return status.contains("in sync")
         && !status.contains("Trouble")
         && status

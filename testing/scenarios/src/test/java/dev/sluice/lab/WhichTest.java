@@ -36,15 +36,15 @@ class WhichTest {
       """
           .formatted(VIP);
 
-  private static Json ask(Director director) {
-    Command.Result result = director.verb("which", CLIENT, VIP + ":80", "--json");
+  private static LenientJson ask(LabDirector director) {
+    ExternalCommand.Result result = director.runCommand("which", CLIENT, VIP + ":80", "--json");
     assertThat(result.status()).as(result.err()).isZero();
-    return Json.parse(result.out());
+    return LenientJson.parse(result.out());
   }
 
   /** The server that the client's next request reaches, as 10.103.2.11:80. */
   private static String next(NatNetwork net) {
-    var servers = Probe.sequence(net.client, VIP, 80, 1).perServer().keySet();
+    var servers = HttpTrafficProbe.runSequentially(net.client, VIP, 80, 1).perServer().keySet();
     String name = List.copyOf(servers).getFirst();
     return "10.103.2.1" + name.charAt(name.length() - 1) + ":80";
   }
@@ -54,13 +54,14 @@ class WhichTest {
     var net = new NatNetwork(lab, "10.103.1", "10.103.2");
     net.director.address("eth0", VIP + "/32");
     for (int i = 1; i <= 3; i++) {
-      WebServer.start(net.web(i), 80, 0);
+      LabWebServer.start(net.web(i), 80, 0);
     }
-    Director director = Director.sluice(net.director, Requirements.launcher(), SERVICES).start();
+    LabDirector director =
+        LabDirector.sluice(net.director, Requirements.launcher(), SERVICES).start();
     director.awaitReal("10.103.2.11", "up");
     director.awaitReal("10.103.2.12", "up");
     for (int i = 0; i < 4; i++) {
-      Json answer = ask(director);
+      LenientJson answer = ask(director);
       for (int again = 0; again < 3; again++) {
         assertThat(ask(director)).isEqualTo(answer);
       }
@@ -68,11 +69,11 @@ class WhichTest {
       assertThat(next(net)).isEqualTo(answer.get("server").text());
     }
 
-    assertThat(director.verb("drain", "service", VIP).status()).isZero();
+    assertThat(director.runCommand("drain", "service", VIP).status()).isZero();
     lab.await("the sorry server", () -> ask(director).get("reason").text().equals("sorry_server"));
     assertThat(next(net)).isEqualTo("10.103.2.13:80");
 
-    Command.Result nobody = director.verb("which", CLIENT, VIP + ":81");
+    ExternalCommand.Result nobody = director.runCommand("which", CLIENT, VIP + ":81");
     assertThat(nobody.status()).isEqualTo(3);
     assertThat(nobody.out())
         .isEqualTo(

@@ -25,19 +25,19 @@ class YoungConnectionsTest {
   @Test
   void connectionsThatAKilledDaemonsPlaneOpensSurvive(Lab lab) {
     Requirements.tool("nft", "nftables");
-    Segment near = lab.segment("near");
-    Segment far = lab.segment("far");
-    Host client = near.join(lab.host("client"), "10.96.1.9/24");
+    VirtualSwitch near = lab.segment("near");
+    VirtualSwitch far = lab.segment("far");
+    LabHost client = near.join(lab.host("client"), "10.96.1.9/24");
     for (int i = 1; i <= 2; i++) {
-      Host web = far.join(lab.host("web0" + i), "10.96.2.1" + i + "/24");
+      LabHost web = far.join(lab.host("web0" + i), "10.96.2.1" + i + "/24");
       web.ip("route", "add", "default", "via", GATEWAY);
       HeldConnections.serve(web, PORT, KINDS.size());
     }
     Path key = lab.folder("key").resolve("sync.key");
     SyncKey.writeTo(key);
-    Director a = director(lab, near, far, 1, key).start();
+    LabDirector a = director(lab, near, far, 1, key).start();
     a.awaitMaster("web", VIP);
-    Director b = director(lab, near, far, 2, key);
+    LabDirector b = director(lab, near, far, 2, key);
     b.host()
         .exec(
             "nft",
@@ -47,7 +47,7 @@ class YoungConnectionsTest {
 
     var problems = new LiveProblems(b);
     Problem blocked = problems.awaitRaised(ProblemCode.SYNC_RECORDS_MISSING, "do not arrive");
-    assertThat(b.isInStep()).isTrue();
+    assertThat(b.isInSync()).isTrue();
     b.host().exec("nft", "delete table ip f");
     problems.awaitEnded(blocked);
 
@@ -62,8 +62,9 @@ class YoungConnectionsTest {
         .containsOnly(CONNECTIONS);
   }
 
-  private static Director director(Lab lab, Segment near, Segment far, int number, Path key) {
-    Host host = near.join(lab.host("lb" + number), "10.96.1." + number + "/24");
+  private static LabDirector director(
+      Lab lab, VirtualSwitch near, VirtualSwitch far, int number, Path key) {
+    LabHost host = near.join(lab.host("lb" + number), "10.96.1." + number + "/24");
     far.join(host, "eth1", "10.96.2." + number + "/24");
     host.sysctl("net.ipv4.ip_forward", "1");
     var text =
@@ -84,6 +85,6 @@ class YoungConnectionsTest {
           """
               .formatted(VIP, PORT + i, KINDS.get(i)));
     }
-    return Director.of(host, Requirements.sluice(), text.toString());
+    return LabDirector.of(host, Requirements.sluice(), text.toString());
   }
 }

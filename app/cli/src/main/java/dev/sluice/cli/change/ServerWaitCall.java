@@ -5,61 +5,73 @@ import dev.sluice.api.control.ControlClient.RefusedException;
 import dev.sluice.api.maintenance.ServerWait;
 import dev.sluice.api.maintenance.ServerWaitAnswer;
 import dev.sluice.api.request.Request;
-import dev.sluice.cli.command.DaemonQuestion;
-import dev.sluice.cli.command.Verb;
-import dev.sluice.cli.command.WaitProgress;
+import dev.sluice.cli.command.DaemonClient;
+import dev.sluice.cli.command.Subcommand;
+import dev.sluice.cli.command.WaitProgressPrinter;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** {@code --wait} of {@code drain} and {@code undrain}: asks the daemon until it is over. */
+/**
+ * Implements {@code --wait} of {@code sluice drain} and {@code sluice undrain}: polls the daemon
+ * until the servers have no connections left, or until they are up. The daemon delays each response
+ * by up to a second, which paces the loop.
+ */
 final class ServerWaitCall {
-  private static final long SECOND = 1_000_000_000L;
+  private static final long NANOS_PER_SECOND = 1_000_000_000L;
 
   private ServerWaitCall() {}
 
   /**
-   * Waits, and says on standard error what for.
+   * Waits, and prints on standard error what it is waiting for.
    *
-   * @param nanos null: for ever
-   * @return the exit status; empty: the daemon is older, and cannot wait
+   * @param nanos the timeout, or null for no limit
+   * @return the exit status, or empty if the daemon is too old to support the wait request
    */
   static OptionalInt await(
-      ServerWait.Until until, ServiceChangeCall call, Verb.Context context, @Nullable Long nanos) {
+      ServerWait.Until until,
+      ServiceChangeCall call,
+      Subcommand.Context context,
+      @Nullable Long nanos) {
     return await(
         new ServerWait(until, call.service(), call.real(), 1), context, nanos, answer -> answer);
   }
 
-  /** The same for the servers that {@code wait} names, with a correction of each answer. */
+  /**
+   * Waits for the servers that {@code wait} names, and passes each response through {@code
+   * correction}.
+   */
   static OptionalInt await(
       ServerWait wait,
-      Verb.Context context,
+      Subcommand.Context context,
       @Nullable Long nanos,
       UnaryOperator<ServerWaitAnswer> correction) {
     var request = new Request.Wait(wait);
     long begun = System.nanoTime();
-    var progress = new WaitProgress(context.terminal().err()::println);
+    var progress = new WaitProgressPrinter(context.terminal().err()::println);
     while (true) {
-      ServerWaitAnswer ofDaemon = ask(context, request).orElse(null);
-      if (ofDaemon == null) {
+      ServerWaitAnswer daemonResponse = requestProgress(context, request).orElse(null);
+      if (daemonResponse == null) {
         return OptionalInt.empty();
       }
-      ServerWaitAnswer answer = correction.apply(ofDaemon);
-      boolean late = nanos != null && System.nanoTime() - begun >= nanos - SECOND / 2;
+      ServerWaitAnswer answer = correction.apply(daemonResponse);
+      boolean late = nanos != null && System.nanoTime() - begun >= nanos - NANOS_PER_SECOND / 2;
       if (answer.done() || answer.futile() || late) {
-        answer.notes().forEach(context.terminal()::complain);
-        return OptionalInt.of(end(wait.until(), answer, context));
+        answer.notes().forEach(context.terminal()::printError);
+        return OptionalInt.of(reportResult(wait.until(), answer, context));
       }
       progress.show(answer.waitingFor());
-      if (ofDaemon.done()) {
-        LockSupport.parkNanos(SECOND); // the daemon would answer at once
+      if (daemonResponse.done()) {
+        // the daemon considers the wait over, and would respond without delay
+        LockSupport.parkNanos(NANOS_PER_SECOND);
       }
     }
   }
 
-  private static int end(ServerWait.Until until, ServerWaitAnswer answer, Verb.Context context) {
+  private static int reportResult(
+      ServerWait.Until until, ServerWaitAnswer answer, Subcommand.Context context) {
     if (answer.done()) {
       context
           .terminal()
@@ -73,7 +85,7 @@ final class ServerWaitCall {
     for (String reason : answer.waitingFor()) {
       context
           .terminal()
-          .complain(
+          .printError(
               answer.futile()
                   ? reason
                   : reason.endsWith(ServerWaitAnswer.LEFT)
@@ -83,12 +95,13 @@ final class ServerWaitCall {
     return ExitCode.NO;
   }
 
-  private static Optional<ServerWaitAnswer> ask(Verb.Context context, Request request) {
-    return DaemonQuestion.ask(
+  private static Optional<ServerWaitAnswer> requestProgress(
+      Subcommand.Context context, Request request) {
+    return DaemonClient.request(
         context.runtime(),
         daemon -> {
           try {
-            return Optional.of(daemon.ask(request, ServerWaitAnswer.class));
+            return Optional.of(daemon.send(request, ServerWaitAnswer.class));
           } catch (RefusedException e) {
             if (!e.unknown()) {
               throw e;

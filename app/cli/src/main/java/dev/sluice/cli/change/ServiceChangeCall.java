@@ -1,6 +1,6 @@
 package dev.sluice.cli.change;
 
-import dev.sluice.api.Api;
+import dev.sluice.api.ApiJson;
 import dev.sluice.api.ExitCode;
 import dev.sluice.api.override.PeerResult;
 import dev.sluice.api.override.ServiceChange;
@@ -8,11 +8,11 @@ import dev.sluice.api.override.ServiceChanges;
 import dev.sluice.api.override.ServiceChangesAnswer;
 import dev.sluice.api.request.Request;
 import dev.sluice.cli.command.CommandException;
-import dev.sluice.cli.command.DaemonQuestion;
-import dev.sluice.cli.command.KindAlias;
-import dev.sluice.cli.command.Output;
-import dev.sluice.cli.command.Verb;
-import dev.sluice.cli.handover.DirectorCall;
+import dev.sluice.cli.command.DaemonClient;
+import dev.sluice.cli.command.ObjectKindAlias;
+import dev.sluice.cli.command.OutputFormat;
+import dev.sluice.cli.command.Subcommand;
+import dev.sluice.cli.handover.DirectorDrainCall;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -23,39 +23,42 @@ import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
- * What the verbs have in common that change services while the daemon runs: {@code drain}, {@code
- * set} and others.
+ * The shared part of the subcommands that change services at runtime, such as {@code drain}, {@code
+ * set} and {@code block}.
+ *
+ * <p>The static methods declare the common arguments and options. An instance reads them from one
+ * parsed command line, sends the {@link ServiceChange} to the daemon, and prints the response.
  */
 public final class ServiceChangeCall {
-  /** The kinds of object that all these verbs accept. */
+  /** The kinds of object that all these subcommands accept. */
   private static final List<String> KINDS = List.of("server", "real", "service");
 
   static final String LOCAL = "--local";
 
-  private static final String OVERRIDES =
+  private static final String OVERRIDE_FOOTER =
       "The change overrides the configuration file until 'sluice reset', even across restarts.";
-  private static final String REFUSED =
+  private static final String REFUSAL_FOOTER =
       "If the command is refused, nothing changes, and the exit status is 1.";
 
   private final ParseResult line;
-  private final String verb;
+  private final String subcommand;
 
-  ServiceChangeCall(String verb, ParseResult line) {
-    this.verb = verb;
+  ServiceChangeCall(String subcommand, ParseResult line) {
+    this.subcommand = subcommand;
     this.line = line;
   }
 
-  /** Declares KIND and NAME, and the options of every such verb. */
+  /** Declares KIND, NAME and the common options. */
   static void declare(CommandSpec spec, String... description) {
-    options(spec, description);
-    spec.usageMessage().footer(OVERRIDES, REFUSED);
+    declareOptions(spec, description);
+    spec.usageMessage().footer(OVERRIDE_FOOTER, REFUSAL_FOOTER);
     declareObject(spec);
   }
 
-  /** Declares KIND and NAME alone. */
+  /** Declares the arguments KIND and NAME, without any options. */
   static void declareObject(CommandSpec spec) {
     declareKind(spec);
-    word(spec, "1", "NAME", "a name, or an address with or without its port");
+    declarePositional(spec, "1", "NAME", "a name, or an address with or without its port");
   }
 
   /** Declares KIND, which is a server, a service or one of {@code otherKinds}. */
@@ -70,18 +73,21 @@ public final class ServiceChangeCall {
             .paramLabel("KIND")
             .type(String.class)
             .completionCandidates(kinds)
-            .description(KindAlias.describe(kinds))
+            .description(ObjectKindAlias.describe(kinds))
             .build());
   }
 
-  /** The same for a verb that also takes the director, which has no name. */
+  /**
+   * Declares KIND, NAME and the options for a subcommand that also accepts a director, which needs
+   * no name.
+   */
   static void declareWithDirector(CommandSpec spec, String... description) {
-    options(spec, description);
+    declareOptions(spec, description);
     spec.usageMessage()
         .footer(
             "If the command is refused, nothing changes. The exit status is then 1 for a"
                 + " server or service, and 3 for a director, machine or site.");
-    declareKind(spec, DirectorCall.KIND, MachineCall.KIND, DirectorCall.SITE);
+    declareKind(spec, DirectorDrainCall.KIND, HostDrainCall.KIND, DirectorDrainCall.SITE);
     spec.addPositional(
         PositionalParamSpec.builder()
             .index("1")
@@ -92,19 +98,20 @@ public final class ServiceChangeCall {
                 "a name, or an address with or without its port; omit it for director and"
                     + " machine")
             .build());
-    DirectorCall.declare(spec);
+    DirectorDrainCall.declare(spec);
   }
 
-  /** Declares the options alone. */
-  public static void options(CommandSpec spec, String... description) {
-    optionsWithService(
+  /** Declares the common options, without KIND and NAME. */
+  public static void declareOptions(CommandSpec spec, String... description) {
+    declareOptionsWithServiceHelp(
         spec, "change the real server only in this service (address or name)", description);
   }
 
-  /** The same, with another meaning of {@code --service}. */
-  static void optionsWithService(CommandSpec spec, String service, String... description) {
-    spec.usageMessage().description(description).footer(REFUSED);
-    option(spec, "VIP:PORT", service, "--service");
+  /** Declares the common options, with {@code service} as the help text of {@code --service}. */
+  static void declareOptionsWithServiceHelp(
+      CommandSpec spec, String service, String... description) {
+    spec.usageMessage().description(description).footer(REFUSAL_FOOTER);
+    declareOption(spec, "VIP:PORT", service, "--service");
     spec.addOption(
         OptionSpec.builder("--dry-run")
             .type(boolean.class)
@@ -116,10 +123,10 @@ public final class ServiceChangeCall {
             .description(
                 "change only this director, even if the directors share their runtime overrides")
             .build());
-    Output.declare(spec);
+    OutputFormat.declare(spec);
   }
 
-  static void word(CommandSpec spec, String index, String label, String description) {
+  static void declarePositional(CommandSpec spec, String index, String label, String description) {
     spec.addPositional(
         PositionalParamSpec.builder()
             .index(index)
@@ -131,7 +138,7 @@ public final class ServiceChangeCall {
             .build());
   }
 
-  static void option(CommandSpec spec, String label, String description, String name) {
+  static void declareOption(CommandSpec spec, String label, String description, String name) {
     spec.addOption(
         OptionSpec.builder(name)
             .type(String.class)
@@ -140,105 +147,122 @@ public final class ServiceChangeCall {
             .build());
   }
 
-  /** The object's kind: real or service. */
+  /**
+   * Returns the kind of object that the command names: {@code real} (a real server) or {@code
+   * service}.
+   */
   String kind() {
     String kind = line.matchedPositionalValue(0, "");
     if (!KINDS.contains(kind)) {
       throw CommandException.usage(
-          verb
+          subcommand
               + ": unknown kind '"
               + kind
               + "'; expected "
               + line.commandSpec().positionalParameters().getFirst().description()[0]);
     }
-    return KindAlias.resolve(kind);
+    return ObjectKindAlias.resolve(kind);
   }
 
   String name() {
     return line.matchedPositionalValue(1, "");
   }
 
-  /** Ends the verb if nothing is named. */
-  void demandName() {
+  /** Throws a usage error if NAME is missing. */
+  void requireName() {
     if (name().isEmpty()) {
       String what = kind().equals("real") ? "server" : "service";
-      throw CommandException.usage(verb + ": which " + what + "? Give its name or address");
+      throw CommandException.usage(subcommand + ": which " + what + "? Give its name or address");
     }
   }
 
-  /** The server that is meant; null: a service as a whole. */
+  /** Returns the name of the server, or null if the command applies to a whole service. */
   @Nullable String real() {
     return kind().equals("real") ? name() : null;
   }
 
-  /** The service that is meant; null: every one that has the server. */
+  /** Returns the name of the service, or null for every service that has the server. */
   @Nullable String service() {
     if (kind().equals("service") && line.hasMatchedOption("--service")) {
       throw CommandException.usage(
-          verb + ": --service can only be used with a server; did you mean '" + verb + " server'?");
+          subcommand
+              + ": --service can only be used with a server; did you mean '"
+              + subcommand
+              + " server'?");
     }
     return kind().equals("real") ? line.matchedOptionValue("--service", (String) null) : name();
   }
 
   /** Declares {@code --keep}. */
   static void declareKeep(CommandSpec spec) {
-    option(spec, "N", "refuse if a service would have fewer than N healthy servers left", "--keep");
+    declareOption(
+        spec, "N", "refuse if a service would have fewer than N healthy servers left", "--keep");
   }
 
-  /** The value of {@code --keep}; null: it is not given. */
+  /** Returns the value of {@code --keep}, or null if the option is absent. */
   @Nullable Integer keep() {
     String text = line.matchedOptionValue("--keep", (String) null);
     if (text != null && !text.matches("[1-9][0-9]{0,8}")) {
       throw CommandException.usage(
-          verb + ": --keep '" + text + "': expected a number of servers, 1 or more");
+          subcommand + ": --keep '" + text + "': expected a number of servers, 1 or more");
     }
     return text == null ? null : Integer.valueOf(text);
   }
 
-  /** Whether the change stays on this director. */
+  /**
+   * Returns whether {@code --local} keeps the change from being shared with the other directors.
+   */
   boolean local() {
     return line.hasMatchedOption(LOCAL);
   }
 
-  /** Whether the line only asks. */
+  /** Returns whether {@code --dry-run} was given. */
   boolean dryRun() {
     return line.hasMatchedOption("--dry-run");
   }
 
-  /** Has the daemon make the change, and says what came of it. */
-  int send(Verb.Context context, ServiceChange change) {
+  /** Sends the change to the daemon, prints the result, and returns the exit status. */
+  int send(Subcommand.Context context, ServiceChange change) {
     return send(context, List.of(change));
   }
 
-  /** The same for changes that are made as a whole. */
-  int send(Verb.Context context, List<ServiceChange> all) {
-    var changes = new ServiceChanges(all, dryRun(), null, user(context) + verb + "'", local());
+  /**
+   * Sends changes that the daemon applies atomically, prints the result, and returns the exit
+   * status.
+   */
+  int send(Subcommand.Context context, List<ServiceChange> all) {
+    var changes =
+        new ServiceChanges(
+            all, dryRun(), null, attributionPrefix(context) + subcommand + "'", local());
     ServiceChangesAnswer answer =
-        DaemonQuestion.ask(
+        DaemonClient.request(
             context.runtime(), new Request.ChangeServices(changes), ServiceChangesAnswer.class);
     var out = context.terminal().out();
-    if (Output.of(line) == Output.JSON) {
-      out.println(Api.toJson(answer));
+    if (OutputFormat.of(line) == OutputFormat.JSON) {
+      out.println(ApiJson.toJson(answer));
       return answer.refused() == null ? ExitCode.OK : ExitCode.FAILED;
     }
     if (answer.refused() != null) {
       throw CommandException.failed(answer.refused());
     }
-    out.print(text(answer));
+    out.print(formatResponse(answer));
     if (answer.note() != null) {
-      answer.note().lines().forEach(context.terminal()::complain);
+      answer.note().lines().forEach(context.terminal()::printError);
     }
     return ExitCode.OK;
   }
 
-  /** Who is at the keyboard, for the log. */
-  public static String user(Verb.Context context) {
+  /**
+   * Returns the start of the text that attributes a change in the daemon's log. The caller appends
+   * the subcommand and a closing quote.
+   */
+  public static String attributionPrefix(Subcommand.Context context) {
     return context.terminal().user() + " by 'sluice ";
   }
 
-  public static String text(ServiceChangesAnswer answer) {
+  public static String formatResponse(ServiceChangesAnswer answer) {
     if (answer.changes().isEmpty()) {
-      return "nothing to change\n" + peers(answer);
+      return "nothing to change\n" + formatPeers(answer);
     }
     var text = new StringBuilder();
     if (answer.dryRun()) {
@@ -247,10 +271,10 @@ public final class ServiceChangeCall {
       text.append("generation ").append(answer.generation()).append(" is active:\n");
     }
     answer.changes().forEach(change -> text.append("  ").append(change).append('\n'));
-    return text + peers(answer);
+    return text + formatPeers(answer);
   }
 
-  private static String peers(ServiceChangesAnswer answer) {
+  private static String formatPeers(ServiceChangesAnswer answer) {
     List<PeerResult> all = answer.peers() == null ? List.of() : answer.peers();
     String names =
         all.stream()

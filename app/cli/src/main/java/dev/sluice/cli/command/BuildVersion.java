@@ -1,10 +1,10 @@
 package dev.sluice.cli.command;
 
-/** The version of this build. */
+/** Provides sluice's version, which the build stores in the module descriptor. */
 public final class BuildVersion {
   private BuildVersion() {}
 
-  /** As the build stamped the module; {@code development} when run from class files. */
+  /** Returns the version, or {@code development} when sluice runs from class files. */
   public static String text() {
     var descriptor = BuildVersion.class.getModule().getDescriptor();
     return descriptor == null ? "development" : descriptor.rawVersion().orElse("development");

@@ -2,15 +2,20 @@ package dev.sluice.cli.command;
 
 import dev.sluice.api.ExitCode;
 
-/** A verb cannot go on: one sentence for the user, and the exit code. Never a stack trace. */
+/**
+ * Ends a subcommand with a message for the user and an exit code. {@code Main} catches the
+ * exception and prints the message on standard error, without a stack trace.
+ */
 public final class CommandException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
   private final int exitCode;
 
   /**
+   * Creates the exception.
+   *
    * @param exitCode one of {@link ExitCode}
-   * @param message what, why and the remedy, on one line
+   * @param message what failed, why, and how to fix it, on one line
    */
   public CommandException(int exitCode, String message) {
     super(
@@ -21,17 +26,16 @@ public final class CommandException extends RuntimeException {
     this.exitCode = exitCode;
   }
 
-  /** The work could not be done. */
+  /** Returns an exception for a valid command that could not be carried out. */
   public static CommandException failed(String message) {
     return new CommandException(ExitCode.FAILED, message);
   }
 
-  /** The command line makes no sense. */
+  /** Returns an exception for an invalid command line. */
   public static CommandException usage(String message) {
     return new CommandException(ExitCode.USAGE, message);
   }
 
-  /** The exit code of the process. */
   public int exitCode() {
     return exitCode;
   }

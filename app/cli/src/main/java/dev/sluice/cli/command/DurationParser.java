@@ -1,23 +1,30 @@
 package dev.sluice.cli.command;
 
-import dev.sluice.api.input.ChangeReader;
+import dev.sluice.api.input.ChangeRequestParser;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Lengths of time and shares as typed. */
+/**
+ * Parses the durations and percentages in option values. Invalid input causes a usage error whose
+ * message begins with the argument {@code where}, such as {@code drain: --deadline}.
+ */
 public final class DurationParser {
-  private static final Pattern SPAN = Pattern.compile("(\\d{1,6}(?:\\.\\d{1,9})?)(us|ms|s|m|h)");
-  private static final Pattern LONG_SPAN = Pattern.compile("([1-9]\\d{0,11})([smhd])");
-  private static final Pattern SHARE = Pattern.compile("(\\d{1,3}(?:\\.\\d{1,6})?)%");
+  private static final Pattern FRACTIONAL_DURATION =
+      Pattern.compile("(\\d{1,6}(?:\\.\\d{1,9})?)(us|ms|s|m|h)");
+  private static final Pattern INTEGER_DURATION = Pattern.compile("([1-9]\\d{0,11})([smhd])");
+  private static final Pattern PERCENTAGE = Pattern.compile("(\\d{1,3}(?:\\.\\d{1,6})?)%");
   private static final BigDecimal HUNDRED = BigDecimal.valueOf(100);
 
   private DurationParser() {}
 
-  /** {@code 5s}, {@code 1.5s}, {@code 200ms}; nothing without a unit. */
+  /**
+   * Parses a duration such as {@code 5s}, {@code 1.5s} or {@code 200ms} into nanoseconds. The unit
+   * is required.
+   */
   public static long nanos(String where, String text) {
-    Matcher matcher = SPAN.matcher(text);
+    Matcher matcher = FRACTIONAL_DURATION.matcher(text);
     if (!matcher.matches()) {
       throw CommandException.usage(
           where + ": '" + text + "' is not a duration: expected 5s, 1.5s, 200ms, 50us or 2m");
@@ -36,9 +43,12 @@ public final class DurationParser {
         .longValueExact();
   }
 
-  /** Whole seconds, minutes, hours or days, and more than nothing: {@code 90s}, {@code 7d}. */
+  /**
+   * Parses a positive whole number of seconds, minutes, hours or days, such as {@code 90s} or
+   * {@code 7d}, into seconds.
+   */
   public static long seconds(String where, String text) {
-    Matcher matcher = LONG_SPAN.matcher(text);
+    Matcher matcher = INTEGER_DURATION.matcher(text);
     if (!matcher.matches()) {
       throw CommandException.usage(
           where + ": '" + text + "' is not a duration: expected 90s, 10m, 1h or 7d");
@@ -51,16 +61,16 @@ public final class DurationParser {
           default -> 86_400;
         };
     long seconds = Long.parseLong(matcher.group(1)) * unit;
-    if (seconds > ChangeReader.MAX_DEADLINE_SECONDS) {
+    if (seconds > ChangeRequestParser.MAX_DEADLINE_SECONDS) {
       throw CommandException.usage(
           where + ": '" + text + "' is too long: omit the option for no time limit");
     }
     return seconds;
   }
 
-  /** {@code 5%}, as 0.05. */
-  public static double share(String where, String text) {
-    Matcher matcher = SHARE.matcher(text);
+  /** Parses a percentage into a fraction: {@code 5%} gives 0.05. */
+  public static double fraction(String where, String text) {
+    Matcher matcher = PERCENTAGE.matcher(text);
     if (matcher.matches()) {
       BigDecimal percent = new BigDecimal(matcher.group(1));
       if (percent.compareTo(HUNDRED) <= 0) {

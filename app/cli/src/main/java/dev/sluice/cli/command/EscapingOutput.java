@@ -1,6 +1,6 @@
 package dev.sluice.cli.command;
 
-import dev.sluice.api.input.Names;
+import dev.sluice.api.input.RequestErrorMessages;
 import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -8,25 +8,30 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * UTF-8 that no terminal obeys, whichever command prints it and whichever daemon sent it. Line
- * breaks and tabs stay. Other characters below the space become {@code ?}, as in the log. The
- * remaining control characters may occur unescaped in JSON, so they get JSON's escape, which keeps
- * the value.
+ * A UTF-8 output stream that neutralizes control characters, so that no text from a command or a
+ * daemon can inject terminal escape sequences. {@link Terminal} wraps standard output and standard
+ * error in it.
+ *
+ * <p>Line breaks and tabs pass. Other characters below the space become {@code ?}, as in the log.
+ * The remaining control characters may occur unescaped in JSON, so they get JSON's escape, which
+ * preserves the value.
+ *
+ * <p>The stream is not thread-safe; the {@code PrintStream} around it serializes the writes.
  */
 final class EscapingOutput extends FilterOutputStream {
-  /** The first bytes of a character whose rest comes with the next write. */
+  /** The first bytes of a multi-byte character whose remaining bytes come with the next write. */
   private byte[] incomplete = {};
 
   EscapingOutput(OutputStream out) {
     super(out);
   }
 
-  /** A text as this stream writes it. */
+  /** Returns the text with its control characters replaced, as this stream would write it. */
   static String escape(String text) {
     var escaped = new StringBuilder(text.length());
     text.codePoints()
         .forEach(c -> {
-          if (c == '\n' || c == '\t' || !Names.isControl(c)) {
+          if (c == '\n' || c == '\t' || !RequestErrorMessages.isControl(c)) {
             escaped.appendCodePoint(c);
           } else if (c < ' ') {
             escaped.append('?');

@@ -8,9 +8,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.Map;
 
 /**
- * The streams of a verb: results go to {@code out}, progress and complaints to {@code err}.
+ * The output streams and the environment of a subcommand. Tests pass their own streams.
  *
- * @param environment the process's variables
+ * @param out receives results
+ * @param err receives progress and error messages
+ * @param environment the process's environment variables
  * @param raw standard output without {@link EscapingOutput}, for sluice's own escape sequences and
  *     for the contents of files
  */
@@ -20,20 +22,20 @@ public record Terminal(
     environment = Map.copyOf(environment);
   }
 
-  /** Streams that are no terminal's, and get everything unchanged. */
+  /** Creates a terminal that passes all output on without escaping. */
   public Terminal(PrintStream out, PrintStream err, Map<String, String> environment) {
     this(out, err, environment, out);
   }
 
   /**
-   * The process's own streams, in UTF-8 whatever the locale says: an init script runs under "C",
-   * and a log that lost its dashes helps nobody.
+   * Returns the process's own streams. They use UTF-8 regardless of the locale, because an init
+   * script runs in the "C" locale, where non-ASCII characters would be lost.
    */
-  public static Terminal ofProcess(StandardOutput out) {
+  public static Terminal ofProcess(ErrorTrackingStdout out) {
     return of(out, new FileOutputStream(FileDescriptor.err), System.getenv());
   }
 
-  /** Streams that get what those of a process would. */
+  /** Wraps the given streams in the same way as those of the process. */
   public static Terminal of(OutputStream out, OutputStream err, Map<String, String> environment) {
     return new Terminal(
         utf8(new EscapingOutput(out)), utf8(new EscapingOutput(err)), environment, utf8(out));
@@ -43,12 +45,12 @@ public record Terminal(
     return new PrintStream(stream, true, StandardCharsets.UTF_8);
   }
 
-  /** Writes a line to standard error. */
-  public void complain(String sentence) {
+  /** Prints a message on standard error, with the prefix {@code sluice: }. */
+  public void printError(String sentence) {
     err.println("sluice: " + sentence);
   }
 
-  /** Who is at the keyboard, for the daemon's log. */
+  /** Returns the name of the user who runs the command, for the daemon's log. */
   public String user() {
     return environment.getOrDefault("SUDO_USER", System.getProperty("user.name", "somebody"));
   }

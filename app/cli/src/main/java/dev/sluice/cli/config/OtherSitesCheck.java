@@ -17,12 +17,17 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** A director skips the lines of other sites, so {@code check} also reads the file as theirs. */
+/**
+ * Extends {@code sluice check} to the parts of a cluster's file that this director skips. A
+ * director ignores the lines of other sites (data centers), so this class loads the file again as
+ * each of their directors, and adds the new diagnostics.
+ */
 final class OtherSitesCheck {
   private OtherSitesCheck() {}
 
   /**
-   * Adds what only the directors of other sites find, and where a peer cannot or does not listen.
+   * Adds the diagnostics that only directors of other sites get, and those about a peer that cannot
+   * or does not serve the HTTP API.
    */
   static LoadResult addTo(LoadResult here, Path file, @Nullable PlaneKind plane) {
     Cluster cluster = here.configuration().cluster();
@@ -34,15 +39,15 @@ final class OtherSitesCheck {
     LoadVerdict verdict = here.verdict();
     ApiSettings api = here.configuration().api();
     for (Cluster.Director director : cluster.directors()) {
-      boolean sameSite = cluster.election().contains(director);
+      boolean sameSite = cluster.directorsOfLocalSite().contains(director);
       if (!sameSite || (api != null && !director.equals(cluster.self()))) {
         LoadResult there =
-            CheckCommand.forPlane(
+            ConfigChecker.forPlane(
                 ConfigLoader.load(file, ConfigEnvironment.ofDirector(director.name())), plane);
         for (Diagnostic d : there.diagnostics()) {
           if ((!sameSite || d.code().equals(LoadResult.LISTENS_ELSEWHERE))
               && known.add(identity(d))) {
-            all.add(on(director, d));
+            all.add(attributeTo(director, d));
           } else if (api != null
               && d.code().equals(LoadResult.NO_LISTEN)
               && known.add(identity(d))) {
@@ -65,7 +70,10 @@ final class OtherSitesCheck {
     return d.position() + " " + d.message();
   }
 
-  /** Only an info, because the file works, and the peer may be meant to serve no HTTP. */
+  /**
+   * Reports a peer without an API listener. The severity is only INFO, because the file works, and
+   * the peer may be meant to serve no HTTP.
+   */
   private static Diagnostic withoutListener(Cluster.Director peer, Diagnostic d, int port) {
     return new Diagnostic(
         Diagnostic.Severity.INFO,
@@ -82,7 +90,7 @@ final class OtherSitesCheck {
         d.notes());
   }
 
-  private static Diagnostic on(Cluster.Director director, Diagnostic d) {
+  private static Diagnostic attributeTo(Cluster.Director director, Diagnostic d) {
     return new Diagnostic(
         d.severity(),
         d.code(),

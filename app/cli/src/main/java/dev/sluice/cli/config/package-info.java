@@ -1,4 +1,12 @@
-/** The commands that check, write and apply configuration files. */
+/**
+ * The subcommands that work with configuration files.
+ *
+ * <p>{@code check}, {@code fmt}, {@code genhash}, {@code announce-config} and {@code
+ * kubernetes-config} need no daemon. {@code diff}, {@code reload}, {@code apply} and {@code
+ * rollback} send requests to the local daemon, and pass it a new file as a {@link CandidateFile}.
+ * With {@code --all}, {@code apply} and {@code rollback} delegate to the package {@code
+ * cli.rollout}, which changes the whole cluster.
+ */
 @NullMarked
 package dev.sluice.cli.config;
 

@@ -11,26 +11,30 @@ import java.util.TreeSet;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Whether another program has the UDP ports that the BFD sessions of a configuration need. */
+/**
+ * Checks whether another program, such as FRR's bfdd, has bound the UDP ports that the BFD sessions
+ * of a configuration need. Both {@code sluice doctor} and {@code sluice check} use it.
+ */
 public final class BfdPortCheck {
-  private static final int SINGLE_HOP = 3784;
-  private static final int MULTIHOP = 4784;
+  private static final int SINGLE_HOP_PORT = 3784;
+  private static final int MULTIHOP_PORT = 4784;
 
   private BfdPortCheck() {}
 
   /**
-   * For {@code sluice check}: what stands in the way of the sessions on this machine, which need
-   * not be the one that will serve. A daemon of sluice does not: it may run by this very file.
+   * Returns the port conflicts as diagnostics for {@code sluice check}. They are only
+   * informational, because the file may be meant for another host. A sluice daemon is no conflict,
+   * because it may be running this very file.
    *
-   * @param daemon as {@link #examine}
-   * @param holder as {@link #examine}
+   * @param daemon as for {@link #examine}
+   * @param holder as for {@link #examine}
    */
-  public static List<Diagnostic> complaints(
+  public static List<Diagnostic> diagnostics(
       Configuration configuration, long daemon, IntFunction<Optional<String>> holder) {
-    IntFunction<Optional<String>> stranger =
+    IntFunction<Optional<String>> foreignHolder =
         port -> holder.apply(port).filter(who -> !who.startsWith(OtherDaemon.SLUICE));
-    return examine(configuration, daemon, stranger).stream()
-        .filter(finding -> finding.level() == Finding.Level.FAIL)
+    return examine(configuration, daemon, foreignHolder).stream()
+        .filter(finding -> finding.level() == DoctorFinding.Level.FAIL)
         .map(finding ->
             new Diagnostic(
                 Diagnostic.Severity.INFO,
@@ -46,30 +50,30 @@ public final class BfdPortCheck {
   }
 
   /**
-   * A finding for each port.
+   * Returns a finding for each port.
    *
-   * @param daemon the process that may have them; 0: none runs
-   * @param holder tells who has a port: "bfdd (process 123)"
+   * @param daemon the pid of the daemon that is allowed to have the ports, or 0 if none runs
+   * @param holder describes the process that has bound a port, as in "bfdd (process 123)"
    */
-  public static List<Finding> examine(
+  public static List<DoctorFinding> examine(
       @Nullable Configuration configuration, long daemon, IntFunction<Optional<String>> holder) {
     var ports = new TreeSet<Integer>();
     if (configuration != null) {
       for (BfdInstance session : configuration.trackers().bfdInstances()) {
-        ports.add(session.transport().multihop() ? MULTIHOP : SINGLE_HOP);
+        ports.add(session.transport().multihop() ? MULTIHOP_PORT : SINGLE_HOP_PORT);
       }
       if (configuration.vrrpInstances().stream().anyMatch(i -> i.timing().fastFailover())) {
-        ports.add(SINGLE_HOP);
+        ports.add(SINGLE_HOP_PORT);
       }
     }
-    List<Finding> findings = new ArrayList<>();
+    List<DoctorFinding> findings = new ArrayList<>();
     for (int port : ports) {
       String other =
           holder.apply(port).filter(who -> !who.endsWith("(process " + daemon + ")")).orElse(null);
       findings.add(
           other == null
-              ? Finding.ok("bfd", "no other program uses UDP port " + port)
-              : Finding.fail(
+              ? DoctorFinding.ok("bfd", "no other program uses UDP port " + port)
+              : DoctorFinding.fail(
                   "bfd",
                   other + " has UDP port " + port + ": no BFD session of sluice can run",
                   "disable and stop that program, or take bfd_instance and fast_failover out of the"

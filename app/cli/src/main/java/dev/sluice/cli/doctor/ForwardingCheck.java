@@ -5,16 +5,16 @@ import dev.sluice.config.EmptyConfiguration;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.FullNat;
+import dev.sluice.diagnose.firewall.FirewallMarkRule;
 import dev.sluice.diagnose.firewall.FirewallRule;
-import dev.sluice.diagnose.firewall.MarkingRule;
-import dev.sluice.diagnose.firewall.SourceNat;
-import dev.sluice.diagnose.machine.ForwardingRemedy;
-import dev.sluice.diagnose.machine.MachineRules;
-import dev.sluice.diagnose.machine.Obstacle;
+import dev.sluice.diagnose.firewall.SourceNatRule;
+import dev.sluice.diagnose.host.ForwardingRemedy;
+import dev.sluice.diagnose.host.HostFaultCause;
+import dev.sluice.diagnose.host.HostFaultRules;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Sysctl;
 import dev.sluice.linux.netlink.InterfaceAddress;
-import dev.sluice.lvs.Permanent;
+import dev.sluice.lvs.PersistentFixCommands;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -26,69 +26,74 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Prints what {@link MachineRules} finds. It adds the firewall's marks and masquerading, which IPVS
- * uses and the eBPF plane bypasses.
+ * The check of {@code sluice doctor} for the host settings that forwarding depends on. It reports
+ * the violations that {@link HostFaultRules} finds, such as IP forwarding that is off although NAT
+ * needs it. For the eBPF data plane it also reports firewall rules that mark or masquerade packets:
+ * they work with IPVS, but the eBPF data plane bypasses them. {@link HostDoctor} calls it.
  */
 final class ForwardingCheck {
   private static final String SUBJECT = "ip_forward";
-  private static final int NAMED = 4;
+  private static final int MAX_SERVICES_SHOWN = 4;
 
   private final HostFacts facts;
   private final List<ForwardedService> services;
-  private final List<Finding> findings = new ArrayList<>();
+  private final List<DoctorFinding> findings = new ArrayList<>();
 
   private ForwardingCheck(HostFacts facts, List<ForwardedService> services) {
     this.facts = facts;
     this.services = services;
   }
 
-  static List<Finding> examine(HostFacts facts, List<ForwardedService> services, boolean ipvs) {
+  static List<DoctorFinding> examine(
+      HostFacts facts, List<ForwardedService> services, boolean ipvs) {
     var check = new ForwardingCheck(facts, services);
     Configuration configuration =
         Objects.requireNonNullElseGet(facts.configuration(), EmptyConfiguration::get);
-    var rules = new MachineRules(configuration, facts.kernel(), ipvs);
+    var rules = new HostFaultRules(configuration, facts.kernel(), ipvs);
     check.apply(rules, false);
     check.apply(rules, true);
     if (!ipvs) {
-      check.masquerading();
-      services.stream().filter(s -> !s.reached()).forEach(check::mark);
+      check.checkMasquerading();
+      services.stream().filter(s -> !s.reached()).forEach(check::reportUnmatchedMark);
     }
     return check.findings;
   }
 
   /** Applies the rules to the services of one IP version. */
-  private void apply(MachineRules rules, boolean ipv6) {
+  private void apply(HostFaultRules rules, boolean ipv6) {
     List<ForwardedService> translated =
-        services.stream().filter(s -> s.translates() && s.key().ipv6() == ipv6).toList();
-    Map<Obstacle, List<ForwardedService>> obstacles = new LinkedHashMap<>();
-    Map<String, String> doubtful = new LinkedHashMap<>();
+        services.stream().filter(s -> s.usesNat() && s.key().ipv6() == ipv6).toList();
+    Map<HostFaultCause, List<ForwardedService>> faults = new LinkedHashMap<>();
+    Map<String, String> suspectSettings = new LinkedHashMap<>();
     for (ForwardedService service : translated) {
-      for (MachineRules.Violation violation : rules.check(service.key(), service.servers())) {
-        obstacles.computeIfAbsent(violation.obstacle(), _ -> new ArrayList<>()).add(service);
+      for (HostFaultRules.Violation violation : rules.check(service.key(), service.servers())) {
+        faults.computeIfAbsent(violation.cause(), _ -> new ArrayList<>()).add(service);
       }
-      service.servers().forEach(s -> doubtful.putAll(rules.settingsThatMayDrop(service.key(), s)));
+      service
+          .servers()
+          .forEach(s -> suspectSettings.putAll(rules.settingsThatMayDrop(service.key(), s)));
     }
-    if (obstacles.keySet().stream().noneMatch(Obstacle.ForwardingOff.class::isInstance)) {
+    if (faults.keySet().stream().noneMatch(HostFaultCause.ForwardingOff.class::isInstance)) {
       describeGlobalSetting(ipv6, !translated.isEmpty());
     }
-    obstacles.forEach((obstacle, affected) -> findings.add(failure(obstacle, names(affected))));
-    doubtful.forEach((device, setting) -> findings.add(mayDrop(device, setting)));
+    faults.forEach((fault, affected) -> findings.add(failure(fault, names(affected))));
+    suspectSettings.forEach((device, setting) -> findings.add(mayDrop(device, setting)));
   }
 
-  private Finding failure(Obstacle obstacle, String affected) {
-    if (obstacle instanceof Obstacle.ForwardingOff(String setting)) {
+  private DoctorFinding failure(HostFaultCause fault, String affected) {
+    if (fault instanceof HostFaultCause.ForwardingOff(String setting)) {
       String fact =
           "%s is 0: the answers of the servers with NAT or full NAT of %s are dropped"
               .formatted(setting, affected);
-      return Finding.fail(SUBJECT, fact, remedy(setting) + unlessNotMeant())
+      return DoctorFinding.fail(SUBJECT, fact, remedy(setting) + missingMethodHint())
           .covering(ProblemCode.FORWARDING_OFF, setting);
     }
-    return Finding.of(Finding.Level.FAIL, "local address", obstacle.problem(affected));
+    return DoctorFinding.of(DoctorFinding.Level.FAIL, "local address", fault.problem(affected));
   }
 
-  private Finding mayDrop(String device, String setting) {
+  private DoctorFinding mayDrop(String device, String setting) {
     String fact = device + " has it switched off: server replies that arrive there are dropped";
-    return Finding.warn(SUBJECT, fact, remedy(setting));
+    return DoctorFinding.warn(SUBJECT, fact, remedy(setting));
   }
 
   private String remedy(String setting) {
@@ -103,26 +108,29 @@ final class ForwardingCheck {
             .orElse("unknown");
     if (needed && value.equals("0")) {
       findings.add(
-          Finding.ok(
+          DoctorFinding.ok(
               SUBJECT,
               "0; not needed if the servers' interfaces forward, or the servers are local"));
     } else if (needed) {
-      findings.add(Finding.ok(SUBJECT, value + "; NAT needs it"));
+      findings.add(DoctorFinding.ok(SUBJECT, value + "; NAT needs it"));
       if (ipv6 && !facts.defaultRoutes().present()) {
-        advertisements();
+        checkRouterAdvertisements();
       }
     } else if (!ipv6) {
       String use =
           services.isEmpty()
               ? "; NAT needs it to be 1, direct routing does not"
               : "; not needed for direct routing";
-      findings.add(Finding.ok(SUBJECT, value + use));
+      findings.add(DoctorFinding.ok(SUBJECT, value + use));
     }
   }
 
-  /** Without a default route, which a machine that forwards does not learn from its routers. */
-  private void advertisements() {
-    List<String> deaf =
+  /**
+   * Warns about interfaces that ignore IPv6 router advertisements because forwarding is on. It is
+   * called if the host has no IPv6 default route.
+   */
+  private void checkRouterAdvertisements() {
+    List<String> ignoringAdvertisements =
         facts.devices().stream()
             .map(HostFacts.Device::name)
             .filter(
@@ -130,17 +138,21 @@ final class ForwardingCheck {
             .filter(d -> ipv6Setting(d, "accept_ra").equals("1"))
             .filter(d -> !ipv6Setting(d, "forwarding").equals("0"))
             .toList();
-    List<String> taught = deaf.stream().filter(this::hasLearnedAddress).toList();
-    if (!deaf.isEmpty()) {
+    List<String> withLearnedAddress =
+        ignoringAdvertisements.stream().filter(this::hasLearnedAddress).toList();
+    if (!ignoringAdvertisements.isEmpty()) {
       findings.add(
-          Finding.warn(
+          DoctorFinding.warn(
               "accept_ra",
               "there is no default route for IPv6: a machine that forwards ignores router"
                   + " advertisements where accept_ra is 1, as on "
-                  + String.join(", ", taught.isEmpty() ? deaf : taught),
-              taught.isEmpty()
+                  + String.join(
+                      ", ",
+                      withLearnedAddress.isEmpty() ? ignoringAdvertisements : withLearnedAddress),
+              withLearnedAddress.isEmpty()
                   ? "accept_ra=2 on the device where the router is (in /etc/sysctl.d), or a static default route"
-                  : Permanent.sysctl(ForwardingRemedy.heeding(taught))));
+                  : PersistentFixCommands.sysctl(
+                      ForwardingRemedy.acceptRaSettings(withLearnedAddress))));
     }
   }
 
@@ -148,16 +160,22 @@ final class ForwardingCheck {
     return facts.kernel().sysctl(Sysctl.dotted("ipv6", device, name)).orElse("");
   }
 
-  /** Addresses from router advertisements have a lifetime; so have ours, which are marked. */
+  /**
+   * Returns whether the device has an address from a router advertisement. Such addresses have a
+   * lifetime. sluice's own addresses have one too, but are marked.
+   */
   private boolean hasLearnedAddress(String device) {
     return facts.kernel().addresses().stream()
         .filter(a -> !a.ipv4() && (a.flags() & InterfaceAddress.PERMANENT) == 0 && !a.movable())
         .anyMatch(a -> facts.kernel().nameOf(a.ifindex()).equals(device));
   }
 
-  /** Nobody asked for NAT where lb_kind is missing or misspelt. */
-  private String unlessNotMeant() {
-    HostFacts.Subject subject = facts.subject();
+  /**
+   * Returns a hint for a file in which {@code lb_kind} is missing or misspelled, so that NAT may be
+   * unintended.
+   */
+  private String missingMethodHint() {
+    HostFacts.CheckedFile subject = facts.checkedFile();
     return subject == null
         ? ""
         : subject.loaded().diagnostics().stream()
@@ -167,15 +185,19 @@ final class ForwardingCheck {
             .orElse("");
   }
 
-  /** A few, and how many more. */
+  /** Returns the names of the first few services, followed by the number of the remaining ones. */
   private static String names(List<ForwardedService> services) {
-    int more = services.size() - NAMED;
-    return String.join(", ", services.stream().limit(NAMED).map(ForwardedService::name).toList())
+    int more = services.size() - MAX_SERVICES_SHOWN;
+    return String.join(
+            ", ", services.stream().limit(MAX_SERVICES_SHOWN).map(ForwardedService::name).toList())
         + (more > 0 ? ", " + more + " more" : "");
   }
 
-  /** Settings that hide clients from NAT's servers under IPVS, and do not here. */
-  private void masquerading() {
+  /**
+   * Warns about masquerading rules. With IPVS they hide the clients' addresses from NAT servers,
+   * but with the eBPF data plane they do not.
+   */
+  private void checkMasquerading() {
     Set<InetAddress> servers =
         services.stream()
             .flatMap(s -> s.serversWith(ForwardingMethod.NAT))
@@ -186,13 +208,13 @@ final class ForwardingCheck {
       return;
     }
     for (FirewallRule rule : facts.firewall()) {
-      SourceNat nat = SourceNat.of(rule).orElse(null);
+      SourceNatRule nat = SourceNatRule.of(rule).orElse(null);
       if (nat != null && nat.concerns(servers) && leadsTo(nat.device(), servers)) {
-        InetAddress ours = ours(nat.device(), servers);
+        InetAddress localAddress = localAddressOnLink(nat.device(), servers);
         findings.add(
-            Finding.warn(
+            DoctorFinding.warn(
                 "masquerade",
-                rule.place()
+                rule.location()
                     + ": '"
                     + rule.text()
                     + "' does not hide clients from NAT servers: forwarded packets bypass netfilter,"
@@ -201,25 +223,28 @@ final class ForwardingCheck {
                     + " the rule ("
                     + FullNat.CAVEAT
                     + "); or on each server: "
-                    + Permanent.network(
+                    + PersistentFixCommands.network(
                         "ip route replace default via "
-                            + (ours == null ? "THIS MACHINE" : Addresses.text(ours)))));
+                            + (localAddress == null
+                                ? "THIS MACHINE"
+                                : Addresses.text(localAddress)))));
       }
     }
   }
 
   private boolean leadsTo(@Nullable String device, Set<InetAddress> servers) {
-    return device == null || ours(device, servers) != null;
+    return device == null || localAddressOnLink(device, servers) != null;
   }
 
-  /** Our address on the link with one of the servers. */
-  private @Nullable InetAddress ours(@Nullable String device, Set<InetAddress> servers) {
+  /** Returns this host's address on a link with one of the servers, or null if there is none. */
+  private @Nullable InetAddress localAddressOnLink(
+      @Nullable String device, Set<InetAddress> servers) {
     for (InterfaceAddress a : facts.kernel().addresses()) {
       String holder = facts.kernel().nameOf(a.ifindex());
       if (device == null || holder.equals(device)) {
         var network = new FirewallRule.Network(a.address(), a.prefixLength());
         var link = new FirewallRule("", "", List.of(network));
-        if (!holder.equals("lo") && servers.stream().anyMatch(link::names)) {
+        if (!holder.equals("lo") && servers.stream().anyMatch(link::mentions)) {
           return a.address();
         }
       }
@@ -227,8 +252,8 @@ final class ForwardingCheck {
     return null;
   }
 
-  /** A service whose mark nothing makes, with what would. */
-  private void mark(ForwardedService service) {
+  /** Reports a firewall-mark service that no {@code match} line selects, and suggests that line. */
+  private void reportUnmatchedMark(ForwardedService service) {
     String subject = "fwmark " + service.key().mark();
     String where =
         service.byHand()
@@ -237,29 +262,31 @@ final class ForwardingCheck {
     String end = service.byHand() ? " … }" : "";
     boolean found = false;
     for (FirewallRule rule : facts.firewall()) {
-      MarkingRule marking = MarkingRule.of(rule).orElse(null);
+      FirewallMarkRule marking = FirewallMarkRule.of(rule).orElse(null);
       if (marking == null || marking.mark() != service.key().mark()) {
         continue;
       }
       found = true;
       String fact =
-          rule.place()
+          rule.location()
               + ": '"
               + rule.text()
               + "' marks packets only after the forwarding plane has seen them, so the service"
               + " receives none";
       if (marking.matches().isEmpty()) {
         findings.add(
-            Finding.fail(
+            DoctorFinding.fail(
                 subject,
                 fact,
                 where + "match … (this rule cannot be fully expressed as a match line)" + end));
       }
-      marking.matches().forEach(m -> findings.add(Finding.fail(subject, fact, where + m + end)));
+      marking
+          .matches()
+          .forEach(m -> findings.add(DoctorFinding.fail(subject, fact, where + m + end)));
     }
     if (!found) {
       findings.add(
-          Finding.fail(
+          DoctorFinding.fail(
               subject,
               "no 'match' line sets this mark, so the service receives no packets",
               where + "match destination VIP protocol tcp port 80" + end));

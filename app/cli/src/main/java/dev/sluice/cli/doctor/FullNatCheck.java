@@ -1,19 +1,19 @@
 package dev.sluice.cli.doctor;
 
 import dev.sluice.config.Diagnostic;
-import dev.sluice.config.PortRange;
+import dev.sluice.config.FullNatPortRange;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.SelectedService;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.diagnose.machine.Kernel;
+import dev.sluice.diagnose.host.HostNetworkState;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.linux.netlink.Route;
-import dev.sluice.lvs.Permanent;
+import dev.sluice.lvs.PersistentFixCommands;
 import dev.sluice.lvs.PlaneSpec;
 import java.net.Inet6Address;
 import java.net.InetAddress;
@@ -27,43 +27,57 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Risks of the local addresses and ports of full NAT. Clients may be served in spite of them, so
- * they are no obstacles for the daemon. Health checks do not show them: they use another address.
+ * Warns about risks in the local addresses and ports of full NAT, for {@code sluice doctor} and
+ * {@code sluice check}. With full NAT, a director connects to the servers from a <em>local
+ * address</em> of its own.
+ *
+ * <p>The risks are a narrow port range, a local address that does not move in a failover, and a
+ * local address to which servers cannot reply. Clients may be served despite them, so the daemon
+ * does not treat them as host faults. Health checks do not reveal them, because they use another
+ * source address.
  */
 public final class FullNatCheck {
-  /** So many servers are looked up: others are mostly behind the same devices. */
-  private static final int MOST = 64;
+  /**
+   * The number of servers whose routes are looked up. Further servers are mostly behind the same
+   * devices.
+   */
+  private static final int MAX_SERVERS_CHECKED = 64;
 
-  private static final int LOOPBACK = 1;
+  private static final int LOOPBACK_IFINDEX = 1;
 
   private FullNatCheck() {}
 
-  /** Whether the ports of programs leave enough for full NAT. */
-  static List<Finding> portRange(Kernel kernel, List<ForwardedService> services) {
-    PortRange ports = PortRange.of(kernel.sysctl(PortRange.SYSCTL).orElse(""));
+  /** Warns if the ephemeral port range of local programs leaves too few ports for full NAT. */
+  static List<DoctorFinding> checkPortRange(
+      HostNetworkState kernel, List<ForwardedService> services) {
+    FullNatPortRange ports = FullNatPortRange.of(kernel.sysctl(FullNatPortRange.SYSCTL).orElse(""));
     return ports.isNarrow()
             && services.stream()
                 .flatMap(s -> s.serversWith(ForwardingMethod.FULLNAT))
                 .findAny()
                 .isPresent()
         ? List.of(
-            Finding.warn(
+            DoctorFinding.warn(
                 "full NAT",
                 ports.describe() + ": further connections are dropped",
-                Permanent.DEFAULT_PORT_RANGE))
+                PersistentFixCommands.DEFAULT_PORT_RANGE))
         : List.of();
   }
 
-  /** One finding for each device on which the default local address does not move with VRRP. */
-  static List<Finding> takeover(Kernel kernel, @Nullable Configuration configuration) {
+  /**
+   * Returns a warning for each device that leads to full NAT servers but has no VRRP address. The
+   * default local address on such a device does not move in a failover.
+   */
+  static List<DoctorFinding> checkFailover(
+      HostNetworkState kernel, @Nullable Configuration configuration) {
     if (configuration == null || configuration.vrrpInstances().isEmpty()) {
       return List.of();
     }
     List<PlaneSpec.VirtualAddress> moving =
-        ServicePlan.of(configuration, /* vrrp= */ true, /* services= */ false)
+        ServicePlan.of(configuration, /* vrrpEnabled= */ true, /* servicesEnabled= */ false)
             .plane()
             .virtualAddresses();
-    Map<String, Finding> byDevice = new LinkedHashMap<>();
+    Map<String, DoctorFinding> byDevice = new LinkedHashMap<>();
     for (InetAddress server :
         withDefaultAddress(servers(configuration, VirtualServer::realServers))) {
       kernel
@@ -73,13 +87,13 @@ public final class FullNatCheck {
           .filter(device ->
               moving.stream()
                   .noneMatch(a -> a.device().equals(device) && sameFamily(a.address(), server)))
-          .ifPresent(device -> byDevice.putIfAbsent(device, stays(server, device)));
+          .ifPresent(device -> byDevice.putIfAbsent(device, addressDoesNotMove(server, device)));
     }
     return List.copyOf(byDevice.values());
   }
 
-  private static Finding stays(InetAddress server, String device) {
-    return Finding.warn(
+  private static DoctorFinding addressDoesNotMove(InetAddress server, String device) {
+    return DoctorFinding.warn(
         "full NAT",
         Addresses.text(server)
             + " is reached through "
@@ -89,31 +103,37 @@ public final class FullNatCheck {
         "in a vrrp_instance: virtual_ipaddress_excluded { ADDRESS dev " + device + " }");
   }
 
-  /** {@link #warnings} for {@code doctor}. */
-  static List<Finding> localAddresses(Kernel kernel, @Nullable Configuration configuration) {
+  /** Returns the results of {@link #warnings} as findings for {@code sluice doctor}. */
+  static List<DoctorFinding> checkLocalAddresses(
+      HostNetworkState kernel, @Nullable Configuration configuration) {
     return configuration == null
         ? List.of()
         : warnings(kernel, configuration).stream()
             .map(d ->
-                Finding.warn("local address", d.message() + "; " + d.consequence(), d.remedy()))
+                DoctorFinding.warn(
+                    "local address", d.message() + "; " + d.consequence(), d.remedy()))
             .toList();
   }
 
-  /** Local addresses that servers cannot answer to, now or after an uplink has failed. */
-  public static List<Diagnostic> warnings(Kernel kernel, Configuration configuration) {
-    List<RealServer> servers = servers(configuration, VirtualServer::writtenServers);
+  /**
+   * Returns a warning for each local address that servers cannot reply to, either at once or after
+   * an uplink has failed.
+   */
+  public static List<Diagnostic> warnings(HostNetworkState kernel, Configuration configuration) {
+    List<RealServer> servers = servers(configuration, VirtualServer::serversAndTemplates);
     boolean announces = configuration.announce() != null;
     List<Diagnostic> found = new ArrayList<>();
     try {
       servers.stream()
           .flatMap(r -> r.forwarding().fullNat().localAddresses().stream())
           .distinct()
-          .forEach(local -> found.addAll(hidden(kernel, local, announces)));
+          .forEach(local -> found.addAll(checkResolvable(kernel, local, announces)));
       if (announces) {
-        withDefaultAddress(servers).forEach(server -> found.addAll(ofUplink(kernel, server)));
+        withDefaultAddress(servers)
+            .forEach(server -> found.addAll(checkUplinkAddress(kernel, server)));
       }
     } catch (SyscallException _) {
-      return List.of(); // nothing can be said without the kernel's tables
+      return List.of(); // the kernel's tables cannot be read
     }
     return found.stream().distinct().toList();
   }
@@ -128,7 +148,10 @@ public final class FullNatCheck {
         .toList();
   }
 
-  /** The first servers for which the file names no local address. */
+  /**
+   * Returns the addresses of the servers for which the file names no local address, at most {@link
+   * #MAX_SERVERS_CHECKED}.
+   */
   private static List<InetAddress> withDefaultAddress(List<RealServer> servers) {
     return servers.stream()
         .filter(r ->
@@ -136,12 +159,16 @@ public final class FullNatCheck {
                 .noneMatch(local -> sameFamily(local, r.address())))
         .map(RealServer::address)
         .distinct()
-        .limit(MOST)
+        .limit(MAX_SERVERS_CHECKED)
         .toList();
   }
 
-  /** An address in the network of one device, and held by another: neighbours ask in vain. */
-  private static List<Diagnostic> hidden(Kernel kernel, InetAddress local, boolean announces) {
+  /**
+   * Warns about a local address that is in the subnet of one device but assigned to another, if ARP
+   * or neighbor discovery for it then gets no reply.
+   */
+  private static List<Diagnostic> checkResolvable(
+      HostNetworkState kernel, InetAddress local, boolean announces) {
     List<Integer> holders =
         kernel.addresses().stream()
             .filter(a -> a.address().equals(local))
@@ -149,7 +176,7 @@ public final class FullNatCheck {
             .toList();
     List<Integer> segments =
         kernel.addresses().stream()
-            .filter(a -> a.ifindex() != LOOPBACK && isInNetworkOf(a, local))
+            .filter(a -> a.ifindex() != LOOPBACK_IFINDEX && isInNetworkOf(a, local))
             .map(InterfaceAddress::ifindex)
             .toList();
     if (holders.isEmpty() || segments.isEmpty() || segments.stream().anyMatch(holders::contains)) {
@@ -161,7 +188,7 @@ public final class FullNatCheck {
       reason = "IPv6 answers neighbour solicitations only for a device's own addresses";
     } else if (announces) {
       reason = "announce sets arp_ignore";
-    } else if (Set.of(1, 2).contains(kernel.effective("arp_ignore", device))) {
+    } else if (Set.of(1, 2).contains(kernel.effectiveIpv4Setting("arp_ignore", device))) {
       reason = "arp_ignore is set";
     } else {
       return List.of();
@@ -181,8 +208,11 @@ public final class FullNatCheck {
         && a.sameSubnet(InterfaceAddress.virtual(a.ifindex(), other, a.prefixLength()));
   }
 
-  /** The default local address is that of the route; it may belong to one of several uplinks. */
-  private static List<Diagnostic> ofUplink(Kernel kernel, InetAddress server) {
+  /**
+   * Warns if the server's default local address, which is the preferred source of its route,
+   * belongs to one of several uplinks. Open connections end when that uplink fails.
+   */
+  private static List<Diagnostic> checkUplinkAddress(HostNetworkState kernel, InetAddress server) {
     Route route = kernel.routeInAnyVrf(server).orElse(null);
     InetAddress source = route == null || route.gateway() == null ? null : route.preferredSource();
     Set<Integer> uplinks = source == null ? Set.of() : kernel.devicesTo(server);

@@ -3,7 +3,7 @@ package dev.sluice.cli.doctor;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.diagnose.firewall.FirewallRule;
-import dev.sluice.diagnose.machine.Kernel;
+import dev.sluice.diagnose.host.HostNetworkState;
 import dev.sluice.linux.Ipv6DefaultRoutes;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -12,21 +12,21 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything that {@link Doctor} judges by, gathered by {@link HostProbe}; values as the machine
- * gives them, no opinion.
+ * The raw facts about a host that {@code sluice doctor} needs. {@link HostProbe} gathers them, and
+ * {@link HostDoctor} evaluates them.
  *
- * @param kernelRelease as uname -r says
- * @param capabilities those we have, by the names of capabilities(7) without CAP_
- * @param libbpf where the library lies; null: nowhere that the loader looks
+ * @param kernelRelease the output of {@code uname -r}
+ * @param capabilities this process's capabilities, named as in capabilities(7) without CAP_
+ * @param libbpf the path of the library, or null if it is in none of the usual directories
  * @param kernel interfaces, addresses, routes and sysctls, as the daemon reads them
- * @param defaultRoutes for IPv6
- * @param routers other programs that speak VRRP or fill IPVS: keepalived
- * @param ipvs services in the kernel's own IPVS
- * @param firewall rules of netfilter that name addresses
- * @param clockDaemon the process that keeps the clock right; null: none was seen
- * @param group whether the group sluice exists
+ * @param defaultRoutes the IPv6 default routes
+ * @param keepalivedProcesses the keepalived processes in this network namespace
+ * @param ipvs the services in the kernel's own IPVS
+ * @param firewall the netfilter rules that name addresses
+ * @param clockDaemon the name of the time synchronization daemon, or null if none was seen
+ * @param group whether the group {@code sluice} exists
  * @param realTime whether a real-time priority is permitted
- * @param subject the configuration to judge the machine by; null: none named
+ * @param checkedFile the configuration to check the host against, or null if none was named
  */
 public record HostFacts(
     String kernelRelease,
@@ -34,56 +34,57 @@ public record HostFacts(
     Bpf bpf,
     @Nullable String libbpf,
     List<Device> devices,
-    Kernel kernel,
+    HostNetworkState kernel,
     Ipv6DefaultRoutes defaultRoutes,
-    List<Router> routers,
+    List<KeepalivedProcess> keepalivedProcesses,
     List<IpvsService> ipvs,
     List<FirewallRule> firewall,
     @Nullable String clockDaemon,
     boolean group,
     boolean realTime,
-    @Nullable Subject subject) {
+    @Nullable CheckedFile checkedFile) {
 
   public HostFacts {
     capabilities = Set.copyOf(capabilities);
     devices = List.copyOf(devices);
-    routers = List.copyOf(routers);
+    keepalivedProcesses = List.copyOf(keepalivedProcesses);
     ipvs = List.copyOf(ipvs);
     firewall = List.copyOf(firewall);
   }
 
-  /** The configuration of the subject; null: none was named. */
+  /** Returns the configuration that the host is checked against, or null if no file was named. */
   @Nullable Configuration configuration() {
-    return subject == null ? null : subject.loaded().configuration();
+    return checkedFile == null ? null : checkedFile.loaded().configuration();
   }
 
   /**
    * The kernel's support for BPF.
    *
-   * @param syscall built with bpf(2)
-   * @param typeInformation BTF of the kernel itself
-   * @param fileSystem bpffs is known
-   * @param mounted where a bpffs is mounted; null: nowhere
+   * @param syscall whether the kernel has bpf(2)
+   * @param btf whether the kernel has BTF (type information) for itself
+   * @param fileSystem whether the kernel supports bpffs
+   * @param mounted where a bpffs is mounted, or null
    * @param tcx whether tcx hooks exist
-   * @param conntrack programs can ask it whose a packet is
-   * @param compiler the just-in-time compiler runs
+   * @param conntrack whether BPF programs can look up conntrack entries
+   * @param jit whether the JIT compiler is on
    */
   public record Bpf(
       boolean syscall,
-      boolean typeInformation,
+      boolean btf,
       boolean fileSystem,
       @Nullable String mounted,
       boolean tcx,
       boolean conntrack,
-      boolean compiler) {}
+      boolean jit) {}
 
   /**
-   * A network device, lo left out.
+   * A network device other than lo.
    *
-   * @param driver of its hardware; null: it has none, it is virtual
-   * @param mtu bytes
-   * @param features by the names of ethtool -k, those that are on; null: could not be asked
-   * @param stacked it carries VLANs, or is a member of another device
+   * @param driver the hardware's driver, or null for a virtual device
+   * @param mtu the MTU in bytes
+   * @param features the enabled features, named as by {@code ethtool -k}, or null if they could not
+   *     be read
+   * @param stacked whether the device carries VLANs, or is a member of another device
    */
   public record Device(
       String name,
@@ -94,16 +95,16 @@ public record HostFacts(
       boolean stacked) {}
 
   /**
-   * A running keepalived of this network namespace.
+   * A running keepalived in this network namespace.
    *
-   * @param configFile the file it runs by, as its command line names it
-   * @param loaded what stands in it; null: could not be read
+   * @param configFile its configuration file, as its command line names it
+   * @param loaded the parsed file, or null if it could not be read
    */
-  public record Router(long pid, Path configFile, @Nullable LoadResult loaded) {}
+  public record KeepalivedProcess(long pid, Path configFile, @Nullable LoadResult loaded) {}
 
   /** A virtual service in the kernel's IPVS, by address. */
   public record IpvsService(InetAddress address, int port, String protocol) {}
 
-  /** The configuration to judge by. */
-  public record Subject(Path file, LoadResult loaded) {}
+  /** The configuration file against which the host is checked. */
+  public record CheckedFile(Path file, LoadResult loaded) {}
 }

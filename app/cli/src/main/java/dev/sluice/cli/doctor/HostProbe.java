@@ -1,27 +1,27 @@
 package dev.sluice.cli.doctor;
 
 import dev.sluice.cli.doctor.HostFacts.Bpf;
+import dev.sluice.cli.doctor.HostFacts.CheckedFile;
 import dev.sluice.cli.doctor.HostFacts.Device;
-import dev.sluice.cli.doctor.HostFacts.Router;
-import dev.sluice.cli.doctor.HostFacts.Subject;
+import dev.sluice.cli.doctor.HostFacts.KeepalivedProcess;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.LoadResult;
-import dev.sluice.diagnose.firewall.FirewallRules;
-import dev.sluice.diagnose.machine.Kernel;
+import dev.sluice.diagnose.firewall.FirewallRuleReader;
+import dev.sluice.diagnose.host.HostNetworkState;
+import dev.sluice.diagnose.otherdaemons.ConflictingDaemonFinder;
 import dev.sluice.diagnose.otherdaemons.OtherDaemon;
-import dev.sluice.diagnose.otherdaemons.OtherDaemonFile;
-import dev.sluice.diagnose.otherdaemons.OtherDaemons;
+import dev.sluice.diagnose.otherdaemons.OtherDaemonConfigFile;
 import dev.sluice.linux.Capabilities;
 import dev.sluice.linux.Ipv6DefaultRoutes;
 import dev.sluice.linux.KernelVersion;
 import dev.sluice.linux.NetworkNamespace;
 import dev.sluice.linux.Sysctl;
+import dev.sluice.linux.netlink.InterfaceTopology;
 import dev.sluice.linux.netlink.Link;
-import dev.sluice.linux.netlink.LinkStack;
-import dev.sluice.linux.process.Processes;
-import dev.sluice.linux.process.ProgramOutput;
-import dev.sluice.linux.process.RealTime;
+import dev.sluice.linux.process.HostToolRunner;
+import dev.sluice.linux.process.ProcfsProcesses;
+import dev.sluice.linux.process.ThreadScheduling;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -37,12 +37,19 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Gathers {@link HostFacts} from this machine, in the calling thread's network namespace. */
+/**
+ * Gathers the {@link HostFacts} for {@code sluice doctor} from {@code /proc}, {@code /sys}, netlink
+ * and tools such as ethtool. It inspects the network namespace of the calling thread, and changes
+ * nothing.
+ */
 public final class HostProbe {
   private static final List<String> CLOCK_DAEMONS =
       List.of("chronyd", "ntpd", "systemd-timesyn", "ptp4l", "openntpd");
 
-  /** Packages bring the library beside the virtual machine's own. */
+  /**
+   * The directories that are searched for libbpf. sluice's packages install it next to the JVM's
+   * own libraries.
+   */
   private static final List<String> LIBRARY_DIRECTORIES =
       List.of(
           System.getProperty("java.home") + "/lib",
@@ -58,19 +65,19 @@ public final class HostProbe {
   private HostProbe() {}
 
   /**
-   * Looks at everything; takes a fraction of a second.
+   * Gathers all facts, which takes a fraction of a second.
    *
-   * @param file the configuration to judge by; null: none
+   * @param file the configuration to check the host against, or null
    */
-  static HostFacts probe(Kernel kernel, @Nullable Path file) {
+  static HostFacts probe(HostNetworkState kernel, @Nullable Path file) {
     List<Link> links = kernel.links();
-    var stack = new LinkStack(links);
+    var stack = new InterfaceTopology(links);
     List<Device> devices =
         links.stream()
             .filter(l -> !l.loopback())
             .map(l -> device(l, stack.carriesVlans(l) || stack.receiver(l).isPresent()))
             .toList();
-    List<Long> processes = OtherDaemons.processes();
+    List<Long> processes = ConflictingDaemonFinder.processes();
     String release = Sysctl.read("kernel.osrelease").orElse("unknown");
     return new HostFacts(
         release,
@@ -80,17 +87,17 @@ public final class HostProbe {
         devices,
         kernel,
         Ipv6DefaultRoutes.read(),
-        routers(processes),
+        findKeepalivedProcesses(processes),
         KernelIpvsTable.parse(lines(Path.of("/proc/net/ip_vs"))),
-        FirewallRules.read(),
+        FirewallRuleReader.read(),
         clockDaemon(processes),
         lines(Path.of("/etc/group")).stream().anyMatch(l -> l.startsWith("sluice:")),
-        realTime(),
-        file == null ? null : new Subject(file, load(file)));
+        isRealTimePermitted(),
+        file == null ? null : new CheckedFile(file, load(file)));
   }
 
   static LoadResult load(Path file) {
-    return ConfigLoader.load(file, ConfigEnvironment.ofThisMachine());
+    return ConfigLoader.load(file, ConfigEnvironment.ofThisHost());
   }
 
   private static Bpf bpf(String release) {
@@ -103,7 +110,7 @@ public final class HostProbe {
             .findFirst()
             .orElse(null);
     return new Bpf(
-        // The kernel has this setting exactly when it has the call.
+        // This sysctl exists if and only if the kernel has bpf(2).
         Sysctl.read("kernel.unprivileged_bpf_disabled").isPresent(),
         Files.exists(Path.of("/sys/kernel/btf/vmlinux")),
         lines(Path.of("/proc/filesystems")).stream().anyMatch(l -> l.endsWith("\tbpf")),
@@ -113,7 +120,10 @@ public final class HostProbe {
         !Sysctl.read("net.core.bpf_jit_enable").orElse("1").equals("0"));
   }
 
-  /** By the kernel's own list; false where that is hidden from us. */
+  /**
+   * Returns whether {@code /proc/kallsyms} lists the function. Returns false if that file cannot be
+   * read.
+   */
   private static boolean hasFunction(String name) {
     try (Stream<String> symbols = Files.lines(Path.of("/proc/kallsyms"))) {
       return symbols.anyMatch(l -> l.endsWith(" " + name) || l.contains(" " + name + "\t"));
@@ -130,7 +140,7 @@ public final class HostProbe {
           return found.toString();
         }
       } catch (IOException | UncheckedIOException e) {
-        // Not a directory of this system.
+        // This directory does not exist here, or cannot be read.
       }
     }
     return null;
@@ -146,9 +156,10 @@ public final class HostProbe {
       Path to = Path.of("/sys/class/net", link.name(), "device", "driver");
       driver = Files.exists(to) ? String.valueOf(to.toRealPath().getFileName()) : null;
     } catch (IOException e) {
-      // Gone meanwhile.
+      // The device has disappeared meanwhile.
     }
-    // /sys shows the devices of the namespace it was mounted in: an equal name there is not ours.
+    // /sys shows the devices of the namespace in which it was mounted, so a device of the same name
+    // there may be another one. Netlink therefore decides whether the device is virtual.
     boolean virtual = link.kind() != null;
     return new Device(
         link.name(),
@@ -159,9 +170,9 @@ public final class HostProbe {
         stacked);
   }
 
-  /** The features that ethtool(8) shows as on; null where it is not installed. */
+  /** Returns the features that ethtool(8) shows as on, or null if ethtool is not installed. */
   private static @Nullable Set<String> features(String device) {
-    List<String> lines = ProgramOutput.lines("ethtool", "-k", device);
+    List<String> lines = HostToolRunner.lines("ethtool", "-k", device);
     if (lines == null) {
       return null;
     }
@@ -190,19 +201,21 @@ public final class HostProbe {
     return null;
   }
 
-  /** The parents among the keepalived processes of our namespace: their children do not count. */
-  private static List<Router> routers(List<Long> processes) {
+  /**
+   * Returns the keepalived daemons in this network namespace. Their child processes are omitted.
+   */
+  private static List<KeepalivedProcess> findKeepalivedProcesses(List<Long> processes) {
     List<Long> pids =
         processes.stream()
-            .filter(p -> Processes.trustedProgram(p).equals(Optional.of("keepalived")))
+            .filter(p -> ProcfsProcesses.trustedProgram(p).equals(Optional.of("keepalived")))
             .toList();
-    List<Router> routers = new ArrayList<>();
+    List<KeepalivedProcess> routers = new ArrayList<>();
     for (long pid : pids) {
-      if (!pids.contains(OtherDaemons.parent(pid)) && sameNamespace(pid)) {
+      if (!pids.contains(ConflictingDaemonFinder.parent(pid)) && sameNamespace(pid)) {
         OtherDaemon keepalived = OtherDaemon.of(pid);
         Path file = keepalived == null ? KEEPALIVED_DEFAULT : keepalived.file();
-        OtherDaemonFile seen = OtherDaemonFile.read(pid, file);
-        routers.add(new Router(pid, file, seen == null ? null : seen.load()));
+        OtherDaemonConfigFile seen = OtherDaemonConfigFile.read(pid, file);
+        routers.add(new KeepalivedProcess(pid, file, seen == null ? null : seen.load()));
       }
     }
     return routers;
@@ -217,10 +230,10 @@ public final class HostProbe {
     }
   }
 
-  /** By trying, on a thread that ends at once. */
-  private static boolean realTime() {
+  /** Tests whether real-time scheduling is permitted, by requesting it on a short-lived thread. */
+  private static boolean isRealTimePermitted() {
     var permitted = new AtomicBoolean();
-    Thread attempt = Thread.ofPlatform().start(() -> permitted.set(RealTime.roundRobin(1)));
+    Thread attempt = Thread.ofPlatform().start(() -> permitted.set(ThreadScheduling.roundRobin(1)));
     try {
       attempt.join();
     } catch (InterruptedException e) {

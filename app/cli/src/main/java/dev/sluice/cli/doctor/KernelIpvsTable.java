@@ -6,11 +6,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** The text of {@code /proc/net/ip_vs}. */
+/**
+ * Parses the virtual services in {@code /proc/net/ip_vs}, so that {@code sluice doctor} can find
+ * services in the kernel's IPVS that conflict with sluice's.
+ */
 final class KernelIpvsTable {
   private KernelIpvsTable() {}
 
-  /** Lines such as {@code TCP 0A000001:0050 rr}; IPv6 in brackets; fwmark services are left. */
+  /**
+   * Parses lines such as {@code TCP 0A000001:0050 rr}, with IPv6 addresses in brackets.
+   * Firewall-mark services are skipped.
+   */
   static List<IpvsService> parse(List<String> lines) {
     List<IpvsService> services = new ArrayList<>();
     for (String line : lines) {
@@ -25,7 +31,7 @@ final class KernelIpvsTable {
                   Integer.parseInt(words[1].substring(colon + 1), 16),
                   words[0].toLowerCase(Locale.ROOT)));
         } catch (IllegalArgumentException e) {
-          // A heading.
+          // The line is a column heading, not a service.
         }
       }
     }

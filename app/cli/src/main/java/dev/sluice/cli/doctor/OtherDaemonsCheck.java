@@ -1,11 +1,11 @@
 package dev.sluice.cli.doctor;
 
 import dev.sluice.cli.doctor.HostFacts.IpvsService;
-import dev.sluice.cli.doctor.HostFacts.Router;
+import dev.sluice.cli.doctor.HostFacts.KeepalivedProcess;
 import dev.sluice.config.LoadResult;
-import dev.sluice.config.PlainText;
+import dev.sluice.config.TextSanitizer;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.diagnose.otherdaemons.OtherDaemons;
+import dev.sluice.diagnose.otherdaemons.ConflictingDaemonFinder;
 import dev.sluice.linux.Addresses;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -13,58 +13,70 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Others on this machine that do the same work: a keepalived, the kernel's IPVS. */
+/**
+ * The check of {@code sluice doctor} for competitors on this host: a running keepalived, or
+ * services in the kernel's IPVS. A VIP or virtual router ID that sluice's configuration also uses
+ * is a failure. {@link HostDoctor} calls it.
+ */
 final class OtherDaemonsCheck {
   private OtherDaemonsCheck() {}
 
-  /** With {@code ipvs} the kernel's table is sluice's, whose daemon names the entries of others. */
-  static List<Finding> examine(HostFacts facts, boolean ipvs) {
-    List<Finding> findings = new ArrayList<>();
-    Configuration ours = facts.configuration();
-    facts.routers().forEach(router -> findings.add(router(router, ours)));
+  /**
+   * Returns the findings. If {@code ipvs} is set, the kernel's table is not checked, because it is
+   * sluice's own and the daemon reports foreign entries itself.
+   */
+  static List<DoctorFinding> examine(HostFacts facts, boolean ipvs) {
+    List<DoctorFinding> findings = new ArrayList<>();
+    Configuration configuration = facts.configuration();
+    facts
+        .keepalivedProcesses()
+        .forEach(router -> findings.add(checkKeepalived(router, configuration)));
     if (!ipvs && !facts.ipvs().isEmpty()) {
-      findings.add(ipvs(facts.ipvs(), ours));
+      findings.add(checkKernelIpvs(facts.ipvs(), configuration));
     }
     if (findings.isEmpty()) {
       findings.add(
-          Finding.ok(
+          DoctorFinding.ok(
               "rivals",
               "no keepalived runs here" + (ipvs ? "" : ", no service in the kernel's IPVS")));
     }
     return findings;
   }
 
-  private static Finding router(Router router, @Nullable Configuration ours) {
+  private static DoctorFinding checkKeepalived(
+      KeepalivedProcess router, @Nullable Configuration configuration) {
     String who = "keepalived runs as process " + router.pid();
     String stop = "systemctl disable --now keepalived (or 'kill " + router.pid() + "')";
     LoadResult loaded = router.loaded();
-    if (ours == null) {
-      return Finding.warn("keepalived", who + ": it and sluice must not share a VIP", stop);
+    if (configuration == null) {
+      return DoctorFinding.warn("keepalived", who + ": it and sluice must not share a VIP", stop);
     }
     if (loaded == null) {
-      return Finding.warn(
+      return DoctorFinding.warn(
           "keepalived",
           who
               + " with "
-              + PlainText.line(router.configFile().toString())
+              + TextSanitizer.line(router.configFile().toString())
               + ", which is not a readable file",
           stop);
     }
-    Set<String> shared = OtherDaemons.shared(loaded.configuration(), ours);
+    Set<String> shared = ConflictingDaemonFinder.shared(loaded.configuration(), configuration);
     return shared.isEmpty()
-        ? Finding.ok("keepalived", who + ", with other VIPs and router ids than this file")
-        : Finding.fail("keepalived", who + " with the same " + String.join(", ", shared), stop);
+        ? DoctorFinding.ok("keepalived", who + ", with other VIPs and router ids than this file")
+        : DoctorFinding.fail(
+            "keepalived", who + " with the same " + String.join(", ", shared), stop);
   }
 
-  private static Finding ipvs(List<IpvsService> services, @Nullable Configuration ours) {
-    if (ours != null) {
-      Set<InetAddress> vips = OtherDaemons.vips(ours);
+  private static DoctorFinding checkKernelIpvs(
+      List<IpvsService> services, @Nullable Configuration configuration) {
+    if (configuration != null) {
+      Set<InetAddress> vips = ConflictingDaemonFinder.vips(configuration);
       for (IpvsService s : services) {
         if (vips.contains(s.address())) {
           String place = Addresses.endpoint(s.address(), s.port());
-          // Not -C: that takes every other service with it. Where ipvsadm is sluice's, either would
-          // change sluice's own table.
-          return Finding.fail(
+          // Do not recommend -C, which removes all other services too. If sluice has replaced
+          // ipvsadm, either option would change sluice's own table.
+          return DoctorFinding.fail(
               "ip_vs",
               "the kernel's IPVS holds " + place + "/" + s.protocol() + ", a VIP of this file",
               "ipvsadm -D "
@@ -75,7 +87,7 @@ final class OtherDaemonsCheck {
         }
       }
     }
-    return Finding.warn(
+    return DoctorFinding.warn(
         "ip_vs",
         "the kernel's IPVS holds "
             + services.size()

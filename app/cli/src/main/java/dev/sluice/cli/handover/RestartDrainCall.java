@@ -1,6 +1,6 @@
 package dev.sluice.cli.handover;
 
-import dev.sluice.api.Api;
+import dev.sluice.api.ApiJson;
 import dev.sluice.api.ExitCode;
 import dev.sluice.api.maintenance.DirectorAnswer;
 import dev.sluice.api.maintenance.DirectorOrder;
@@ -13,9 +13,9 @@ import dev.sluice.api.status.PlaneType;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.VrrpReport;
 import dev.sluice.cli.command.CommandException;
-import dev.sluice.cli.command.DaemonQuestion;
-import dev.sluice.cli.command.Output;
-import dev.sluice.cli.command.Verb;
+import dev.sluice.cli.command.DaemonClient;
+import dev.sluice.cli.command.OutputFormat;
+import dev.sluice.cli.command.Subcommand;
 import dev.sluice.linux.FileError;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -30,82 +30,92 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ParseResult;
 
 /**
- * {@code sluice drain director --until-restart}, which packages run before they replace the daemon.
- * It asks only what released daemons understand.
+ * Implements {@code sluice drain director --until-restart}, which package upgrades run before they
+ * replace the daemon. It hands the VIPs to a peer, unless that would be riskier for clients than a
+ * restart in place. It also stores a file that makes the next daemon end the drain.
+ *
+ * <p>The running daemon may be of an older version, so this class makes the decisions itself, and
+ * uses only requests that released daemons understand.
  */
 public final class RestartDrainCall {
   public static final String OPTION = "--until-restart";
 
-  /** The daemon still passes on the connections of clients that missed the first gratuitous ARP. */
-  private static final long STRAGGLERS_NANOS = 7_000_000_000L;
+  /**
+   * How long to wait after the handover. During this time the daemon still passes on the
+   * connections of clients that missed the first gratuitous ARP.
+   */
+  private static final long SETTLE_TIME_NANOS = 7_000_000_000L;
 
-  private static final long PERIOD_NANOS = 500_000_000L;
+  private static final long POLL_INTERVAL_NANOS = 500_000_000L;
 
   private RestartDrainCall() {}
 
   /** Hands the addresses over, and returns when the daemon can be killed. */
-  public static int run(ParseResult line, Verb.Context context) {
-    if (!line.matchedPositionalValue(0, "").equals(DirectorCall.KIND)) {
+  public static int run(ParseResult line, Subcommand.Context context) {
+    if (!line.matchedPositionalValue(0, "").equals(DirectorDrainCall.KIND)) {
       throw CommandException.usage("drain: " + OPTION + " is for a director");
     }
-    for (String option : List.of(DirectorCall.FORCE, "--dry-run", "--deadline")) {
+    for (String option : List.of(DirectorDrainCall.FORCE, "--dry-run", "--deadline")) {
       if (line.hasMatchedOption(option)) {
         throw CommandException.usage("drain: " + OPTION + " cannot be combined with " + option);
       }
     }
-    Output output = Output.of(line);
+    OutputFormat output = OutputFormat.of(line);
     DirectorAnswer answer = drain(context);
-    int status = DirectorCall.status(answer);
-    String text = DirectorCall.lines(answer, false, "its daemon has restarted");
-    if (output == Output.JSON) {
-      context.terminal().out().println(Api.toJson(answer));
+    int status = DirectorDrainCall.exitStatus(answer);
+    String text = DirectorDrainCall.formatResponse(answer, false, "its daemon has restarted");
+    if (output == OutputFormat.JSON) {
+      context.terminal().out().println(ApiJson.toJson(answer));
     } else if (status == ExitCode.OK) {
       context.terminal().out().println(text);
     } else {
-      context.terminal().complain(text);
+      context.terminal().printError(text);
     }
     return status;
   }
 
-  private static DirectorAnswer drain(Verb.Context context) {
+  private static DirectorAnswer drain(Subcommand.Context context) {
     StatusReport before = status(context);
-    var drain = new RestartDrain(active(before, true), active(before, false));
+    var drain = new RestartDrain(activeInstances(before, true), activeInstances(before, false));
     if (before.announce() == null
         ? drain.masters().isEmpty()
             && before.vrrp().stream().noneMatch(RestartDrainCall::mayPreempt)
         : before.announce().drainedSince() != null) {
       return DirectorAnswer.of(MoveResult.STAYS, "there is no address to hand over");
     }
-    String harm = harm(before, drain.masters(), context);
-    if (harm != null) {
-      return DirectorAnswer.of(MoveResult.REFUSED, harm);
+    String risk = handoverRisk(before, drain.masters(), context);
+    if (risk != null) {
+      return DirectorAnswer.of(MoveResult.REFUSED, risk);
     }
     Path file = context.runtime().untilRestart();
     if (!Files.isWritable(file.resolveSibling("."))) {
       throw CommandException.failed("drain: cannot write " + file + ": run this as root");
     }
-    var order = DirectorOrder.drain(context.terminal().user());
+    var command = DirectorOrder.drain(context.terminal().user());
     DirectorAnswer answer =
-        refusal(DirectorCall.ask(context, new Request.Director(order.asDryRun())));
+        refusal(DirectorDrainCall.request(context, new Request.Director(command.asDryRun())));
     if (answer != null) {
       return answer;
     }
     try {
-      answer = DirectorCall.ask(context, new Request.Director(order));
+      answer = DirectorDrainCall.request(context, new Request.Director(command));
     } finally {
-      // The daemon may have carried out an order that it did not answer.
+      // The daemon may have carried out the command even though its response was lost.
       if (answer == null || answer.result() != MoveResult.REFUSED) {
         store(drain, file);
       }
     }
-    return answer.result() == MoveResult.DONE && !staysAway(context)
+    return answer.result() == MoveResult.DONE && !successorKeepsVips(context)
         ? DirectorAnswer.of(
             MoveResult.NOBODY,
             "the VIPs have moved back to this director: 'sluice status' says why")
         : answer;
   }
 
-  /** Such a backup could become MASTER just before it is killed. */
+  /**
+   * Returns whether the instance is a backup that could become MASTER just before the daemon is
+   * killed.
+   */
   private static boolean mayPreempt(VrrpReport instance) {
     return instance.state() == InstanceState.BACKUP
         && instance.standsBackSince() == null
@@ -114,9 +124,12 @@ public final class RestartDrainCall {
         && instance.effectivePriority() > instance.masterPriority();
   }
 
-  /** Why a handover may fail clients that a restart in place keeps; null: it does not. */
-  private static @Nullable String harm(
-      StatusReport report, Set<String> masters, Verb.Context context) {
+  /**
+   * Returns why a handover could break connections that a restart in place would keep, or null if
+   * there is no such risk.
+   */
+  private static @Nullable String handoverRisk(
+      StatusReport report, Set<String> masters, Subcommand.Context context) {
     if (report.plane().kind() == PlaneType.NONE && !report.plane().failed()) {
       return "this director forwards nothing, and connections that end here cannot be handed over";
     }
@@ -128,7 +141,7 @@ public final class RestartDrainCall {
     }
     String bound =
         boundConnections(
-            DaemonQuestion.ask(context.runtime(), new Request.Status(), StatusReport.class));
+            DaemonClient.request(context.runtime(), new Request.Status(), StatusReport.class));
     if (bound != null) {
       return bound + ", so its connections would break when the floating address moves";
     }
@@ -142,7 +155,10 @@ public final class RestartDrainCall {
         .orElse(null);
   }
 
-  /** What ties connections to this machine in a cloud; null: nothing. */
+  /**
+   * Returns what ties connections to this host, so that they would break when a cloud provider
+   * moves the floating address. Returns null if nothing does.
+   */
   private static @Nullable String boundConnections(StatusReport report) {
     List<FloatingReport> floating = report.floatingAddresses();
     if (floating.stream()
@@ -159,33 +175,44 @@ public final class RestartDrainCall {
         .orElse(null);
   }
 
-  /** Whether the successor keeps the addresses until the last clients have followed them. */
-  private static boolean staysAway(Verb.Context context) {
-    long end = System.nanoTime() + STRAGGLERS_NANOS;
+  /**
+   * Polls for the settle time, and returns whether the new master has kept the VIPs, so that this
+   * director has not become MASTER again.
+   */
+  private static boolean successorKeepsVips(Subcommand.Context context) {
+    long end = System.nanoTime() + SETTLE_TIME_NANOS;
     while (end - System.nanoTime() > 0) {
-      LockSupport.parkNanos(PERIOD_NANOS);
-      if (!active(status(context), true).isEmpty()) {
+      LockSupport.parkNanos(POLL_INTERVAL_NANOS);
+      if (!activeInstances(status(context), true).isEmpty()) {
         return false;
       }
     }
     return true;
   }
 
-  private static StatusReport status(Verb.Context context) {
-    return DaemonQuestion.ask(
+  private static StatusReport status(Subcommand.Context context) {
+    return DaemonClient.request(
         context.runtime(), Request.Status.withoutServices(), StatusReport.class);
   }
 
-  /** Older daemons only warn of a successor that is drained. Null: the drain is possible. */
-  private static @Nullable DirectorAnswer refusal(DirectorAnswer tried) {
-    if (tried.connections() != null && tried.connections().contains("is drained, too")) {
+  /**
+   * Returns the refusal that follows from a dry run, or null if the drain is possible. Older
+   * daemons only warn about a drained successor, so that warning counts as a refusal.
+   */
+  private static @Nullable DirectorAnswer refusal(DirectorAnswer dryRunResponse) {
+    if (dryRunResponse.connections() != null
+        && dryRunResponse.connections().contains("is drained, too")) {
       return DirectorAnswer.of(MoveResult.REFUSED, "the other director is drained");
     }
-    return tried.result() == MoveResult.REFUSED ? tried : null;
+    return dryRunResponse.result() == MoveResult.REFUSED ? dryRunResponse : null;
   }
 
-  /** The instances that are not on standby already. */
-  private static Set<String> active(StatusReport report, boolean master) {
+  /**
+   * Returns the names of the instances that are in state MASTER if {@code master} is true, or in
+   * any other state if it is false. Instances on standby, which an earlier handover keeps from
+   * preempting, are omitted.
+   */
+  private static Set<String> activeInstances(StatusReport report, boolean master) {
     return report.vrrp().stream()
         .filter(i -> i.standsBackSince() == null && (i.state() == InstanceState.MASTER) == master)
         .map(VrrpReport::name)

@@ -9,18 +9,18 @@ import java.util.OptionalInt;
 import java.util.regex.Pattern;
 
 /**
- * An address with a port as ipvsadm reads it: {@code 192.0.2.1}, {@code 192.0.2.1:80}, {@code
- * name:http}, {@code [2001:db8::1]:80}, or an IPv6 address alone. Brackets without a port are
- * wrong.
+ * An address with an optional port, parsed in ipvsadm's syntax: {@code 192.0.2.1}, {@code
+ * 192.0.2.1:80}, {@code name:http}, {@code [2001:db8::1]:80}, or an IPv6 address alone. Brackets
+ * without a port are invalid.
  *
- * @param address numeric
- * @param port empty: none written
+ * @param address the numeric address
+ * @param port the port, or empty if none was written
  */
 record AddressAndPort(String address, boolean ipv6, OptionalInt port) {
   private static final Pattern DOTTED = Pattern.compile("\\d{1,3}(\\.\\d{1,3}){3}");
   private static final Pattern COLONS = Pattern.compile("[0-9a-fA-F:.]*:[0-9a-fA-F:.]*");
 
-  /** The place that is written here; empty: nothing that makes sense. */
+  /** Parses the text, and returns empty if it is invalid. */
   static Optional<AddressAndPort> parse(String text, IpvsKey.Kind kind, NameLookup names) {
     if (text.startsWith("[")) {
       int end = text.indexOf("]:");
@@ -45,7 +45,7 @@ record AddressAndPort(String address, boolean ipv6, OptionalInt port) {
     if (address.isEmpty()) {
       return Optional.empty();
     }
-    OptionalInt number = number(port, 0, 65535);
+    OptionalInt number = parseNumber(port, 0, 65535);
     if (number.isEmpty()) {
       number = isNumber(port) ? OptionalInt.empty() : names.port(port, kind);
     }
@@ -82,12 +82,14 @@ record AddressAndPort(String address, boolean ipv6, OptionalInt port) {
     return !text.isEmpty() && text.chars().allMatch(c -> c >= '0' && c <= '9');
   }
 
-  /** A decimal number within bounds. */
-  static OptionalInt number(String text, int least, int most) {
+  /**
+   * Parses a decimal number, and returns empty if it is malformed or outside the inclusive range.
+   */
+  static OptionalInt parseNumber(String text, int min, int max) {
     if (!isNumber(text) || text.length() > 10) {
       return OptionalInt.empty();
     }
     long n = Long.parseLong(text);
-    return n < least || n > most ? OptionalInt.empty() : OptionalInt.of((int) n);
+    return n < min || n > max ? OptionalInt.empty() : OptionalInt.of((int) n);
   }
 }

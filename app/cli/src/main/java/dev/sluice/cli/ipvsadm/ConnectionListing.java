@@ -1,49 +1,55 @@
 package dev.sluice.cli.ipvsadm;
 
-import static dev.sluice.cli.ipvsadm.CounterFormat.fill;
+import static dev.sluice.cli.ipvsadm.IpvsadmColumnFormatter.alignLeft;
 
 import dev.sluice.api.ipvs.IpvsKey;
 import dev.sluice.api.ipvs.IpvsTable.Connection;
 import java.util.Locale;
 
-/** The entries as {@code ipvsadm -Lc} prints them. */
+/** Formats connection table entries exactly as {@code ipvsadm -Lc} prints them. */
 final class ConnectionListing {
-  private final boolean engines;
+  private final boolean showPersistenceEngines;
   private final NameLookup names;
 
   /**
-   * @param engines with the persistence engine of each entry, and what it knows the client by
+   * Creates a formatter.
+   *
+   * @param engines whether to add each entry's persistence engine and its data, such as a SIP
+   *     Call-ID
    */
   ConnectionListing(boolean engines, NameLookup names) {
-    this.engines = engines;
+    this.showPersistenceEngines = engines;
     this.names = names;
   }
 
   String titles() {
     return "IPVS connection entries\n"
         + "pro expire state       source             virtual            destination"
-        + (engines ? "        pe name          pe_data\n" : "\n");
+        + (showPersistenceEngines ? "        pe name          pe_data\n" : "\n");
   }
 
-  /** An entry with its end of line. */
+  /** Formats one connection entry as a line, including the newline. */
   String line(Connection c) {
     var out = new StringBuilder();
     IpvsKey.Kind kind = kind(c.protocol());
-    String server = ListingFormat.place(c.server(), c.serverPort(), kind, names);
-    boolean known = engines && c.engine() != null;
-    out.append(fill(c.protocol(), 3))
+    String server = IpvsadmFieldFormatter.endpoint(c.server(), c.serverPort(), kind, names);
+    boolean known = showPersistenceEngines && c.engine() != null;
+    out.append(alignLeft(c.protocol(), 3))
         .append(' ')
-        .append(fill(minutes(c.expiresInSeconds()), 6))
+        .append(alignLeft(minutes(c.expiresInSeconds()), 6))
         .append(' ')
-        .append(fill(c.state(), 11))
+        .append(alignLeft(c.state(), 11))
         .append(' ')
-        .append(fill(ListingFormat.place(c.client(), c.clientPort(), kind, names), 18))
+        .append(
+            alignLeft(IpvsadmFieldFormatter.endpoint(c.client(), c.clientPort(), kind, names), 18))
         .append(' ')
-        .append(fill(ListingFormat.place(c.virtual(), c.virtualPort(), kind, names), 18))
+        .append(
+            alignLeft(
+                IpvsadmFieldFormatter.endpoint(c.virtual(), c.virtualPort(), kind, names), 18))
         .append(' ')
-        .append(known ? fill(server, 16) : server);
+        .append(known ? alignLeft(server, 16) : server);
     if (known) {
-      out.append(' ').append(fill(String.valueOf(c.engine()), 18));
+      out.append(' ').append(alignLeft(String.valueOf(c.engine()), 18));
       out.append(' ').append(c.engineData() == null ? "" : c.engineData());
     }
     return out.append('\n').toString();

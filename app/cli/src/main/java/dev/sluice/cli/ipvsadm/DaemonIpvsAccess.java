@@ -12,22 +12,30 @@ import dev.sluice.api.ipvs.IpvsOutcome;
 import dev.sluice.api.ipvs.IpvsTable;
 import dev.sluice.api.request.Request;
 import dev.sluice.cli.command.CommandException;
-import dev.sluice.cli.command.DaemonQuestion;
+import dev.sluice.cli.command.DaemonClient;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The table over the control socket; where nobody listens there, the kernel's. */
+/**
+ * The {@link IpvsAccess} that {@link IpvsadmCommand} normally uses. It sends each operation to the
+ * running daemon over a new connection to the control socket, and blocks for the response. If no
+ * daemon runs, it falls back to {@link KernelIpvsAccess}.
+ */
 final class DaemonIpvsAccess implements IpvsAccess {
-  static final String ABSENT = "Can't initialize ipvs\nsluice: ";
-  static final String FORBIDDEN = "Can't initialize ipvs: Permission denied (you must be root)";
+  static final String NO_DAEMON_PREFIX = "Can't initialize ipvs\nsluice: ";
+  static final String PERMISSION_DENIED =
+      "Can't initialize ipvs: Permission denied (you must be root)";
 
   private final RuntimeDir runtime;
 
-  /** Whether a daemon has answered: if it ends, the rest of the rules is not for the kernel. */
-  private boolean answered;
+  /**
+   * Whether a daemon has responded before. If that daemon stops during a restore, the remaining
+   * rules must not go to the kernel.
+   */
+  private boolean daemonResponded;
 
   DaemonIpvsAccess(RuntimeDir runtime) {
     this.runtime = runtime;
@@ -41,56 +49,61 @@ final class DaemonIpvsAccess implements IpvsAccess {
   @Override
   public IpvsTable services(@Nullable IpvsKey only, boolean templates) {
     Request request = templates ? new Request.Templates(only) : new Request.Services(only);
-    return ask(request, IpvsTable.class, k -> k.services(only, templates));
+    return request(request, IpvsTable.class, k -> k.services(only, templates));
   }
 
   @Override
   public IpvsTable connections() {
-    return ask(new Request.Connections(), IpvsTable.class, IpvsAccess::connections);
+    return request(new Request.Connections(), IpvsTable.class, IpvsAccess::connections);
   }
 
   @Override
   public boolean print(List<String> words, PrintStream out) {
     var command = new ArrayList<>(List.of("ipvsadm"));
     command.addAll(words);
-    return asked(daemon -> DaemonQuestion.copyText(daemon, command, out), _ -> false);
+    return withDaemon(daemon -> DaemonClient.copyText(daemon, command, out), _ -> false);
   }
 
   @Override
   public List<IpvsOutcome> change(List<IpvsChange> changes) {
-    return asked(
-        daemon -> daemon.ask(new Request.Change(changes), IpvsAnswer.class).outcomes(),
+    return withDaemon(
+        daemon -> daemon.send(new Request.Change(changes), IpvsAnswer.class).outcomes(),
         kernel -> kernel.change(changes));
   }
 
-  /** Each network namespace has a table of its own, unless somebody names the daemon. */
-  private @Nullable String network() {
-    return runtime.asked() ? null : CurrentNetns.word();
+  /**
+   * Returns the network namespace in which the daemon must run, because each namespace has its own
+   * table. Returns null if the user has selected a daemon explicitly.
+   */
+  private @Nullable String requiredNetns() {
+    return runtime.isExplicit() ? null : CurrentNetns.id();
   }
 
-  /** Asks something over a connection. */
-  private interface Question<T> {
-    T ask(ControlClient.Connection daemon) throws NoDaemonException, RefusedException;
+  /** A request that is sent on an open connection. */
+  private interface Exchange<T> {
+    T run(ControlClient.Connection daemon) throws NoDaemonException, RefusedException;
   }
 
-  private <T> T ask(Request request, Class<T> answer, Function<IpvsAccess, T> otherwise) {
-    return asked(daemon -> daemon.ask(request, answer), otherwise);
+  private <T> T request(
+      Request request, Class<T> responseType, Function<IpvsAccess, T> kernelFallback) {
+    return withDaemon(daemon -> daemon.send(request, responseType), kernelFallback);
   }
 
-  private <T> T asked(Question<T> question, Function<IpvsAccess, T> otherwise) {
-    try (var daemon = ControlClient.open(runtime, network())) {
-      answered = true;
-      return question.ask(daemon);
+  private <T> T withDaemon(Exchange<T> exchange, Function<IpvsAccess, T> kernelFallback) {
+    try (var daemon = ControlClient.open(runtime, requiredNetns())) {
+      daemonResponded = true;
+      return exchange.run(daemon);
     } catch (RefusedException e) {
       throw new CommandException(
-          UsageError.REFUSED, "sluice: the daemon answers: " + e.getMessage());
+          IpvsadmUsageException.REFUSED, "sluice: the daemon answers: " + e.getMessage());
     } catch (NoDaemonException e) {
-      if (e.absent() && !answered) {
-        return otherwise.apply(new KernelIpvsAccess(runtime, String.valueOf(e.getMessage())));
+      if (e.absent() && !daemonResponded) {
+        return kernelFallback.apply(new KernelIpvsAccess(runtime, String.valueOf(e.getMessage())));
       }
       throw e.forbidden()
-          ? new CommandException(UsageError.USAGE, FORBIDDEN + "\nsluice: " + e.getMessage())
-          : new CommandException(UsageError.REFUSED, ABSENT + e.getMessage());
+          ? new CommandException(
+              IpvsadmUsageException.USAGE, PERMISSION_DENIED + "\nsluice: " + e.getMessage())
+          : new CommandException(IpvsadmUsageException.REFUSED, NO_DAEMON_PREFIX + e.getMessage());
     }
   }
 }

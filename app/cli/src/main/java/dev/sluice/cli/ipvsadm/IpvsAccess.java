@@ -2,45 +2,57 @@ package dev.sluice.cli.ipvsadm;
 
 import dev.sluice.api.ipvs.IpvsChange;
 import dev.sluice.api.ipvs.IpvsKey;
+import dev.sluice.api.ipvs.IpvsListingSorter;
 import dev.sluice.api.ipvs.IpvsOutcome;
 import dev.sluice.api.ipvs.IpvsTable;
-import dev.sluice.api.ipvs.ListingOrder;
 import java.io.PrintStream;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The table that commands work on: the running daemon's, or the kernel's. */
+/**
+ * Reads and changes the table of virtual services on which ipvsadm commands work. {@link
+ * DaemonIpvsAccess} uses the running daemon's table, and {@link KernelIpvsAccess} uses the kernel's
+ * IPVS.
+ */
 interface IpvsAccess {
-  /** All services with their servers and counters. */
+  /** Returns all services with their servers and counters. */
   IpvsTable services();
 
   /**
-   * Services, servers and counters; where the table can choose, without what nobody wants.
+   * Returns services with their servers and counters. The arguments are hints, so the result may
+   * have more than was requested.
    *
-   * @param only null: all
-   * @param templates with their number, which costs a walk through all connections
+   * @param only the wanted service, or null for all
+   * @param templates whether to count persistence templates, which needs a scan of all connections
    */
   default IpvsTable services(@Nullable IpvsKey only, boolean templates) {
     return services();
   }
 
-  /** All services in the order of ipvsadm's lists; {@code templates} as above. */
+  /**
+   * Returns all services in the order in which ipvsadm lists them.
+   *
+   * @param templates whether to count persistence templates, which needs a scan of all connections
+   */
   default IpvsTable sortedServices(boolean templates) {
-    return ListingOrder.sorted(services(null, templates));
+    return IpvsListingSorter.sorted(services(null, templates));
   }
 
-  /** All connections. */
+  /** Returns all connection entries. */
   IpvsTable connections();
 
   /**
-   * Prints a list as the table's owner makes it, where it can: {@link IpvsadmTexts}.
+   * Lets the daemon format a listing with {@link IpvsadmListingRenderer}, and prints it.
    *
-   * @return whether it did
+   * @return false if nothing was printed, so that the caller must format the listing
    */
   default boolean print(List<String> words, PrintStream out) {
     return false;
   }
 
-  /** Makes changes in this order, whether or not the one before succeeded. */
+  /**
+   * Applies the changes in order, and returns one outcome for each. A failed change does not stop
+   * the following ones.
+   */
   List<IpvsOutcome> change(List<IpvsChange> changes);
 }

@@ -5,9 +5,9 @@ import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.ipvs.IpvsChange;
 import dev.sluice.api.ipvs.IpvsDaemon;
 import dev.sluice.api.ipvs.IpvsKey;
+import dev.sluice.api.ipvs.IpvsListingSorter;
 import dev.sluice.api.ipvs.IpvsOutcome;
 import dev.sluice.api.ipvs.IpvsTable;
-import dev.sluice.api.ipvs.ListingOrder;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.Terminal;
 import java.io.InputStream;
@@ -18,14 +18,22 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A line of ipvsadm's, obeyed: {@code sluice ipvsadm …}, or the launcher called as {@code ipvsadm},
- * {@code ipvsadm-save} or {@code ipvsadm-restore}.
+ * Emulates the ipvsadm tool, with its options, output and exit codes. {@code Main} calls it for
+ * {@code sluice ipvsadm …}, and when the launcher is called as {@code ipvsadm}, {@code
+ * ipvsadm-save} or {@code ipvsadm-restore}.
+ *
+ * <p>{@link IpvsadmParser} parses the line, and this class executes the command against an {@link
+ * IpvsAccess}, on the caller's thread. The daemon also runs this class, through {@link
+ * IpvsadmListingRenderer}, to format long listings.
  */
 public final class IpvsadmCommand {
-  /** A long list is printed in pieces of about so many characters. */
-  private static final int PIECE = 16 << 10;
+  /**
+   * The approximate number of characters that are buffered before a part of a long listing is
+   * printed.
+   */
+  private static final int CHUNK_CHARS = 16 << 10;
 
-  /** The original's, whose options and listings these are. */
+  /** The version line of the ipvsadm release that is emulated. */
   private static final String VERSION =
       "ipvsadm v1.31 2019/12/24 (compiled with popt and IPVS v1.2.1)";
 
@@ -41,25 +49,26 @@ public final class IpvsadmCommand {
     this.names = names;
   }
 
-  /** Whether the launcher's name is one of those that this class obeys. */
-  public static boolean called(String name) {
+  /** Returns whether the launcher's name selects the ipvsadm emulation. */
+  public static boolean isIpvsadmName(String name) {
     return name.equals("ipvsadm") || name.equals("ipvsadm-save") || name.equals("ipvsadm-restore");
   }
 
-  /** Every long option with its dashes, for a shell to complete. */
+  /** Returns every long option with its dashes, for shell completion. */
   public static List<String> longOptions() {
-    return Arrays.stream(Option.values()).map(o -> "--" + o.word()).toList();
+    return Arrays.stream(IpvsadmOption.values()).map(o -> "--" + o.longName()).toList();
   }
 
-  /** The page that {@code -h} prints. */
+  /** Returns the help text that {@code -h} prints. */
   public static String help() {
-    return Help.text();
+    return IpvsadmHelp.text();
   }
 
   /**
-   * Obeys a line.
+   * Executes a command line.
    *
-   * @param name that the launcher was called by; any other: {@code sluice ipvsadm}
+   * @param name the name by which the launcher was called; any name other than those of the save
+   *     and restore scripts means plain ipvsadm
    * @return the exit code
    */
   public static int run(String name, List<String> words, Terminal terminal, RuntimeDir runtime) {
@@ -73,13 +82,14 @@ public final class IpvsadmCommand {
     };
   }
 
-  /** Obeys a line; answers the exit code. */
+  /** Parses and executes a command line, and returns the exit code. */
   int run(List<String> words) {
     try {
-      IpvsCommand command = Grammar.parse(words, names);
-      boolean printed = IpvsadmTexts.has(command) && table.print(words, terminal.out());
-      return printed ? ExitCode.OK : obey(command);
-    } catch (UsageError e) {
+      ParsedIpvsadmCommand command = IpvsadmParser.parse(words, names);
+      boolean printed =
+          IpvsadmListingRenderer.isFormattedByDaemon(command) && table.print(words, terminal.out());
+      return printed ? ExitCode.OK : execute(command);
+    } catch (IpvsadmUsageException e) {
       terminal.err().println(e.text());
       return e.exitCode();
     } catch (CommandException e) {
@@ -88,51 +98,52 @@ public final class IpvsadmCommand {
     }
   }
 
-  /** {@code ipvsadm-save [-n]}: the same as {@code -S}. */
+  /** Runs {@code ipvsadm-save [-n]}, which is equivalent to {@code ipvsadm -S}. */
   private int saveScript(List<String> words) {
     var line = new ArrayList<>(List.of("-S"));
     line.addAll(words);
     return run(line);
   }
 
-  /** {@code ipvsadm-restore}: replaces the table. */
+  /** Runs {@code ipvsadm-restore}, which replaces the table with the rules from standard input. */
   int restoreScript(List<String> words) {
     if (!words.isEmpty()) {
       terminal.err().println("ipvsadm-restore takes no arguments: rules come by standard input");
-      return UsageError.USAGE;
+      return IpvsadmUsageException.USAGE;
     }
     try {
-      return new Restore(table, names, terminal.err()).replace(RuleFile.reader(in));
+      return new IpvsadmRuleRestorer(table, names, terminal.err())
+          .replace(RestoreInputDecoder.reader(in));
     } catch (CommandException e) {
       terminal.err().println(e.getMessage());
       return e.exitCode();
     }
   }
 
-  /** Obeys a parsed line; answers the exit code. */
-  int obey(IpvsCommand command) {
+  /** Executes a parsed command, and returns the exit code. */
+  int execute(ParsedIpvsadmCommand command) {
     return switch (command) {
-      case IpvsCommand.Change(IpvsChange change) -> change(change);
-      case IpvsCommand.List list -> list(list);
-      case IpvsCommand.Save save -> {
+      case ParsedIpvsadmCommand.Change(IpvsChange change) -> change(change);
+      case ParsedIpvsadmCommand.List list -> list(list);
+      case ParsedIpvsadmCommand.Save save -> {
         IpvsTable all = save.full() ? table.services() : table.sortedServices(false);
-        SavedRules.print(all, save.full(), naming(save.numeric()), terminal.out());
+        IpvsadmSaveFormatter.print(all, save.full(), nameLookupFor(save.numeric()), terminal.out());
         yield ExitCode.OK;
       }
-      case IpvsCommand.LocalAddresses(IpvsKey only) -> localAddresses(only);
-      case IpvsCommand.Restore() ->
-          new Restore(table, names, terminal.err()).add(RuleFile.reader(in));
-      case IpvsCommand.StartDaemon(IpvsDaemon daemon) ->
+      case ParsedIpvsadmCommand.LocalAddresses(IpvsKey only) -> localAddresses(only);
+      case ParsedIpvsadmCommand.Restore() ->
+          new IpvsadmRuleRestorer(table, names, terminal.err()).add(RestoreInputDecoder.reader(in));
+      case ParsedIpvsadmCommand.StartDaemon(IpvsDaemon daemon) ->
           change(IpvsChange.ofDaemon(IpvsChange.Operation.START_DAEMON, daemon));
-      case IpvsCommand.StopDaemon(IpvsDaemon.Role role) ->
+      case ParsedIpvsadmCommand.StopDaemon(IpvsDaemon.Role role) ->
           change(
               IpvsChange.ofDaemon(
                   IpvsChange.Operation.STOP_DAEMON, new IpvsDaemon(role, "", 0, 0, "", 0, 0)));
-      case IpvsCommand.Help() -> {
-        print(Help.text());
+      case ParsedIpvsadmCommand.Help() -> {
+        print(IpvsadmHelp.text());
         yield ExitCode.OK;
       }
-      case IpvsCommand.Version() -> {
+      case ParsedIpvsadmCommand.Version() -> {
         print(VERSION + "\n");
         yield ExitCode.OK;
       }
@@ -145,24 +156,24 @@ public final class IpvsadmCommand {
 
   private int refuse(String text) {
     terminal.err().println(text);
-    return UsageError.REFUSED;
+    return IpvsadmUsageException.REFUSED;
   }
 
-  private NameLookup naming(boolean numeric) {
+  private NameLookup nameLookupFor(boolean numeric) {
     return numeric ? NameLookup.NUMERIC : names;
   }
 
   private int change(IpvsChange change) {
     IpvsOutcome outcome = table.change(List.of(change)).getFirst();
     if (!outcome.done()) {
-      return refuse(ErrorMessages.text(change.operation(), outcome));
+      return refuse(IpvsadmErrorMessages.text(change.operation(), outcome));
     }
-    ErrorMessages.note(outcome).ifPresent(terminal.err()::println);
+    IpvsadmErrorMessages.note(outcome).ifPresent(terminal.err()::println);
     return ExitCode.OK;
   }
 
-  /** Prints the sync daemons; without any, the original prints nothing. */
-  private void daemons(@Nullable List<IpvsTable.Daemon> running) {
+  /** Prints the running sync daemons. Like ipvsadm, it prints nothing if there are none. */
+  private void printSyncDaemons(@Nullable List<IpvsTable.Daemon> running) {
     for (IpvsTable.Daemon of : running == null ? List.<IpvsTable.Daemon>of() : running) {
       IpvsDaemon d = of.daemon();
       String role = d.role().name().toLowerCase(Locale.ROOT);
@@ -182,21 +193,25 @@ public final class IpvsadmCommand {
     }
   }
 
-  /** DPVS's columns; no port is ever in conflict here, and connections count by server. */
+  /**
+   * Lists the full-NAT local addresses with the columns of DPVS. The conflicts are always 0, and no
+   * connections are shown, because sluice counts them by server.
+   */
   private int localAddresses(@Nullable IpvsKey only) {
     List<IpvsTable.Service> found = table.services(only, false).services();
     if (only != null && found.stream().noneMatch(s -> s.service().key().equals(only))) {
-      return refuse(ErrorMessages.NO_SERVICE);
+      return refuse(IpvsadmErrorMessages.NO_SERVICE);
     }
     var text = new StringBuilder(row("VIP:VPORT", "TOTAL", "SNAT_IP", "CONFLICTS", "CONNS"));
-    for (IpvsTable.Service s : ListingOrder.services(found, one -> one.service().key())) {
+    for (IpvsTable.Service s : IpvsListingSorter.services(found, one -> one.service().key())) {
       IpvsKey key = s.service().key();
       if (only == null || key.equals(only)) {
-        List<String> seen = s.service().seen();
+        List<String> seen = s.service().localAddressesOrEmpty();
         String place =
             key.kind() == IpvsKey.Kind.FWM
                 ? "FWM " + key.mark()
-                : ListingFormat.place(key.address(), key.port(), key.kind(), NameLookup.NUMERIC);
+                : IpvsadmFieldFormatter.endpoint(
+                    key.address(), key.port(), key.kind(), NameLookup.NUMERIC);
         text.append("%-20s %-8d \n".formatted(place, seen.size()));
         seen.forEach(address -> text.append(row("", "", address, "0", "-")));
       }
@@ -209,10 +224,10 @@ public final class IpvsadmCommand {
     return "%-20s %-8s %-20s %-10s %-10s\n".formatted((Object[]) columns);
   }
 
-  private int list(IpvsCommand.List list) {
+  private int list(ParsedIpvsadmCommand.List list) {
     switch (list.subject()) {
       case TABLE -> {
-        boolean templates = list.columns() == IpvsCommand.Columns.PERSISTENT;
+        boolean templates = list.columns() == ParsedIpvsadmCommand.Columns.PERSISTENT;
         IpvsTable all =
             list.sorted() && list.only() == null
                 ? table.sortedServices(templates)
@@ -221,17 +236,17 @@ public final class IpvsadmCommand {
             list.only() == null
                 || all.services().stream().anyMatch(s -> s.service().key().equals(list.only()));
         if (!known) {
-          terminal.err().println(ErrorMessages.NO_SERVICE);
+          terminal.err().println(IpvsadmErrorMessages.NO_SERVICE);
           return ExitCode.FAILED;
         }
-        ServiceListing.print(all, list, naming(list.numeric()), terminal.out());
+        IpvsadmServiceListing.print(all, list, nameLookupFor(list.numeric()), terminal.out());
       }
       case CONNECTIONS -> {
-        var listing = new ConnectionListing(list.engines(), naming(list.numeric()));
+        var listing = new ConnectionListing(list.engines(), nameLookupFor(list.numeric()));
         var text = new StringBuilder(listing.titles());
         for (IpvsTable.Connection c : table.connections().connections()) {
           text.append(listing.line(c));
-          if (text.length() > PIECE) {
+          if (text.length() > CHUNK_CHARS) {
             print(text.toString());
             text.setLength(0);
           }
@@ -244,7 +259,7 @@ public final class IpvsadmCommand {
             "Timeout (tcp tcpfin udp): %d %d %d\n"
                 .formatted(t.tcpSeconds(), t.tcpFinSeconds(), t.udpSeconds()));
       }
-      case DAEMONS -> daemons(table.services().daemons());
+      case DAEMONS -> printSyncDaemons(table.services().daemons());
     }
     return ExitCode.OK;
   }

@@ -6,9 +6,9 @@ import dev.sluice.api.ipvs.IpvsKey;
 import dev.sluice.api.ipvs.IpvsOutcome;
 import dev.sluice.api.ipvs.IpvsTable;
 import dev.sluice.cli.command.CommandException;
-import dev.sluice.daemon.ipvs.table.KernelRules;
-import dev.sluice.daemon.plane.LastPlane;
-import dev.sluice.daemon.plane.PlaneDecision.Kind;
+import dev.sluice.daemon.ipvs.table.KernelIpvsRuleTable;
+import dev.sluice.daemon.plane.LastPlaneKindFile;
+import dev.sluice.daemon.plane.PlaneKindDecision.Kind;
 import dev.sluice.linux.Errno;
 import dev.sluice.linux.SyscallException;
 import java.nio.file.Files;
@@ -18,23 +18,24 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The table of the kernel's IPVS, while no daemon runs. See
- * docs/reference/ipvsadm.md#without-a-daemon.
+ * The {@link IpvsAccess} to the kernel's own IPVS over netlink, to which {@link DaemonIpvsAccess}
+ * falls back while no daemon runs. It refuses to work on a host whose daemon last used the eBPF
+ * data plane. See docs/reference/ipvsadm.md#without-a-daemon.
  */
 final class KernelIpvsAccess implements IpvsAccess {
-  private static final Path LOADED = Path.of("/proc/net/ip_vs");
+  private static final Path IPVS_PROC_FILE = Path.of("/proc/net/ip_vs");
 
   private final RuntimeDir runtime;
-  private final String noDaemon;
+  private final String noDaemonMessage;
 
   /**
-   * Asks nothing yet.
+   * Creates the access without contacting the kernel.
    *
-   * @param noDaemon that no daemon answers, with the remedy
+   * @param noDaemon the error message that no daemon responds, including how to fix that
    */
   KernelIpvsAccess(RuntimeDir runtime, String noDaemon) {
     this.runtime = runtime;
-    this.noDaemon = noDaemon;
+    this.noDaemonMessage = noDaemon;
   }
 
   @Override
@@ -44,46 +45,48 @@ final class KernelIpvsAccess implements IpvsAccess {
 
   @Override
   public IpvsTable services(@Nullable IpvsKey only, boolean templates) {
-    return asked(kernel -> kernel.table(only, _ -> true));
+    return withKernel(kernel -> kernel.table(only, _ -> true));
   }
 
   @Override
   public IpvsTable connections() {
-    return asked(KernelRules::connections);
+    return withKernel(KernelIpvsRuleTable::connections);
   }
 
   @Override
   public List<IpvsOutcome> change(List<IpvsChange> changes) {
-    return asked(kernel -> kernel.change(changes));
+    return withKernel(kernel -> kernel.change(changes));
   }
 
-  private <T> T asked(Function<KernelRules, T> question) {
-    Kind last = LastPlane.of(runtime).orElse(null);
+  private <T> T withKernel(Function<KernelIpvsRuleTable, T> operation) {
+    Kind last = LastPlaneKindFile.read(runtime).orElse(null);
     if (last == Kind.XDP) {
-      // An empty list would be taken for the director's, and a rule would be hidden by the next
-      // one.
+      // The kernel's empty listing would be mistaken for the director's table, and the next daemon
+      // would hide any rule that is added to the kernel.
       throw refusal(
-          Files.exists(LOADED)
+          Files.exists(IPVS_PROC_FILE)
               ? "\nsluice: this machine uses the eBPF data plane; to work on the kernel's IPVS"
                   + " instead: rm "
-                  + LastPlane.file(runtime)
+                  + LastPlaneKindFile.file(runtime)
               : "");
     }
-    // Who names a daemon does not have a module loaded for it.
-    if (last == null && runtime.asked() && !Files.exists(LOADED)) {
+    // A user who has selected a daemon explicitly does not want the IPVS module to be loaded
+    // instead.
+    if (last == null && runtime.isExplicit() && !Files.exists(IPVS_PROC_FILE)) {
       throw refusal("");
     }
-    try (KernelRules kernel = KernelRules.open()) {
-      return question.apply(kernel);
+    try (KernelIpvsRuleTable kernel = KernelIpvsRuleTable.open()) {
+      return operation.apply(kernel);
     } catch (SyscallException e) {
       if (e.is(Errno.EPERM) || e.is(Errno.EACCES)) {
-        throw new CommandException(UsageError.USAGE, DaemonIpvsAccess.FORBIDDEN);
+        throw new CommandException(IpvsadmUsageException.USAGE, DaemonIpvsAccess.PERMISSION_DENIED);
       }
       throw refusal(e.is(Errno.ENOENT) ? "" : "\nsluice: cannot " + e.getMessage());
     }
   }
 
   private CommandException refusal(String more) {
-    return new CommandException(UsageError.REFUSED, DaemonIpvsAccess.ABSENT + noDaemon + more);
+    return new CommandException(
+        IpvsadmUsageException.REFUSED, DaemonIpvsAccess.NO_DAEMON_PREFIX + noDaemonMessage + more);
   }
 }

@@ -5,21 +5,27 @@ import java.net.InetAddress;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/** Names of hosts and of ports, both ways; may ask the network. */
+/**
+ * Resolves host names and port names in both directions, for ipvsadm's arguments and listings. A
+ * lookup may block on DNS. {@link SystemNameLookup} is the real implementation, and {@link
+ * #NUMERIC} resolves nothing.
+ */
 interface NameLookup {
-  /** The IPv4 address of a name. */
+  /** Resolves a host name to an IPv4 address. */
   Optional<InetAddress> address(String name);
 
-  /** The port of a service's name; SCTP and marks have TCP's. */
+  /**
+   * Returns the port for a name such as {@code http}. Firewall-mark services use the names of TCP.
+   */
   OptionalInt port(String name, IpvsKey.Kind kind);
 
-  /** The name of a numeric address. */
+  /** Returns the host name of a numeric address, if it has one. */
   Optional<String> hostName(String address);
 
-  /** The name of a port. */
+  /** Returns the name of a port, such as {@code http} for 80, if it has one. */
   Optional<String> portName(int port, IpvsKey.Kind kind);
 
-  /** {@code -n}: nothing has a name. */
+  /** The lookup for {@code -n}, which resolves no names. */
   NameLookup NUMERIC =
       new NameLookup() {
         @Override

@@ -16,14 +16,18 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/** The machine's own names: its resolver, and {@code /etc/services}, read when first needed. */
+/**
+ * The {@link NameLookup} that uses the host's resolver for addresses, and {@code /etc/services} for
+ * ports. That file is read on first use, and reverse lookups are cached. The class is not
+ * thread-safe; each ipvsadm command has its own instance.
+ */
 final class SystemNameLookup implements NameLookup {
   private static final Path SERVICES = Path.of("/etc/services");
 
   private final Map<String, Integer> ports = new HashMap<>();
   private final Map<String, String> portNames = new HashMap<>();
   private final Map<String, Optional<String>> hosts = new HashMap<>();
-  private boolean read;
+  private boolean servicesLoaded;
 
   @Override
   public Optional<InetAddress> address(String name) {
@@ -49,7 +53,8 @@ final class SystemNameLookup implements NameLookup {
         address,
         a -> {
           String name = InetAddress.ofLiteral(a).getHostName();
-          // Without a name there is the address again, in whatever spelling.
+          // If the reverse lookup fails, getHostName returns the address itself, possibly in
+          // another notation.
           return name.indexOf(':') >= 0 || name.equals(a) ? Optional.empty() : Optional.of(name);
         });
   }
@@ -69,15 +74,15 @@ final class SystemNameLookup implements NameLookup {
   }
 
   private void readServices() {
-    if (read) {
+    if (servicesLoaded) {
       return;
     }
-    read = true;
+    servicesLoaded = true;
     List<String> lines;
     try {
       lines = Files.readAllLines(SERVICES, StandardCharsets.ISO_8859_1);
     } catch (IOException e) {
-      return; // without it ports have numbers only
+      return; // Without the file, ports are shown and accepted only as numbers.
     }
     for (String line : lines) {
       String text = line.indexOf('#') < 0 ? line : line.substring(0, line.indexOf('#'));
@@ -86,7 +91,7 @@ final class SystemNameLookup implements NameLookup {
       OptionalInt port =
           slash < 0
               ? OptionalInt.empty()
-              : AddressAndPort.number(words[1].substring(0, slash), 0, 65535);
+              : AddressAndPort.parseNumber(words[1].substring(0, slash), 0, 65535);
       if (port.isEmpty()) {
         continue;
       }

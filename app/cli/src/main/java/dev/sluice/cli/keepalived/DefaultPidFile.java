@@ -11,31 +11,38 @@ import java.nio.file.Path;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Where keepalived writes its pid without {@code -p}. */
+/**
+ * Determines the pid file that keepalived would write without {@code -p}, so that sluice writes the
+ * same file when it is called as keepalived.
+ */
 final class DefaultPidFile {
   private DefaultPidFile() {}
 
-  /** It depends on the lines {@code instance}, {@code net_namespace} and {@code use_pid_dir}. */
+  /**
+   * Returns the path, which depends on the keywords {@code instance}, {@code net_namespace} and
+   * {@code use_pid_dir}.
+   */
   static Path of(@Nullable Path file, @Nullable String configId) {
-    if (file == null || !mayMove(file)) {
+    if (file == null || !mayChangePath(file)) {
       return DaemonDirectories.KEEPALIVED_PID;
     }
     ProcessSettings process =
-        ConfigLoader.load(file, ConfigEnvironment.ofThisMachine(configId))
-            .configuration()
-            .process();
+        ConfigLoader.load(file, ConfigEnvironment.ofThisHost(configId)).configuration().process();
     return DaemonDirectories.keepalivedFile(process, ".pid");
   }
 
-  /** Spares most starts a second parse. */
-  private static boolean mayMove(Path file) {
+  /**
+   * Returns whether the file may contain a keyword that changes the path. This text search saves
+   * most starts a second parse.
+   */
+  private static boolean mayChangePath(Path file) {
     try {
       return Files.isRegularFile(file)
           && Pattern.compile("\\b(?:instance|net_namespace|use_pid_dir|include)")
               .matcher(Files.readString(file, StandardCharsets.ISO_8859_1))
               .find();
     } catch (IOException _) {
-      return false; // the start reports it
+      return false; // the daemon reports the unreadable file when it starts
     }
   }
 }

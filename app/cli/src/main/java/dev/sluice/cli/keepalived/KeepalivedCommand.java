@@ -4,34 +4,39 @@ import dev.sluice.api.ExitCode;
 import dev.sluice.api.RuntimeDir;
 import dev.sluice.cli.command.BuildVersion;
 import dev.sluice.cli.command.CommandException;
-import dev.sluice.cli.command.OwnCommandLine;
-import dev.sluice.cli.command.RunSettings;
+import dev.sluice.cli.command.OptionParsers;
+import dev.sluice.cli.command.ProcessCommandLine;
 import dev.sluice.cli.command.Terminal;
-import dev.sluice.cli.config.CheckCommand;
+import dev.sluice.cli.config.ConfigChecker;
+import dev.sluice.cli.help.HelpPage;
 import dev.sluice.cli.run.DaemonProcess;
-import dev.sluice.cli.verbs.HelpPage;
 import dev.sluice.config.KeepalivedCompat;
 import dev.sluice.daemon.process.DaemonSignal;
 import dev.sluice.daemon.process.RunOptions;
 import dev.sluice.daemon.process.RunOptions.LogTarget;
 import dev.sluice.diagnose.otherdaemons.DaemonDirectories;
-import dev.sluice.diagnose.otherdaemons.GnuOptions;
+import dev.sluice.diagnose.otherdaemons.GnuOptionParser;
 import dev.sluice.diagnose.otherdaemons.KeepalivedOptions;
 import java.lang.System.Logger.Level;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** A line of keepalived's options, obeyed. */
+/**
+ * Executes a command line in keepalived's syntax, so that sluice can replace keepalived in init
+ * scripts and unit files. It prints the help, the version or a signal number, tests a file ({@code
+ * -t}), or starts the daemon in the foreground or the background. {@code Main} calls it if the line
+ * begins with an option, or if the launcher is called as {@code keepalived}.
+ */
 public final class KeepalivedCommand {
   private KeepalivedCommand() {}
 
-  /** Obeys it; answers the exit code. */
+  /** Executes the command line and returns the exit code. */
   public static int run(List<String> words, Terminal terminal, RuntimeDir runtime) {
     KeepalivedOptions options;
     try {
       options = KeepalivedOptions.parse(words);
-    } catch (GnuOptions.BadLineException e) {
+    } catch (GnuOptionParser.BadLineException e) {
       throw CommandException.usage(
           e.getMessage()
               + (KeepalivedCompat.isService() ? "; see " + serviceOptions() : "")
@@ -39,12 +44,12 @@ public final class KeepalivedCommand {
     }
     return switch (options.action()) {
       case HELP -> {
-        terminal.out().print(HelpPage.text());
+        terminal.out().print(HelpPage.overview());
         yield ExitCode.OK;
       }
       case VERSION -> {
-        // Monitors read from standard error which signals and dumps there are. Puppet reads both
-        // streams, and wants this line first.
+        // Monitoring tools parse standard error to learn which signals and dumps keepalived
+        // supports. Puppet reads both streams, and needs this line first.
         terminal
             .err()
             .println(
@@ -61,7 +66,10 @@ public final class KeepalivedCommand {
     };
   }
 
-  /** Where the service of sluice-compat has its options: the rpm's place, or the deb's. */
+  /**
+   * Names the setting in which the service of the package sluice-compat has its options, which
+   * differs between rpm and deb.
+   */
   private static String serviceOptions() {
     return Files.exists(Path.of("/etc/sysconfig/keepalived"))
         ? "KEEPALIVED_OPTIONS in /etc/sysconfig/keepalived"
@@ -76,32 +84,33 @@ public final class KeepalivedCommand {
     }
     String log = options.testLog();
     return log == null
-        ? CheckCommand.text(RunSettings.path("-f", file), options.configId(), terminal.out())
-        : CheckCommand.textInto(
-            RunSettings.path("-f", file), options.configId(), RunSettings.path("-t", log));
+        ? ConfigChecker.checkAndPrint(
+            OptionParsers.path("-f", file), options.configId(), terminal.out())
+        : ConfigChecker.checkAndWrite(
+            OptionParsers.path("-f", file), options.configId(), OptionParsers.path("-t", log));
   }
 
   private static int signalNumber(String name, Terminal terminal) {
     DaemonSignal signal =
-        DaemonSignal.requested(name)
+        DaemonSignal.bySignumName(name)
             .orElseThrow(() ->
                 CommandException.failed(
                     "--signum "
                         + name
                         + ": expected "
-                        + String.join(", ", DaemonSignal.requests())));
+                        + String.join(", ", DaemonSignal.signumNames())));
     terminal.out().println(signal.number());
     return ExitCode.OK;
   }
 
   private static int runDaemon(KeepalivedOptions options, Terminal terminal, RuntimeDir runtime) {
-    options.without().forEach(terminal::complain);
+    options.ignoredOptions().forEach(terminal::printError);
     RunOptions run = runOptions(options, runtime);
-    KeepalivedCompat.startsWith(run.configFile());
-    if (OwnCommandLine.calledKeepalived()
+    KeepalivedCompat.setConfigFile(run.configFile());
+    if (ProcessCommandLine.calledKeepalived()
         && KeepalivedCompat.KEEPALIVED_CONF.equals(run.configFile())
         && KeepalivedCompat.hasSettings(KeepalivedCompat.SLUICE_CONF)) {
-      terminal.complain(
+      terminal.printError(
           KeepalivedCompat.SLUICE_CONF
               + " has settings, but this command reads "
               + run.configFile()
@@ -110,18 +119,18 @@ public final class KeepalivedCommand {
     if (options.foreground()) {
       return DaemonProcess.run(run);
     }
-    return Background.start(run, terminal);
+    return BackgroundLauncher.start(run, terminal);
   }
 
-  /** The line as the daemon's options. */
+  /** Converts keepalived's options into the daemon's options. */
   static RunOptions runOptions(KeepalivedOptions options, RuntimeDir runtime) {
     String pidFile = options.pidFile();
-    Path pid = pidFile == null ? null : RunSettings.path("-p", pidFile);
-    Path file = RunSettings.configFile(options.configFile());
+    Path pid = pidFile == null ? null : OptionParsers.path("-p", pidFile);
+    Path file = OptionParsers.configFile(options.configFile());
     boolean service = KeepalivedCompat.isService();
     if (pid == null
-        && OwnCommandLine.calledKeepalived()
-        && !runtime.asked()
+        && ProcessCommandLine.calledKeepalived()
+        && !runtime.isExplicit()
         && Files.isWritable(Path.of("/run"))) {
       pid =
           service ? DaemonDirectories.KEEPALIVED_PID : DefaultPidFile.of(file, options.configId());
@@ -129,10 +138,10 @@ public final class KeepalivedCommand {
     boolean console = options.foreground() && options.logConsole();
     return new RunOptions(
         file,
-        pid == null || runtime.asked() || service ? runtime : DaemonDirectories.claim(pid),
-        RunSettings.plane(options.plane()),
-        RunSettings.xdpMode(options.xdpMode()),
-        RunSettings.logLevel(
+        pid == null || runtime.isExplicit() || service ? runtime : DaemonDirectories.claim(pid),
+        OptionParsers.plane(options.plane()),
+        OptionParsers.xdpMode(options.xdpMode()),
+        OptionParsers.logLevel(
             options.logLevel(), options.logDetail() > 1 ? Level.DEBUG : Level.INFO),
         console ? LogTarget.STDERR : LogTarget.SYSLOG,
         options.vrrp(),
@@ -141,8 +150,10 @@ public final class KeepalivedCommand {
         options.keepPlane(),
         options.configId(),
         options.bfd(),
-        RunSettings.endpoint("--api", options.api()),
+        OptionParsers.endpoint("--api", options.api()),
         options.snmp(),
-        options.childPidFiles().stream().map(name -> RunSettings.path("pid file", name)).toList());
+        options.childPidFiles().stream()
+            .map(name -> OptionParsers.path("pid file", name))
+            .toList());
   }
 }

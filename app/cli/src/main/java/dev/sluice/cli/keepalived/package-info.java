@@ -1,4 +1,8 @@
-/** keepalived's command line: its options by GNU rules, and what they mean here. */
+/**
+ * Emulates keepalived's command line, so that existing init scripts and unit files can start
+ * sluice. {@link KeepalivedCommand} translates keepalived's options into those of the daemon, and
+ * {@link BackgroundLauncher} detaches the daemon from the terminal.
+ */
 @NullMarked
 package dev.sluice.cli.keepalived;
 

@@ -4,46 +4,63 @@ import java.net.InetAddress;
 import java.util.List;
 import java.util.Optional;
 
-/** The kernel as a real server's set-up needs it. Tests answer from a table. */
+/**
+ * The kernel operations that {@link RealServerSetup} needs: addresses, links, modules and sysctls.
+ * {@link LiveKernelSettings} is the real implementation, and tests use a fake.
+ */
 public interface KernelSettings {
 
   /**
-   * An address as an interface carries it.
+   * An address that is assigned to an interface.
    *
    * @param device the interface's name
    */
-  record Held(String device, InetAddress address, int prefixLength) {}
+  record AssignedAddress(String device, InetAddress address, int prefixLength) {}
 
-  /** Whether we may change addresses and sysctls: CAP_NET_ADMIN. */
+  /**
+   * Returns whether this process has CAP_NET_ADMIN, which it needs to change addresses and sysctls.
+   */
   boolean mayConfigure();
 
-  /** The id of the machine's boot: settings do not outlive it. */
+  /**
+   * Returns the ID of the current boot. Kernel settings do not survive a reboot, so the undo log is
+   * valid only for one ID.
+   */
   String bootId();
 
-  /** The inode number of the network namespace, which is unique as long as it exists. */
+  /**
+   * Returns the inode number of the network namespace, which is unique only while the namespace
+   * exists.
+   */
   long namespace();
 
-  /** Every address of every interface. */
-  List<Held> addresses();
+  /** Returns the addresses of all interfaces. */
+  List<AssignedAddress> addresses();
 
-  /** Adds a VIP to lo as a host address; an IPv6 one without duplicate address detection. */
+  /**
+   * Adds a VIP to lo as a host address. An IPv6 address is added without duplicate address
+   * detection.
+   */
   void addToLoopback(InetAddress vip);
 
   /** Removes a VIP from lo. */
   void removeFromLoopback(InetAddress vip);
 
-  /** Whether a link is up; empty when there is none of this name. */
+  /** Returns whether an interface is up, or empty if there is no interface of this name. */
   Optional<Boolean> linkUp(String name);
 
   /** Sets a link up or down. */
   void setLink(String name, boolean up);
 
-  /** Asks for a kernel module; silent when that is not possible, as it may be built in. */
+  /**
+   * Tries to load a kernel module. A failure is ignored, because the module may be built into the
+   * kernel.
+   */
   void loadModule(String name);
 
-  /** A sysctl's value, by its dotted name; empty when there is none. */
+  /** Returns the value of the sysctl with this dotted name, or empty if it does not exist. */
   Optional<String> sysctl(String name);
 
-  /** Sets a sysctl. */
+  /** Sets the sysctl with this dotted name. */
   void setSysctl(String name, String value);
 }

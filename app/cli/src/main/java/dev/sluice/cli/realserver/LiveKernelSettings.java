@@ -9,7 +9,7 @@ import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.Sysctl;
 import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.linux.netlink.Link;
-import dev.sluice.linux.netlink.RouteNetlink;
+import dev.sluice.linux.netlink.RtnetlinkClient;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetAddress;
@@ -20,9 +20,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** This machine, in the network namespace of the calling thread. */
+/**
+ * Implements {@link KernelSettings} for this host, with netlink, {@code /proc/sys} and modprobe. It
+ * works in the network namespace of the calling thread, and owns a netlink socket until it is
+ * closed.
+ */
 public final class LiveKernelSettings implements KernelSettings, AutoCloseable {
-  private final RouteNetlink netlink = RouteNetlink.open();
+  private final RtnetlinkClient netlink = RtnetlinkClient.open();
 
   @Override
   public boolean mayConfigure() {
@@ -40,11 +44,13 @@ public final class LiveKernelSettings implements KernelSettings, AutoCloseable {
   }
 
   @Override
-  public List<Held> addresses() {
+  public List<AssignedAddress> addresses() {
     Map<Integer, String> names = new HashMap<>();
     netlink.links().forEach(link -> names.put(link.index(), link.name()));
     return netlink.addresses().stream()
-        .map(a -> new Held(names.getOrDefault(a.ifindex(), "?"), a.address(), a.prefixLength()))
+        .map(a ->
+            new AssignedAddress(
+                names.getOrDefault(a.ifindex(), "?"), a.address(), a.prefixLength()))
         .toList();
   }
 
@@ -59,13 +65,14 @@ public final class LiveKernelSettings implements KernelSettings, AutoCloseable {
   }
 
   /**
-   * Host scope, so that the kernel never chooses the VIP as the source of a connection that this
-   * machine opens. (The kernel decides on an IPv6 address's scope itself.)
+   * Describes the VIP as an address on lo. An IPv4 VIP gets host scope, so that the kernel never
+   * chooses it as the source of a connection that this host opens. The kernel determines the scope
+   * of an IPv6 address itself.
    */
   private InterfaceAddress onLoopback(InetAddress vip) {
     boolean four = vip instanceof Inet4Address;
     return new InterfaceAddress(
-        demand("lo").index(),
+        requireLink("lo").index(),
         vip,
         four ? 32 : 128,
         null,
@@ -75,7 +82,7 @@ public final class LiveKernelSettings implements KernelSettings, AutoCloseable {
         0);
   }
 
-  private Link demand(String name) {
+  private Link requireLink(String name) {
     return netlink
         .link(name)
         .orElseThrow(() -> CommandException.failed("there is no interface " + name + " here"));
@@ -88,7 +95,7 @@ public final class LiveKernelSettings implements KernelSettings, AutoCloseable {
 
   @Override
   public void setLink(String name, boolean up) {
-    netlink.setUp(demand(name).index(), up);
+    netlink.setUp(requireLink(name).index(), up);
   }
 
   @Override
@@ -103,7 +110,7 @@ public final class LiveKernelSettings implements KernelSettings, AutoCloseable {
                   .start()
                   .waitFor();
         } catch (IOException e) {
-          // Whether it helped is seen from whether the link appears.
+          // The caller detects a failure by checking whether the module's interface has appeared.
         } catch (InterruptedException e) {
           Thread.currentThread().interrupt();
         }

@@ -1,8 +1,8 @@
 package dev.sluice.cli.realserver;
 
 import dev.sluice.cli.command.CommandException;
-import dev.sluice.cli.realserver.KernelSettings.Held;
-import dev.sluice.cli.realserver.RealServerChanges.Change;
+import dev.sluice.cli.realserver.KernelSettings.AssignedAddress;
+import dev.sluice.cli.realserver.RealServerUndoLog.Change;
 import dev.sluice.config.model.forwarding.FullNat;
 import dev.sluice.linux.Addresses;
 import java.net.Inet4Address;
@@ -13,98 +13,109 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Makes this machine a real server for some VIPs, or undoes it. Both are idempotent.
+ * Sets up this host as a real server for direct routing or tunneling, or undoes that. Such a server
+ * must accept packets for the VIP without answering ARP requests for it, so the VIP goes on lo, and
+ * sysctls hide it. Both operations are idempotent. {@link RealServerCommand} calls them on the main
+ * thread.
  *
- * <p>The order matters: the machine is told to keep quiet about addresses of lo before it gets one,
- * and forgets that only after it lost the last one; else one ARP answer would steal the VIP's
- * traffic. What changes is written down before it is changed, so that an interrupted run can still
- * be undone.
+ * <p>The order matters. The ARP sysctls are set before the first VIP is added, and restored only
+ * after the last VIP is removed; otherwise a single ARP reply would take the VIP's traffic from the
+ * director. Each change is recorded in {@link RealServerUndoLog} before it is made, so that an
+ * interrupted run can still be undone.
  */
 public final class RealServerSetup {
   private static final String LOOPBACK = "lo";
 
-  private final KernelSettings machine;
+  private final KernelSettings kernel;
   private final Path stateDirectory;
   private final Consumer<String> report;
 
   /**
-   * @param stateDirectory where former values are remembered
-   * @param report gets a line about each thing done
+   * Creates a setup without changing anything.
+   *
+   * @param stateDirectory the directory of the undo log, which stores the original sysctl values
+   * @param report receives a message about each step
    */
-  public RealServerSetup(KernelSettings machine, Path stateDirectory, Consumer<String> report) {
-    this.machine = machine;
+  public RealServerSetup(KernelSettings kernel, Path stateDirectory, Consumer<String> report) {
+    this.kernel = kernel;
     this.stateDirectory = stateDirectory;
     this.report = report;
   }
 
   /**
-   * Puts the VIPs on lo.
+   * Hides the VIPs from ARP and adds them to lo.
    *
-   * @param tunnel also prepares to take tunnelled packets
+   * @param tunnel whether to also set up the interfaces that receive tunneled packets
    */
   public void add(List<InetAddress> vips, boolean tunnel) {
-    demandPermission();
-    List<Held> held = machine.addresses();
-    vips.forEach(vip -> refuseWrongPlace(vip, held));
-    RealServerChangesFile file = new RealServerChangesFile(stateDirectory, machine.namespace());
-    RealServerChanges memory = remembered(file, held);
-    if (!machine.linkUp(LOOPBACK).orElse(false)) {
-      machine.setLink(LOOPBACK, true);
+    requirePermission();
+    List<AssignedAddress> assigned = kernel.addresses();
+    vips.forEach(vip -> refuseMisplacedVip(vip, assigned));
+    RealServerUndoLogFile file = new RealServerUndoLogFile(stateDirectory, kernel.namespace());
+    RealServerUndoLog changes = loadChanges(file, assigned);
+    if (!kernel.linkUp(LOOPBACK).orElse(false)) {
+      kernel.setLink(LOOPBACK, true);
       report.accept("lo: set up");
     }
     if (vips.stream().anyMatch(Inet4Address.class::isInstance)) {
-      hideFromArp(memory, file);
+      hideFromArp(changes, file);
     }
     if (tunnel) {
-      openTunnels(vips, memory, file);
+      openTunnels(vips, changes, file);
     }
     for (InetAddress vip : vips) {
-      boolean there = onLoopback(vip, held);
-      memory.vips().add(vip);
-      file.write(memory);
-      if (!there) {
-        machine.addToLoopback(vip);
+      boolean present = onLoopback(vip, assigned);
+      changes.vips().add(vip);
+      file.write(changes);
+      if (!present) {
+        kernel.addToLoopback(vip);
       }
-      report.accept(hostPrefix(vip) + " on lo: " + (there ? "was there" : "added"));
+      report.accept(hostPrefix(vip) + " on lo: " + (present ? "was there" : "added"));
     }
   }
 
-  /** Takes the VIPs off lo, and with the last one undoes what {@link #add} changed. */
+  /**
+   * Removes the VIPs from lo. When the last VIP is gone, it also undoes the other changes of {@link
+   * #add}.
+   */
   public void remove(List<InetAddress> vips) {
-    demandPermission();
-    List<Held> held = machine.addresses();
-    RealServerChangesFile file = new RealServerChangesFile(stateDirectory, machine.namespace());
-    RealServerChanges memory = remembered(file, held);
+    requirePermission();
+    List<AssignedAddress> assigned = kernel.addresses();
+    RealServerUndoLogFile file = new RealServerUndoLogFile(stateDirectory, kernel.namespace());
+    RealServerUndoLog changes = loadChanges(file, assigned);
     for (InetAddress vip : vips) {
-      boolean there = onLoopback(vip, held);
-      if (there) {
-        machine.removeFromLoopback(vip);
+      boolean present = onLoopback(vip, assigned);
+      if (present) {
+        kernel.removeFromLoopback(vip);
       }
-      memory.vips().remove(vip);
-      report.accept(hostPrefix(vip) + " on lo: " + (there ? "removed" : "already absent"));
+      changes.vips().remove(vip);
+      report.accept(hostPrefix(vip) + " on lo: " + (present ? "removed" : "already absent"));
     }
-    if (memory.vips().isEmpty()) {
-      restore(memory);
-      memory.sysctls().clear();
-      memory.links().clear();
+    if (changes.vips().isEmpty()) {
+      restore(changes);
+      changes.sysctls().clear();
+      changes.links().clear();
     } else {
-      List<String> left = memory.vips().stream().map(Addresses::text).toList();
+      List<String> left = changes.vips().stream().map(Addresses::text).toList();
       report.accept(
           "sysctls: unchanged, because they are still needed for " + String.join(", ", left));
     }
-    file.write(memory);
+    file.write(changes);
   }
 
-  private void demandPermission() {
-    if (!machine.mayConfigure()) {
+  private void requirePermission() {
+    if (!kernel.mayConfigure()) {
       throw CommandException.failed(
           "realserver: no permission to change addresses and sysctls (CAP_NET_ADMIN); run as root");
     }
   }
 
-  /** A VIP elsewhere than on lo, or on lo with its whole network, would take traffic. */
-  private static void refuseWrongPlace(InetAddress vip, List<Held> held) {
-    for (Held h : held) {
+  /**
+   * Fails if the VIP is assigned to an interface other than lo, or to lo with a network prefix. The
+   * host would then answer ARP for the VIP, or treat the whole network as local.
+   */
+  private static void refuseMisplacedVip(InetAddress vip, List<AssignedAddress> assigned) {
+    for (AssignedAddress h : assigned) {
       if (!h.address().equals(vip)) {
         continue;
       }
@@ -128,53 +139,55 @@ public final class RealServerSetup {
   }
 
   /**
-   * The memory, unless it belongs to a namespace that is gone and whose number was given out again:
-   * then neither its VIPs nor its settings are to be seen here.
+   * Loads the recorded changes. They are discarded if none of their VIPs and settings is present,
+   * because they then belong to a deleted namespace whose inode number was reused.
    */
-  private RealServerChanges remembered(RealServerChangesFile file, List<Held> held) {
-    RealServerChanges memory = file.read(machine.bootId());
-    boolean vipSeen = memory.vips().stream().anyMatch(vip -> onLoopback(vip, held));
+  private RealServerUndoLog loadChanges(
+      RealServerUndoLogFile file, List<AssignedAddress> assigned) {
+    RealServerUndoLog changes = file.read(kernel.bootId());
+    boolean vipSeen = changes.vips().stream().anyMatch(vip -> onLoopback(vip, assigned));
     boolean settingSeen =
-        memory.sysctls().entrySet().stream()
-            .anyMatch(e -> machine.sysctl(e.getKey()).orElse("").equals(e.getValue().ours()));
-    return vipSeen || settingSeen ? memory : RealServerChanges.empty(machine.bootId());
+        changes.sysctls().entrySet().stream()
+            .anyMatch(e -> kernel.sysctl(e.getKey()).orElse("").equals(e.getValue().applied()));
+    return vipSeen || settingSeen ? changes : RealServerUndoLog.empty(kernel.bootId());
   }
 
   /**
-   * The kernel takes the greater of "all" and the receiving interface's value. arp_ignore 1 and 2
-   * answer only for addresses of the interface that was asked on; arp_announce 2 never names an
-   * address of another interface as the sender.
+   * Sets the sysctls that hide the VIPs from ARP. The kernel applies the greater of the values for
+   * "all" and for the receiving interface. With arp_ignore 1 or 2, it answers only for addresses of
+   * the interface on which the request arrived. With arp_announce 2, it never uses an address of
+   * another interface as the sender of a request.
    */
-  private void hideFromArp(RealServerChanges memory, RealServerChangesFile file) {
+  private void hideFromArp(RealServerUndoLog changes, RealServerUndoLogFile file) {
     for (String scope : List.of("all", LOOPBACK)) {
-      ensure("net.ipv4.conf." + scope + ".arp_ignore", List.of("1", "2"), memory, file);
-      ensure("net.ipv4.conf." + scope + ".arp_announce", List.of("2"), memory, file);
+      ensureSysctl("net.ipv4.conf." + scope + ".arp_ignore", List.of("1", "2"), changes, file);
+      ensureSysctl("net.ipv4.conf." + scope + ".arp_announce", List.of("2"), changes, file);
     }
   }
 
   private void openTunnels(
-      List<InetAddress> vips, RealServerChanges memory, RealServerChangesFile file) {
+      List<InetAddress> vips, RealServerUndoLog changes, RealServerUndoLogFile file) {
     if (vips.stream().anyMatch(Inet4Address.class::isInstance)) {
-      openTunnel("tunl0", "ipip", memory, file);
-      // A tunnelled packet's source is reached by another interface, which a strict filter drops.
-      // The kernel takes the greater of "all" and the interface: where "all" is strict, only
-      // loose (2) overrules it.
-      boolean strict = !machine.sysctl("net.ipv4.conf.all.rp_filter").orElse("0").equals("0");
-      List<String> fine = strict ? List.of("2") : List.of("0", "2");
-      ensure("net.ipv4.conf.tunl0.rp_filter", fine, memory, file);
+      openTunnel("tunl0", "ipip", changes, file);
+      // The route back to a tunneled packet's source uses another interface, so strict reverse-path
+      // filtering drops the packet. The kernel applies the greater of the values for "all" and for
+      // the interface, so if "all" is strict (1), only loose mode (2) overrides it.
+      boolean strict = !kernel.sysctl("net.ipv4.conf.all.rp_filter").orElse("0").equals("0");
+      List<String> acceptable = strict ? List.of("2") : List.of("0", "2");
+      ensureSysctl("net.ipv4.conf.tunl0.rp_filter", acceptable, changes, file);
     }
     if (!vips.stream().allMatch(Inet4Address.class::isInstance)) {
-      openTunnel("ip6tnl0", "ip6_tunnel", memory, file);
+      openTunnel("ip6tnl0", "ip6_tunnel", changes, file);
     }
   }
 
   private void openTunnel(
-      String link, String module, RealServerChanges memory, RealServerChangesFile file) {
-    if (machine.linkUp(link).isEmpty()) {
-      machine.loadModule(module);
+      String link, String module, RealServerUndoLog changes, RealServerUndoLogFile file) {
+    if (kernel.linkUp(link).isEmpty()) {
+      kernel.loadModule(module);
     }
     boolean up =
-        machine
+        kernel
             .linkUp(link)
             .orElseThrow(() ->
                 CommandException.failed(
@@ -188,54 +201,54 @@ public final class RealServerSetup {
                         + FullNat.CAVEAT
                         + ")"));
     if (!up) {
-      memory.links().add(link);
-      file.write(memory);
-      machine.setLink(link, true);
+      changes.links().add(link);
+      file.write(changes);
+      kernel.setLink(link, true);
     }
     report.accept(link + ": " + (up ? "was up" : "set up"));
   }
 
-  /** Sets the sysctl to the first of the values that will do, unless it has one of them. */
-  private void ensure(
-      String name, List<String> fine, RealServerChanges memory, RealServerChangesFile file) {
-    String now =
-        machine
+  /** Sets the sysctl to the first acceptable value, unless it already has an acceptable value. */
+  private void ensureSysctl(
+      String name, List<String> acceptable, RealServerUndoLog changes, RealServerUndoLogFile file) {
+    String current =
+        kernel
             .sysctl(name)
             .orElseThrow(
                 () -> CommandException.failed("realserver: this kernel has no sysctl " + name));
-    if (fine.contains(now)) {
+    if (acceptable.contains(current)) {
       return;
     }
-    String wanted = fine.getFirst();
-    Change before = memory.sysctls().get(name);
-    memory.sysctls().put(name, new Change(before == null ? now : before.former(), wanted));
-    file.write(memory);
-    machine.setSysctl(name, wanted);
-    report.accept(name + ": " + wanted + " (was " + now + ")");
+    String wanted = acceptable.getFirst();
+    Change before = changes.sysctls().get(name);
+    changes.sysctls().put(name, new Change(before == null ? current : before.former(), wanted));
+    file.write(changes);
+    kernel.setSysctl(name, wanted);
+    report.accept(name + ": " + wanted + " (was " + current + ")");
   }
 
-  private void restore(RealServerChanges memory) {
-    for (Map.Entry<String, Change> e : memory.sysctls().entrySet()) {
+  private void restore(RealServerUndoLog changes) {
+    for (Map.Entry<String, Change> e : changes.sysctls().entrySet()) {
       String name = e.getKey();
       String former = e.getValue().former();
-      String now = machine.sysctl(name).orElse("");
-      if (now.equals(e.getValue().ours())) {
-        machine.setSysctl(name, former);
+      String current = kernel.sysctl(name).orElse("");
+      if (current.equals(e.getValue().applied())) {
+        kernel.setSysctl(name, former);
         report.accept(name + ": " + former + " again");
-      } else if (!now.equals(former)) {
-        report.accept(name + ": stays " + now + ", which someone else set; it was " + former);
+      } else if (!current.equals(former)) {
+        report.accept(name + ": stays " + current + ", which someone else set; it was " + former);
       }
     }
-    for (String link : memory.links()) {
-      if (machine.linkUp(link).orElse(false)) {
-        machine.setLink(link, false);
+    for (String link : changes.links()) {
+      if (kernel.linkUp(link).orElse(false)) {
+        kernel.setLink(link, false);
         report.accept(link + ": set down");
       }
     }
   }
 
-  private static boolean onLoopback(InetAddress vip, List<Held> held) {
-    return held.contains(new Held(LOOPBACK, vip, fullLength(vip)));
+  private static boolean onLoopback(InetAddress vip, List<AssignedAddress> assigned) {
+    return assigned.contains(new AssignedAddress(LOOPBACK, vip, fullLength(vip)));
   }
 
   private static int fullLength(InetAddress vip) {

@@ -1,6 +1,6 @@
 package dev.sluice.cli.rollout;
 
-import dev.sluice.api.Api;
+import dev.sluice.api.ApiJson;
 import dev.sluice.api.ExitCode;
 import dev.sluice.api.rollout.Member;
 import dev.sluice.api.rollout.RolloutAnswer;
@@ -8,12 +8,12 @@ import dev.sluice.api.rollout.RolloutResult;
 import dev.sluice.api.rollout.Step;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DurationParser;
-import dev.sluice.cli.command.Output;
-import dev.sluice.cli.command.OwnCommandLine;
+import dev.sluice.cli.command.OutputFormat;
+import dev.sluice.cli.command.ProcessCommandLine;
+import dev.sluice.cli.command.Subcommand;
 import dev.sluice.cli.command.Terminal;
-import dev.sluice.cli.command.Verb;
 import dev.sluice.config.ConfigEnvironment;
-import dev.sluice.linux.Accounts;
+import dev.sluice.linux.UnixAccounts;
 import java.io.PrintStream;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -29,21 +29,32 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
-/** The command line and the output of {@code apply --all} and {@code rollback --all}. */
-public record RolloutCall(ParseResult line, Verb.Context context) {
-  private static final String TIME_LIMITS = "-o ConnectTimeout=10 -o ServerAliveInterval=5";
+/**
+ * The command-line front end of {@code sluice apply --all}, {@code apply --from} and {@code
+ * rollback --all}. It declares and reads their options, builds the commands that start an agent on
+ * each director (locally or through ssh), runs the {@link RolloutCoordinator}, and prints the
+ * result.
+ */
+public record RolloutCall(ParseResult line, Subcommand.Context context) {
+  private static final String SSH_TIMEOUT_OPTIONS = "-o ConnectTimeout=10 -o ServerAliveInterval=5";
 
-  private static final int UNVERIFIED_SHOWN = 10;
+  private static final int MAX_UNVERIFIED_SHOWN = 10;
   private static final Duration MAX_WATCH = Duration.ofHours(24);
 
-  /** A command that runs ssh itself, and not a script whose arguments we do not know. */
+  /**
+   * Matches a command that runs ssh itself, as opposed to a wrapper script whose arguments are
+   * unknown.
+   */
   private static final Pattern RUNS_SSH = Pattern.compile("(^|[\\s/'\"])ssh['\"]?(\\s|$)");
 
   private static final Pattern ADVISED_COMMAND =
       Pattern.compile("sluice (apply \\S+ --all|apply --from [\\w.-]+|rollback --all)");
 
-  /** All that a remote shell gets to see; names and texts travel on standard input. */
-  private static final List<String> AGENT = List.of("apply", "--agent", "-");
+  /**
+   * The agent's arguments, which are all that a remote shell sees. File names and contents travel
+   * on standard input.
+   */
+  private static final List<String> AGENT_ARGUMENTS = List.of("apply", "--agent", "-");
 
   /** Declares {@code --all} and its options. */
   public static void declare(CommandSpec spec) {
@@ -82,7 +93,7 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
   }
 
   /**
-   * Declares the options that only {@code apply} has, because a rollback is not judged by clients.
+   * Declares the options that only {@code apply} has, because lost clients do not stop a rollback.
    */
   public static void declareClientOptions(CommandSpec spec) {
     spec.addOption(
@@ -104,8 +115,11 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
             .build());
   }
 
-  /** Whether the line has {@code --all}, or {@code --from}, which implies it. */
-  public boolean isWanted() {
+  /**
+   * Returns whether the command line has {@code --all}, or {@code --from}, which implies it. Throws
+   * a usage error for options that need {@code --all} but lack it.
+   */
+  public boolean isRequested() {
     boolean all = line.hasMatchedOption("--all") || line.hasMatchedOption("--from");
     if (!all && (line.hasMatchedOption("--ssh") || line.hasMatchedOption("--sudo"))) {
       throw CommandException.usage("--ssh and --sudo need --all");
@@ -122,22 +136,26 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
     if (line.matchedOptionValue("--ssh", "ssh").isBlank()) {
       throw CommandException.usage("--ssh needs a command, such as 'ssh -l admin'");
     }
-    var _ = watch(); // A bad value is a usage error, whatever else is wrong.
+    var _ = watch(); // Validate --watch early, so that a bad value is always a usage error.
     return all;
   }
 
-  /** Gives a file to every director that it names; returns the exit status. */
+  /** Applies a file on every director that its cluster block names, and returns the exit status. */
   public int apply(Path file) {
-    var source = SourceFile.read(file);
+    var source = RolloutSourceFile.read(file);
     String local =
         source.members().stream().filter(this::isLocal).map(Member::name).findFirst().orElse(null);
-    Goal goal = source.goal().from(Origin.ofFiles(local, file, source.goal().files()));
+    RolloutGoal goal =
+        source.goal().from(RolloutFileOrigin.ofFiles(local, file, source.goal().files()));
     return run(goal, source.members(), source.sites(), options(), local == null ? file : null);
   }
 
-  /** Gives this director the files that a peer runs; returns the exit status. */
+  /**
+   * Fetches the files that a peer runs, rolls them out to bring this director up to date, and
+   * returns the exit status.
+   */
   public int catchUp(String peer) {
-    List<Member> block = ownState("").running().members();
+    List<Member> block = localState("").running().members();
     Member self =
         block.stream()
             .filter(this::isLocal)
@@ -148,31 +166,31 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
                         + " apply FILE --all' on "
                         + peer
                         + ", with its own file"));
-    var plan = CatchUp.from(peer, self, block, this::connect, options());
+    var plan = CatchUpPlan.from(peer, self, block, this::connect, options());
     return run(plan.goal(), plan.members(), plan.sites(), plan.options(), null);
   }
 
   /**
-   * Undoes the last {@link #apply}; returns the exit status.
+   * Undoes the last {@link #apply}, and returns the exit status.
    *
-   * @param file names the directors; null: this director knows them
+   * @param file a file whose cluster block names the directors, or null to ask the local daemon
    */
   public int rollback(@Nullable Path file) {
     if (file != null) {
-      var source = SourceFile.read(file);
-      return run(new Goal.Rollback(), source.members(), source.sites(), options(), file);
+      var source = RolloutSourceFile.read(file);
+      return run(new RolloutGoal.Rollback(), source.members(), source.sites(), options(), file);
     }
     String hint = "; 'sluice rollback --all FILE' takes the directors from a file";
-    Step.State state = ownState(hint);
+    Step.State state = localState(hint);
     List<Member> members =
         state.last() == null ? state.running().members() : state.last().members();
     if (members.isEmpty()) {
       throw CommandException.failed(state.running().configFile() + " has no cluster block" + hint);
     }
     return run(
-        new Goal.Rollback(),
+        new RolloutGoal.Rollback(),
         members,
-        SiteMap.of(members, state.running().sites()),
+        DirectorSiteMap.of(members, state.running().sites()),
         options(),
         null);
   }
@@ -201,51 +219,53 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
     return watch;
   }
 
-  private Step.State ownState(String hint) {
-    try (var session = new ProcessSession(localAgent())) {
-      return session.ask(options().dryRun() ? Step.Plain.LOOK : Step.Plain.OPEN, Step.State.class);
+  private Step.State localState(String hint) {
+    try (var session = new AgentProcessSession(localAgentCommand())) {
+      return session.request(
+          options().dryRun() ? Step.Plain.LOOK : Step.Plain.OPEN, Step.State.class);
     } catch (CommandException e) {
-      throw CommandException.failed(e.getMessage() + (e.exitCode() == Agent.BUSY ? "" : hint));
+      throw CommandException.failed(
+          e.getMessage() + (e.exitCode() == RolloutAgent.BUSY ? "" : hint));
     }
   }
 
   private int run(
-      Goal goal,
+      RolloutGoal goal,
       List<Member> members,
-      SiteMap sites,
+      DirectorSiteMap sites,
       RolloutOptions options,
       @Nullable Path rollbackFile) {
     UnaryOperator<String> complete = text -> withLoginOptions(withRollbackFile(text, rollbackFile));
     Terminal terminal = context.terminal();
-    boolean json = Output.of(line) == Output.JSON;
+    boolean json = OutputFormat.of(line) == OutputFormat.JSON;
     PrintStream out = json ? terminal.err() : terminal.out();
     var rollout =
-        new Rollout(
+        new RolloutCoordinator(
             goal,
             members,
             sites,
             this::connect,
-            Ticker.SYSTEM,
+            RolloutClock.SYSTEM,
             options,
             out::println,
             terminal.err()::println);
     RolloutAnswer outcome = runReportingSignals(rollout, terminal, complete);
     String summary = complete.apply(summary(goal, outcome));
     if (json) {
-      terminal.out().println(Api.toJson(outcome));
+      terminal.out().println(ApiJson.toJson(outcome));
     } else if (outcome.result() == RolloutResult.DONE
         || outcome.result() == RolloutResult.POSSIBLE) {
-      outcome.unverified().stream().limit(UNVERIFIED_SHOWN).forEach(out::println);
-      if (outcome.unverified().size() > UNVERIFIED_SHOWN) {
+      outcome.unverified().stream().limit(MAX_UNVERIFIED_SHOWN).forEach(out::println);
+      if (outcome.unverified().size() > MAX_UNVERIFIED_SHOWN) {
         out.println(
             "and "
-                + (outcome.unverified().size() - UNVERIFIED_SHOWN)
+                + (outcome.unverified().size() - MAX_UNVERIFIED_SHOWN)
                 + " more are not verified; --json lists all");
       }
       out.println(summary);
       outcome.reasons().forEach(reason -> out.println("overridden by --force: " + reason));
     } else {
-      terminal.complain(summary);
+      terminal.printError(summary);
       outcome.reasons().forEach(reason -> terminal.err().println("  " + complete.apply(reason)));
     }
     return switch (outcome.result()) {
@@ -255,13 +275,19 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
     };
   }
 
-  /** A machine that is no director knows the directors only from the file of this command. */
+  /**
+   * Adds the file to each rollback command that the text recommends. A host that is not a director
+   * knows the directors only from that file.
+   */
   static String withRollbackFile(String text, @Nullable Path file) {
-    String command = "'" + new Goal.Rollback().command();
+    String command = "'" + new RolloutGoal.Rollback().command();
     return file == null ? text : text.replace(command + "'", command + " " + file + "'");
   }
 
-  /** Without this command's --ssh and --sudo, an advised command could not reach the directors. */
+  /**
+   * Adds this command's {@code --ssh} and {@code --sudo} to each command that the text recommends,
+   * which could not reach the directors otherwise.
+   */
   private String withLoginOptions(String text) {
     return withLoginOptions(
         text, line.matchedOptionValue("--ssh", (String) null), line.hasMatchedOption("--sudo"));
@@ -274,10 +300,13 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
     return ADVISED_COMMAND.matcher(text).replaceAll("$0" + Matcher.quoteReplacement(options));
   }
 
-  /** The agents end their trials when a signal ends this process, so it only has to say so. */
+  /**
+   * Runs the rollout with a shutdown hook that reports an interruption. The hook need not undo
+   * anything, because the agents revert their trials when this process ends.
+   */
   private RolloutAnswer runReportingSignals(
-      Rollout rollout, Terminal terminal, UnaryOperator<String> complete) {
-    var hook = new Thread(() -> terminal.complain(complete.apply(rollout.interruption())));
+      RolloutCoordinator rollout, Terminal terminal, UnaryOperator<String> complete) {
+    var hook = new Thread(() -> terminal.printError(complete.apply(rollout.interruptionMessage())));
     Runtime.getRuntime().addShutdownHook(hook);
     try {
       return rollout.run();
@@ -290,7 +319,7 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
     }
   }
 
-  private String summary(Goal goal, RolloutAnswer outcome) {
+  private String summary(RolloutGoal goal, RolloutAnswer outcome) {
     String active =
         goal.name()
             + " is active on "
@@ -322,47 +351,54 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
   }
 
   private boolean isLocal(Member member) {
-    return ConfigEnvironment.ofThisMachine().isOwn(InetAddress.ofLiteral(member.address()));
+    return ConfigEnvironment.ofThisHost().isHostAddress(InetAddress.ofLiteral(member.address()));
   }
 
-  @SuppressWarnings("SystemConsoleNull") // JDK 25 returns null again
-  private Session connect(Member member) {
+  @SuppressWarnings("SystemConsoleNull") // JDK 25 returns null if there is no terminal
+  private RolloutAgentSession connect(Member member) {
     if (isLocal(member)) {
-      return new ProcessSession(localAgent());
+      return new AgentProcessSession(localAgentCommand());
     }
     String ssh = withTimeLimits(line.matchedOptionValue("--ssh", "ssh -T"));
     if (RUNS_SSH.matcher(ssh).find()) {
-      return new SshSession(agent(ssh + " -o BatchMode=yes", member), agent(ssh, member));
+      return new SshAgentSession(
+          remoteAgentCommand(ssh + " -o BatchMode=yes", member), remoteAgentCommand(ssh, member));
     }
-    // A script has no batch mode, and may ask a question whenever there is a terminal.
+    // A wrapper script has no batch mode, and may prompt whenever there is a terminal.
     return System.console() == null
-        ? new ProcessSession(agent(ssh, member))
-        : new SshSession(null, agent(ssh, member));
+        ? new AgentProcessSession(remoteAgentCommand(ssh, member))
+        : new SshAgentSession(null, remoteAgentCommand(ssh, member));
   }
 
-  private List<String> agent(String ssh, Member member) {
+  private List<String> remoteAgentCommand(String ssh, Member member) {
     // The local shell splits the operator's command, as for GIT_SSH_COMMAND.
     var command =
         new ArrayList<>(List.of("/bin/sh", "-c", ssh + " \"$@\"", "sh", member.address()));
     command.addAll(sudo());
     command.add("sluice");
-    command.addAll(AGENT);
+    command.addAll(AGENT_ARGUMENTS);
     return command;
   }
 
-  /** They come last, because ssh takes the first value of an option, which is the operator's. */
+  /**
+   * Appends timeouts to an ssh command. They come last, because ssh uses the first value of an
+   * option, so the operator's values win.
+   */
   static String withTimeLimits(String ssh) {
     return RUNS_SSH.matcher(ssh).find()
-        ? ssh.strip().replaceFirst("\\s+--$", "") + " " + TIME_LIMITS
+        ? ssh.strip().replaceFirst("\\s+--$", "") + " " + SSH_TIMEOUT_OPTIONS
         : ssh;
   }
 
-  /** A process of its own, so that it ends the trial when this one is killed. */
-  private List<String> localAgent() {
-    List<String> command = new ArrayList<>(Accounts.effectiveUid() == 0 ? List.of() : sudo());
-    command.addAll(OwnCommandLine.withoutArguments());
-    command.addAll(AGENT);
-    if (context.runtime().asked()) {
+  /**
+   * Returns the command for the agent on this host. The agent is a separate process, so that it can
+   * revert the trial if this process is killed.
+   */
+  private List<String> localAgentCommand() {
+    List<String> command = new ArrayList<>(UnixAccounts.effectiveUid() == 0 ? List.of() : sudo());
+    command.addAll(ProcessCommandLine.withoutArguments());
+    command.addAll(AGENT_ARGUMENTS);
+    if (context.runtime().isExplicit()) {
       command.addAll(List.of("--runtime-dir", context.runtime().directory().toString()));
     }
     return command;

@@ -7,8 +7,10 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * What the operator has decided beforehand.
+ * The command-line options that control a rollout (a configuration change on all directors).
  *
+ * @param force whether to override the refusals that allow it, and failed trials (test runs of the
+ *     new files)
  * @param skipped the names or addresses of directors to leave out, or the names of sites
  * @param dryRun whether to stop after the checks
  * @param allowedLosses the names or addresses of services that may lose their clients
@@ -23,8 +25,8 @@ record RolloutOptions(
   static final RolloutOptions NONE =
       new RolloutOptions(false, List.of(), false, List.of(), Duration.ZERO);
 
-  /** The same with the directors of these sites, where a site is named. */
-  RolloutOptions with(SiteMap sites) {
+  /** Returns these options with each skipped site replaced by its directors. */
+  RolloutOptions withSitesExpanded(DirectorSiteMap sites) {
     return withSkipped(sites.expand(skipped));
   }
 
@@ -33,15 +35,15 @@ record RolloutOptions(
   }
 
   boolean skips(Member director) {
-    return skipped.stream().anyMatch(word -> names(word, director));
+    return skipped.stream().anyMatch(word -> matches(word, director));
   }
 
-  static boolean names(String word, Member director) {
+  static boolean matches(String word, Member director) {
     return word.equals(director.name()) || word.equals(director.address());
   }
 
-  /** The options that leave these directors out, for messages. */
-  static String skipping(Collection<String> directors) {
+  /** Returns the {@code --skip} options that leave these directors out, for use in messages. */
+  static String formatSkipOptions(Collection<String> directors) {
     return directors.stream().map(name -> "--skip " + name).collect(Collectors.joining(" "));
   }
 }

@@ -1,32 +1,36 @@
 package dev.sluice.cli.run;
 
-import dev.sluice.cli.command.OwnCommandLine;
+import dev.sluice.cli.command.ProcessCommandLine;
 import dev.sluice.config.KeepalivedCompat;
 import dev.sluice.daemon.Daemon;
 import dev.sluice.daemon.process.DaemonSignal;
 import dev.sluice.daemon.process.RunOptions;
-import dev.sluice.linux.process.Processes;
+import dev.sluice.linux.process.ProcfsProcesses;
 
-/** Makes this process the daemon. */
+/**
+ * Runs the daemon in this process, for {@code sluice run} and for keepalived's command line. It
+ * prepares the signals and the process name, and then blocks the calling thread until the daemon
+ * stops.
+ */
 public final class DaemonProcess {
-  private static volatile boolean ran;
+  private static volatile boolean hasRun;
 
   private DaemonProcess() {}
 
-  /** Whether this process has been a daemon. */
-  public static boolean ran() {
-    return ran;
+  /** Returns whether this process has run the daemon. */
+  public static boolean hasRun() {
+    return hasRun;
   }
 
-  /** Starts the daemon here, in the foreground; answers its exit code. */
+  /** Runs the daemon in the foreground, and returns its exit code. */
   public static int run(RunOptions options) {
-    ran = true;
-    if (OwnCommandLine.known()) {
-      DaemonSignal.heed();
+    hasRun = true;
+    if (ProcessCommandLine.isSluiceProcess()) {
+      DaemonSignal.ensureBlocked();
     }
-    if (OwnCommandLine.calledKeepalived()) {
-      Processes.rename(KeepalivedCompat.NAME);
+    if (ProcessCommandLine.calledKeepalived()) {
+      ProcfsProcesses.rename(KeepalivedCompat.NAME);
     }
-    return Daemon.run(options, new DaemonTexts());
+    return Daemon.run(options, new DaemonOutputRenderers());
   }
 }

@@ -7,27 +7,34 @@ import java.time.LocalDate;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Lengths of time and amounts as people read them. */
+/**
+ * Formats durations and large numbers compactly for command output, such as {@code 2h5m} and {@code
+ * 81.2k}. It also parses the daemon's timestamps.
+ */
 public final class HumanUnits {
   private HumanUnits() {}
 
-  /** Since then: {@code 41s}, {@code 3m}, {@code 2h5m}, {@code 4d}; empty when unknown. */
+  /**
+   * Formats the time since a timestamp, such as {@code 41s}, {@code 2h5m} or {@code 4d}. Returns an
+   * empty string if the timestamp is null or invalid.
+   */
   public static String since(@Nullable String then, Instant now) {
     if (then == null) {
       return "";
     }
     try {
-      return text(Duration.between(moment(then), now));
+      return text(Duration.between(parseInstant(then), now));
     } catch (DateTimeException e) {
       return "";
     }
   }
 
   /**
-   * As {@link Instant#parse}, which would take a third of the time of a status with a hundred
-   * thousand servers: quick with what the daemon writes, {@code 2026-11-23T20:31:02.114Z}.
+   * Parses a timestamp like {@link Instant#parse}, with a fast path for the daemon's format, {@code
+   * 2026-11-23T20:31:02.114Z}. With 100,000 servers, the JDK's parser would take a third of the
+   * time of a status.
    */
-  public static Instant moment(String text) {
+  public static Instant parseInstant(String text) {
     int end = text.length() - 1;
     if ((end != 19 && end != 23) || text.charAt(end) != 'Z' || text.charAt(10) != 'T') {
       return Instant.parse(text);
@@ -47,7 +54,7 @@ public final class HumanUnits {
         ((days * 24 + hour) * 60 + minute) * 60 + second, millis * 1_000_000L);
   }
 
-  /** Digits; -1: there is something else. */
+  /** Parses decimal digits. Returns -1 if the range contains another character. */
   private static int number(String text, int from, int to) {
     int number = 0;
     for (int i = from; i < to; i++) {
@@ -60,18 +67,21 @@ public final class HumanUnits {
     return number;
   }
 
-  /** {@code 1.5 ms}: milliseconds, to a tenth. */
+  /** Formats milliseconds with one decimal, such as {@code 1.5 ms}. */
   public static String millis(double millis) {
     long micros = Math.round(millis * 1e3);
     if (micros / 1e3 != millis || micros < 0) {
       return String.format(Locale.ROOT, "%.1f ms", millis);
     }
-    // The daemon measures in microseconds.
+    // The daemon measures whole microseconds, which can be rounded without String.format.
     long tenths = (micros + 50) / 100;
     return tenths / 10 + "." + tenths % 10 + " ms";
   }
 
-  /** Two units at most; a clock that was set back gives 0s. */
+  /**
+   * Formats a duration with at most two units. A negative duration, as after the clock was set
+   * back, gives {@code 0s}.
+   */
   public static String text(Duration span) {
     long seconds = Math.max(0, span.toSeconds());
     if (seconds < 60) {
@@ -79,17 +89,22 @@ public final class HumanUnits {
     }
     long minutes = seconds / 60;
     if (minutes < 60) {
-      return minutes < 10 ? two(minutes, "m", seconds % 60, "s") : minutes + "m";
+      return minutes < 10 ? twoUnits(minutes, "m", seconds % 60, "s") : minutes + "m";
     }
     long hours = minutes / 60;
-    return hours < 24 ? two(hours, "h", minutes % 60, "m") : two(hours / 24, "d", hours % 24, "h");
+    return hours < 24
+        ? twoUnits(hours, "h", minutes % 60, "m")
+        : twoUnits(hours / 24, "d", hours % 24, "h");
   }
 
-  private static String two(long great, String unit, long small, String smallUnit) {
-    return great + unit + (small == 0 ? "" : small + smallUnit);
+  private static String twoUnits(long large, String unit, long small, String smallUnit) {
+    return large + unit + (small == 0 ? "" : small + smallUnit);
   }
 
-  /** {@code 812}, {@code 81.2k}, {@code 8.1M}: three digits, decimal thousands. */
+  /**
+   * Formats a number with about three digits and a decimal suffix, such as {@code 812}, {@code
+   * 81.2k} or {@code 8.1M}.
+   */
   public static String amount(long n) {
     if (n < 1000) {
       return Long.toString(n);

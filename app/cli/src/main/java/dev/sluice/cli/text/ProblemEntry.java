@@ -2,7 +2,7 @@ package dev.sluice.cli.text;
 
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemGroup;
-import dev.sluice.api.problem.Problems;
+import dev.sluice.api.problem.ProblemListSorter;
 import dev.sluice.api.problem.Severity;
 import dev.sluice.api.status.PeerState;
 import dev.sluice.api.status.StatusReport;
@@ -15,25 +15,29 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An entry of <i>Trouble</i>.
+ * One entry of the section <i>Trouble</i>, which lists the current problems at the top of {@code
+ * sluice status}. An entry is a group of similar problems, together with the director that has
+ * them.
  *
- * @param peer the name of the director that has the problem; null: this one
+ * @param peer the name of the director that has the problems, or null for this director
  */
 public record ProblemEntry(ProblemGroup group, @Nullable String peer) {
   /**
-   * This director's problems and its peers' critical ones, worst first. A backup has no clients, so
-   * its own problems would not show an outage.
+   * Returns this director's problems and the critical problems of its peers, worst first. The
+   * peers' problems are included because a backup has no clients, so its own problems would not
+   * show an outage.
    *
-   * @param unfolded an entry for each problem of this director
+   * @param ungrouped whether each problem of this director gets its own entry instead of being
+   *     grouped
    */
-  public static List<ProblemEntry> of(StatusReport report, boolean unfolded) {
+  public static List<ProblemEntry> of(StatusReport report, boolean ungrouped) {
     List<ProblemGroup> own =
-        unfolded
+        ungrouped
             ? report.problems().stream()
-                .sorted(Problems.WORST_FIRST)
+                .sorted(ProblemListSorter.WORST_FIRST)
                 .map(p -> new ProblemGroup(p, 1))
                 .toList()
-            : Problems.fold(report.problems());
+            : ProblemListSorter.fold(report.problems());
     List<ProblemEntry> entries = new ArrayList<>();
     own.forEach(group -> entries.add(new ProblemEntry(group, null)));
     report.peers().forEach(peer -> entries.addAll(criticalOf(peer)));
@@ -41,7 +45,10 @@ public record ProblemEntry(ProblemGroup group, @Nullable String peer) {
     return entries;
   }
 
-  /** The critical problems of a peer; none while it is down, as they may have ended. */
+  /**
+   * Returns the critical problems of a peer. The list is empty while the peer is down, because its
+   * last report may be out of date.
+   */
   public static List<ProblemEntry> criticalOf(StatusReport.Peer peer) {
     PeerState state = peer.state();
     if (state == null || state.sync() == SyncState.DOWN) {
@@ -54,30 +61,37 @@ public record ProblemEntry(ProblemGroup group, @Nullable String peer) {
         .toList();
   }
 
-  /** How many problems these entries stand for. */
+  /** Returns the total number of problems in these entries. */
   public static int count(List<ProblemEntry> entries) {
     return entries.stream().mapToInt(entry -> entry.group().count()).sum();
   }
 
-  /** The first problem of the group. */
+  /** Returns the first problem of the group. */
   public Problem problem() {
     return group.problem();
   }
 
-  /** The severity; a critical one stands out without colors, too. */
-  public String severityWord() {
+  /** Returns the severity's name. CRITICAL is in capitals, so that it stands out without colors. */
+  public String severityLabel() {
     Severity severity = problem().severity();
-    return severity == Severity.CRITICAL ? severity.name() : severity.word();
+    return severity == Severity.CRITICAL ? severity.name() : severity.wireName();
   }
 
-  /** {@code " on lb2"}; empty for this director. */
-  public String where() {
+  /**
+   * Returns a suffix such as {@code " on lb2"} for a peer's problem, or an empty string for a local
+   * one.
+   */
+  public String onPeerSuffix() {
     return peer == null ? "" : " on " + peer;
   }
 
-  /** {@code CRITICAL service_down on lb2 for 41s}. */
+  /** Returns the entry's first line, such as {@code CRITICAL service_down on lb2 for 41s}. */
   public String heading(Instant now) {
     String age = HumanUnits.since(problem().since(), now);
-    return severityWord() + " " + problem().code() + where() + (age.isEmpty() ? "" : " for " + age);
+    return severityLabel()
+        + " "
+        + problem().code()
+        + onPeerSuffix()
+        + (age.isEmpty() ? "" : " for " + age);
   }
 }

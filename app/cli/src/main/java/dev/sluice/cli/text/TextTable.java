@@ -5,51 +5,52 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Rows of text in aligned columns, two blanks apart. Nothing is ever cut short: an address that
- * does not fit makes the line longer.
+ * Builds a plain-text table whose columns are left-aligned and two spaces apart. Cells are never
+ * truncated: a long address makes the line longer instead. Callers add rows and then call {@link
+ * #text}. It is not thread-safe.
  */
 public final class TextTable {
   private final List<Row> rows = new ArrayList<>();
   private final String indent;
 
-  /** A row; its last cell is left out if the line would be wider than {@code limit}. */
+  /** A row of cells. Its last cell is left out if the line would be wider than {@code limit}. */
   private record Row(String indent, List<String> cells, int limit) {}
 
-  /** A table whose lines start with {@code indent}. */
+  /** Creates a table whose rows start with {@code indent}. */
   public TextTable(String indent) {
     this.indent = indent;
   }
 
-  /** Adds a row; rows may differ in length. */
+  /** Adds a row. Rows may have different numbers of cells. */
   public TextTable row(String... cells) {
     rows.add(new Row(indent, List.of(cells), Integer.MAX_VALUE));
     return this;
   }
 
   /**
-   * Adds a row whose last cell is a detail, which is shown only if the line fits into so many
-   * columns.
+   * Adds a row whose last cell is optional: it is shown only if the line is at most {@code columns}
+   * characters wide.
    */
   public TextTable rowWithin(int columns, String... cells) {
     rows.add(new Row(indent, List.of(cells), columns));
     return this;
   }
 
-  /** Adds a line of its own between rows, not indented. */
+  /** Adds an unindented line between the rows. */
   public TextTable heading(String line) {
     rows.add(new Row("", List.of(line), Integer.MAX_VALUE));
     return this;
   }
 
-  /** Whether no row was added. */
+  /** Returns whether no row has been added. */
   public boolean isEmpty() {
     return rows.isEmpty();
   }
 
-  /** All lines, each with its newline, without trailing blanks. */
+  /** Renders the table. Each line ends with a newline and has no trailing spaces. */
   public String text() {
-    // The last cell of a row is not padded, so it does not count for its column's width either:
-    // one long sentence at the end of a short row must not push the others apart.
+    // The last cell of a row is not padded and does not widen its column. Otherwise a long sentence
+    // at the end of a short row would push the other rows' cells apart.
     int[] widths = new int[0];
     for (Row r : rows) {
       List<String> row = r.cells();

@@ -3,7 +3,7 @@ package dev.sluice.cli.change;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.Answer;
-import dev.sluice.api.Api;
+import dev.sluice.api.ApiJson;
 import dev.sluice.api.Failure;
 import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.control.ControlServer;
@@ -97,7 +97,7 @@ class ServiceChangeVerbsTest {
         .isEqualTo("generation 7 is active:\n  10.0.0.1:80 of 192.0.2.10:80/tcp is other\n");
     ServiceChanges changes = asked.getFirst();
     assertThat(changes.changes())
-        .containsExactly(Api.from(ServiceChange.class, change.replace('\'', '"')));
+        .containsExactly(ApiJson.from(ServiceChange.class, change.replace('\'', '"')));
     assertThat(changes.by()).isEqualTo("ann by 'sluice " + line.split(" ", -1)[0] + "'");
   }
 
@@ -147,6 +147,6 @@ class ServiceChangeVerbsTest {
     assertThat(result.err()).isEqualTo("sluice: there is no such server\n");
     CommandLine json = run(refused, "drain real 10.0.0.1 -o json");
     assertThat(json.exitCode()).isEqualTo(1);
-    assertThat(Api.from(ServiceChangesAnswer.class, json.out())).isEqualTo(refused);
+    assertThat(ApiJson.from(ServiceChangesAnswer.class, json.out())).isEqualTo(refused);
   }
 }

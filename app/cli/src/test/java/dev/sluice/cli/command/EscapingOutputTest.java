@@ -2,7 +2,7 @@ package dev.sluice.cli.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.Api;
+import dev.sluice.api.ApiJson;
 import dev.sluice.api.Failure;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -31,8 +31,8 @@ class EscapingOutputTest {
 
   @Test
   void jsonKeepsItsValue() throws IOException {
-    String json = written(Api.toJson(new Failure(NAME)), 7);
+    String json = written(ApiJson.toJson(new Failure(NAME)), 7);
     assertThat(json).doesNotContain("\u001b", "\u009b", "\u202e");
-    assertThat(Api.from(Failure.class, json).error()).isEqualTo(NAME);
+    assertThat(ApiJson.from(Failure.class, json).error()).isEqualTo(NAME);
   }
 }

@@ -3,7 +3,7 @@ package dev.sluice.cli.config;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.Answer;
-import dev.sluice.api.Api;
+import dev.sluice.api.ApiJson;
 import dev.sluice.api.Failure;
 import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.config.Candidate;
@@ -83,7 +83,7 @@ class ConfigurationVerbsTest {
                     ReloadOutcome.NO_TRIAL, "", 3, 0, 0, List.of(), "no trial", List.of()));
       }
       case Request.Status _ ->
-          Answer.of(Api.from(StatusReport.class, "{\"config_file\":\"" + inForce + "\"}"));
+          Answer.of(ApiJson.from(StatusReport.class, "{\"config_file\":\"" + inForce + "\"}"));
       default -> Answer.of(new Failure("not asked for"));
     };
   }
@@ -241,7 +241,7 @@ class ConfigurationVerbsTest {
   }
 
   @Test
-  void aLinkStaysOne() throws IOException {
+  void aSymlinkStaysASymlink() throws IOException {
     Path real = Files.move(inForce, folder.resolve("real.conf"));
     Path _ = Files.createSymbolicLink(inForce, real);
     assertThat(run("apply " + other).exitCode()).isZero();

@@ -2,7 +2,7 @@ package dev.sluice.cli.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.cli.doctor.Finding.Level;
+import dev.sluice.cli.doctor.DoctorFinding.Level;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.Diagnostic;
@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class BfdPortCheckTest {
   private static Configuration read(String text) {
-    return ConfigLoader.parse("test.conf", text, ConfigEnvironment.ofThisMachine()).configuration();
+    return ConfigLoader.parse("test.conf", text, ConfigEnvironment.ofThisHost()).configuration();
   }
 
   private static final Configuration SESSION = read("bfd_instance a {\nneighbor_ip 192.0.2.2\n}\n");
@@ -28,8 +28,8 @@ class BfdPortCheckTest {
   }
 
   @Test
-  void checkSaysItWithoutJudgingTheFile() {
-    assertThat(BfdPortCheck.complaints(SESSION, 7, _ -> Optional.of("bfdd (process 12)")))
+  void checkReportsThePortWithoutFailingTheFile() {
+    assertThat(BfdPortCheck.diagnostics(SESSION, 7, _ -> Optional.of("bfdd (process 12)")))
         .singleElement()
         .satisfies(complaint -> {
           assertThat(complaint.message())
@@ -37,14 +37,15 @@ class BfdPortCheckTest {
           assertThat(complaint.severity()).isEqualTo(Diagnostic.Severity.INFO);
           assertThat(complaint.counted()).isFalse();
         });
-    assertThat(BfdPortCheck.complaints(SESSION, 12, _ -> Optional.of("java (process 12)")))
+    assertThat(BfdPortCheck.diagnostics(SESSION, 12, _ -> Optional.of("java (process 12)")))
         .isEmpty();
   }
 
   /** It may have been started with another runtime directory than the command. */
   @Test
   void aDaemonOfSluiceIsNothingToComplainOf() {
-    assertThat(BfdPortCheck.complaints(SESSION, 0, _ -> Optional.of("another sluice (process 12)")))
+    assertThat(
+            BfdPortCheck.diagnostics(SESSION, 0, _ -> Optional.of("another sluice (process 12)")))
         .isEmpty();
     assertThat(BfdPortCheck.examine(SESSION, 0, _ -> Optional.of("another sluice (process 12)")))
         .singleElement()

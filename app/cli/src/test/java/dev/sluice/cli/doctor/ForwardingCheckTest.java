@@ -60,7 +60,7 @@ class ForwardingCheckTest {
     machine.sysctls.put("net.ipv6.conf.all.forwarding", "0");
     machine.sysctls.put("net.ipv6.conf.eth1.forwarding", "1");
     assertThat(machine.complaints()).isEmpty();
-    machine.plane = new PlaneCheck(true, null, null, List.of());
+    machine.plane = new DataPlaneCheck(true, null, null, List.of());
     assertThat(machine.complaints())
         .singleElement()
         .asString()
@@ -141,7 +141,7 @@ class ForwardingCheckTest {
   }
 
   @Test
-  void whoMisspeltTheMethodHearsOfItBeforeTheKernelIsChanged() {
+  void aMisspelledMethodIsReportedBeforeTheKernelIsChanged() {
     assertThat(new HealthyHost().file(NAT.replace("lb_kind NAT", "lb_kind RD")).complaints())
         .anyMatch(c ->
             c.startsWith("FAIL ip_forward")

@@ -1,16 +1,16 @@
 package dev.sluice.cli.doctor;
 
-import dev.sluice.cli.doctor.Finding.Level;
+import dev.sluice.cli.doctor.DoctorFinding.Level;
 import dev.sluice.cli.doctor.HostFacts.Bpf;
+import dev.sluice.cli.doctor.HostFacts.CheckedFile;
 import dev.sluice.cli.doctor.HostFacts.Device;
 import dev.sluice.cli.doctor.HostFacts.IpvsService;
-import dev.sluice.cli.doctor.HostFacts.Router;
-import dev.sluice.cli.doctor.HostFacts.Subject;
+import dev.sluice.cli.doctor.HostFacts.KeepalivedProcess;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.LoadResult;
-import dev.sluice.diagnose.firewall.FirewallRules;
-import dev.sluice.diagnose.machine.Kernel;
+import dev.sluice.diagnose.firewall.FirewallRuleReader;
+import dev.sluice.diagnose.host.HostNetworkState;
 import dev.sluice.linux.Ipv6DefaultRoutes;
 import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.linux.netlink.Link;
@@ -27,7 +27,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** A machine on which nothing is wrong; each test spoils one thing. */
-final class HealthyHost implements Kernel {
+final class HealthyHost implements HostNetworkState {
   static final String AT_BOOT = " >> /etc/sysctl.d/zz-sluice.conf";
   static final Path FILE = Path.of("/etc/keepalived/keepalived.conf");
   private static final Set<String> ROOT =
@@ -57,24 +57,24 @@ final class HealthyHost implements Kernel {
           Link.of(2).name("eth0").build(),
           Link.of(3).name("eth1").build());
   final List<InterfaceAddress> addresses = new ArrayList<>();
-  PlaneCheck plane = new PlaneCheck(false, null, null, List.of());
+  DataPlaneCheck plane = new DataPlaneCheck(false, null, null, List.of());
   Ipv6DefaultRoutes defaultRoutes = new Ipv6DefaultRoutes(true, List.of());
-  List<Router> routers = List.of();
+  List<KeepalivedProcess> routers = List.of();
   List<IpvsService> ipvs = List.of();
   List<String> firewall = List.of();
   @Nullable String clock = "chronyd";
   boolean group = true;
   boolean realTime = true;
-  @Nullable Subject subject;
+  @Nullable CheckedFile subject;
   List<ForwardedService> byHand = List.of();
 
   HealthyHost file(String text) {
-    subject = new Subject(FILE, load(text));
+    subject = new CheckedFile(FILE, load(text));
     return this;
   }
 
-  List<Finding> examined() {
-    return Doctor.examine(
+  List<DoctorFinding> examined() {
+    return HostDoctor.examine(
         new HostFacts(
             release,
             capabilities,
@@ -85,7 +85,7 @@ final class HealthyHost implements Kernel {
             defaultRoutes,
             routers,
             ipvs,
-            FirewallRules.parse(firewall),
+            FirewallRuleReader.parse(firewall),
             clock,
             group,
             realTime,
@@ -162,7 +162,7 @@ final class HealthyHost implements Kernel {
 
   /** This machine, but with an eth0 whatever it really has. */
   private static ConfigEnvironment machineWithEth0() {
-    ConfigEnvironment real = ConfigEnvironment.ofThisMachine();
+    ConfigEnvironment real = ConfigEnvironment.ofThisHost();
     return (ConfigEnvironment)
         Proxy.newProxyInstance(
             ConfigEnvironment.class.getClassLoader(),

@@ -17,33 +17,33 @@ class HandoverTextTest {
 
   @Test
   void aForcedOrderSaysWhatBreaksOnALineOfItsOwn() {
-    String plain = SwitchoverVerb.text(DONE, false);
+    String plain = SwitchoverCommand.text(DONE, false);
     assertThat(plain).hasLineCount(1);
-    assertThat(SwitchoverVerb.text(DONE.with(BREAKS), false)).isEqualTo(plain + "\n" + BREAKS);
+    assertThat(SwitchoverCommand.text(DONE.with(BREAKS), false)).isEqualTo(plain + "\n" + BREAKS);
 
     var drained = new DirectorAnswer(MoveResult.DONE, List.of(DONE), null, BREAKS, List.of());
-    assertThat(DirectorCall.text(drained, false, null).lines()).contains(BREAKS);
-    assertThat(DirectorCall.text(drained, false, "north").lines()).contains(BREAKS);
+    assertThat(DirectorDrainCall.text(drained, false, null).lines()).contains(BREAKS);
+    assertThat(DirectorDrainCall.text(drained, false, "north").lines()).contains(BREAKS);
   }
 
   @Test
   void aRefusalHasItsReasonWhereverTheDaemonPutsIt() {
     var move = new SwitchoverAnswer(MoveResult.REFUSED, List.of("web"), null, null, LOSS);
     var address = new DirectorAnswer.Announced("192.0.2.10", RouteState.DRAIN, List.of(), LOSS);
-    assertThat(SwitchoverVerb.text(move, false)).isEqualTo("no switchover of web: " + LOSS);
+    assertThat(SwitchoverCommand.text(move, false)).isEqualTo("no switchover of web: " + LOSS);
     assertThat(
-            DirectorCall.text(
+            DirectorDrainCall.text(
                 new DirectorAnswer(MoveResult.REFUSED, List.of(move), null, null, List.of()),
                 false,
                 null))
         .contains("web cannot go: " + LOSS);
     assertThat(
-            DirectorCall.text(
+            DirectorDrainCall.text(
                 new DirectorAnswer(MoveResult.REFUSED, List.of(), null, null, List.of(address)),
                 false,
                 null))
         .contains("192.0.2.10 cannot go: " + LOSS);
-    assertThat(DirectorCall.text(DirectorAnswer.of(MoveResult.REFUSED, LOSS), false, "north"))
+    assertThat(DirectorDrainCall.text(DirectorAnswer.of(MoveResult.REFUSED, LOSS), false, "north"))
         .isEqualTo(LOSS);
   }
 }

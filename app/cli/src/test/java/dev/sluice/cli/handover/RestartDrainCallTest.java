@@ -3,7 +3,7 @@ package dev.sluice.cli.handover;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.Answer;
-import dev.sluice.api.Api;
+import dev.sluice.api.ApiJson;
 import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.control.ControlServer;
 import dev.sluice.api.maintenance.DirectorAnswer;
@@ -50,7 +50,7 @@ class RestartDrainCallTest {
       String plane, String floating, String problems, String provider, String local, String reason)
       throws IOException {
     StatusReport report =
-        Api.from(
+        ApiJson.from(
             StatusReport.class,
             """
             {"vrrp":[{"name":"web","state":"MASTER"}],"services":[{"reals":[],"local_addresses":["%s"]}],"plane":{"kind":"%s"},

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.cli.Main;
 import dev.sluice.cli.command.Terminal;
-import dev.sluice.cli.verbs.VerbLine;
+import dev.sluice.cli.help.SubcommandRunner;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.LoadResult;
@@ -29,9 +29,10 @@ class InitTest {
 
   @TempDir Path folder;
 
-  private static NewCluster interview(String options, Interview.Dialog dialog) {
+  private static NewClusterTemplate interview(String options, InitWizard.Dialog dialog) {
     String[] words = options.isEmpty() ? new String[0] : options.split(" ", -1);
-    return new Interview(VerbLine.spec("init").commandLine().parseArgs(words), dialog).run();
+    return new InitWizard(SubcommandRunner.spec("init").commandLine().parseArgs(words), dialog)
+        .run();
   }
 
   @ParameterizedTest
@@ -79,7 +80,7 @@ class InitTest {
   @Test
   void directorsThatAreServersNeedNoFurtherStep() {
     String both = PAIR + "--vip 192.0.2.10 --server 192.0.2.11 --server 192.0.2.12";
-    NewCluster pair = interview(both, null);
+    NewClusterTemplate pair = interview(both, null);
     assertThat(pair.configuration())
         .contains("lb_kind DR", "real_server 192.0.2.11 80", "real_server 192.0.2.12 80");
     assertThat(pair.remainingSteps(Path.of("sluice.conf")))
@@ -91,7 +92,8 @@ class InitTest {
 
   @Test
   void aProgramTakesThePlaceOfTheServers() {
-    NewCluster pair = interview(PAIR + "--vip 192.0.2.10 --program nginx --port 80,443", null);
+    NewClusterTemplate pair =
+        interview(PAIR + "--vip 192.0.2.10 --program nginx --port 80,443", null);
     LoadResult loaded =
         ConfigLoader.parse("x", pair.configuration(), ConfigEnvironment.ofDirector("lb2"));
     assertThat(loaded.diagnostics()).isEmpty();
@@ -105,7 +107,7 @@ class InitTest {
 
   @Test
   void withoutServersOrAProgramTheFileHasAVipAlone() {
-    NewCluster pair = interview(PAIR + "--vip 192.0.2.10", null);
+    NewClusterTemplate pair = interview(PAIR + "--vip 192.0.2.10", null);
     LoadResult loaded =
         ConfigLoader.parse("x", pair.configuration(), ConfigEnvironment.ofDirector("lb2"));
     assertThat(loaded.diagnostics()).isEmpty();

@@ -10,9 +10,9 @@ public final class IpvsadmSyntax {
   /** What is wrong with the arguments; empty: nothing. */
   public static Optional<String> error(List<String> arguments) {
     try {
-      Grammar.parse(arguments, new SystemNameLookup());
+      IpvsadmParser.parse(arguments, new SystemNameLookup());
       return Optional.empty();
-    } catch (UsageError e) {
+    } catch (IpvsadmUsageException e) {
       return Optional.of(e.text());
     }
   }

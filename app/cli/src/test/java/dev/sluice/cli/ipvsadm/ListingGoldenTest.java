@@ -12,14 +12,14 @@ import org.junit.jupiter.api.TestFactory;
 class ListingGoldenTest {
   /** Every recording of the static table, whatever is there: 10 to 39 (their README). */
   @TestFactory
-  Stream<DynamicTest> thoseOfTheTable() {
+  Stream<DynamicTest> tableListingsMatch() {
     return Recordings.names("[123]").stream()
         .filter(name -> !Recordings.read(name + ".txt").ofDaemons())
         .map(name -> DynamicTest.dynamicTest(name, () -> replay(name, Tables.recorded())));
   }
 
   @TestFactory
-  Stream<DynamicTest> thoseWithoutServices() {
+  Stream<DynamicTest> emptyListingsMatch() {
     return Recordings.names("0").stream()
         .map(name -> DynamicTest.dynamicTest(name, () -> replay(name, new MemoryTable())));
   }
@@ -32,7 +32,7 @@ class ListingGoldenTest {
 
   /** One after the other, as they were recorded: first beside services of both families. */
   @TestFactory
-  Stream<DynamicTest> thoseOfDaemons() {
+  Stream<DynamicTest> daemonListingsMatch() {
     var table = new MemoryTable();
     return Recordings.names("3").stream()
         .filter(name -> Recordings.read(name + ".txt").ofDaemons())

@@ -5,7 +5,7 @@ import dev.sluice.api.ipvs.IpvsDaemon;
 import dev.sluice.api.ipvs.IpvsOutcome;
 import dev.sluice.api.ipvs.IpvsRules;
 import dev.sluice.api.ipvs.IpvsTable;
-import dev.sluice.director.manual.ManualRuleTable;
+import dev.sluice.director.manual.IpvsadmServiceTable;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -13,7 +13,7 @@ import java.util.Map;
 
 /** The daemon's rules without the daemon. */
 final class MemoryTable implements IpvsAccess {
-  private ManualRuleTable rules = ManualRuleTable.empty();
+  private IpvsadmServiceTable rules = IpvsadmServiceTable.empty();
   private final Map<IpvsDaemon.Role, IpvsDaemon> daemons = new EnumMap<>(IpvsDaemon.Role.class);
   private IpvsChange.Timeouts timeouts = IpvsChange.Timeouts.DEFAULT;
 
@@ -86,11 +86,11 @@ final class MemoryTable implements IpvsAccess {
                 : stop(daemon.role()));
         continue;
       }
-      ManualRuleTable.Step step = rules.on(change, _ -> false);
+      IpvsadmServiceTable.ChangeResult step = rules.apply(change, _ -> false);
       rules = step.table();
       outcomes.add(step.outcome());
       IpvsChange.Timeouts next = change.timeouts();
-      timeouts = next == null ? timeouts : next.over(timeouts);
+      timeouts = next == null ? timeouts : next.withFallback(timeouts);
     }
     return outcomes;
   }

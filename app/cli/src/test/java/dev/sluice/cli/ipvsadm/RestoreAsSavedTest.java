@@ -47,7 +47,7 @@ class RestoreAsSavedTest {
     "UTF-16LE, false",
     "UTF-16BE, false"
   })
-  void inAnyEncodingThatTellsItself(String charset, boolean mark) {
+  void restoresAnyDetectableEncoding(String charset, boolean mark) {
     String text = (mark ? "\ufeff" : "") + "\r\n" + RULES.replace("\n", "\r\n").replace(" ", "\t");
     int code = command(text.getBytes(Charset.forName(charset))).run(List.of("-R"));
     assertThat(err.toString(StandardCharsets.UTF_8)).isEmpty();

@@ -8,7 +8,7 @@ import dev.sluice.cli.command.Terminal;
 import dev.sluice.daemon.process.RunOptions;
 import dev.sluice.daemon.process.RunOptions.LogTarget;
 import dev.sluice.daemon.process.RunOptions.PlaneKind;
-import dev.sluice.diagnose.otherdaemons.GnuOptions.BadLineException;
+import dev.sluice.diagnose.otherdaemons.GnuOptionParser.BadLineException;
 import dev.sluice.diagnose.otherdaemons.KeepalivedOptions;
 import dev.sluice.diagnose.otherdaemons.KeepalivedOptions.Action;
 import dev.sluice.diagnose.otherdaemons.SnmpOption;
@@ -75,11 +75,11 @@ class KeepalivedOptionsTest {
   void withoutBfd() throws BadLineException {
     assertThat(parse("-P").bfd()).isTrue();
     assertThat(parse("-B").bfd()).isFalse();
-    assertThat(parse("--no_bfd").without()).isEmpty();
+    assertThat(parse("--no_bfd").ignoredOptions()).isEmpty();
   }
 
   @Test
-  void anOptionalValueMustStick() throws BadLineException {
+  void anOptionalValueMustBeAttachedToItsOption() throws BadLineException {
     assertThat(parse("-t -f a").testLog()).isNull();
     assertThat(parse("-tLOG -f a").testLog()).isEqualTo("LOG");
     assertThat(parse("--config-test=LOG -f a").testLog()).isEqualTo("LOG");
@@ -116,8 +116,8 @@ class KeepalivedOptionsTest {
   @Test
   void anExactNameIsNotAmbiguous() throws BadLineException {
     assertThat(parse("--snmp").snmp()).isEqualTo(new SnmpOption(true, null));
-    assertThat(parse("-d -R").without()).hasSize(2);
-    assertThat(parse("-n -l -D -P -I").without()).isEmpty();
+    assertThat(parse("-d -R").ignoredOptions()).hasSize(2);
+    assertThat(parse("-n -l -D -P -I").ignoredOptions()).isEmpty();
   }
 
   @Test
@@ -140,7 +140,7 @@ class KeepalivedOptionsTest {
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 9180),
             new SnmpOption(true, "unix:/run/agentx"),
             List.of(dir.resolve("vrrp.pid")));
-    List<String> words = Background.arguments(options);
+    List<String> words = BackgroundLauncher.arguments(options);
     // --runtime-dir is taken off every line by Main.
     int at = words.indexOf("--runtime-dir");
     assertThat(words.get(at + 1)).isEqualTo(dir.toString());

@@ -11,7 +11,7 @@ import java.util.Optional;
 final class FakeKernelSettings implements KernelSettings {
   boolean permitted = true;
   String boot = "boot-1";
-  final List<Held> held = new ArrayList<>();
+  final List<AssignedAddress> held = new ArrayList<>();
   final Map<String, Boolean> links = new HashMap<>(Map.of("lo", true));
   final Map<String, String> sysctls = new HashMap<>();
   final List<String> modules = new ArrayList<>();
@@ -43,13 +43,13 @@ final class FakeKernelSettings implements KernelSettings {
   }
 
   @Override
-  public List<Held> addresses() {
+  public List<AssignedAddress> addresses() {
     return List.copyOf(held);
   }
 
   @Override
   public void addToLoopback(InetAddress vip) {
-    held.add(new Held("lo", vip, vip.getAddress().length * 8));
+    held.add(new AssignedAddress("lo", vip, vip.getAddress().length * 8));
     changes.add("add " + vip.getHostAddress());
   }
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.cli.command.CommandException;
-import dev.sluice.cli.realserver.KernelSettings.Held;
+import dev.sluice.cli.realserver.KernelSettings.AssignedAddress;
 import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -48,7 +48,7 @@ class RealServerSetupTest {
   }
 
   @Test
-  void twiceIsOnce() {
+  void addIsIdempotent() {
     setup().add(List.of(A), false);
     machine.changes.clear();
     setup().add(List.of(A), false);
@@ -75,7 +75,7 @@ class RealServerSetupTest {
   }
 
   @Test
-  void valuesThatDoAreLeft() {
+  void sufficientValuesAreLeftUnchanged() {
     machine.sysctls.putAll(
         Map.of(
             "net.ipv4.conf.all.arp_ignore", "2",
@@ -104,7 +104,7 @@ class RealServerSetupTest {
   }
 
   @Test
-  void anotherStartOfTheMachineForgets() {
+  void anotherStartOfTheHostForgets() {
     setup().add(List.of(A), false);
     machine.boot = "boot-2";
     machine.held.clear();
@@ -116,7 +116,7 @@ class RealServerSetupTest {
   }
 
   @Test
-  void aNamespaceWithTheNumberOfADeadOneStartsAnew() {
+  void aNamespaceWithAReusedIdStartsWithoutState() {
     setup().add(List.of(A), false);
     machine.held.clear();
     machine.sysctls.replaceAll((name, value) -> "0");
@@ -137,7 +137,7 @@ class RealServerSetupTest {
 
   @Test
   void aVipOnAnotherInterfaceIsRefused() {
-    machine.held.add(new Held("eth0", A, 24));
+    machine.held.add(new AssignedAddress("eth0", A, 24));
     assertThatThrownBy(() -> setup().add(List.of(B, A), false))
         .isInstanceOf(CommandException.class)
         .hasMessageContaining("192.0.2.10/24 on eth0")
@@ -147,7 +147,7 @@ class RealServerSetupTest {
 
   @Test
   void aNetworkOnLoopbackIsRefused() {
-    machine.held.add(new Held("lo", A, 24));
+    machine.held.add(new AssignedAddress("lo", A, 24));
     assertThatThrownBy(() -> setup().add(List.of(A), false))
         .hasMessageContaining("makes that whole network local");
   }
@@ -198,7 +198,7 @@ class RealServerSetupTest {
   }
 
   @Test
-  void aSpoiledMemoryIsNamed() throws Exception {
+  void corruptStoredStateIsReported() throws Exception {
     Files.write(state.resolve("realserver-42"), List.of("boot boot-1", "vip nonsense"));
     assertThatThrownBy(() -> setup().add(List.of(A), false))
         .isInstanceOf(CommandException.class)

@@ -5,17 +5,17 @@ import static dev.sluice.api.status.FailureReason.LIMIT;
 import static dev.sluice.api.status.FailureReason.NO_SERVER;
 import static dev.sluice.api.status.FailureReason.REFUSED;
 import static dev.sluice.api.status.FailureReason.UNANSWERED;
-import static dev.sluice.cli.rollout.FakeClients.Fate.FORWARDED;
-import static dev.sluice.cli.rollout.FakeClients.Fate.SERVED;
-import static dev.sluice.cli.rollout.FakeClients.Fate.UNSEEN;
-import static dev.sluice.cli.rollout.FakeClients.Fate.failing;
-import static dev.sluice.cli.rollout.FakeClients.Fate.partly;
+import static dev.sluice.cli.rollout.FakeClients.Outcome.FORWARDED;
+import static dev.sluice.cli.rollout.FakeClients.Outcome.SERVED;
+import static dev.sluice.cli.rollout.FakeClients.Outcome.UNSEEN;
+import static dev.sluice.cli.rollout.FakeClients.Outcome.failing;
+import static dev.sluice.cli.rollout.FakeClients.Outcome.partly;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.rollout.RolloutAnswer;
 import dev.sluice.api.rollout.RolloutResult;
-import dev.sluice.cli.rollout.FakeClients.Fate;
 import dev.sluice.cli.rollout.FakeClients.Group;
+import dev.sluice.cli.rollout.FakeClients.Outcome;
 import dev.sluice.cli.rollout.FakeClients.Rate;
 import dev.sluice.cli.rollout.FakeClients.Workers;
 import java.time.Duration;
@@ -62,11 +62,11 @@ class ChangeTableTest extends ClientRig {
     return new Row(name, file, List.of(clients), List.of());
   }
 
-  private static Group constant(Rate rate, Fate fate) {
+  private static Group constant(Rate rate, Outcome fate) {
     return new Group(WEB, rate, fate, fate);
   }
 
-  private static Group web(Rate rate, Fate after) {
+  private static Group web(Rate rate, Outcome after) {
     return new Group(WEB, rate, SERVED, after);
   }
 

@@ -5,14 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.api.loss.ServiceImpact;
 import dev.sluice.api.rollout.Member;
 import dev.sluice.api.rollout.RolloutAnswer;
-import dev.sluice.cli.rollout.FakeClients.Fate;
 import dev.sluice.cli.rollout.FakeClients.Group;
+import dev.sluice.cli.rollout.FakeClients.Outcome;
 import dev.sluice.cli.rollout.FakeClients.Rate;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.Diagnostic;
 import dev.sluice.config.LoadResult;
-import dev.sluice.daemon.reload.ServiceImpacts;
+import dev.sluice.daemon.reload.ServiceImpactAnalyzer;
 import dev.sluice.director.plan.ServicePlan;
 import java.time.Duration;
 import java.util.HashMap;
@@ -129,12 +129,12 @@ abstract class ClientRig extends RolloutRig {
     return FILE.substring(0, start) + FILE.substring(FILE.indexOf("\n}\n", start) + 3);
   }
 
-  static Group steady(String service, Fate after) {
-    return new Group(service, STEADY, Fate.SERVED, after);
+  static Group steady(String service, Outcome after) {
+    return new Group(service, STEADY, Outcome.SERVED, after);
   }
 
   private static List<ServiceImpact> impacts(LoadResult before, LoadResult next) {
-    return ServiceImpacts.between(
+    return ServiceImpactAnalyzer.between(
         ServicePlan.of(before.configuration(), true, true),
         ServicePlan.of(next.configuration(), true, true),
         next.duplicatedSince(before));
@@ -187,7 +187,7 @@ abstract class ClientRig extends RolloutRig {
           }
           clients.forEach(FakeClients::endSecond);
         };
-    IntStream.range(0, 130 + (int) (seed % 20)).forEach(_ -> ticker.pause());
+    IntStream.range(0, 130 + (int) (seed % 20)).forEach(_ -> ticker.sleep());
   }
 
   RolloutAnswer apply(String text) {

@@ -28,17 +28,17 @@ final class FakeClients {
    * @param passing the share that is served, or only forwarded if {@code blind}
    * @param reason why the others fail; null: they never reach the service
    */
-  record Fate(double passing, FailureReason reason, boolean blind) {
-    static final Fate SERVED = new Fate(1, null, false);
-    static final Fate FORWARDED = new Fate(1, null, true);
-    static final Fate UNSEEN = new Fate(0, null, false);
+  record Outcome(double passing, FailureReason reason, boolean blind) {
+    static final Outcome SERVED = new Outcome(1, null, false);
+    static final Outcome FORWARDED = new Outcome(1, null, true);
+    static final Outcome UNSEEN = new Outcome(0, null, false);
 
-    static Fate failing(FailureReason reason) {
-      return new Fate(0, reason, false);
+    static Outcome failing(FailureReason reason) {
+      return new Outcome(0, reason, false);
     }
 
-    static Fate partly(double passing, FailureReason reason) {
-      return new Fate(passing, reason, false);
+    static Outcome partly(double passing, FailureReason reason) {
+      return new Outcome(passing, reason, false);
     }
   }
 
@@ -49,7 +49,7 @@ final class FakeClients {
   }
 
   /** Clients of one service that share a fate. */
-  record Group(String service, Rate rate, Fate before, Fate after) {}
+  record Group(String service, Rate rate, Outcome before, Outcome after) {}
 
   /**
    * A fixed number of workers that each wait for one connection before they open the next, as with
@@ -80,7 +80,7 @@ final class FakeClients {
     }
   }
 
-  private void stall(String service, Workers workers, Fate fate, int seconds) {
+  private void stall(String service, Workers workers, Outcome fate, int seconds) {
     add(
         service,
         0,
@@ -92,7 +92,7 @@ final class FakeClients {
     }
   }
 
-  private void arrive(String service, double rate, Fate fate) {
+  private void arrive(String service, double rate, Outcome fate) {
     long passing = poisson(rate * fate.passing());
     add(
         service,

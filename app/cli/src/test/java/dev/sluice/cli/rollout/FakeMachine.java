@@ -38,7 +38,7 @@ import java.util.stream.Collectors;
  * stand for what the daemon finds: {@code broken}, {@code dead}, {@code vrid}, {@code plain},
  * {@code quorum}, {@code fails on NAME}, {@code isolates NAME}.
  */
-final class FakeMachine implements Machine {
+final class FakeMachine implements RolloutAgentHost {
   static final String KEY = "/key";
   static final String SCRIPT = "/script";
 
@@ -125,7 +125,7 @@ final class FakeMachine implements Machine {
   @Override
   public boolean lock() {
     if (stopped) {
-      throw new CommandException(Agent.STOPPED, "no daemon runs");
+      throw new CommandException(RolloutAgent.STOPPED, "no daemon runs");
     }
     boolean free = !locked;
     locked = true;
@@ -150,10 +150,10 @@ final class FakeMachine implements Machine {
   }
 
   @Override
-  public Health health() {
+  public DirectorHealth health() {
     Problem down = ProblemCode.SERVICE_DOWN.of(Subject.DIRECTOR, "web is down").criticalIf(master);
     boolean dead = has(active, "dead") || has(active, "fails on " + member.name());
-    return new Health(
+    return new DirectorHealth(
         master,
         has(active, "isolates " + member.name()) ? List.of() : livePeers,
         List.of(),
@@ -241,7 +241,7 @@ final class FakeMachine implements Machine {
   }
 
   @Override
-  public void demandWritable(String name) {}
+  public void requireWritable(String name) {}
 
   @Override
   public void write(FileText file) {
@@ -251,7 +251,7 @@ final class FakeMachine implements Machine {
   }
 
   @Override
-  public void demandRoom(long bytes) {
+  public void requireFreeSpace(long bytes) {
     if (diskFull) {
       throw CommandException.failed("the disk is full");
     }
@@ -327,7 +327,7 @@ final class FakeMachine implements Machine {
   }
 
   @Override
-  public void pause() {
-    ticker.pause();
+  public void sleep() {
+    ticker.sleep();
   }
 }

@@ -3,7 +3,7 @@ package dev.sluice.cli.rollout;
 import java.time.Instant;
 
 /** A clock that advances only when somebody waits, by as much as the real one pauses. */
-final class FakeTicker implements Ticker {
+final class FakeTicker implements RolloutClock {
   Runnable eachSecond = () -> {};
   private long millis;
 
@@ -13,7 +13,7 @@ final class FakeTicker implements Ticker {
   }
 
   @Override
-  public void pause() {
+  public void sleep() {
     millis += 500;
     if (millis % 1000 == 0) {
       eachSecond.run();

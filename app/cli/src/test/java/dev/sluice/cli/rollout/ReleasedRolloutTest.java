@@ -2,7 +2,7 @@ package dev.sluice.cli.rollout;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.Api;
+import dev.sluice.api.ApiJson;
 import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.rollout.FileText;
 import dev.sluice.api.rollout.LastRollout;
@@ -44,38 +44,41 @@ class ReleasedRolloutTest extends RolloutRig {
     requests = Files.readAllLines(SAMPLES.resolve("requests"));
     answers = Files.readAllLines(SAMPLES.resolve("answers"));
     unknown = Files.readString(SAMPLES.resolve("unknown")).strip();
-    stored = new LocalMachine(new RuntimeDir(SAMPLES, SAMPLES)).last().orElseThrow();
+    stored = new LocalRolloutAgentHost(new RuntimeDir(SAMPLES, SAMPLES)).last().orElseThrow();
   }
 
   private static String kind(String request) {
-    return request.replace(Wire.MARK, "").split(" \\{", 2)[0];
+    return request.replace(RolloutProtocolCodec.MARKER, "").split(" \\{", 2)[0];
   }
 
   private static List<String> fields(String line) {
     return FIELD.matcher(line).results().map(MatchResult::group).toList();
   }
 
-  private Session releasedAgent(Member member, UnaryOperator<String> edit) {
-    return new Session() {
+  private RolloutAgentSession releasedAgent(Member member, UnaryOperator<String> edit) {
+    return new RolloutAgentSession() {
       @Override
-      public <T> T ask(Step step, Class<T> type) {
-        String request = Wire.request(step);
+      public <T> T request(Step step, Class<T> type) {
+        String request = RolloutProtocolCodec.encodeRequest(step);
         int at = requests.stream().map(ReleasedRolloutTest::kind).toList().indexOf(kind(request));
         if (step == Step.Plain.ABORT) {
           sent.add(member.name() + " ABORT");
-          return Wire.answer(Wire.MARK + "answer {\"notes\":[]}", type);
+          return RolloutProtocolCodec.decodeResponse(
+              RolloutProtocolCodec.MARKER + "answer {\"notes\":[]}", type);
         }
         if (step == Step.Plain.CONFIRM && confirmFails) {
-          return Wire.answer(Wire.MARK + "failed cannot write", type);
+          return RolloutProtocolCodec.decodeResponse(
+              RolloutProtocolCodec.MARKER + "failed cannot write", type);
         }
         if (at < 0) {
-          return Wire.answer(unknown, type);
+          return RolloutProtocolCodec.decodeResponse(unknown, type);
         }
         assertThat(request).startsWith("sluice-rollout-1 ");
         assertThat(fields(request)).containsAll(fields(requests.get(at)));
         sent.add(member.name() + " " + kind(request));
         String self = "\"self\":\"" + member.name();
-        return Wire.answer(edit.apply(answers.get(at).replace("\"self\":\"lb2", self)), type);
+        return RolloutProtocolCodec.decodeResponse(
+            edit.apply(answers.get(at).replace("\"self\":\"lb2", self)), type);
       }
 
       @Override
@@ -84,12 +87,12 @@ class ReleasedRolloutTest extends RolloutRig {
   }
 
   private RolloutAnswer applyToReleasedAgents(UnaryOperator<String> edit) {
-    var goal = new Goal.Apply("new.conf", stored.after(), Map.of(), null);
+    var goal = new RolloutGoal.Apply("new.conf", stored.after(), Map.of(), null);
     var options = options();
-    return new Rollout(
+    return new RolloutCoordinator(
             goal,
             stored.members(),
-            new SiteMap(Map.of()),
+            new DirectorSiteMap(Map.of()),
             m -> releasedAgent(m, edit),
             ticker,
             options,
@@ -105,7 +108,7 @@ class ReleasedRolloutTest extends RolloutRig {
   }
 
   @Test
-  void aDryRunOnlyAsksItsAgentAndSaysWhatItCannotTell() {
+  void aDryRunOnlyQueriesTheAgentAndReportsWhatIsUnknown() {
     dryRun = true;
     RolloutAnswer outcome = applyToReleasedAgents(line -> line);
     assertThat(outcome.result()).isEqualTo(RolloutResult.POSSIBLE);
@@ -145,11 +148,11 @@ class ReleasedRolloutTest extends RolloutRig {
   void itsCommandGetsEveryFieldThatItReads() {
     FakeMachine machine = machine(MEMBERS.get(1), texts(stored.before().files()));
     machine.disk.put(FakeMachine.KEY, "secret");
-    machine.store(Api.from(Step.State.class, answers.getFirst().split(" ", 3)[2]).last());
-    var agent = new Agent(machine);
+    machine.store(ApiJson.from(Step.State.class, answers.getFirst().split(" ", 3)[2]).last());
+    var agent = new RolloutAgent(machine);
     List<String> fields = new ArrayList<>();
     for (String request : requests) {
-      String answer = Wire.serve(request, agent);
+      String answer = RolloutProtocolCodec.serve(request, agent);
       assertThat(answer).as(request).startsWith("sluice-rollout-1 answer ");
       fields.addAll(fields(answer));
     }
@@ -169,7 +172,7 @@ class ReleasedRolloutTest extends RolloutRig {
       machine.members = MEMBERS.subList(0, 2);
       machine.store(stored);
     }
-    assertThat(run(new Goal.Rollback(), MEMBERS.subList(0, 2)).result())
+    assertThat(run(new RolloutGoal.Rollback(), MEMBERS.subList(0, 2)).result())
         .isEqualTo(RolloutResult.DONE);
     assertThat(List.of(lb(1).active, lb(2).files()))
         .allSatisfy(files -> assertThat(files).containsOnlyKeys("", "servers/first"));

@@ -22,10 +22,10 @@ class RolloutFilesTest extends RolloutRig {
     assertThat(String.join("\n", apply(B).reasons())).doesNotContain("by hand", "--force");
     force = true;
     assertRefused(B, "lb2: an include also matches /etc/resolv.conf");
-    var agent = new Agent(lb(2));
-    agent.carryOut(Step.Plain.OPEN);
-    agent.carryOut(new Step.Offer(FakeMachine.set(B), "new.conf", true));
-    assertThatThrownBy(() -> agent.carryOut(new Step.Try(60)))
+    var agent = new RolloutAgent(lb(2));
+    agent.execute(Step.Plain.OPEN);
+    agent.execute(new Step.Offer(FakeMachine.set(B), "new.conf", true));
+    assertThatThrownBy(() -> agent.execute(new Step.Try(60)))
         .hasMessageContaining("/etc/resolv.conf");
   }
 
@@ -64,7 +64,7 @@ class RolloutFilesTest extends RolloutRig {
         FakeMachine.set(A).files().stream()
             .map(file -> FileText.of(file.name(), file.bytes(), file.name().equals("web")))
             .toList();
-    run(new Goal.Apply("new.conf", new FileSet(files), Map.of(), null), MEMBERS);
+    run(new RolloutGoal.Apply("new.conf", new FileSet(files), Map.of(), null), MEMBERS);
     machines.forEach(machine -> assertThat(machine.secret).containsExactly("web"));
     assertThat(printed).contains("  /etc/web gets stricter permissions, like your file");
   }
@@ -123,7 +123,8 @@ class RolloutFilesTest extends RolloutRig {
     machines.replaceAll(old -> machine(old.member, FRESH));
     lb(1).disk.put(FakeMachine.KEY, "secret");
     apply(B);
-    assertThat(rollback().reasons()).anyMatch(reason -> reason.contains(Preflight.FORCE));
+    assertThat(rollback().reasons())
+        .anyMatch(reason -> reason.contains(RolloutPreflight.FORCE_HINT));
     assertAllHave(B);
   }
 }

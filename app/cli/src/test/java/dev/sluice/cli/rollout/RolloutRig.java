@@ -47,7 +47,7 @@ abstract class RolloutRig {
   FakeTicker ticker = new FakeTicker();
 
   /** The latest command. */
-  Rollout rollout;
+  RolloutCoordinator rollout;
 
   final List<String> progress = new ArrayList<>();
 
@@ -94,27 +94,30 @@ abstract class RolloutRig {
     return machines.get(number - 1);
   }
 
-  Session connect(Member member) {
+  RolloutAgentSession connect(Member member) {
     dialed.add(member);
     FakeMachine machine =
         machines.stream()
             .filter(m -> m.member.name().equals(member.name()))
             .findAny()
             .orElseThrow();
-    var agent = new Agent(machine);
-    return new Session() {
+    var agent = new RolloutAgent(machine);
+    return new RolloutAgentSession() {
       private boolean holdsLock;
 
       @Override
-      public <T> T ask(Step step, Class<T> type) {
+      public <T> T request(Step step, Class<T> type) {
         atStep.run();
         if (!machine.reachable) {
           throw CommandException.failed("no route to host");
         }
         boolean free = !machine.locked;
         try {
-          return Wire.answer(
-              "a login banner" + editAnswer.apply(Wire.serve(Wire.request(step), agent)), type);
+          return RolloutProtocolCodec.decodeResponse(
+              "a login banner"
+                  + editAnswer.apply(
+                      RolloutProtocolCodec.serve(RolloutProtocolCodec.encodeRequest(step), agent)),
+              type);
         } finally {
           holdsLock |= free;
         }
@@ -134,13 +137,13 @@ abstract class RolloutRig {
     return new RolloutOptions(force, skipped, dryRun, allowedLosses, watch);
   }
 
-  RolloutAnswer run(Goal goal, List<Member> members) {
+  RolloutAnswer run(RolloutGoal goal, List<Member> members) {
     var options = options();
     rollout =
-        new Rollout(
+        new RolloutCoordinator(
             goal,
             members,
-            SiteMap.of(members, sites),
+            DirectorSiteMap.of(members, sites),
             this::connect,
             ticker,
             options,
@@ -149,8 +152,8 @@ abstract class RolloutRig {
     return rollout.run();
   }
 
-  static Goal goal(Map<String, String> files) {
-    return new Goal.Apply("new.conf", FakeMachine.set(files), Map.of(), null);
+  static RolloutGoal goal(Map<String, String> files) {
+    return new RolloutGoal.Apply("new.conf", FakeMachine.set(files), Map.of(), null);
   }
 
   RolloutAnswer apply(Map<String, String> files) {
@@ -158,7 +161,7 @@ abstract class RolloutRig {
   }
 
   RolloutAnswer rollback() {
-    return run(new Goal.Rollback(), MEMBERS);
+    return run(new RolloutGoal.Rollback(), MEMBERS);
   }
 
   List<String> trials() {

@@ -50,7 +50,7 @@ class SiteRolloutTest extends RolloutRig {
 
   @Override
   RolloutAnswer rollback() {
-    return run(new Goal.Rollback(), FOUR);
+    return run(new RolloutGoal.Rollback(), FOUR);
   }
 
   private static Map<String, String> with(String word) {

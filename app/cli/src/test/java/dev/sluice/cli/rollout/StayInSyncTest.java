@@ -6,7 +6,7 @@ import dev.sluice.api.rollout.Links;
 import dev.sluice.api.rollout.Member;
 import dev.sluice.api.rollout.RolloutAnswer;
 import dev.sluice.api.rollout.RolloutResult;
-import dev.sluice.sync.key.KeyChange;
+import dev.sluice.sync.key.KeyRotation;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -30,11 +30,11 @@ class StayInSyncTest extends RolloutRig {
   @BeforeAll
   static void rotate(@TempDir Path folder) throws IOException {
     Path file = folder.resolve("key");
-    KeyChange.make(file);
+    KeyRotation.create(file);
     oldKey = Files.readString(file, StandardCharsets.ISO_8859_1);
-    KeyChange.add(file);
+    KeyRotation.add(file);
     bothKeys = Files.readString(file, StandardCharsets.ISO_8859_1);
-    KeyChange.dropOld(file);
+    KeyRotation.dropOld(file);
     newKey = Files.readString(file, StandardCharsets.ISO_8859_1);
   }
 
@@ -83,7 +83,8 @@ class StayInSyncTest extends RolloutRig {
   @Test
   void theOperatorsKeyTravelsOnlyIfItIsNewer() {
     for (String own : List.of(newKey, bothKeys, oldKey)) {
-      var goal = new Goal.Apply("x", FakeMachine.set(A), Map.of(), FakeMachine.text("key", own));
+      var goal =
+          new RolloutGoal.Apply("x", FakeMachine.set(A), Map.of(), FakeMachine.text("key", own));
       assertThat(run(goal, MEMBERS).result()).isEqualTo(RolloutResult.DONE);
       assertAllHaveKey(own.equals(newKey) ? oldKey : bothKeys);
     }

@@ -149,7 +149,7 @@ class SimulateAnnouncedTest {
 
   @ParameterizedTest
   @MethodSource("keywords")
-  void norDoTheyWith(String keyword) throws IOException {
+  void randomFaultsLeaveNoAddressUncarriedWith(String keyword) throws IOException {
     write("", keyword, CHECK);
     played("--runs 4", ExitCode.OK);
   }
@@ -157,7 +157,7 @@ class SimulateAnnouncedTest {
   @ParameterizedTest
   @Tag("rest")
   @MethodSource("keywords")
-  void norDoTheyInTheOtherRoundsWith(String keyword) throws IOException {
+  void randomFaultsLeaveNoAddressUncarriedInTheOtherRoundsWith(String keyword) throws IOException {
     write("", keyword, CHECK);
     played("--seed 5 --runs 36", ExitCode.OK);
   }

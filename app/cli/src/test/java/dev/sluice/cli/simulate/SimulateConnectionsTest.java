@@ -118,7 +118,7 @@ class SimulateConnectionsTest {
   }
 
   @Test
-  void aSearchSaysHowToPlayTheRunAgainThatBrokeMost() throws IOException {
+  void aSearchPrintsHowToReplayTheWorstRun() throws IOException {
     String file = ANNOUNCE + SERVICE.replaceAll("(?m)^.*small.*\n", "");
     List<String> lines =
         simulate(file, "--runs 20")

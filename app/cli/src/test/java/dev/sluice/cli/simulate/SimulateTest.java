@@ -266,7 +266,7 @@ class SimulateTest {
   }
 
   @Test
-  void anAddressThatOneLacksIsTold() throws IOException {
+  void anAddressThatOneRouterLacksIsReported() throws IOException {
     write("a", instance("VI_1", 51, 150, "virtual_ipaddress_excluded {\n 10.0.0.9/24\n }"));
     assertThat(simulate("a.conf", "b.conf").exitCode()).isEqualTo(ExitCode.OK);
     CommandLine result = simulate("a.conf", "b.conf", "--kill", "a@5s");
@@ -284,7 +284,7 @@ class SimulateTest {
   }
 
   @Test
-  void anAddressOfTwoVirtualRoutersIsTold() throws IOException {
+  void anAddressOfTwoVirtualRoutersIsReported() throws IOException {
     write("b", instance("VI_1", 51, 100, "").replace("router_id 51", "router_id 52"));
     CommandLine result = simulate("a.conf", "b.conf");
     assertThat(result.out())

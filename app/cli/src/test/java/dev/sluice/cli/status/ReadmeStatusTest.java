@@ -2,8 +2,8 @@ package dev.sluice.cli.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.Api;
-import dev.sluice.api.status.ServerTrouble;
+import dev.sluice.api.ApiJson;
+import dev.sluice.api.status.ServiceProblemFormatter;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.testing.Samples;
 import java.io.ByteArrayOutputStream;
@@ -47,12 +47,13 @@ class ReadmeStatusTest {
 
   @Test
   void theSampleIsPartOfTheScreen() throws IOException {
-    StatusReport report = Api.from(StatusReport.class, REPORT);
+    StatusReport report = ApiJson.from(StatusReport.class, REPORT);
     StatusReport.Service service = report.services().getFirst();
-    var problem = ServerTrouble.of(ServiceText.serviceName(service), service).getFirst();
+    var problem =
+        ServiceProblemFormatter.of(ServiceStatusFormatter.serviceName(service), service).getFirst();
     var screen = new ByteArrayOutputStream();
     try (var out = new PrintStream(screen, false, StandardCharsets.UTF_8)) {
-      new StatusText(
+      new StatusReportFormatter(
               Samples.withProblems(report, List.of(problem.begunAt(NOW.minusSeconds(41)))),
               NOW,
               false)

@@ -16,9 +16,9 @@ class HumanUnitsTest {
     for (int i = 0; i < 10_000; i++) {
       Instant then = Instant.ofEpochMilli(random.nextLong(4_000_000_000_000L));
       then = i % 3 == 0 ? Instant.ofEpochSecond(then.getEpochSecond()) : then;
-      assertThat(HumanUnits.moment(then.toString())).isEqualTo(then);
+      assertThat(HumanUnits.parseInstant(then.toString())).isEqualTo(then);
     }
-    assertThat(HumanUnits.moment("2026-11-23T20:31:02.114555Z"))
+    assertThat(HumanUnits.parseInstant("2026-11-23T20:31:02.114555Z"))
         .isEqualTo(Instant.parse("2026-11-23T20:31:02.114555Z"));
   }
 

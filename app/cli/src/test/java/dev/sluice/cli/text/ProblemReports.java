@@ -5,14 +5,14 @@ import dev.sluice.api.config.DriftState;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.ProblemGroup;
-import dev.sluice.api.problem.Problems;
+import dev.sluice.api.problem.ProblemListSorter;
 import dev.sluice.api.problem.Subject;
 import dev.sluice.api.status.PeerState;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.SyncState;
 import dev.sluice.api.status.WayState;
 import dev.sluice.api.testing.Samples;
-import dev.sluice.cli.status.StatusTextTest;
+import dev.sluice.cli.status.StatusReportFormatterTest;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,7 +51,7 @@ public final class ProblemReports {
   /** The peer lb2, which has sent the first two groups of these problems. */
   public static StatusReport.Peer peer(String sync, List<Problem> problems) {
     var way = Samples.of(StatusReport.Way.class, WayState.IN_STEP, "");
-    List<ProblemGroup> worst = Problems.fold(problems).stream().limit(2).toList();
+    List<ProblemGroup> worst = ProblemListSorter.fold(problems).stream().limit(2).toList();
     var state =
         new PeerState(
             "lb2",
@@ -69,7 +69,7 @@ public final class ProblemReports {
   }
 
   public static StatusReport report(List<Problem> problems, StatusReport.Peer... peers) {
-    StatusReport usual = StatusTextTest.REPORT;
+    StatusReport usual = StatusReportFormatterTest.REPORT;
     StatusReport report =
         Samples.of(
             StatusReport.class,

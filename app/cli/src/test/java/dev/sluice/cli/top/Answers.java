@@ -45,19 +45,19 @@ final class Answers {
   private Answers() {}
 
   /** With servers of the services that are open. */
-  static Reading reading(int number, List<Service> services, String... open) {
+  static DaemonStatusSample reading(int number, List<Service> services, String... open) {
     var servers = new HashMap<String, List<Real>>();
     for (Service s : services) {
-      if (Arrays.asList(open).contains(ServiceLine.name(s))) {
-        servers.put(ServiceLine.name(s), s.reals());
+      if (Arrays.asList(open).contains(TopServiceSummary.name(s))) {
+        servers.put(TopServiceSummary.name(s), s.reals());
       }
     }
-    return new Reading(
+    return new DaemonStatusSample(
         2L * number * SECOND,
         BEGIN.plusSeconds(2L * number),
         "lb1",
         head(services),
-        ServiceLine.of(head(services)),
+        TopServiceSummary.of(head(services)),
         servers);
   }
 
@@ -197,7 +197,7 @@ final class Answers {
     List<Problem> problems =
         services.stream()
             .filter(s -> s.state() == ServiceCondition.DEGRADED)
-            .map(s -> Subject.of(Subject.Kind.SERVICE, ServiceLine.name(s)))
+            .map(s -> Subject.of(Subject.Kind.SERVICE, TopServiceSummary.name(s)))
             .map(s -> ProblemCode.SERVERS_DOWN.of(s, s.id() + ": 1 of 3 servers is down"))
             .toList();
     @Nullable String nothing = null;

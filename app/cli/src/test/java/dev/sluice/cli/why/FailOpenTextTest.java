@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.status.ServerCondition;
-import dev.sluice.api.status.ServerTrouble;
 import dev.sluice.api.status.ServiceCondition;
+import dev.sluice.api.status.ServiceProblemFormatter;
 import dev.sluice.api.status.Serving;
 import dev.sluice.api.status.StatusReport.Check;
 import dev.sluice.api.status.StatusReport.Real;
@@ -68,19 +68,19 @@ class FailOpenTextTest {
   }
 
   private static String why(boolean open, Symptom... signs) {
-    return WhyServiceText.of(
+    return WhyServiceFormatter.of(
         new WhyService(List.of(new WhyService.Place(service(open), List.of(signs))), null),
         List.of());
   }
 
   @Test
   void inTheTroubleOfStatus() {
-    assertThat(ServerTrouble.of("192.0.2.1:80/tcp", service(true)))
+    assertThat(ServiceProblemFormatter.of("192.0.2.1:80/tcp", service(true)))
         .extracting(Problem::summary)
         .containsExactly(
             "192.0.2.1:80/tcp is down: 1 of 1 server is down (10.0.0.11: connection refused); "
                 + SAID);
-    assertThat(ServerTrouble.servers(service(false))).doesNotContain("fail_open");
+    assertThat(ServiceProblemFormatter.servers(service(false))).doesNotContain("fail_open");
   }
 
   @Test
@@ -108,7 +108,7 @@ class FailOpenTextTest {
   @Test
   void inWhyReal() {
     WhyReal why = WhyReal.of(List.of(service(true)), List.of(), "10.0.0.11");
-    assertThat(new WhyRealText(why, Instant.EPOCH).text())
+    assertThat(new WhyRealServerFormatter(why, Instant.EPOCH).text())
         .contains("fail_open still sends clients to it");
   }
 }

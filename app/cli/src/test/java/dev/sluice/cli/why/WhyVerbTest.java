@@ -3,7 +3,7 @@ package dev.sluice.cli.why;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.Answer;
-import dev.sluice.api.Api;
+import dev.sluice.api.ApiJson;
 import dev.sluice.api.Failure;
 import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.control.ControlServer;
@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** {@code sluice why} with daemons of this version and of those before. */
 class WhyVerbTest {
   private static final StatusReport REPORT =
-      Api.from(
+      ApiJson.from(
           StatusReport.class,
           """
           {"vrrp":[{"name":"web","state":"MASTER","since":"2026-12-22T04:00:25Z",
@@ -49,7 +49,7 @@ class WhyVerbTest {
     DaemonApi noting =
         (request, network) -> {
           asked.add(request.verb());
-          return daemon.answer(request, network);
+          return daemon.handle(request, network);
         };
     try (ControlServer _ = ControlServer.open(runtime, noting)) {
       return CommandLine.run((words + " --runtime-dir " + folder).split(" ", -1));

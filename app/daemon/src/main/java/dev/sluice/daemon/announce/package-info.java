@@ -1,4 +1,8 @@
-/** What plane, services and peers mean for announced addresses, and the reports about these. */
+/**
+ * Connects the director to the driver that announces VIPs to routers through BIRD or FRR. The
+ * director decides which VIPs are announced. {@link RouteAnnouncementService} passes that decision
+ * to the driver, and reports refused routes and the routing daemon's state back to the director.
+ */
 @NullMarked
 package dev.sluice.daemon.announce;
 

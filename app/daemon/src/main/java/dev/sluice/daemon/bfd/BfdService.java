@@ -1,6 +1,6 @@
 package dev.sluice.daemon.bfd;
 
-import dev.sluice.bfd.BfdDesired;
+import dev.sluice.bfd.BfdDesiredState;
 import dev.sluice.bfd.BfdEvent;
 import dev.sluice.bfd.BfdSnapshot;
 import dev.sluice.bfd.driver.BfdDriver;
@@ -11,7 +11,7 @@ import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.report.log.BfdLogText;
-import dev.sluice.report.source.BfdSource;
+import dev.sluice.report.source.BfdStateSource;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
@@ -27,93 +27,104 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The BFD driver, started with the first configuration that needs a session, and the state of its
- * sessions as VRRP and the checkers get it.
+ * Runs the BFD driver, and reports the state of its sessions to VRRP and to the health checks. BFD
+ * (RFC 5880) detects within a fraction of a second that a neighbor has become unreachable. The
+ * driver starts with the first configuration that needs a session.
  *
- * <p>As with keepalived a session that never came up is down, and one that the peer's administrator
- * takes down stays up for them: that is no failure (RFC 5882 3.2). Unlike there, a session that was
- * already down then no longer counts (RFC 5882 4.1): a daemon that starts meanwhile must not be
- * worse off.
+ * <p>As in keepalived, a session that never came up is reported as down. A session that is up when
+ * the peer's administrator disables it (AdminDown) is still reported as up, because that is not a
+ * failure (RFC 5882 3.2). Unlike in keepalived, a session that is already down at that moment is
+ * ignored from then on (RFC 5882 4.1), so that a daemon that starts while the session is disabled
+ * is not worse off. {@link BfdSessionStateTracker} implements these rules.
  *
- * <p>{@link #configure}, {@link #run} and {@link #close} come from one thread at a time; the rest
- * from any.
+ * <p>{@link #configure}, {@link #apply} and {@link #close} must be called by one thread at a time:
+ * the core thread, and the main thread when the daemon stops. Any thread may call the other
+ * methods.
  */
-public final class BfdService implements BfdSource, AutoCloseable {
-  private static final long APPLY_SECONDS = 5;
+public final class BfdService implements BfdStateSource, AutoCloseable {
+  private static final long APPLY_TIMEOUT_SECONDS = 5;
 
   private final Consumer<JournalEvent> journal;
-  private final SessionListener follower;
-  private final Routers routers;
-  private final SessionStandings standings;
-  private volatile Configuration running = EmptyConfiguration.get();
+  private final SessionListener listener;
+  private final NeighborLossListener neighborLossListener;
+  private final BfdSessionStateTracker stateTracker;
+  private volatile Configuration activeConfiguration = EmptyConfiguration.get();
   private boolean reconfigured;
   private volatile @Nullable BfdDriver driver;
 
-  /** Depends on the sessions. Called on the BFD thread: must not block. */
+  /**
+   * Receives the state of each configured session. It is called on the BFD thread, and must not
+   * block.
+   */
   @FunctionalInterface
   public interface SessionListener {
     /**
-     * A session came up or failed, or is new.
+     * Reports that a session is new, has come up or has failed.
      *
-     * @param up null: it cannot run, for no fault of the path
-     * @param evidence the reason, in words
+     * @param up whether the session is up, or null if the session must be ignored because it cannot
+     *     run for a reason other than a fault of the path
+     * @param evidence the reason for the state, as a message for the operator
      */
-    void session(String name, @Nullable Boolean up, String evidence);
+    void onSessionState(String name, @Nullable Boolean up, String evidence);
   }
 
-  /** VRRP's instances. Called on the BFD thread, before all others: must not block. */
+  /**
+   * Lets VRRP take over at once when a neighbor stops sending BFD packets. It is called on the BFD
+   * thread before all other listeners, and must not block.
+   */
   @FunctionalInterface
-  public interface Routers {
+  public interface NeighborLossListener {
     /**
-     * A session has timed out.
+     * Reports that a session has timed out.
      *
-     * @param silence time since the neighbour's last packet
-     * @param atNanos when it timed out, on the scale of {@link System#nanoTime}
+     * @param silence the time since the neighbor's last packet
+     * @param atNanos the time of the timeout, on the scale of {@link System#nanoTime}
      */
-    void neighbourLost(String session, InetAddress neighbour, Duration silence, long atNanos);
+    void onNeighborLost(String session, InetAddress neighbor, Duration silence, long atNanos);
   }
 
-  /** Creates the service; nothing runs until {@link #run}. */
+  /** Creates the service. The driver does not start until {@link #apply} is called. */
   public BfdService(
       ScheduledExecutorService timers,
       Consumer<JournalEvent> journal,
-      SessionListener follower,
-      Routers routers) {
+      SessionListener listener,
+      NeighborLossListener neighborLossListener) {
     this.journal = journal;
-    this.follower = follower;
-    this.routers = routers;
-    this.standings = new SessionStandings(timers, follower, this::states);
+    this.listener = listener;
+    this.neighborLossListener = neighborLossListener;
+    this.stateTracker = new BfdSessionStateTracker(timers, listener, this::requestSnapshot);
   }
 
-  /** Takes the configuration that the next sessions are of. */
+  /** Sets the configuration to which the sessions of the next call of {@link #apply} belong. */
   public void configure(Configuration configuration) {
-    running = configuration;
+    activeConfiguration = configuration;
     reconfigured = true;
   }
 
   /**
-   * Applies all sessions; one between the same ends goes on. After {@link #configure} it returns
-   * when the follower knows the state of each.
+   * Makes the driver run exactly these sessions. A running session between the same endpoints
+   * continues undisturbed. The first call after {@link #configure} waits until the listener has
+   * received the state of each session.
    */
-  public void run(BfdDesired desired) {
-    BfdDriver to = driver;
+  public void apply(BfdDesiredState desired) {
+    BfdDriver current = driver;
     if (reconfigured) {
       reconfigured = false;
       applyAndReport(desired);
-    } else if (to != null) {
-      var _ = to.apply(desired);
+    } else if (current != null) {
+      var _ = current.apply(desired);
     }
   }
 
-  private void applyAndReport(BfdDesired desired) {
-    List<BfdInstance> wanted = running.trackers().bfdInstances();
-    BfdDriver to = driver;
-    if (to == null) {
+  private void applyAndReport(BfdDesiredState desired) {
+    List<BfdInstance> instances = activeConfiguration.trackers().bfdInstances();
+    BfdDriver current = driver;
+    if (current == null) {
       if (desired.sessions().isEmpty() && desired.callers().devices().isEmpty()) {
         return;
       }
       try {
-        to = BfdDriver.start(this::heard);
+        current = BfdDriver.start(this::onEvent);
       } catch (SyscallException e) {
         journal.accept(
             new JournalEvent.Bfd(
@@ -121,21 +132,22 @@ public final class BfdService implements BfdSource, AutoCloseable {
                     "no session runs; VRRP and checks continue without BFD: "
                         + e.getMessage()
                         + "; fix that and reload")));
-        wanted.forEach(instance -> follower.session(instance.name(), null, "BFD does not run"));
+        instances.forEach(
+            instance -> listener.onSessionState(instance.name(), null, "BFD does not run"));
         return;
       }
-      driver = to;
+      driver = current;
     }
-    Set<String> names = wanted.stream().map(BfdInstance::name).collect(Collectors.toSet());
-    CompletableFuture<Void> applied = to.apply(desired);
-    CompletableFuture<Void> heard = new CompletableFuture<>();
-    to.states(states -> {
-      standings.configured(names, states);
-      heard.complete(null);
+    Set<String> names = instances.stream().map(BfdInstance::name).collect(Collectors.toSet());
+    CompletableFuture<Void> applied = current.apply(desired);
+    CompletableFuture<Void> reported = new CompletableFuture<>();
+    current.requestSnapshot(snapshot -> {
+      stateTracker.onConfigured(names, snapshot);
+      reported.complete(null);
     });
     try {
-      applied.get(APPLY_SECONDS, TimeUnit.SECONDS);
-      heard.get(APPLY_SECONDS, TimeUnit.SECONDS);
+      applied.get(APPLY_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+      reported.get(APPLY_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException e) {
@@ -148,47 +160,54 @@ public final class BfdService implements BfdSource, AutoCloseable {
   private static String reason(Exception e) {
     Throwable cause = e.getCause();
     return cause == null
-        ? "the BFD thread did not answer within " + APPLY_SECONDS + " s"
+        ? "the BFD thread did not answer within " + APPLY_TIMEOUT_SECONDS + " s"
         : String.valueOf(cause.getMessage());
   }
 
-  private void heard(BfdEvent event) {
+  private void onEvent(BfdEvent event) {
     if (event instanceof BfdEvent.TimedOut e) {
-      routers.neighbourLost(e.party().name(), e.party().peer(), e.silence(), e.atNanos());
+      neighborLossListener.onNeighborLost(
+          e.party().name(), e.party().peer(), e.silence(), e.atNanos());
     }
-    standings.heard(event);
+    stateTracker.onEvent(event);
     journal.accept(new JournalEvent.Bfd(event));
   }
 
-  private void states(Consumer<BfdSnapshot> to) {
-    BfdDriver of = driver;
-    if (of != null) {
-      of.states(to);
+  private void requestSnapshot(Consumer<BfdSnapshot> consumer) {
+    BfdDriver current = driver;
+    if (current != null) {
+      current.requestSnapshot(consumer);
     }
   }
 
   @Override
   public BfdSnapshot snapshot() {
-    BfdDriver of = driver;
-    return of == null ? BfdSnapshot.empty() : of.snapshot();
+    BfdDriver current = driver;
+    return current == null ? BfdSnapshot.empty() : current.snapshot();
   }
 
+  /**
+   * Returns the VRRP instances whose {@code fast_failover} does not work because another program
+   * has bound the BFD port, each with an explanation.
+   */
   @Override
-  public Map<String, String> withoutFailover(BfdSnapshot states) {
-    String holder = states.heldPorts().get(PORT);
+  public Map<String, String> withoutFailover(BfdSnapshot snapshot) {
+    String holder = snapshot.heldPorts().get(PORT);
     return holder == null
         ? Map.of()
-        : running.vrrpInstances().stream()
+        : activeConfiguration.vrrpInstances().stream()
             .filter(instance -> instance.timing().fastFailover())
-            .collect(Collectors.toMap(VrrpInstance::name, _ -> BfdLogText.held(PORT, holder)));
+            .collect(
+                Collectors.toMap(
+                    VrrpInstance::name, _ -> BfdLogText.portInUseMessage(PORT, holder)));
   }
 
-  /** Sends AdminDown to the peers, and ends the thread. */
+  /** Sends AdminDown to the peers, and stops the BFD thread. */
   @Override
   public void close() {
-    BfdDriver of = driver;
-    if (of != null) {
-      of.close();
+    BfdDriver current = driver;
+    if (current != null) {
+      current.close();
     }
   }
 }

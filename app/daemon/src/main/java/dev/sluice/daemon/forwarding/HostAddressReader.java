@@ -4,8 +4,8 @@ import dev.sluice.director.plan.HostAddresses;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.linux.netlink.Route;
-import dev.sluice.linux.netlink.RouteNetlink;
-import dev.sluice.linux.netlink.VrfRoutes;
+import dev.sluice.linux.netlink.RtnetlinkClient;
+import dev.sluice.linux.netlink.VrfRouteLookup;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -15,47 +15,65 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads {@link HostAddresses} from the kernel every second, and computes the result only when the
- * lists or the services have changed.
+ * Reads from the kernel which IP addresses belong to this host, so that the director knows which
+ * VIPs are present.
+ *
+ * <p>The director requests a reading every second, and the core thread carries it out. Each reading
+ * dumps the interface addresses and the local routes through netlink. The set of local addresses in
+ * {@link HostAddresses} is recomputed only if these lists or the VIPs have changed.
  */
 public final class HostAddressReader {
-  /** The index of lo in every namespace. */
-  private static final int LOOPBACK = 1;
+  /** The interface index of {@code lo}, which is the same in every network namespace. */
+  private static final int LOOPBACK_IFINDEX = 1;
 
-  /** Limit of addresses that are looked up one by one. */
-  private static final int MOST_AWAITED = 64;
+  /**
+   * The maximum number of expected addresses whose routes are looked up, one by one, in a reading.
+   */
+  private static final int MAX_ROUTE_LOOKUPS = 64;
 
-  /** The kernel's lists of single addresses, and of networks that are local as a whole. */
-  record Lists(Set<InetAddress> held, Set<InetAddress> single, List<Route> networks) {
+  /**
+   * The kernel's addresses and local routes.
+   *
+   * @param owned the addresses on interfaces other than the loopback
+   * @param singleAddresses all interface addresses, and the single addresses that a local route
+   *     adds
+   * @param localNetworks the routes that make a whole network local
+   */
+  record KernelLists(
+      Set<InetAddress> owned, Set<InetAddress> singleAddresses, List<Route> localNetworks) {
     /**
-     * The two lists are of different moments. So the route that the kernel makes for an address
-     * does not count: without its address it would look like a real server's VIP, and take the
-     * services out of force just when the address has come.
+     * Combines the two netlink dumps, and ignores the local route that the kernel itself creates
+     * for each interface address.
+     *
+     * <p>The dumps are taken at different moments, so a VIP that is added between them appears with
+     * its route but without its address. A local address that is on no interface would be mistaken
+     * for a real server's VIP, and the VIP's services would be deactivated just when the VIP has
+     * arrived.
      */
-    static Lists of(List<InterfaceAddress> addresses, List<Route> localRoutes) {
-      var lists = new Lists(new HashSet<>(), new HashSet<>(), new ArrayList<>());
+    static KernelLists of(List<InterfaceAddress> addresses, List<Route> localRoutes) {
+      var lists = new KernelLists(new HashSet<>(), new HashSet<>(), new ArrayList<>());
       for (InterfaceAddress a : addresses) {
-        lists.single.add(a.address());
-        if (a.ifindex() != LOOPBACK) {
-          lists.held.add(a.address());
+        lists.singleAddresses.add(a.address());
+        if (a.ifindex() != LOOPBACK_IFINDEX) {
+          lists.owned.add(a.address());
         }
       }
       for (Route route : localRoutes) {
         InetAddress destination = route.destination();
         if (destination == null || route.prefixLength() < destination.getAddress().length * 8) {
-          lists.networks.add(route);
+          lists.localNetworks.add(route);
         } else if (route.protocol() != Route.BY_KERNEL) {
-          lists.single.add(destination);
+          lists.singleAddresses.add(destination);
         }
       }
       return lists;
     }
 
-    /** All single addresses, and those of {@code asked} that are in such a network. */
-    Set<InetAddress> local(Collection<InetAddress> asked) {
-      Set<InetAddress> local = new HashSet<>(single);
-      for (InetAddress address : asked) {
-        if (!local.contains(address) && networks.stream().anyMatch(n -> n.covers(address))) {
+    /** Returns all single addresses, plus those {@code vips} that are inside a local network. */
+    Set<InetAddress> localAddresses(Collection<InetAddress> vips) {
+      Set<InetAddress> local = new HashSet<>(singleAddresses);
+      for (InetAddress address : vips) {
+        if (!local.contains(address) && localNetworks.stream().anyMatch(n -> n.covers(address))) {
           local.add(address);
         }
       }
@@ -63,56 +81,62 @@ public final class HostAddressReader {
     }
   }
 
-  private Lists lists = new Lists(Set.of(), Set.of(), List.of());
-  private Set<InetAddress> asked = Set.of();
-  private Set<InetAddress> local = Set.of();
-
-  /** Stays open: closing one interrupts every thread of the JVM. */
-  private @Nullable RouteNetlink socket;
+  private KernelLists lastLists = new KernelLists(Set.of(), Set.of(), List.of());
+  private Set<InetAddress> lastVips = Set.of();
+  private Set<InetAddress> localAddresses = Set.of();
 
   /**
-   * Reads the addresses: two lists from the kernel, however many there are.
-   *
-   * @param asked the relevant addresses of networks that are local as a whole
-   * @param awaited addresses that may appear at any moment
-   * @throws dev.sluice.linux.SyscallException when the kernel does not answer
+   * The netlink socket. It stays open between readings, because closing one interrupts every thread
+   * of the JVM.
    */
-  public HostAddresses now(Set<InetAddress> asked, Collection<InetAddress> awaited) {
-    RouteNetlink netlink = socket == null ? RouteNetlink.open() : socket;
+  private @Nullable RtnetlinkClient socket;
+
+  /**
+   * Reads the host's addresses. This takes two netlink dumps, regardless of the number of
+   * addresses.
+   *
+   * @param vips the addresses to test against the networks that are local as a whole
+   * @param expected the addresses that may appear at any moment; the result lists those to which
+   *     the host has no route
+   * @throws dev.sluice.linux.SyscallException if the kernel does not respond
+   */
+  public HostAddresses read(Set<InetAddress> vips, Collection<InetAddress> expected) {
+    RtnetlinkClient netlink = socket == null ? RtnetlinkClient.open() : socket;
     socket = netlink;
     try {
-      Lists next = Lists.of(netlink.addresses(), netlink.localRoutes());
-      if (!next.equals(lists) || !asked.equals(this.asked)) {
-        local = next.local(asked);
-        lists = next;
-        this.asked = asked;
+      KernelLists next = KernelLists.of(netlink.addresses(), netlink.localRoutes());
+      if (!next.equals(lastLists) || !vips.equals(this.lastVips)) {
+        localAddresses = next.localAddresses(vips);
+        lastLists = next;
+        this.lastVips = vips;
       }
-      return new HostAddresses(next.held, local, nowhere(netlink, awaited, local));
+      return new HostAddresses(
+          next.owned, localAddresses, findUnrouted(netlink, expected, localAddresses));
     } catch (RuntimeException e) {
-      // The rest of a list may still wait in it.
+      // Discard the socket, because the remainder of a dump may still be queued in it.
       socket = null;
       netlink.close();
       throw e;
     }
   }
 
-  private static Set<InetAddress> nowhere(
-      RouteNetlink netlink, Collection<InetAddress> awaited, Set<InetAddress> local) {
-    Set<InetAddress> nowhere = new HashSet<>();
-    var routes = new VrfRoutes(netlink);
-    awaited.stream()
+  private static Set<InetAddress> findUnrouted(
+      RtnetlinkClient netlink, Collection<InetAddress> expected, Set<InetAddress> local) {
+    Set<InetAddress> unrouted = new HashSet<>();
+    var routes = new VrfRouteLookup(netlink);
+    expected.stream()
         .distinct()
         .filter(address -> !local.contains(address))
-        .limit(MOST_AWAITED)
+        .limit(MAX_ROUTE_LOOKUPS)
         .forEach(address -> {
           try {
             if (routes.to(address).isEmpty()) {
-              nowhere.add(address);
+              unrouted.add(address);
             }
           } catch (SyscallException e) {
-            // A route that rejects packets is a route.
+            // The lookup hit a route that rejects packets, so the address does have a route.
           }
         });
-    return nowhere;
+    return unrouted;
   }
 }

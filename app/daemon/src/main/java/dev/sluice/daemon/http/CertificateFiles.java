@@ -14,9 +14,12 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A certificate and its key in PEM files, as certbot writes them.
+ * Supplies the HTTP API's TLS certificate and private key from PEM files, such as those that
+ * certbot writes. {@link #version} changes when a file changes, so that a renewed certificate is
+ * used without a reload.
  *
- * @param key null: the first file has the key, too
+ * @param certificate the path of the certificate file
+ * @param key the path of the key file, or null if the certificate file also contains the key
  */
 record CertificateFiles(String certificate, @Nullable String key) implements CertificateSource {
   @Override
@@ -24,11 +27,15 @@ record CertificateFiles(String certificate, @Nullable String key) implements Cer
     return List.of(version(certificate), key == null ? "" : version(key));
   }
 
-  /** Links are followed: certbot leads them to new files. */
+  /**
+   * Identifies the current version of a file. Symbolic links are followed, because certbot renews a
+   * certificate by pointing its links at new files.
+   */
   private static String version(String file) {
     try {
-      var facts = Files.readAttributes(Path.of(file), BasicFileAttributes.class);
-      return Arrays.asList(facts.fileKey(), facts.size(), facts.lastModifiedTime()).toString();
+      var attributes = Files.readAttributes(Path.of(file), BasicFileAttributes.class);
+      return Arrays.asList(attributes.fileKey(), attributes.size(), attributes.lastModifiedTime())
+          .toString();
     } catch (IOException e) {
       return "";
     }
@@ -37,7 +44,7 @@ record CertificateFiles(String certificate, @Nullable String key) implements Cer
   @Override
   public Identity read() throws IOException {
     try {
-      var identity = dev.sluice.config.pem.Identity.read(certificate, key);
+      var identity = dev.sluice.config.pem.TlsIdentity.read(certificate, key);
       return new Identity(identity.chain(), identity.key());
     } catch (PemException e) {
       throw new IOException(e.getMessage(), e);
@@ -45,8 +52,8 @@ record CertificateFiles(String certificate, @Nullable String key) implements Cer
   }
 
   @Override
-  public Optional<String> validity(X509Certificate of) {
-    return dev.sluice.config.pem.Identity.validity(certificate, of, Instant.now())
+  public Optional<String> validity(X509Certificate parsed) {
+    return dev.sluice.config.pem.TlsIdentity.validityWarning(certificate, parsed, Instant.now())
         .map(fact -> fact + ": renew it; the new one is used as soon as it is there");
   }
 }

@@ -1,4 +1,8 @@
-/** The addresses at which the daemon answers by HTTP. */
+/**
+ * Connects the HTTP API to the daemon. {@link HttpApiService} turns the configuration's {@code api}
+ * block and the option {@code --api} into listeners, and {@code CertificateFiles} supplies their
+ * TLS certificates. The module {@code http} serves the requests.
+ */
 @NullMarked
 package dev.sluice.daemon.http;
 

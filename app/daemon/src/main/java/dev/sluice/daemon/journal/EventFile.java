@@ -1,10 +1,10 @@
 package dev.sluice.daemon.journal;
 
-import dev.sluice.api.Api;
+import dev.sluice.api.ApiJson;
 import dev.sluice.api.event.Event;
 import dev.sluice.linux.FileError;
 import dev.sluice.linux.state.AtomicFile;
-import dev.sluice.linux.state.Checksum;
+import dev.sluice.linux.state.StateFileChecksum;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -29,18 +29,25 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Events on the disk: a line of JSON each, with a checksum. A full file becomes {@code NAME.1} and
- * replaces the one before. Lines that are torn or foreign are skipped. For one thread.
+ * Stores the events of one category in an append-only file, with one checksummed line of JSON per
+ * event.
+ *
+ * <p>A full file is renamed to {@code NAME.1}, replacing the previous file of that name. Reading
+ * covers both files, and skips lines that are incomplete or were not written by sluice. This class
+ * is not thread-safe: {@link EventWriter} runs all operations on one thread.
  */
 final class EventFile {
-  /** More than {@link EventClass#CAPACITY} ordinary events. */
+  /**
+   * The size at which the file is rotated. It holds more than {@link EventCategory#CAPACITY}
+   * ordinary events.
+   */
   static final int MAX_BYTES = 1 << 20;
 
-  /** A longer line is left out: it would displace hundreds. */
+  /** A longer line is not stored, because it would displace hundreds of other events. */
   private static final int MAX_LINE_BYTES = 1 << 16;
 
-  private static final String BEGINNING = "{\"checksum\":";
-  private static final Pattern ID = Pattern.compile("\\{\"id\":(\\d{1,18}),");
+  private static final String LINE_PREFIX = "{\"checksum\":";
+  private static final Pattern ID_PATTERN = Pattern.compile("\\{\"id\":(\\d{1,18}),");
 
   private final Path current;
   private final Path previous;
@@ -55,14 +62,14 @@ final class EventFile {
   }
 
   /**
-   * Appends events. After a failure they may be appended again.
+   * Appends events. After a failure it is safe to append the same events again.
    *
-   * @param sync whether they have to survive a power cut
+   * @param sync whether the events must survive a power failure
    */
   void append(List<Event> events, boolean sync) throws IOException {
     AtomicFile.createFolderOf(current);
-    FileError.demandRegular(current);
-    byte[] lines = lines(events);
+    FileError.requireRegularFile(current);
+    byte[] lines = encode(events);
     if (Files.exists(current) && Files.size(current) + lines.length >= MAX_BYTES) {
       Path _ = Files.move(current, previous, StandardCopyOption.ATOMIC_MOVE);
     }
@@ -78,7 +85,7 @@ final class EventFile {
       long size = file.size();
       OutputStream out = Channels.newOutputStream(file.position(size));
       if (size > 0 && !read(file, size - 1).equals("\n")) {
-        out.write('\n'); // A torn line must not take the next one with it.
+        out.write('\n'); // End an incomplete last line, so that it does not corrupt the next line.
       }
       out.write(lines);
       if (sync) {
@@ -90,10 +97,12 @@ final class EventFile {
     }
   }
 
-  private static byte[] lines(List<Event> events) {
+  private static byte[] encode(List<Event> events) {
     var all = new ByteArrayOutputStream();
     for (Event event : events) {
-      byte[] line = (Checksum.JSON.add(Api.toJson(event)) + "\n").getBytes(StandardCharsets.UTF_8);
+      byte[] line =
+          (StateFileChecksum.JSON.add(ApiJson.toJson(event)) + "\n")
+              .getBytes(StandardCharsets.UTF_8);
       if (line.length <= MAX_LINE_BYTES) {
         all.writeBytes(line);
       }
@@ -101,11 +110,11 @@ final class EventFile {
     return all.toByteArray();
   }
 
-  /** The number of the newest event, from the end of the file; 0: none is found there. */
+  /** Returns the ID of the newest event, or 0 if none is found. Reads only the end of each file. */
   long lastId() {
     for (Path file : List.of(current, previous)) {
       for (String line : tail(file, MAX_LINE_BYTES).reversed()) {
-        long id = id(verified(line));
+        long id = id(verifyLine(line));
         if (id > 0) {
           return id;
         }
@@ -114,20 +123,23 @@ final class EventFile {
     return 0;
   }
 
-  /** The newest events with a number below this one, the newest first. */
-  List<Event> before(long id, int most) {
+  /**
+   * Returns up to {@code maxCount} of the newest events whose IDs are below the given ID, newest
+   * first.
+   */
+  List<Event> readBefore(long id, int maxCount) {
     List<Event> found = new ArrayList<>();
-    long below = id;
+    long upperBound = id;
     for (Path file : List.of(current, previous)) {
       for (String line : tail(file, MAX_BYTES).reversed()) {
-        String json = verified(line);
-        long number = id(json);
-        // Numbers only grow, so this also skips what was appended twice.
-        Event event = number > 0 && number < below ? parse(json) : null;
+        String json = verifyLine(line);
+        long lineId = id(json);
+        // IDs only increase, so this test also skips events that were appended twice.
+        Event event = lineId > 0 && lineId < upperBound ? parse(json) : null;
         if (event != null) {
-          below = number;
+          upperBound = lineId;
           found.add(event);
-          if (found.size() == most) {
+          if (found.size() == maxCount) {
             return found;
           }
         }
@@ -136,7 +148,7 @@ final class EventFile {
     return found;
   }
 
-  /** The last lines of a file; none if it cannot be read. */
+  /** Returns the lines in the last bytes of a file, or an empty list if the file cannot be read. */
   private static List<String> tail(Path file, int bytes) {
     if (!Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
       return List.of();
@@ -144,7 +156,7 @@ final class EventFile {
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
       return read(channel, Math.max(0, channel.size() - bytes)).lines().toList();
     } catch (IOException _) {
-      // Appending fails as well then, and says why.
+      // In this case appending fails too, and reports the reason.
       return List.of();
     }
   }
@@ -158,25 +170,31 @@ final class EventFile {
     return new String(bytes.array(), 0, bytes.position(), StandardCharsets.UTF_8);
   }
 
-  /** The JSON of a line; empty: it is damaged, or not ours. */
-  private static String verified(String line) {
+  /**
+   * Returns the JSON of a line, or an empty string if the line is damaged or was not written by
+   * sluice.
+   */
+  private static String verifyLine(String line) {
     try {
-      return line.startsWith(BEGINNING) ? Checksum.JSON.verify(line) : "";
+      return line.startsWith(LINE_PREFIX) ? StateFileChecksum.JSON.verify(line) : "";
     } catch (IllegalArgumentException _) {
       return "";
     }
   }
 
-  /** Without the JSON library, which a start should not wait for; 0: it has none. */
+  /**
+   * Returns the event's ID, or 0 if it has none. Uses a regular expression, so that the daemon's
+   * start does not wait for the JSON library to load.
+   */
   private static long id(String json) {
-    Matcher id = ID.matcher(json);
+    Matcher id = ID_PATTERN.matcher(json);
     return id.lookingAt() ? Long.parseLong(id.group(1)) : 0;
   }
 
-  /** Null: it lacks what every event has. */
+  /** Parses an event. Returns null if the JSON is invalid or lacks a required field. */
   private static @Nullable Event parse(String json) {
     try {
-      Event event = Api.from(Event.class, json);
+      Event event = ApiJson.from(Event.class, json);
       Instant _ = Instant.parse(event.at());
       return Stream.of(event.type(), event.level(), event.text()).allMatch(Objects::nonNull)
           ? event

@@ -17,19 +17,26 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps an {@link EventFile} on a thread of its own, so that nobody waits for the disk. While the
- * disk is slow or full, the newest events wait in memory. Thread-safe.
+ * Writes events to an {@link EventFile} on a background thread, so that no caller waits for the
+ * disk.
+ *
+ * <p>While the disk is slow or full, the newest events wait in a bounded queue. After a failed
+ * write, {@link EventHistory} retries once a second, and {@link #problem} reports the error. This
+ * class is thread-safe.
  */
 final class EventWriter {
   private static final System.Logger LOG = System.getLogger(EventWriter.class.getName());
 
-  /** Events in one write. */
-  private static final int BATCH = 100;
+  /** The maximum number of events in one write. */
+  private static final int BATCH_SIZE = 100;
 
-  /** After so many events the thread rests: a flood must not take a processor. */
-  private static final int BURST = 1_000;
+  /**
+   * After this many events the thread sleeps for a moment, so that a flood of events cannot occupy
+   * a CPU.
+   */
+  private static final int BURST_SIZE = 1_000;
 
-  private static final long REST_MILLIS = 500;
+  private static final long BURST_DELAY_MILLIS = 500;
 
   private final EventFile file;
   private final boolean sync;
@@ -39,12 +46,14 @@ final class EventWriter {
   private CompletableFuture<Void> writing = CompletableFuture.completedFuture(null);
   private boolean busy;
 
-  /** Why the last write failed; null: it did not. */
-  private volatile @Nullable String refusal;
+  /** The reason why the last write failed, or null if it succeeded. */
+  private volatile @Nullable String writeError;
 
   /**
-   * @param sync whether each write has to survive a power cut
-   * @param disk runs the operations on the file, one after the other
+   * Creates a writer.
+   *
+   * @param sync whether each write must survive a power failure
+   * @param disk runs the operations on the file, one at a time
    */
   EventWriter(EventFile file, boolean sync, Executor disk) {
     this.file = file;
@@ -52,23 +61,23 @@ final class EventWriter {
     this.disk = disk;
   }
 
-  /** Reads the file between two writes. */
+  /** Reads the file on the writing thread, so that the read never overlaps with a write. */
   <T> CompletableFuture<T> read(Function<EventFile, T> reader) {
     return CompletableFuture.supplyAsync(() -> reader.apply(file), disk);
   }
 
   synchronized void add(Event event) {
     pending.add(event);
-    if (pending.size() > EventClass.CAPACITY) {
+    if (pending.size() > EventCategory.CAPACITY) {
       pending.remove();
     }
-    if (refusal == null) {
-      retry();
+    if (writeError == null) {
+      startWriting();
     }
   }
 
-  /** Writes what is waiting, unless that is under way. */
-  synchronized void retry() {
+  /** Starts writing the queued events, unless a write is already in progress. */
+  synchronized void startWriting() {
     if (!busy && !pending.isEmpty()) {
       busy = true;
       writing = CompletableFuture.runAsync(this::writeBurst, disk);
@@ -78,68 +87,73 @@ final class EventWriter {
   private void writeBurst() {
     try {
       int written = 0;
-      for (List<Event> batch = next(); !batch.isEmpty(); batch = next()) {
+      for (List<Event> batch = nextBatch(); !batch.isEmpty(); batch = nextBatch()) {
         file.append(batch, sync);
-        written(batch.getLast().id());
+        removeWritten(batch.getLast().id());
         written += batch.size();
-        if (written >= BURST && !sync && !closing.await(REST_MILLIS, TimeUnit.MILLISECONDS)) {
+        if (written >= BURST_SIZE
+            && !sync
+            && !closing.await(BURST_DELAY_MILLIS, TimeUnit.MILLISECONDS)) {
           break;
         }
       }
-      refusal = null;
+      writeError = null;
     } catch (IOException e) {
-      refused(FileError.reason(e));
+      onWriteFailed(FileError.reason(e));
     } catch (InterruptedException | RuntimeException e) {
-      refused(e.toString());
+      onWriteFailed(e.toString());
     }
     synchronized (this) {
       busy = false;
-      if (refusal == null) {
-        retry();
+      if (writeError == null) {
+        startWriting();
       }
     }
   }
 
-  private synchronized List<Event> next() {
-    return pending.stream().limit(BATCH).toList();
+  private synchronized List<Event> nextBatch() {
+    return pending.stream().limit(BATCH_SIZE).toList();
   }
 
-  private synchronized void written(long id) {
+  private synchronized void removeWritten(long id) {
     while (!pending.isEmpty() && pending.element().id() <= id) {
       pending.remove();
     }
   }
 
-  private void refused(String reason) {
-    if (!reason.equals(refusal)) {
-      refusal = reason;
+  private void onWriteFailed(String reason) {
+    if (!reason.equals(writeError)) {
+      writeError = reason;
       Optional.ofNullable(problem())
           .ifPresent(p -> LOG.log(System.Logger.Level.WARNING, "{0}", p.summary()));
     }
   }
 
-  /** For the status; null: the disk takes the events. */
+  /** Returns the problem to show in the status, or null if writes succeed. */
   @Nullable Problem problem() {
-    String why = refusal;
-    return why == null
+    String reason = writeError;
+    return reason == null
         ? null
         : ProblemCode.STATE_NOT_STORED.of(
             Subject.of(Subject.Kind.FILE, String.valueOf(file.path().getParent())),
             "new events would not survive a restart: cannot write "
                 + file.path()
                 + ": "
-                + why
+                + reason
                 + "; it is retried every second");
   }
 
-  /** Writes what is waiting without a rest; completes when that is done or has failed. */
+  /**
+   * Writes the queued events without any delay between bursts. The result completes when the write
+   * has succeeded or failed.
+   */
   synchronized CompletableFuture<Void> close() {
     closing.countDown();
-    retry();
-    return writing.thenCompose(_ -> latest());
+    startWriting();
+    return writing.thenCompose(_ -> currentWrite());
   }
 
-  private synchronized CompletableFuture<Void> latest() {
+  private synchronized CompletableFuture<Void> currentWrite() {
     return writing;
   }
 }

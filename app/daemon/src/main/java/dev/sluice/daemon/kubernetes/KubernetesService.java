@@ -3,19 +3,19 @@ package dev.sluice.daemon.kubernetes;
 import dev.sluice.api.RuntimeDir;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.daemon.loop.Coalescer;
+import dev.sluice.daemon.loop.TaskCoalescer;
 import dev.sluice.director.plan.ServicePlan;
-import dev.sluice.director.port.Input;
-import dev.sluice.director.port.Input.Kubernetes.Origin;
-import dev.sluice.discovery.kubernetes.Cluster;
-import dev.sluice.discovery.kubernetes.ClusterPlan;
-import dev.sluice.discovery.kubernetes.ClusterSource;
-import dev.sluice.discovery.kubernetes.ConflictProbe;
-import dev.sluice.discovery.kubernetes.HostNetworkWatch;
-import dev.sluice.discovery.kubernetes.Scope;
-import dev.sluice.discovery.kubernetes.StoredCluster;
-import dev.sluice.linux.state.Checksum;
+import dev.sluice.director.port.DirectorInput;
+import dev.sluice.director.port.DirectorInput.Kubernetes.Origin;
+import dev.sluice.discovery.kubernetes.AddressConflictProbe;
+import dev.sluice.discovery.kubernetes.HostNetworkPoller;
+import dev.sluice.discovery.kubernetes.KubernetesAddressPolicy;
+import dev.sluice.discovery.kubernetes.KubernetesPlan;
+import dev.sluice.discovery.kubernetes.KubernetesSnapshot;
+import dev.sluice.discovery.kubernetes.KubernetesSnapshotCodec;
+import dev.sluice.discovery.kubernetes.KubernetesWatcher;
 import dev.sluice.linux.state.StateFile;
+import dev.sluice.linux.state.StateFileChecksum;
 import dev.sluice.report.status.KubernetesReports;
 import java.nio.file.Files;
 import java.util.LinkedHashMap;
@@ -28,67 +28,82 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows the cluster that the configuration names, and keeps its last good state for the next
- * daemon, which may start while the API server is gone. On the core thread.
+ * Watches the Kubernetes cluster that the configuration names, and turns its Services into virtual
+ * servers for the director.
+ *
+ * <p>A {@link KubernetesWatcher} follows the API server on background threads. Whenever the cluster
+ * or the host's network changes, this class computes a new {@link KubernetesPlan}, updates the
+ * firewall ({@link ServicePortFirewall}), and runs a callback if the director's {@link #input} has
+ * changed. The last good state of the cluster is stored on disk, because the next daemon may start
+ * while the API server is unreachable.
+ *
+ * <p>All methods run on the core thread, except {@link #reports}.
  */
 public final class KubernetesService {
-  /** The time that a stop leaves the disk for the last state. */
-  private static final long STORE_MILLIS = 300;
+  /** How long {@link #stop} waits for the last state to be written. */
+  private static final long STORE_TIMEOUT_MILLIS = 300;
 
-  private final Coalescer news;
+  private final TaskCoalescer updateTask;
   private final StateFile store;
-  private final ClosedPorts ports;
+  private final ServicePortFirewall firewall;
 
-  /** What the file says, without what the machine adds. */
-  private @Nullable Scope written;
+  /**
+   * The settings from the configuration, without what is derived from the host's network. Null if
+   * there is no {@code kubernetes} block.
+   */
+  private @Nullable KubernetesAddressPolicy configuredScope;
 
-  private final HostNetworkWatch host;
+  private final HostNetworkPoller host;
   private List<String> losses = List.of();
 
-  private volatile @Nullable ClusterSource source;
-  private volatile @Nullable ClusterPlan plan;
-  private volatile Input.Kubernetes input = Input.Kubernetes.NONE;
-  private boolean storeDue;
+  private volatile @Nullable KubernetesWatcher source;
+  private volatile @Nullable KubernetesPlan plan;
+  private volatile DirectorInput.Kubernetes input = DirectorInput.Kubernetes.NONE;
+  private boolean needsStoring;
   private boolean allocates;
   private boolean knowsGateways;
 
   /**
-   * Nothing is read until {@link #configure}.
+   * Creates the service. Nothing is read until {@link #configure} is called.
    *
-   * @param changed runs on the core thread when the director is to get another {@link #input}
+   * @param onChanged runs on the core thread when {@link #input} has changed and must be passed to
+   *     the director
    */
-  public KubernetesService(RuntimeDir runtime, Executor core, Runnable changed) {
-    this.ports = new ClosedPorts(runtime.kubernetesTable());
+  public KubernetesService(RuntimeDir runtime, Executor core, Runnable onChanged) {
+    this.firewall = new ServicePortFirewall(runtime.kubernetesTable());
 
     this.store =
         StateFile.persistent(
             runtime.state().resolve("kubernetes"),
             "Kubernetes Services",
             "rw-------",
-            Checksum.FIRST_LINE,
+            StateFileChecksum.FIRST_LINE,
             StateFile.thread());
-    this.news =
-        new Coalescer(
+    this.updateTask =
+        new TaskCoalescer(
             core,
             () -> {
               if (source != null && update()) {
-                changed.run();
+                onChanged.run();
               }
             });
-    this.host = new HostNetworkWatch(news::soon);
+    this.host = new HostNetworkPoller(updateTask::requestRun);
   }
 
-  /** Follows the cluster of this file; a connection with the same kubeconfig is not disturbed. */
-  public void configure(Configuration file, ServicePlan services) {
-    Scope scope = Scope.of(file, services.addresses());
+  /**
+   * Starts, updates or stops watching the cluster of this configuration. An existing connection is
+   * kept if the kubeconfig is the same.
+   */
+  public void configure(Configuration configuration, ServicePlan services) {
+    KubernetesAddressPolicy scope = KubernetesAddressPolicy.of(configuration, services.addresses());
     if (scope != null) {
       host.reload();
     }
-    losses = lossesUnder(file, services);
-    written = scope;
-    ClusterSource running = source;
+    losses = lossesUnder(configuration, services);
+    configuredScope = scope;
+    KubernetesWatcher running = source;
     if (scope == null) {
-      // The stored state stays: the block may be missing by mistake.
+      // The stored state stays on disk, because the block may be missing by mistake.
       stop();
       return;
     }
@@ -96,139 +111,166 @@ public final class KubernetesService {
     if (running == null
         || plan == null
         || !plan.scope().settings().kubeconfig().equals(scope.settings().kubeconfig())) {
-      Cluster last =
-          running == null ? store.load(StoredCluster::read).orElse(null) : running.cluster();
+      KubernetesSnapshot last =
+          running == null
+              ? store.load(KubernetesSnapshotCodec::read).orElse(null)
+              : running.cluster();
       if (running != null) {
         running.close();
       }
       source =
-          ClusterSource.start(
+          KubernetesWatcher.start(
               scope,
               last,
-              ClusterSource.Connector.PLUGIN,
-              addresses -> ConflictProbe.byKernel(addresses, host.gateways()),
-              news::soon);
+              KubernetesWatcher.Connector.PLUGIN,
+              addresses -> AddressConflictProbe.byKernel(addresses, host.gateways()),
+              updateTask::requestRun);
     }
     boolean _ = update();
   }
 
-  /** The Services that another file would take an address from, in sentences. */
-  public List<String> lossesUnder(Configuration file, ServicePlan services) {
-    ClusterPlan last = plan;
+  /**
+   * Returns messages about the Services that would lose their address under another configuration.
+   */
+  public List<String> lossesUnder(Configuration configuration, ServicePlan services) {
+    KubernetesPlan last = plan;
     if (last == null) {
       return List.of();
     }
-    Scope next = Scope.of(file, services.addresses());
+    KubernetesAddressPolicy next = KubernetesAddressPolicy.of(configuration, services.addresses());
     return last.lossesUnder(
-        next == null ? null : next.on(host.preview(next.settings())), host.up());
+        next == null ? null : next.withHostNetwork(host.preview(next.settings())),
+        host.interfacesUp());
   }
 
-  /** The same for the file that was applied last. */
+  /**
+   * Returns messages about the Services that lost their address through the last applied
+   * configuration.
+   */
   public List<String> losses() {
     return losses;
   }
 
-  /** Plans again; says whether the director's input has changed. */
+  /** Recomputes the plan, and returns whether the director's input has changed. */
   private boolean update() {
-    ClusterSource from = Objects.requireNonNull(source);
+    KubernetesWatcher currentSource = Objects.requireNonNull(source);
 
     knowsGateways = host.isComplete();
-    Scope ofFile = Objects.requireNonNull(written);
-    Scope scope = ofFile.on(host.network(ofFile.settings()));
-    from.configure(scope);
-    boolean listed = from.hasListed();
-    Cluster cluster = from.cluster();
-    ClusterPlan next =
-        new ClusterPlan(scope, cluster == null ? Cluster.EMPTY : cluster, from.answering(), plan);
+    KubernetesAddressPolicy configured = Objects.requireNonNull(configuredScope);
+    KubernetesAddressPolicy scope = configured.withHostNetwork(host.network(configured.settings()));
+    currentSource.configure(scope);
+    boolean listed = currentSource.hasListed();
+    KubernetesSnapshot cluster = currentSource.cluster();
+    KubernetesPlan next =
+        new KubernetesPlan(
+            scope,
+            cluster == null ? KubernetesSnapshot.EMPTY : cluster,
+            currentSource.inUseElsewhere(),
+            plan);
     plan = next;
-    storeDue |= listed;
+    needsStoring |= listed;
     allocates(allocates);
-    Input.Kubernetes before = input;
+    DirectorInput.Kubernetes before = input;
     Origin origin =
         cluster == null
             ? Origin.NOWHERE
-            : !listed ? Origin.DISK : from.state().connected() ? Origin.API_SERVER : Origin.MEMORY;
+            : !listed
+                ? Origin.DISK
+                : currentSource.state().connected() ? Origin.API_SERVER : Origin.MEMORY;
     Set<String> down = new TreeSet<>(next.devices().values());
-    down.removeAll(host.up());
-    input = new Input.Kubernetes(next.services(), origin, next.devices(), down, next.owners());
-    ports.set(input.services().stream().map(VirtualServer::address).collect(Collectors.toSet()));
+    down.removeAll(host.interfacesUp());
+    input =
+        new DirectorInput.Kubernetes(next.services(), origin, next.devices(), down, next.owners());
+    firewall.setAddresses(
+        input.services().stream().map(VirtualServer::address).collect(Collectors.toSet()));
     return !input.equals(before);
   }
 
-  /** Sets whether this is the director that allocates addresses. */
-  public void allocates(boolean now) {
-    allocates = now;
+  /** Sets whether this director is the one that allocates addresses to Services. */
+  public void allocates(boolean enabled) {
+    allocates = enabled;
     if (source != null) {
-      source.allocates(now && knowsGateways);
+      source.allocates(enabled && knowsGateways);
     }
   }
 
-  /** The cluster's services, for the director. */
-  public Input.Kubernetes input() {
+  /** Returns the cluster's services as an input for the director. */
+  public DirectorInput.Kubernetes input() {
     return input;
   }
 
-  /** The services of another file, with those of the cluster if it has the block, too. */
-  public ServicePlan over(Configuration file, ServicePlan written) {
-    if (file.kubernetes() == null) {
-      return written;
+  /**
+   * Adds the cluster's services to those of another configuration, if that configuration also has a
+   * {@code kubernetes} block. This previews the configuration.
+   */
+  public ServicePlan withClusterServices(Configuration configuration, ServicePlan configured) {
+    if (configuration.kubernetes() == null) {
+      return configured;
     }
-    var pools = new LinkedHashMap<>(written.pools());
+    var pools = new LinkedHashMap<>(configured.pools());
     input.services().forEach(service -> pools.putIfAbsent(service.key(), service));
-    return written.with(pools);
+    return configured.withPools(pools);
   }
 
-  /** Once a second. */
+  /**
+   * Stores the cluster's state if needed, and maintains the firewall and the view of the host's
+   * network. Called once a second.
+   */
   public void tick() {
     if (source != null) {
 
       if (store.isWritten()) {
-        storeIfDue();
+        storeIfNeeded();
       }
       store.tick();
-      ports.tick();
-      host.tick(Objects.requireNonNull(written).settings());
+      firewall.tick();
+      host.tick(Objects.requireNonNull(configuredScope).settings());
     }
   }
 
-  private void storeIfDue() {
-    if (storeDue && plan != null) {
-      storeDue = false;
-      Cluster cluster = plan.cluster();
-      store.keepResultOf(() -> StoredCluster.write(cluster));
+  private void storeIfNeeded() {
+    if (needsStoring && plan != null) {
+      needsStoring = false;
+      KubernetesSnapshot cluster = plan.cluster();
+      store.saveResultOf(() -> KubernetesSnapshotCodec.write(cluster));
     }
   }
 
-  /** The state of the cluster, for reports on any thread; null: the configuration has none. */
+  /**
+   * Returns the cluster's state for reports, or null if no cluster is configured. Any thread may
+   * call this method.
+   */
   public @Nullable KubernetesReports reports() {
-    ClusterSource from = source;
-    ClusterPlan last = plan;
-    return from == null || last == null
+    KubernetesWatcher currentSource = source;
+    KubernetesPlan last = plan;
+    return currentSource == null || last == null
         ? null
         : new KubernetesReports(
             last,
             input.origin(),
-            from.state(),
-            from.allocates(),
-            from.writeFault(),
-            ports.fault(),
+            currentSource.state(),
+            currentSource.allocates(),
+            currentSource.writeFault(),
+            firewall.fault(),
             store.warnings());
   }
 
-  /** Ends the connection; the last state stays on the disk. */
+  /**
+   * Disconnects from the API server and removes the firewall table. The last state stays on disk.
+   */
   public void stop() {
     if (source != null) {
       source.close();
-      storeIfDue();
-      store.await(STORE_MILLIS);
+      storeIfNeeded();
+      store.await(STORE_TIMEOUT_MILLIS);
     }
 
     if (source != null || Files.exists(store.path())) {
-      ports.remove();
+      firewall.remove();
     }
 
     source = null;
     plan = null;
-    input = Input.Kubernetes.NONE;
+    input = DirectorInput.Kubernetes.NONE;
   }
 }

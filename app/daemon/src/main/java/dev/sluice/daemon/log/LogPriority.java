@@ -1,6 +1,9 @@
 package dev.sluice.daemon.log;
 
-/** syslog's numbers and our words for the levels. */
+/**
+ * Maps log levels to syslog's priority numbers, and to the fixed-width labels that appear in log
+ * lines on standard error.
+ */
 final class LogPriority {
   private LogPriority() {}
 
@@ -13,7 +16,7 @@ final class LogPriority {
     };
   }
 
-  static String word(System.Logger.Level level) {
+  static String label(System.Logger.Level level) {
     return switch (level) {
       case ERROR -> "error  ";
       case WARNING -> "warning";

@@ -1,8 +1,11 @@
 package dev.sluice.daemon.log;
 
-/** A destination of the log's lines; called from the log's thread only. */
+/**
+ * A destination for log lines, such as standard error or syslog. Only the thread of {@link
+ * LogWriter} calls it.
+ */
 @FunctionalInterface
 interface LogSink {
-  /** Writes one line; a failure is the sink's own to bear. */
+  /** Writes one line. If this method throws, the line is counted as lost and is not retried. */
   void write(LogWriter.Line line);
 }

@@ -1,7 +1,7 @@
 package dev.sluice.daemon.log;
 
-import dev.sluice.config.PlainText;
-import dev.sluice.linux.thread.Supervisor;
+import dev.sluice.config.TextSanitizer;
+import dev.sluice.linux.thread.ThreadSupervisor;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -9,72 +9,82 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Takes lines from any thread without ever making it wait, and hands them to a sink on its own
- * thread: the VRRP loop must not stand still because a terminal or a disk does. When the queue is
- * full, lines are lost, counted, and the loss is written as soon as there is room.
+ * The asynchronous writer behind the process's log. It queues lines from any thread without
+ * blocking, and passes them to a {@link LogSink} on its own thread, so that a stalled terminal or
+ * disk never stalls the VRRP loop.
+ *
+ * <p>When the queue is full, lines are dropped and counted. A warning with the count is written as
+ * soon as the queue has drained enough. {@link SluiceLoggerFinder} feeds the writer, and {@link
+ * LoggingSetup} configures it.
  */
 public final class LogWriter {
-  /** Ten thousand services that begin, or fail, say so at once. */
+  /**
+   * The queue is this large because ten thousand services may log their start, or their failure, at
+   * the same moment.
+   */
   private static final int CAPACITY = 65_536;
 
-  /** The last quarter is for warnings and errors. */
+  /**
+   * The limit for lines below warning level. The last quarter of the queue is reserved for warnings
+   * and errors.
+   */
   private static final int INFO_CAPACITY = CAPACITY / 4 * 3;
 
   private static final LogWriter INSTANCE = new LogWriter();
 
   private final BlockingQueue<Item> queue = new LinkedBlockingQueue<>(CAPACITY);
-  private final AtomicLong lost = new AtomicLong();
+  private final AtomicLong lostCount = new AtomicLong();
   private volatile LogSink sink = new StderrSink(System.getenv("JOURNAL_STREAM") != null);
   private volatile System.Logger.Level threshold = System.Logger.Level.INFO;
 
   private LogWriter() {
-    Supervisor.start("sluice-log", () -> false, this::run);
+    ThreadSupervisor.start("sluice-log", () -> false, this::run);
   }
 
-  /** An entry of the queue. */
+  /** An entry of the queue: a line, or a marker for which {@link LogWriter#flush} waits. */
   sealed interface Item {}
 
   /**
-   * One line on its way; whatever is in it, no terminal that shows the log obeys it. Continuation
-   * lines are indented, so that none can pass for an entry of its own.
+   * A queued log line. Its text is sanitized, so that it cannot control a terminal that displays
+   * the log. Continuation lines are indented, so that they cannot be mistaken for separate entries.
    */
   record Line(long epochMillis, System.Logger.Level level, String name, String text)
       implements Item {
     Line {
-      text = PlainText.lines(text);
+      text = TextSanitizer.lines(text);
       text = text.indexOf('\n') < 0 ? text : text.replaceAll("\n(?=\\S)", "\n  ");
     }
   }
 
   private record Marker(CountDownLatch reached) implements Item {}
 
-  /** The process's only writer. */
+  /** Returns the process's only writer. */
   public static LogWriter instance() {
     return INSTANCE;
   }
 
-  /** From which level on lines are kept. */
+  /** Sets the lowest level that is logged. */
   public void threshold(System.Logger.Level level) {
     threshold = level;
   }
 
-  /** Sets the destination of the lines from now on. */
+  /** Sets the destination of all further lines. */
   void sink(LogSink next) {
     sink = next;
   }
 
-  boolean keeps(System.Logger.Level level) {
+  boolean isEnabled(System.Logger.Level level) {
     return level != System.Logger.Level.OFF && level.getSeverity() >= threshold.getSeverity();
   }
 
   void offer(Line line) {
     boolean info = line.level().getSeverity() < System.Logger.Level.WARNING.getSeverity();
     if ((info && queue.size() >= INFO_CAPACITY) || !queue.offer(line)) {
-      lost.incrementAndGet();
+      lostCount.incrementAndGet();
     }
   }
 
-  /** Waits until what was offered before has been written, at most this long. */
+  /** Waits until the lines queued so far have been written, or the timeout expires. */
   public void flush(long timeoutMillis) {
     var marker = new Marker(new CountDownLatch(1));
     try {
@@ -100,12 +110,15 @@ public final class LogWriter {
     }
   }
 
-  /** A line that the sink fails at, by an error too, is lost and counted; the next one is not. */
+  /**
+   * Writes a line, followed by a warning if lines were lost. If the sink throws anything, even an
+   * {@link Error}, the line is counted as lost, and the writer continues with the next line.
+   */
   private void write(Line line) {
     long missing = 0;
     try {
       sink.write(line);
-      missing = queue.size() > CAPACITY / 2 ? 0 : lost.getAndSet(0);
+      missing = queue.size() > CAPACITY / 2 ? 0 : lostCount.getAndSet(0);
       if (missing > 0) {
         sink.write(
             new Line(
@@ -116,7 +129,7 @@ public final class LogWriter {
                     + ": the log's reader is too slow, or failed"));
       }
     } catch (Throwable _) {
-      lost.addAndGet(Math.max(1, missing));
+      lostCount.addAndGet(Math.max(1, missing));
     }
   }
 }

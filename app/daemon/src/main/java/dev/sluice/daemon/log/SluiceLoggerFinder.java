@@ -6,9 +6,13 @@ import java.text.MessageFormat;
 import java.util.ResourceBundle;
 import org.jspecify.annotations.Nullable;
 
-/** Puts {@link LogWriter} behind {@link System.Logger}. */
+/**
+ * Routes every {@link System.Logger} in the process to the asynchronous {@link LogWriter}. The JDK
+ * finds this class through the service loader. Messages are formatted on the calling thread, and
+ * loggers outside sluice are limited to warnings and errors.
+ */
 public final class SluiceLoggerFinder extends System.LoggerFinder {
-  /** For the service loader. */
+  /** Called by the service loader. */
   public SluiceLoggerFinder() {}
 
   @Override
@@ -24,11 +28,10 @@ public final class SluiceLoggerFinder extends System.LoggerFinder {
 
     @Override
     public boolean isLoggable(Level level) {
-      // The JDK's own loggers are of no interest below a warning. They are asked first: the JDK has
-      // a
-      // question at each exit, for which no command should start the writer.
+      // The JDK's own loggers are ignored below warning level. Test that first: the JDK checks a
+      // logger at every exit, which should not make each command start the writer's thread.
       return (name.startsWith("dev.sluice") || level.getSeverity() >= Level.WARNING.getSeverity())
-          && LogWriter.instance().keeps(level);
+          && LogWriter.instance().isEnabled(level);
     }
 
     @Override

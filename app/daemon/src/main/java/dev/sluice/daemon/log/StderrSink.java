@@ -7,13 +7,17 @@ import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 
-/** Lines on stderr: with the time for people, with {@code <6>} prefixes where journald reads. */
+/**
+ * Writes log lines to standard error, on the thread of {@link LogWriter}. For people, each line
+ * starts with the time and the level. If journald reads the output, each line starts with a syslog
+ * priority such as {@code <6>} instead.
+ */
 final class StderrSink implements LogSink {
   private final PrintStream out =
       new PrintStream(new FileOutputStream(FileDescriptor.err), true, StandardCharsets.UTF_8);
   private final boolean journald;
 
-  /** For a terminal, or for journald, which has its own clock. */
+  /** Creates a sink for a terminal, or for journald, which adds timestamps of its own. */
   StderrSink(boolean journald) {
     this.journald = journald;
   }
@@ -24,11 +28,12 @@ final class StderrSink implements LogSink {
       out.println("<" + LogPriority.of(line.level()) + ">" + line.text());
     } else {
       Instant time = Instant.ofEpochMilli(line.epochMillis()).truncatedTo(ChronoUnit.MILLIS);
-      String stamp = time.toString();
-      if (stamp.length() == 20) {
-        stamp = stamp.substring(0, 19) + ".000Z";
+      String timestamp = time.toString();
+      // Instant omits the fraction of a whole second. Add it, so that the columns stay aligned.
+      if (timestamp.length() == 20) {
+        timestamp = timestamp.substring(0, 19) + ".000Z";
       }
-      out.println(stamp + " " + LogPriority.word(line.level()) + " " + line.text());
+      out.println(timestamp + " " + LogPriority.label(line.level()) + " " + line.text());
     }
   }
 }

@@ -1,4 +1,8 @@
-/** The log: lines for a terminal, for journald, for syslog; written by a thread of its own. */
+/**
+ * Implements the daemon's log. {@link SluiceLoggerFinder} routes {@code System.Logger} to the
+ * {@link LogWriter}, which queues lines without blocking the caller. The writer's thread passes
+ * them to a terminal, to journald or to syslog.
+ */
 @NullMarked
 package dev.sluice.daemon.log;
 

@@ -1,6 +1,6 @@
 package dev.sluice.daemon.loop;
 
-import dev.sluice.report.source.CoreTurns;
+import dev.sluice.report.source.CoreExecutor;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
@@ -13,66 +13,82 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * The thread that runs the director and owns the plane. Other threads give it tasks, or wait for
- * its answer.
+ * Submits tasks to the core thread, the single thread that runs the director and owns the data
+ * plane. Their state needs no locks, because other threads reach it through tasks: they either
+ * queue a task and continue ({@link #execute}), or block for its result ({@link #callAndWait},
+ * {@link #runAndWait}).
+ *
+ * <p>Thread-safe. The blocking methods must not be called on the core thread itself, which would
+ * wait for its own queue.
  */
-public final class CoreThread implements CoreTurns {
-  /** Longest wait for an answer; a change has its own limit. */
-  public static final long ANSWER_MILLIS = 5_000;
+public final class CoreThread implements CoreExecutor {
+  /** The timeout for a read-only query. */
+  public static final long QUERY_TIMEOUT_MILLIS = 5_000;
 
-  /** Longest wait for a change. */
-  public static final long CHANGE_MILLIS = 300_000;
+  /** The timeout for a task that changes the configuration or the services. */
+  public static final long CHANGE_TIMEOUT_MILLIS = 300_000;
 
   private final ScheduledExecutorService executor;
 
-  /** Of an executor with one thread. */
+  /** Wraps an executor that has exactly one thread. */
   public CoreThread(ScheduledExecutorService executor) {
     this.executor = executor;
   }
 
-  /** Queues a task. */
-  public void soon(Runnable task) {
-    executor.execute(new LoggedTask("a task of the core thread", task));
+  /** Queues a task and returns at once. A failure of the task is logged. */
+  public void execute(Runnable task) {
+    executor.execute(new FailureLoggingTask("a task of the core thread", task));
   }
 
-  /** Runs tasks once a second, each even if it or another one has failed. */
-  public void eachSecond(List<Runnable> housekeeping) {
-    List<LoggedTask> tasks =
-        housekeeping.stream().map(task -> new LoggedTask("housekeeping", task)).toList();
+  /**
+   * Runs the tasks once a second. A task that fails prevents neither the other tasks nor its own
+   * next run.
+   */
+  public void scheduleEverySecond(List<Runnable> housekeeping) {
+    List<FailureLoggingTask> tasks =
+        housekeeping.stream().map(task -> new FailureLoggingTask("housekeeping", task)).toList();
     var _ =
         executor.scheduleWithFixedDelay(() -> tasks.forEach(Runnable::run), 1, 1, TimeUnit.SECONDS);
   }
 
-  /** As {@link #ask}, without a result. */
-  public void run(long patienceMillis, Runnable task) {
-    var _ = await(executor.submit(task), patienceMillis);
-  }
-
-  /** Waits as long as for a change: a list takes many turns, and a change may run between two. */
-  @Override
-  public <T> T take(Supplier<T> question) {
-    return await(executor.submit(question::get), CHANGE_MILLIS);
-  }
-
-  @Override
-  public <T> Supplier<T> begin(Supplier<T> question) {
-    Future<T> answer = executor.submit(question::get);
-    return () -> await(answer, CHANGE_MILLIS);
+  /** Runs a task that has no result, and waits for it as {@link #callAndWait} does. */
+  public void runAndWait(long timeoutMillis, Runnable task) {
+    var _ = await(executor.submit(task), timeoutMillis);
   }
 
   /**
-   * The result of a task, from any other thread; throws the task's exceptions.
-   *
-   * @throws IllegalStateException when the thread does not run it in time
+   * Runs a query and waits for its result. It uses the long {@link #CHANGE_TIMEOUT_MILLIS}, because
+   * a long list is read with many queries, and a slow change such as a reload may run between two
+   * of them.
    */
-  public <T> T ask(long patienceMillis, Callable<T> task) {
-    return await(executor.submit(task), patienceMillis);
+  @Override
+  public <T> T call(Supplier<T> query) {
+    return await(executor.submit(query::get), CHANGE_TIMEOUT_MILLIS);
   }
 
-  /** Waits for something that the thread completes, as {@link #ask} does. */
-  public static <T> T await(Future<T> answer, long patienceMillis) {
+  @Override
+  public <T> Supplier<T> submit(Supplier<T> query) {
+    Future<T> future = executor.submit(query::get);
+    return () -> await(future, CHANGE_TIMEOUT_MILLIS);
+  }
+
+  /**
+   * Runs a task on the core thread and returns its result. An unchecked exception of the task is
+   * rethrown on the calling thread.
+   *
+   * @throws CoreThreadBusyException if the task has not finished before the timeout
+   */
+  public <T> T callAndWait(long timeoutMillis, Callable<T> task) {
+    return await(executor.submit(task), timeoutMillis);
+  }
+
+  /**
+   * Waits for a future that the core thread completes. Failures and timeouts are handled as in
+   * {@link #callAndWait}.
+   */
+  public static <T> T await(Future<T> future, long timeoutMillis) {
     try {
-      return answer.get(patienceMillis, TimeUnit.MILLISECONDS);
+      return future.get(timeoutMillis, TimeUnit.MILLISECONDS);
     } catch (ExecutionException e) {
       if (e.getCause() instanceof RuntimeException r) {
         throw r;
@@ -82,21 +98,26 @@ public final class CoreThread implements CoreTurns {
       Thread.currentThread().interrupt();
       throw new IllegalStateException("interrupted", e);
     } catch (TimeoutException e) {
-      throw new BusyException(e);
+      throw new CoreThreadBusyException(e);
     }
   }
 
-  /** Waits until a condition holds on the core thread, at most for so long. */
-  public void await(long nanos, BooleanSupplier condition) {
-    long end = System.nanoTime() + nanos;
+  /**
+   * Polls a condition on the core thread every 50 ms until it is true or the timeout expires.
+   * Returns normally in both cases. Unlike in the other methods, the timeout is in nanoseconds.
+   */
+  public void await(long timeoutNanos, BooleanSupplier condition) {
+    long deadline = System.nanoTime() + timeoutNanos;
     try {
-      for (long left = nanos;
-          left > 0 && !ask(TimeUnit.NANOSECONDS.toMillis(left), condition::getAsBoolean);
-          left = end - System.nanoTime()) {
+      for (long remainingNanos = timeoutNanos;
+          remainingNanos > 0
+              && !callAndWait(
+                  TimeUnit.NANOSECONDS.toMillis(remainingNanos), condition::getAsBoolean);
+          remainingNanos = deadline - System.nanoTime()) {
         LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50));
       }
-    } catch (BusyException _) {
-      // The time is up.
+    } catch (CoreThreadBusyException _) {
+      // The timeout has expired.
     }
   }
 }

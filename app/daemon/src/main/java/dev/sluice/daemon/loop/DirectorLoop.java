@@ -2,10 +2,10 @@ package dev.sluice.daemon.loop;
 
 import dev.sluice.director.Director;
 import dev.sluice.director.DirectorView;
-import dev.sluice.director.plan.TableResult;
-import dev.sluice.director.port.Effect;
-import dev.sluice.director.port.Input;
-import dev.sluice.director.port.Moment;
+import dev.sluice.director.plan.ServiceTableApplyResult;
+import dev.sluice.director.port.ClockReading;
+import dev.sluice.director.port.DirectorEffect;
+import dev.sluice.director.port.DirectorInput;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -19,64 +19,81 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the {@link Director} on the core thread: gives it the inputs of all threads and the time,
- * and has its effects carried out.
+ * The event loop of the {@link Director}. The director makes all decisions, but has no thread,
+ * clock or I/O of its own. This class queues {@link DirectorInput}s from any thread, passes them to
+ * the director on the core thread together with the current time, and executes the {@link
+ * DirectorEffect}s that the director returns until there are no more. It then sets a timer for the
+ * director's next deadline.
+ *
+ * <p>Health check results have a queue of their own and are processed in batches, so that a flood
+ * of results does not delay other inputs, such as a VRRP transition.
  */
 public final class DirectorLoop {
-  /** Limit of results in a turn: a hundred thousand checks report their state when they begin. */
-  private static final int RESULTS_A_TURN = 256;
+  /**
+   * Limits the check results that one iteration processes, because a hundred thousand checks all
+   * report their state when they start.
+   */
+  private static final int MAX_RESULTS_PER_ITERATION = 256;
 
-  /** So long the results of checks may follow each other without any effect. */
-  private static final long BATCH_NANOS = 50_000_000;
+  /**
+   * How long check results may be passed to the director without reconciling, while more results
+   * are waiting.
+   */
+  private static final long MAX_BATCH_NANOS = 50_000_000;
 
   private final Director director;
   private final ScheduledExecutorService core;
-  private final Function<Effect, @Nullable Input> effects;
-  private final Queue<Supplier<Input>> inputs = new ConcurrentLinkedQueue<>();
-  private final Queue<Input> results = new ConcurrentLinkedQueue<>();
-  private final Coalescer turns;
+  private final Function<DirectorEffect, @Nullable DirectorInput> effectExecutor;
+  private final Queue<Supplier<DirectorInput>> inputs = new ConcurrentLinkedQueue<>();
+  private final Queue<DirectorInput> checkResults = new ConcurrentLinkedQueue<>();
+  private final TaskCoalescer iterations;
   private @Nullable ScheduledFuture<?> timer;
-  private long timerAt = Moment.NEVER;
-  private long settledAt;
+  private long timerDeadlineNanos = ClockReading.NEVER;
+  private long lastReconcileNanos;
 
   /**
    * Creates the loop.
    *
-   * @param effects carries one out, and returns the result of an immediate one
+   * @param effectExecutor executes one effect; returns the result of an immediate effect, and
+   *     otherwise null
    */
   public DirectorLoop(
-      Director director, ScheduledExecutorService core, Function<Effect, @Nullable Input> effects) {
+      Director director,
+      ScheduledExecutorService core,
+      Function<DirectorEffect, @Nullable DirectorInput> effectExecutor) {
     this.director = director;
     this.core = core;
-    this.effects = effects;
-    this.turns = new Coalescer(this::soon, this::turn);
+    this.effectExecutor = effectExecutor;
+    this.iterations = new TaskCoalescer(this::executeOnCore, this::runIteration);
   }
 
-  private void soon(Runnable task) {
+  private void executeOnCore(Runnable task) {
     try {
-      core.execute(new LoggedTask("the director", task));
+      core.execute(new FailureLoggingTask("the director", task));
     } catch (RejectedExecutionException _) {
-      // the daemon ends
+      // The daemon is shutting down.
     }
   }
 
-  /** Queues an input; from any thread. */
-  public void post(Input input) {
+  /** Queues an input for the director. May be called on any thread. */
+  public void post(DirectorInput input) {
     inputs.add(() -> input);
-    turns.soon();
+    iterations.requestRun();
   }
 
-  /** Queues the result of a check, which other inputs may overtake; from any thread. */
-  public void postResult(Input input) {
-    results.add(input);
-    turns.soon();
+  /** Queues a health check result, which other inputs may overtake. May be called on any thread. */
+  public void postCheckResult(DirectorInput input) {
+    checkResults.add(input);
+    iterations.requestRun();
   }
 
   /**
-   * For a driver that tells its whole state: a task for any thread, after which the director gets
-   * the state as it is by then.
+   * Returns a listener for a driver that reports its complete state instead of single changes. The
+   * driver calls the listener on any thread after each change. The state is read only when the
+   * director is about to receive it, so several changes in a row produce one input with the latest
+   * state.
    */
-  public Runnable whenChanged(Supplier<Input> state) {
+  public Runnable stateChangeListener(Supplier<DirectorInput> state) {
     var queued = new AtomicBoolean();
     return () -> {
       if (!queued.getAndSet(true)) {
@@ -84,57 +101,75 @@ public final class DirectorLoop {
           queued.set(false);
           return state.get();
         });
-        turns.soon();
+        iterations.requestRun();
       }
     };
   }
 
   /**
-   * Gives the director inputs, and carries out what follows; on the core thread.
+   * Passes inputs to the director, and executes the resulting effects before it returns. Must be
+   * called on the core thread.
    *
-   * @throws RuntimeException that of the first effect that failed; the others were carried out
+   * @throws RuntimeException the exception of the first effect that failed; the other effects have
+   *     been executed
    */
-  public void run(Input... together) {
-    for (Input input : together) {
+  public void process(DirectorInput... batch) {
+    for (DirectorInput input : batch) {
       director.on(input, now());
     }
-    settle();
+    reconcileUntilIdle();
   }
 
-  /** As {@link #run} for a source of services; returns what the plane made of the change. */
-  public TableResult change(Input source) {
-    run(source);
+  /**
+   * Processes an input that changes the services, as {@link #process} does, and returns how the
+   * data plane accepted the resulting table.
+   */
+  public ServiceTableApplyResult processServiceChange(DirectorInput input) {
+    process(input);
     return director.view().tableResult();
   }
 
-  /** What the director knows; to be asked on the core thread. */
+  /**
+   * Returns a read-only view of the director's state. The view may be read only on the core thread.
+   */
   public DirectorView view() {
     return director.view();
   }
 
-  private void turn() {
+  /**
+   * Passes one batch of check results to the director. Then reconciles, unless more results are
+   * waiting, no other input is, and the last reconciliation was recent.
+   */
+  private void runIteration() {
     try {
-      Moment now = now();
-      for (int i = 0; i < RESULTS_A_TURN && !results.isEmpty(); i++) {
-        director.on(results.remove(), now);
+      ClockReading now = now();
+      for (int i = 0; i < MAX_RESULTS_PER_ITERATION && !checkResults.isEmpty(); i++) {
+        director.on(checkResults.remove(), now);
       }
-      if (results.isEmpty() || !inputs.isEmpty() || now.nanos() - settledAt > BATCH_NANOS) {
-        settle();
+      if (checkResults.isEmpty()
+          || !inputs.isEmpty()
+          || now.nanos() - lastReconcileNanos > MAX_BATCH_NANOS) {
+        reconcileUntilIdle();
       }
     } finally {
-      if (!results.isEmpty()) {
-        turns.soon();
+      if (!checkResults.isEmpty()) {
+        iterations.requestRun();
       }
     }
   }
 
-  private void settle() {
+  /**
+   * Executes rounds of effects until the director returns none, and then sets the timer. The result
+   * of an immediate effect goes straight back to the director. A failed effect does not stop the
+   * other effects; the first failure is rethrown at the end.
+   */
+  private void reconcileUntilIdle() {
     RuntimeException failure = null;
     try {
-      for (List<Effect> round = next(); !round.isEmpty(); round = next()) {
-        for (Effect effect : round) {
+      for (List<DirectorEffect> round = nextRound(); !round.isEmpty(); round = nextRound()) {
+        for (DirectorEffect effect : round) {
           try {
-            Input result = effects.apply(effect);
+            DirectorInput result = effectExecutor.apply(effect);
             if (result != null) {
               director.on(result, now());
             }
@@ -144,49 +179,52 @@ public final class DirectorLoop {
         }
       }
     } catch (RuntimeException | Error e) {
-      // A director that fails must neither spin nor stand still.
-      wakeAt(System.nanoTime() + Moment.SECOND);
+      // Retry in one second: a director that throws must neither spin nor stall.
+      scheduleTimer(System.nanoTime() + ClockReading.SECOND);
       throw e;
     }
-    settledAt = System.nanoTime();
-    wakeAt(director.nextDeadline());
+    lastReconcileNanos = System.nanoTime();
+    scheduleTimer(director.nextDeadline());
     if (failure != null) {
       throw failure;
     }
   }
 
-  private List<Effect> next() {
-    for (Supplier<Input> input = inputs.poll(); input != null; input = inputs.poll()) {
-      // The time first: a state that says how old it is must not seem younger.
-      Moment now = now();
+  /** Passes all queued inputs to the director, and returns its next round of effects. */
+  private List<DirectorEffect> nextRound() {
+    for (Supplier<DirectorInput> input = inputs.poll(); input != null; input = inputs.poll()) {
+      // Read the clock before the state. A state may contain ages, and pairing them with a later
+      // timestamp would make the events appear more recent than they are.
+      ClockReading now = now();
       director.on(input.get(), now);
     }
-    List<Effect> round = director.reconcile(now());
+    List<DirectorEffect> round = director.reconcile(now());
     return round;
   }
 
-  private void wakeAt(long deadline) {
-    if (deadline >= timerAt || core.isShutdown()) {
+  /** Sets the timer to a {@code System.nanoTime()} deadline, unless it already fires by then. */
+  private void scheduleTimer(long deadline) {
+    if (deadline >= timerDeadlineNanos || core.isShutdown()) {
       return;
     }
     if (timer != null) {
       timer.cancel(false);
     }
-    timerAt = deadline;
+    timerDeadlineNanos = deadline;
     timer =
         core.schedule(
-            new LoggedTask("the director", this::wake),
+            new FailureLoggingTask("the director", this::onTimer),
             Math.max(0, deadline - System.nanoTime()),
             TimeUnit.NANOSECONDS);
   }
 
-  private void wake() {
+  private void onTimer() {
     timer = null;
-    timerAt = Moment.NEVER;
-    settle();
+    timerDeadlineNanos = ClockReading.NEVER;
+    reconcileUntilIdle();
   }
 
-  private static Moment now() {
-    return new Moment(System.nanoTime(), System.currentTimeMillis());
+  private static ClockReading now() {
+    return new ClockReading(System.nanoTime(), System.currentTimeMillis());
   }
 }

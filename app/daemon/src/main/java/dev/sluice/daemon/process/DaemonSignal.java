@@ -7,11 +7,14 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The signals a daemon obeys, keepalived's numbers and names ({@code --signum}). */
+/**
+ * The signals that the daemon handles, with the same numbers as in keepalived. Each constant also
+ * has the name by which keepalived's option {@code --signum} looks up the signal's number.
+ */
 public enum DaemonSignal {
   HUP(SignalFd.HUP, "RELOAD"),
   TERM(SignalFd.TERM, "STOP"),
-  /** Stops the daemon, too; keepalived has no name for it. */
+  /** Stops the daemon, like {@link #TERM}. keepalived's {@code --signum} has no name for it. */
   INT(SignalFd.INT, null),
   USR1(SignalFd.USR1, "DATA"),
   USR2(SignalFd.USR2, "STATS"),
@@ -19,45 +22,46 @@ public enum DaemonSignal {
   STATS_CLEAR(SignalFd.RTMAX - 1, "STATS_CLEAR");
 
   private final int number;
-  private final @Nullable String request;
+  private final @Nullable String signumName;
 
-  DaemonSignal(int number, @Nullable String request) {
+  DaemonSignal(int number, @Nullable String signumName) {
     this.number = number;
-    this.request = request;
+    this.signumName = signumName;
   }
 
-  /** The signal's number for kill(2). */
+  /** Returns the signal's number for kill(2). */
   public int number() {
     return number;
   }
 
-  /** The numbers of all signals. */
+  /** Returns the numbers of all signals. */
   public static int[] numbers() {
     return Arrays.stream(values()).mapToInt(DaemonSignal::number).toArray();
   }
 
   /**
-   * Makes sure that this process receives these signals, however it was started. May start the
-   * process again, so a daemon calls it first.
+   * Ensures that these signals are blocked, so that the daemon can read them from a signalfd
+   * however it was started. This may re-execute the process, so a daemon must call it before
+   * anything else.
    */
-  public static void heed() {
+  public static void ensureBlocked() {
     if (!Arrays.stream(numbers()).allMatch(SignalFd::blocked)) {
       SignalRestart.restartProcess(numbers());
     }
   }
 
-  /** The signal with this number. */
+  /** Returns the signal with this number. */
   public static Optional<DaemonSignal> of(int number) {
     return Arrays.stream(values()).filter(s -> s.number == number).findFirst();
   }
 
-  /** The signal that keepalived's {@code --signum} knows by this name. */
-  public static Optional<DaemonSignal> requested(String name) {
-    return Arrays.stream(values()).filter(s -> name.equals(s.request)).findFirst();
+  /** Returns the signal that has this name in keepalived's {@code --signum}. */
+  public static Optional<DaemonSignal> bySignumName(String name) {
+    return Arrays.stream(values()).filter(s -> name.equals(s.signumName)).findFirst();
   }
 
-  /** Every name that {@link #requested} knows. */
-  public static List<String> requests() {
-    return Arrays.stream(values()).map(s -> s.request).filter(r -> r != null).toList();
+  /** Returns all names that {@link #bySignumName} accepts. */
+  public static List<String> signumNames() {
+    return Arrays.stream(values()).map(s -> s.signumName).filter(r -> r != null).toList();
   }
 }

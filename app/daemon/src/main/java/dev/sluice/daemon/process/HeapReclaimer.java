@@ -9,46 +9,66 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when the whole heap is collected. The serial collector would let garbage grow to the
- * heap's limit, and then pause all threads, adverts included, for much longer.
+ * Triggers full garbage collections early, while they are still short. Left alone, the serial
+ * collector would let garbage grow to the heap's limit, and then pause all threads for much longer.
+ * A pause also stops VRRP adverts and BFD packets, so a long one causes a failover.
+ *
+ * <p>There are three triggers: the start with a large configuration ({@link #collectAtStart}), a
+ * reload that leaves much garbage ({@link #tick}), and steady growth of the heap ({@link
+ * #limitGrowth}). The closer the expected pause comes to the silence that the peers tolerate, the
+ * more growth is accepted before a collection.
+ *
+ * <p>The core thread calls {@link #tick} and {@link #limitGrowth} once a second. The main thread
+ * reports reloads.
  */
 public final class HeapReclaimer {
-  private static final long LARGE_BYTES = 200L << 20;
+  /** The heap usage above which a reload is followed by a collection. */
+  private static final long LARGE_HEAP_BYTES = 200L << 20;
 
-  /** The heap after reading a large configuration; that of a thousand services is smaller. */
+  /**
+   * The heap size above which the start is followed by a collection. A configuration with a
+   * thousand services stays below it.
+   */
   private static final long LARGE_START_BYTES = 40L << 20;
 
-  /** Growth of the heap that is always tolerated. A start leaves about this much garbage. */
+  /** The heap growth that is always tolerated. A start leaves about this much garbage. */
   private static final long MIN_SLACK_BYTES = 16L << 20;
 
-  /** Growth that is tolerated where a pause takes more than a quarter of the peers' timeout. */
+  /**
+   * The heap growth that is tolerated if a pause would take more than a quarter of the peers'
+   * timeout.
+   */
   private static final long SLACK_BYTES = 48L << 20;
 
-  // The expected pause, on a slow processor: half a second with 100,000 checked servers.
+  // The fixed part of the estimated pause. On a slow CPU, the whole pause is about half a second
+  // with 100,000 checked servers.
   private static final Duration BASE_PAUSE = Duration.ofMillis(40);
   private static final Duration PAUSE_PER_SERVER = Duration.ofNanos(5_000);
 
-  /** With fast_failover, two of three BFD packets may be missing. */
-  private static final Duration FAST_FAILOVER_SILENCE = Duration.ofMillis(100);
+  /**
+   * The pause that peers tolerate with {@code fast_failover}, where two of three BFD packets may be
+   * missing.
+   */
+  private static final Duration FAST_FAILOVER_MAX_PAUSE = Duration.ofMillis(100);
 
-  /** What a peer tolerates with adverts every second. */
-  private static final Duration USUAL_SILENCE = Duration.ofSeconds(2);
+  /** The pause that peers tolerate with one advert per second. */
+  private static final Duration DEFAULT_MAX_PAUSE = Duration.ofSeconds(2);
 
-  /** Delay after a reload, when its consequences are complete. */
-  private static final long REST_NANOS = Duration.ofSeconds(5).toNanos();
+  /** The delay between a reload and its collection, by which time the reload's work is complete. */
+  private static final long RELOAD_DELAY_NANOS = Duration.ofSeconds(5).toNanos();
 
   private final LongSupplier usedBytes;
   private final Runnable collect;
 
-  /** The growth that is tolerated where a collection may cause a failover. */
+  /** The heap growth that is tolerated if a collection may cause a failover. */
   private final long riskySlackBytes;
 
-  private volatile @Nullable Long dueNanos;
+  private volatile @Nullable Long collectAtNanos;
 
-  /** Memory in use after the last collection; 0: there was none. */
-  private long keptBytes;
+  /** The memory in use after the last collection, or 0 if there has been none. */
+  private long liveBytes;
 
-  /** The growth at which a collection is considered next. */
+  /** The heap growth at which a collection is considered next. */
   private long nextCheckBytes = MIN_SLACK_BYTES;
 
   private volatile Duration lastPause = Duration.ZERO;
@@ -67,53 +87,60 @@ public final class HeapReclaimer {
   }
 
   /**
-   * Collects after the first configuration was read, before any adverts are sent. The serial
-   * collector sizes the room for new objects only when it collects the whole heap. Without this,
-   * ten thousand services with checks cause ten small collections a second at rest instead of two.
+   * Collects after a large first configuration has been read, before any advert is sent. The serial
+   * collector resizes the young generation only during a full collection. Without this one, an idle
+   * daemon with ten thousand checked services has ten minor collections per second instead of two.
    */
-  public static void startUp() {
+  public static void collectAtStart() {
     if (Runtime.getRuntime().totalMemory() > LARGE_START_BYTES) {
       System.gc();
     }
   }
 
-  /** A reload has brought this configuration into force. */
-  public void reloaded(Configuration now, long nowNanos) {
-    dueNanos = isPatient(now) ? nowNanos + REST_NANOS : null;
+  /**
+   * Schedules a collection after a reload, unless the peers of the new configuration might notice
+   * the pause.
+   */
+  public void onReload(Configuration configuration, long nowNanos) {
+    collectAtNanos = peersToleratePause(configuration) ? nowNanos + RELOAD_DELAY_NANOS : null;
   }
 
-  /** Services have changed without a reload; changes that never end must not put it off. */
-  public void changed(Configuration running, long nowNanos) {
-    if (dueNanos == null) {
-      reloaded(running, nowNanos);
+  /**
+   * Schedules a collection after services have changed without a reload. A collection that is
+   * already scheduled keeps its time, so that continual changes cannot postpone it forever.
+   */
+  public void onServicesChanged(Configuration running, long nowNanos) {
+    if (collectAtNanos == null) {
+      onReload(running, nowNanos);
     }
   }
 
-  /** Collects when it is due; called once a second. */
+  /** Runs the scheduled collection when its time has come. Called once a second. */
   public void tick(long nowNanos) {
-    Long due = dueNanos;
-    if (due != null && nowNanos - due >= 0) {
-      dueNanos = null;
+    Long collectAt = collectAtNanos;
+    if (collectAt != null && nowNanos - collectAt >= 0) {
+      collectAtNanos = null;
       long used = usedBytes.getAsLong();
-      // A reload that changed little leaves little behind.
-      if (used > LARGE_BYTES && used > keptBytes + keptBytes / 2) {
+      // Skip the collection after a small reload, which leaves little garbage.
+      if (used > LARGE_HEAP_BYTES && used > liveBytes + liveBytes / 2) {
         collectNow();
       }
     }
   }
 
   /**
-   * Collects once the heap has doubled, or much later if peers might notice; called once a second.
+   * Collects once the heap has doubled, or much later if the peers might notice the pause. Called
+   * once a second.
    *
-   * @param servers counts the real servers
+   * @param serverCount counts the real servers, from which the pause is estimated
    */
-  public void limitGrowth(Configuration running, LongSupplier servers) {
-    long growth = usedBytes.getAsLong() - keptBytes;
-    if (growth < Math.max(nextCheckBytes, keptBytes)) {
+  public void limitGrowth(Configuration running, LongSupplier serverCount) {
+    long growth = usedBytes.getAsLong() - liveBytes;
+    if (growth < Math.max(nextCheckBytes, liveBytes)) {
       return;
     }
-    Duration pause = BASE_PAUSE.plus(PAUSE_PER_SERVER.multipliedBy(servers.getAsLong()));
-    long tolerated = toleratedGrowth(pause, toleratedSilence(running));
+    Duration pause = BASE_PAUSE.plus(PAUSE_PER_SERVER.multipliedBy(serverCount.getAsLong()));
+    long tolerated = toleratedGrowth(pause, maxToleratedPause(running));
     if (growth >= tolerated) {
       collectNow();
     } else {
@@ -121,17 +148,23 @@ public final class HeapReclaimer {
     }
   }
 
-  /** The closer a pause comes to the silence that peers tolerate, the rarer it has to be. */
-  private long toleratedGrowth(Duration pause, Duration silence) {
-    if (pause.multipliedBy(4).compareTo(silence) <= 0) {
+  /**
+   * Returns how far the heap may grow before a collection. The closer the pause comes to what the
+   * peers tolerate, the rarer collections must be.
+   */
+  private long toleratedGrowth(Duration pause, Duration maxPause) {
+    if (pause.multipliedBy(4).compareTo(maxPause) <= 0) {
       return MIN_SLACK_BYTES;
     }
-    return pause.multipliedBy(2).compareTo(silence) <= 0
+    return pause.multipliedBy(2).compareTo(maxPause) <= 0
         ? SLACK_BYTES
         : Math.max(SLACK_BYTES, riskySlackBytes);
   }
 
-  /** How long the last collection that this class began took; zero: none. For any thread. */
+  /**
+   * Returns the duration of the last collection that this object triggered, or zero if there has
+   * been none. Any thread may call this method.
+   */
   public Duration lastPause() {
     return lastPause;
   }
@@ -140,16 +173,20 @@ public final class HeapReclaimer {
     long begin = System.nanoTime();
     collect.run();
     lastPause = Duration.ofNanos(System.nanoTime() - begin);
-    keptBytes = usedBytes.getAsLong();
+    liveBytes = usedBytes.getAsLong();
     nextCheckBytes = MIN_SLACK_BYTES;
   }
 
-  /** Whether all neighbours tolerate a silence of half a second, with a wide margin. */
-  private static boolean isPatient(Configuration configuration) {
-    return toleratedSilence(configuration).compareTo(USUAL_SILENCE) >= 0;
+  /**
+   * Returns whether all VRRP and BFD neighbors tolerate a pause of half a second with a wide
+   * margin.
+   */
+  private static boolean peersToleratePause(Configuration configuration) {
+    return maxToleratedPause(configuration).compareTo(DEFAULT_MAX_PAUSE) >= 0;
   }
 
-  private static Duration toleratedSilence(Configuration configuration) {
+  /** Returns how long this director can stay silent without any VRRP or BFD neighbor timing out. */
+  private static Duration maxToleratedPause(Configuration configuration) {
     Stream<Duration> bfd =
         configuration.trackers().bfdInstances().stream()
             .map(session ->
@@ -160,7 +197,7 @@ public final class HeapReclaimer {
             .flatMap(timing ->
                 Stream.of(
                     timing.advertInterval().multipliedBy(2),
-                    timing.fastFailover() ? FAST_FAILOVER_SILENCE : USUAL_SILENCE));
-    return Stream.concat(bfd, vrrp).min(Comparator.naturalOrder()).orElse(USUAL_SILENCE);
+                    timing.fastFailover() ? FAST_FAILOVER_MAX_PAUSE : DEFAULT_MAX_PAUSE));
+    return Stream.concat(bfd, vrrp).min(Comparator.naturalOrder()).orElse(DEFAULT_MAX_PAUSE);
   }
 }

@@ -16,29 +16,33 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The pid file: written by rename, removed only while it is still ours. Commands find the process
- * of a hanging daemon by it.
+ * Writes the daemon's pid file, and removes it on close. Commands use the file to find the process
+ * of a daemon that hangs.
+ *
+ * <p>The file is written atomically by a rename, and is removed only if no other process has
+ * replaced it. The main thread writes and closes the file. If the disk is full, a virtual thread
+ * retries the write every second.
  */
 public final class PidFile implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger(PidFile.class.getName());
 
-  /** Interval of tries on a full disk. */
-  private static final long RETRY_NANOS = 1_000_000_000L;
+  /** The interval between attempts to write to a full disk. */
+  private static final long RETRY_INTERVAL_NANOS = 1_000_000_000L;
 
   private final Path path;
   private final String content;
   private boolean closed;
 
-  /** Identifies the file that we wrote; null: none yet. */
-  private @Nullable Stamp written;
+  /** Identifies the file that this process wrote, or is null if none has been written yet. */
+  private @Nullable FileVersion writtenVersion;
 
-  /** Identifies a version of a file. */
-  private record Stamp(Object key, FileTime changed) {
-    static @Nullable Stamp of(Path path) {
+  /** Identifies a version of a file by its inode and its modification time. */
+  private record FileVersion(Object key, FileTime changed) {
+    static @Nullable FileVersion of(Path path) {
       try {
-        var facts =
+        var attributes =
             Files.readAttributes(path, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
-        return new Stamp(facts.fileKey(), facts.lastModifiedTime());
+        return new FileVersion(attributes.fileKey(), attributes.lastModifiedTime());
       } catch (IOException e) {
         return null;
       }
@@ -51,11 +55,12 @@ public final class PidFile implements AutoCloseable {
   }
 
   /**
-   * Writes our pid, and replaces any stale file. A full disk does not prevent the start: a dead
-   * daemon's pid, which another process may have by now, is removed, and ours is written when there
-   * is room.
+   * Writes this process's pid, replacing any stale file. A full disk does not prevent the start:
+   * the stale file is removed, because another process may have reused its pid, and the new file is
+   * written when there is free space.
    *
-   * @throws AccessDeniedException without permission: then more will be missing
+   * @throws AccessDeniedException if permission is denied, in which case the daemon will lack other
+   *     permissions too
    */
   public static PidFile write(Path path) throws IOException {
     Path absolute = path.toAbsolutePath();
@@ -74,14 +79,14 @@ public final class PidFile implements AutoCloseable {
           "runs without the pid file {0} for now: {1}; use -p to choose another path",
           absolute,
           FileError.reason(e));
-      Thread _ = Thread.ofVirtual().name("sluice-pid-file").start(file::writeLater);
+      Thread _ = Thread.ofVirtual().name("sluice-pid-file").start(file::retryUntilWritten);
     }
     return file;
   }
 
   private void write() throws IOException {
     replace();
-    written = Stamp.of(path);
+    writtenVersion = FileVersion.of(path);
   }
 
   private void replace() throws IOException {
@@ -93,13 +98,16 @@ public final class PidFile implements AutoCloseable {
       if (!Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS)) {
         throw e;
       }
-      // The room of the stale file may be enough.
+      // Deleting the stale file may free enough space.
       Files.delete(path);
       AtomicFile.write(path, content, "rw-r--r--");
     }
   }
 
-  /** Writes several; closing the result removes them, and so does a failure. */
+  /**
+   * Writes several pid files. Closing the result removes them all. If one write fails, the files
+   * written so far are removed.
+   */
   public static Closeable writeAll(List<Path> paths) throws IOException {
     List<PidFile> files = new ArrayList<>();
     Closeable all =
@@ -119,14 +127,14 @@ public final class PidFile implements AutoCloseable {
     return all;
   }
 
-  private void writeLater() {
+  private void retryUntilWritten() {
     do {
-      LockSupport.parkNanos(RETRY_NANOS);
-    } while (!isSettled());
+      LockSupport.parkNanos(RETRY_INTERVAL_NANOS);
+    } while (!retryWrite());
   }
 
-  /** Tries again; returns whether no further try is needed. */
-  private synchronized boolean isSettled() {
+  /** Tries to write the file again, and returns whether no further attempt is needed. */
+  private synchronized boolean retryWrite() {
     if (closed) {
       return true;
     }
@@ -142,8 +150,9 @@ public final class PidFile implements AutoCloseable {
   @Override
   public synchronized void close() throws IOException {
     closed = true;
-    // Without reading it: with -p it may be where others write, and a pipe of theirs would block.
-    if (written != null && written.equals(Stamp.of(path))) {
+    // Compare attributes instead of reading the file. With -p it may be in a directory where others
+    // can write, and reading a named pipe that they have put there would block.
+    if (writtenVersion != null && writtenVersion.equals(FileVersion.of(path))) {
       Files.delete(path);
     }
   }

@@ -1,7 +1,7 @@
 package dev.sluice.daemon.process;
 
 import dev.sluice.api.RuntimeDir;
-import dev.sluice.diagnose.otherdaemons.OtherDaemons;
+import dev.sluice.diagnose.otherdaemons.ConflictingDaemonFinder;
 import dev.sluice.diagnose.otherdaemons.SnmpOption;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -9,21 +9,26 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The options of {@code sluice run}.
+ * The options with which the daemon starts, from {@code sluice run} or from keepalived's command
+ * line.
  *
- * @param configFile null: start empty
- * @param plane null: as {@code lvs_plane} says, when there are virtual servers
- * @param xdpMode {@code auto}, {@code native}, {@code generic}, {@code tc}
- * @param logTarget where the log goes
- * @param vrrp false with keepalived's {@code -C}
- * @param checkers false with keepalived's {@code -P}
- * @param pidFile null: the runtime directory's
- * @param keepPlane forwarding stays at SIGTERM
- * @param bfd false with keepalived's {@code -B}
- * @param configId the name that conditional lines {@code @id} are compared with; null: the short
- *     host name
- * @param api an address to answer HTTP at, besides those of the configuration; null: none
- * @param childPidFiles those of keepalived's child processes; they name this one
+ * @param configFile the configuration file, or null to start with an empty configuration
+ * @param plane the kind of data plane, or null to follow {@code lvs_plane} once there are virtual
+ *     servers
+ * @param xdpMode how the eBPF programs are attached: {@code auto}, {@code native}, {@code generic}
+ *     or {@code tc}
+ * @param logTarget the destination of the log
+ * @param vrrp whether VRRP runs; false with keepalived's {@code -C}
+ * @param checkers whether virtual servers and their health checks run; false with keepalived's
+ *     {@code -P}
+ * @param pidFile a pid file to write in addition to the one in the runtime directory, or null
+ * @param keepPlane whether forwarding continues in the kernel after the daemon has stopped
+ * @param configId the name with which conditional configuration lines ({@code @id}) are compared,
+ *     or null for the short host name
+ * @param bfd whether BFD runs; false with keepalived's {@code -B}
+ * @param api an address for the HTTP API in addition to the configured ones, or null
+ * @param childPidFiles the pid files of keepalived's child processes, which all get the pid of this
+ *     process
  */
 public record RunOptions(
     @Nullable Path configFile,
@@ -42,7 +47,7 @@ public record RunOptions(
     SnmpOption snmp,
     List<Path> childPidFiles) {
 
-  /** {@code --plane}. */
+  /** The values of {@code --plane}. */
   public enum PlaneKind {
     AUTO,
     XDP,
@@ -56,12 +61,15 @@ public record RunOptions(
     SYSLOG
   }
 
-  /** Whether a kind of plane is named, which is then loaded even without a service. */
-  public boolean demandsPlane() {
+  /**
+   * Returns whether {@code --plane} names a specific kind of plane. That plane is then loaded even
+   * if there is no service.
+   */
+  public boolean requiresPlane() {
     return plane == PlaneKind.XDP || plane == PlaneKind.IPVS;
   }
 
-  /** The defaults of {@code sluice run -f FILE}. */
+  /** Returns the default options of {@code sluice run -f FILE}. */
   public static RunOptions of(@Nullable Path configFile, RuntimeDir runtimeDir) {
     return new RunOptions(
         configFile,
@@ -81,9 +89,14 @@ public record RunOptions(
         List.of());
   }
 
-  /** Describes another daemon of this machine that runs our VRRP instances; null: there is none. */
+  /**
+   * Describes another daemon on this host that already runs this configuration's VRRP instances, or
+   * returns null if there is none.
+   */
   public @Nullable String conflictingDaemon() {
     Path file = configFile();
-    return file == null || !vrrp() ? null : OtherDaemons.refusal(file, runtimeDir());
+    return file == null || !vrrp()
+        ? null
+        : ConflictingDaemonFinder.findConflict(file, runtimeDir());
   }
 }

@@ -1,18 +1,20 @@
 package dev.sluice.daemon.process;
 
-/** The daemon cannot start; the message says why and what to do, in words for the operator. */
+/**
+ * Signals that the daemon cannot start. The message tells the operator why and what to do, and the
+ * process ends with the exception's exit code.
+ */
 public final class StartException extends Exception {
   private static final long serialVersionUID = 1L;
 
   private final int exitCode;
 
-  /** Creates it with the exit code of the process. */
   public StartException(int exitCode, String message) {
     super(message);
     this.exitCode = exitCode;
   }
 
-  /** The exit code of the process. */
+  /** Returns the exit code with which the process should end. */
   public int exitCode() {
     return exitCode;
   }

@@ -5,13 +5,15 @@ import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.global.ConnectionSync;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.linux.Diagnosis;
-import dev.sluice.vrrp.copy.CopySettings;
+import dev.sluice.vrrp.copy.AdvertCopySettings;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refuses a file that would stop the UDP copies of adverts for an instance that receives nothing
- * else, because a filter drops VRRP. That instance would become a second master.
+ * Refuses a configuration that would cut a backup off from its master on a network that filters
+ * VRRP. Directors also send copies of their adverts over UDP. If a firewall drops IP protocol 112,
+ * an instance receives only these copies, and a file that stops them would make the instance a
+ * second master. {@link ReloadPreview} applies this rule.
  */
 final class FilteredVrrpRule {
   private FilteredVrrpRule() {}
@@ -19,11 +21,12 @@ final class FilteredVrrpRule {
   /**
    * Returns why the file must not run without {@code --force}, or null if it may run.
    *
-   * @param copyPorts the instances that receive only copies, by name, each with the copies' port
-   * @param verb {@code reload} or {@code apply}
+   * @param copyPorts the UDP port of the copies for each instance that receives only copies, by
+   *     instance name
+   * @param subcommand {@code reload} or {@code apply}, for the message
    */
   static @Nullable Diagnosis refusal(
-      Map<String, Integer> copyPorts, Configuration next, String verb) {
+      Map<String, Integer> copyPorts, Configuration next, String subcommand) {
     for (VrrpInstance instance : next.vrrpInstances()) {
       Integer port = copyPorts.get(instance.name());
       String change = port == null ? null : changeThatStopsCopies(instance, port, next);
@@ -32,7 +35,7 @@ final class FilteredVrrpRule {
             "vrrp_instance %s gets the master's adverts only as copies on UDP port %d, and would become a second master, because the file %s"
                 .formatted(instance.name(), port, change),
             "first allow IP protocol 112 (VRRP) between the directors; if the change is intended, "
-                + ReloadAnswer.forceCommand(verb));
+                + ReloadAnswer.forceCommand(subcommand));
       }
     }
     return null;
@@ -47,6 +50,6 @@ final class FilteredVrrpRule {
     if (sync.port() != port) {
       return "changes the sync port";
     }
-    return CopySettings.usesVirtualDevice(instance) ? "adds use_vmac or use_ipvlan" : null;
+    return AdvertCopySettings.usesVirtualDevice(instance) ? "adds use_vmac or use_ipvlan" : null;
   }
 }

@@ -11,7 +11,7 @@ import dev.sluice.config.LoadResult;
 import dev.sluice.config.diff.ConfigurationChanges;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.daemon.process.RunOptions;
-import dev.sluice.daemon.reload.Reloader.Running;
+import dev.sluice.daemon.reload.Reloader.ConfigSnapshot;
 import dev.sluice.daemon.reload.Reloader.Target;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.vrrp.VrrpSnapshot;
@@ -23,83 +23,100 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Says what another configuration would change, and whether it may run. Changes nothing. */
+/**
+ * Validates a new configuration, and reports what it would change, without applying anything. It
+ * serves {@code sluice diff} and dry runs, and {@link Reloader} uses the same validation before
+ * each real reload. A <em>candidate</em> is a file that a client has placed in the runtime
+ * directory to replace the daemon's file.
+ *
+ * <p>{@link #validate} combines the rules that need no network. {@link #validateWithPeers} also
+ * probes the other directors. Runs on the main thread.
+ */
 final class ReloadPreview {
   private final RunOptions options;
-  private final HomeNamespace home;
+  private final DaemonNamespace namespace;
   private final Target target;
 
-  ReloadPreview(RunOptions options, HomeNamespace home, Target target) {
+  ReloadPreview(RunOptions options, DaemonNamespace namespace, Target target) {
     this.options = options;
-    this.home = home;
+    this.namespace = namespace;
     this.target = target;
   }
 
-  /** The differences between what runs and another file, or the daemon's own as it is now. */
-  DiffAnswer difference(@Nullable Candidate candidate) {
+  /**
+   * Returns the differences between the active configuration and a candidate. If {@code candidate}
+   * is null, compares with the current contents of the daemon's file.
+   */
+  DiffAnswer diff(@Nullable Candidate candidate) {
     Path file = options.configFile();
-    ConfigFile source = home.source();
+    ConfigFile source = namespace.source();
     if (file == null || source == null) {
-      String none = "the daemon was started without a file";
-      return new DiffAnswer("", target.generation(), List.of(), List.of(), none);
+      String error = "the daemon was started without a file";
+      return new DiffAnswer("", target.generation(), List.of(), List.of(), error);
     }
-    Running running = target.running();
+    ConfigSnapshot running = target.running();
     String name = candidate == null ? file.toString() : candidate.name();
-    ConfigFile other =
-        candidate == null ? source.successor(file, name, file) : successor(source, candidate, file);
-    LoadResult loaded = target.judged(HomeNamespace.load(options, other));
+    ConfigFile candidateFile =
+        candidate == null
+            ? source.successor(file, name, file)
+            : openCandidate(source, candidate, file);
+    LoadResult loaded = target.withPlaneDiagnostics(DaemonNamespace.load(options, candidateFile));
     List<String> changes =
         ConfigurationChanges.allBetween(running.loaded().configuration(), loaded.configuration());
-    changes.addAll(KeyFiles.of(loaded.configuration()).changesSince(running.keys()));
+    changes.addAll(KeyFileSnapshot.of(loaded.configuration()).changesSince(running.keys()));
     return new DiffAnswer(
         name,
         running.generation(),
         changes,
-        target.overridden(loaded),
-        Objects.toString(refusal(loaded, running, false, null, candidate), null));
+        target.describeOverrides(loaded),
+        Objects.toString(validate(loaded, running, false, null, candidate), null));
   }
 
   /**
-   * What a reload or an {@code apply} would answer; nothing is changed or logged.
+   * Returns the response that a reload or an {@code apply} would get. Nothing is changed or logged.
    *
-   * @param candidate null: the daemon's own file
+   * @param candidate the file to test, or null for the daemon's configuration file
    */
-  ReloadAnswer dryRun(@Nullable Candidate candidate, boolean force, @Nullable String rival) {
+  ReloadAnswer dryRun(
+      @Nullable Candidate candidate, boolean force, @Nullable String daemonConflict) {
     Path file = options.configFile();
-    ConfigFile source = home.source();
+    ConfigFile source = namespace.source();
     if (file == null || source == null) {
-      return new ReloadResult.NoFile(target.generation()).answer();
+      return new ReloadResult.NoFile(target.generation()).toResponse();
     }
-    Running running = target.running();
+    ConfigSnapshot running = target.running();
     String name = candidate == null ? file.toString() : candidate.name();
-    ConfigFile other =
-        candidate == null ? source.successor(file, name, file) : successor(source, candidate, file);
-    LoadResult next = target.judged(HomeNamespace.load(options, other));
-    Diagnosis refusal = refusalNow(next, running, force, rival, candidate);
+    ConfigFile candidateFile =
+        candidate == null
+            ? source.successor(file, name, file)
+            : openCandidate(source, candidate, file);
+    LoadResult next = target.withPlaneDiagnostics(DaemonNamespace.load(options, candidateFile));
+    Diagnosis refusal = validateWithPeers(next, running, force, daemonConflict, candidate);
     return refusal == null
-        ? possible(name, next, running)
-        : new ReloadResult.Refused(name, running.generation(), refusal).answer();
+        ? successfulDryRun(name, next, running)
+        : new ReloadResult.Refused(name, running.generation(), refusal).toResponse();
   }
 
-  /** The answer to a dry run that would succeed. */
-  ReloadAnswer possible(String name, LoadResult next, Running running) {
+  /** Returns the response to a dry run that would succeed. */
+  ReloadAnswer successfulDryRun(String name, LoadResult next, ConfigSnapshot running) {
     List<String> changes =
         ConfigurationChanges.between(running.loaded().configuration(), next.configuration());
-    changes.addAll(KeyFiles.of(next.configuration()).changesSince(running.keys()));
+    changes.addAll(KeyFileSnapshot.of(next.configuration()).changesSince(running.keys()));
     return new ReloadAnswer(
         ReloadOutcome.POSSIBLE,
         name,
         running.generation(),
-        atLeast(Diagnostic.Severity.WARNING, next),
-        atLeast(Diagnostic.Severity.ERROR, next),
+        countAtLeast(Diagnostic.Severity.WARNING, next),
+        countAtLeast(Diagnostic.Severity.ERROR, next),
         changes,
         null,
-        target.overridden(next));
+        target.describeOverrides(next));
   }
 
-  /** The source of an offered file. */
-  ConfigFile successor(ConfigFile source, Candidate candidate, Path file) {
-    // Only a name: who may ask may not have any file of this machine read.
+  /** Returns a reader for a candidate, which is parsed as if it were installed at {@code file}. */
+  ConfigFile openCandidate(ConfigFile source, Candidate candidate, Path file) {
+    // A candidate is only a name within the runtime directory, because a client must not be able to
+    // make the daemon read an arbitrary file on this host.
     Path content = candidate.file(options.runtimeDir());
     Path includes = candidate.includes(options.runtimeDir());
     return candidate.rollsOut() || Files.isDirectory(includes)
@@ -107,40 +124,58 @@ final class ReloadPreview {
         : source.successor(content, candidate.name(), file);
   }
 
-  /** The configuration that runs for a file. */
-  static Configuration toRun(LoadResult file, Running running, @Nullable Candidate offered) {
+  /**
+   * Returns the configuration that actually runs for a file. Unchanged services are replaced by the
+   * running objects, which makes later comparisons fast. For a rollout, {@link FormerPeerAddresses}
+   * adds the old addresses of readdressed peers.
+   */
+  static Configuration effectiveConfiguration(
+      LoadResult file, ConfigSnapshot running, @Nullable Candidate candidate) {
     Configuration before = running.loaded().configuration();
-    Configuration next = file.configuration().keeping(before);
-    return offered != null && offered.rollsOut() ? FormerAddresses.kept(before, next) : next;
+    Configuration next = file.configuration().reusingServicesOf(before);
+    return candidate != null && candidate.rollsOut()
+        ? FormerPeerAddresses.addTo(before, next)
+        : next;
   }
 
-  /** The {@link #refusal}, or why the other directors are not ready for the file at this moment. */
-  @Nullable Diagnosis refusalNow(
+  /**
+   * Validates a file with {@link #validate}, and then checks with {@link SplitBrainConfigRule} that
+   * the other directors are ready for it at this moment. Returns the reason for a refusal, or null
+   * if the file may run. May block for several seconds.
+   */
+  @Nullable Diagnosis validateWithPeers(
       LoadResult next,
-      Running running,
+      ConfigSnapshot running,
       boolean force,
-      @Nullable String rival,
-      @Nullable Candidate offered) {
-    Diagnosis refusal = refusal(next, running, force, rival, offered);
+      @Nullable String daemonConflict,
+      @Nullable Candidate candidate) {
+    Diagnosis refusal = validate(next, running, force, daemonConflict, candidate);
     return refusal != null || force || !options.vrrp()
         ? refusal
-        : SecondMaster.refusal(
-            running.loaded().configuration(), next.configuration(), new ClusterNetwork());
+        : SplitBrainConfigRule.refusal(
+            running.loaded().configuration(), next.configuration(), new ClusterNetworkProbe());
   }
 
-  /** Why a file may not replace the running one; null: it may. */
-  @Nullable Diagnosis refusal(
+  /**
+   * Returns why a file must not replace the running configuration, or null if it may.
+   *
+   * @param force skips all checks except those for a broken file, a conflicting daemon and a
+   *     changed network namespace
+   * @param daemonConflict why another daemon on this host prevents the change, or null if none does
+   * @param candidate the candidate that {@code next} was read from, or null for the daemon's file
+   */
+  @Nullable Diagnosis validate(
       LoadResult next,
-      Running running,
+      ConfigSnapshot running,
       boolean force,
-      @Nullable String rival,
-      @Nullable Candidate offered) {
-    String refusal = ReloadRule.refusal(next);
+      @Nullable String daemonConflict,
+      @Nullable Candidate candidate) {
+    String refusal = BrokenConfigReloadGuard.checkStructure(next);
     if (refusal == null) {
-      refusal = rival;
+      refusal = daemonConflict;
     }
     if (refusal == null) {
-      refusal = home.refusal(next.configuration());
+      refusal = namespace.refusal(next.configuration());
     }
     if (refusal != null) {
       return Diagnosis.of(refusal);
@@ -148,46 +183,53 @@ final class ReloadPreview {
     if (force) {
       return null;
     }
-    String verb = offered != null ? "apply" : "reload";
+    String subcommand = candidate != null ? "apply" : "reload";
     Diagnosis loss =
-        ReloadRule.loss(running.loaded(), next, options.vrrp(), options.checkers(), verb);
+        BrokenConfigReloadGuard.checkAccidentalRemoval(
+            running.loaded(), next, options.vrrp(), options.checkers(), subcommand);
     if (loss != null || !options.vrrp()) {
       return loss;
     }
-    // A rollout compares all directors itself, and may bring this one back into agreement.
-    Diagnosis split =
-        offered != null && offered.rollsOut()
+    // Skip this check for a rollout (apply --all). It compares all directors itself, and may be
+    // bringing this director back into agreement.
+    Diagnosis disagreement =
+        candidate != null && candidate.rollsOut()
             ? null
-            : PeerRule.disagreement(running.loaded().configuration(), next.configuration(), verb);
-    if (split != null) {
-      return split;
+            : PeerCompatibilityRule.checkAgreement(
+                running.loaded().configuration(), next.configuration(), subcommand);
+    if (disagreement != null) {
+      return disagreement;
     }
-    Diagnosis filtered = FilteredVrrpRule.refusal(copyPorts(), next.configuration(), verb);
+    Diagnosis filtered = FilteredVrrpRule.refusal(copyPorts(), next.configuration(), subcommand);
     if (filtered != null) {
       return filtered;
     }
-    ConfigEnvironment machine = ConfigEnvironment.ofThisMachine();
-    return PeerRule.refusal(
+    ConfigEnvironment environment = ConfigEnvironment.ofThisHost();
+    return PeerCompatibilityRule.checkForeignFile(
         running.loaded().configuration(),
         next.configuration(),
-        address -> machine.ownAddresses().stream().anyMatch(own -> own.address().equals(address)),
-        verb);
+        address ->
+            environment.hostAddresses().stream().anyMatch(local -> local.address().equals(address)),
+        subcommand);
   }
 
-  /** Returns the instances that receive only copies of adverts, each with the copies' port. */
+  /**
+   * Returns the instances that receive only the UDP copies of adverts, each with the port of the
+   * copies.
+   */
   private Map<String, Integer> copyPorts() {
     Map<String, Integer> ports = new HashMap<>();
-    for (VrrpSnapshot.Instance instance : target.vrrp().instances()) {
+    for (VrrpSnapshot.Instance instance : target.vrrpSnapshot().instances()) {
       VrrpSnapshot.Copies copies = instance.adverts().copies();
-      if (!copies.onlyFrom().isEmpty()) {
+      if (!copies.onlyCopiesFrom().isEmpty()) {
         ports.put(instance.name(), copies.port());
       }
     }
     return ports;
   }
 
-  /** The number of diagnostics of this severity or a higher one. */
-  static int atLeast(Diagnostic.Severity severity, LoadResult loaded) {
+  /** Returns the number of diagnostics that have at least the given severity. */
+  static int countAtLeast(Diagnostic.Severity severity, LoadResult loaded) {
     return (int)
         loaded.diagnostics().stream().filter(d -> d.severity().compareTo(severity) >= 0).count();
   }

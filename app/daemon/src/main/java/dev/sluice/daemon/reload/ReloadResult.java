@@ -5,25 +5,29 @@ import dev.sluice.api.config.ReloadOutcome;
 import dev.sluice.linux.Diagnosis;
 import java.util.List;
 
-/** The result of a reload, or of a trial. The log has it, and the command prints it. */
+/**
+ * The outcome of a reload, of the start of a trial, or of a rollback. {@link Reloader} returns it,
+ * and {@link #toResponse} converts it into the response that the command prints.
+ */
 public sealed interface ReloadResult {
   /**
-   * The file is in force.
+   * The file was applied and is active.
    *
-   * @param complaints warnings and errors about it
+   * @param warningsAndErrors the number of warnings and errors in the file
    * @param errors the number of errors among them
-   * @param changes the differences, each as a part of a sentence; empty: none
-   * @param faults the parts of the file that do not run, a sentence each
+   * @param changes one phrase for each difference from the previous configuration; empty if nothing
+   *     changed
+   * @param faults one sentence for each part of the file that does not run or is overridden
    */
-  record InForce(
+  record Applied(
       String file,
       long generation,
-      int complaints,
+      int warningsAndErrors,
       int errors,
       List<String> changes,
       List<String> faults)
       implements ReloadResult {
-    public InForce {
+    public Applied {
       changes = List.copyOf(changes);
       faults = List.copyOf(faults);
     }
@@ -32,26 +36,27 @@ public sealed interface ReloadResult {
   /**
    * The file was refused, and nothing has changed.
    *
-   * @param generation number of the running configuration
-   * @param reason why, with the place in the file and the remedy
+   * @param generation the generation of the configuration that stays active
+   * @param reason the cause, with the location in the file and the fix
    */
   record Refused(String file, long generation, Diagnosis reason) implements ReloadResult {}
 
   /**
-   * The file is valid, but the system refused a part of it.
+   * The file is valid, but applying it failed midway, for example because the kernel rejected a
+   * part of it.
    *
-   * @param reason the refused part
+   * @param reason the error
    */
-  record Halfway(String file, long generation, String reason) implements ReloadResult {}
+  record PartlyApplied(String file, long generation, String reason) implements ReloadResult {}
 
-  /** The daemon was started without a file. */
+  /** There is nothing to reload, because the daemon was started without a file. */
   record NoFile(long generation) implements ReloadResult {}
 
-  /** There is no trial that could end. */
+  /** A rollback was requested, but there is no trial to end. */
   record NoTrial(long generation) implements ReloadResult {}
 
-  /** The answer for the control socket. */
-  default ReloadAnswer answer() {
+  /** Converts this result into the API response. */
+  default ReloadAnswer toResponse() {
     return switch (this) {
       case NoTrial r ->
           new ReloadAnswer(
@@ -73,12 +78,12 @@ public sealed interface ReloadResult {
               List.of(),
               "the daemon was started without a file",
               List.of());
-      case InForce r ->
+      case Applied r ->
           new ReloadAnswer(
               ReloadOutcome.IN_FORCE,
               r.file,
               r.generation,
-              r.complaints,
+              r.warningsAndErrors,
               r.errors,
               r.changes,
               null,
@@ -93,7 +98,7 @@ public sealed interface ReloadResult {
               List.of(),
               r.reason.sentence(),
               List.of());
-      case Halfway r ->
+      case PartlyApplied r ->
           new ReloadAnswer(
               ReloadOutcome.HALFWAY, r.file, r.generation, 0, 0, List.of(), r.reason, List.of());
     };

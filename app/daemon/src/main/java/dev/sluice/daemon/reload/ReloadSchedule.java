@@ -15,29 +15,39 @@ import java.time.format.DateTimeFormatter;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Follows one {@code reload_time_file}. It has no clock, and is asked about once a second. */
+/**
+ * Polls one {@code reload_time_file}, and determines when the reload that it schedules is due. The
+ * first line of the file is a {@link ReloadTime}. When that time is reached, the file is deleted,
+ * unless {@code reload_repeat} is set and the time has no date; then the reload repeats daily.
+ *
+ * <p>{@link ReloadControlFiles} calls {@link #poll} about once a second on the main thread. The
+ * caller passes the current time, so this class reads no clock.
+ */
 final class ReloadSchedule {
-  /** More than any line with a time. */
-  private static final int MOST_BYTES = 256;
+  /** Only this many bytes are read, which is more than any valid line needs. */
+  private static final int MAX_READ_BYTES = 256;
 
   private final Path file;
   private final ZoneId zone;
   private final BiConsumer<System.Logger.Level, String> log;
 
-  private Content seen = Content.NONE;
-  private Instant lastLook;
-  private @Nullable Instant due;
-  private boolean dated;
+  private Content lastContent = Content.NONE;
+  private Instant lastPoll;
+  private @Nullable Instant nextReload;
+  private boolean hasDate;
 
-  /** The first line of the file, or why it cannot be read; both are empty without a file. */
-  private record Content(String line, String fault) {
+  /**
+   * The first line of the file, or the reason why it cannot be read. Both are empty if the file
+   * does not exist.
+   */
+  private record Content(String line, String readError) {
     static final Content NONE = new Content("", "");
   }
 
   ReloadSchedule(Path file, ZoneId zone, Instant now, BiConsumer<System.Logger.Level, String> log) {
     this.file = file;
     this.zone = zone;
-    this.lastLook = now;
+    this.lastPoll = now;
     this.log = log;
   }
 
@@ -46,24 +56,24 @@ final class ReloadSchedule {
   }
 
   /**
-   * Reads the file, and returns true once when its time has come.
+   * Reads the file, and returns true once when the scheduled time has been reached.
    *
-   * @param repeat {@code reload_repeat}
+   * @param repeat the setting {@code reload_repeat}
    */
-  boolean isDue(Instant now, boolean repeat) {
+  boolean poll(Instant now, boolean repeat) {
     Content content = read();
-    if (!content.equals(seen)) {
-      seen = content;
-      plan(writtenAt(now));
+    if (!content.equals(lastContent)) {
+      lastContent = content;
+      reschedule(writtenAt(now));
     }
-    lastLook = now;
-    if (due == null || now.isBefore(due)) {
+    lastPoll = now;
+    if (nextReload == null || now.isBefore(nextReload)) {
       return false;
     }
-    due = null;
+    nextReload = null;
     log.accept(System.Logger.Level.INFO, "reloading at the time in " + file);
-    if (repeat && !dated) {
-      plan(now);
+    if (repeat && !hasDate) {
+      reschedule(now);
     } else {
       delete();
     }
@@ -72,12 +82,12 @@ final class ReloadSchedule {
 
   private Content read() {
     try {
-      // Opening a pipe would wait for its other end.
+      // Opening a named pipe would block until it has a writer.
       if (!Files.readAttributes(file, BasicFileAttributes.class).isRegularFile()) {
         throw new FileSystemException(file.toString(), null, "it is not a regular file");
       }
       try (InputStream in = Files.newInputStream(file)) {
-        String text = new String(in.readNBytes(MOST_BYTES), StandardCharsets.UTF_8);
+        String text = new String(in.readNBytes(MAX_READ_BYTES), StandardCharsets.UTF_8);
         return new Content(
             text.replace("\uFEFF", "").strip().lines().findFirst().orElse("").strip(), "");
       }
@@ -88,44 +98,48 @@ final class ReloadSchedule {
     }
   }
 
-  /** A time that has come between the writing and this look is due, and not tomorrow's. */
+  /**
+   * Returns when the file was written, limited to the period since the previous poll. The schedule
+   * is computed from this moment. If the scheduled time passed between the write and this poll, the
+   * reload is therefore due now and not tomorrow.
+   */
   private Instant writtenAt(Instant now) {
     Instant modified = Instant.ofEpochMilli(file.toFile().lastModified());
-    Instant since = modified.isAfter(lastLook) ? modified : lastLook;
+    Instant since = modified.isAfter(lastPoll) ? modified : lastPoll;
     return since.isAfter(now) ? now : since;
   }
 
-  private void plan(Instant since) {
-    Instant before = due;
-    ReloadTime time = ReloadTime.parse(seen.line());
-    due = time == null ? null : time.after(since, zone);
-    dated = time != null && time.date() != null;
-    if (due != null) {
-      log.accept(System.Logger.Level.INFO, file + " schedules a reload for " + text(due));
+  private void reschedule(Instant since) {
+    Instant previous = nextReload;
+    ReloadTime time = ReloadTime.parse(lastContent.line());
+    nextReload = time == null ? null : time.nextOccurrence(since, zone);
+    hasDate = time != null && time.date() != null;
+    if (nextReload != null) {
+      log.accept(System.Logger.Level.INFO, file + " schedules a reload for " + format(nextReload));
       return;
     }
-    if (before != null) {
-      log.accept(System.Logger.Level.INFO, "the reload for " + text(before) + " is cancelled");
+    if (previous != null) {
+      log.accept(System.Logger.Level.INFO, "the reload for " + format(previous) + " is cancelled");
     }
     if (time != null) {
-      warn(seen.line() + " is in the past; write a later time");
-    } else if (!seen.fault().isEmpty()) {
-      warn(seen.fault() + "; make it a file that the daemon can read");
-    } else if (!seen.line().isEmpty()) {
+      warn(lastContent.line() + " is in the past; write a later time");
+    } else if (!lastContent.readError().isEmpty()) {
+      warn(lastContent.readError() + "; make it a file that the daemon can read");
+    } else if (!lastContent.line().isEmpty()) {
       warn(
           "its first line is not a valid time; write HH:MM:SS or YYYY-MM-DD HH:MM:SS as plain"
               + " text, with Z at the end for UTC");
     }
   }
 
-  private void warn(String why) {
-    log.accept(System.Logger.Level.WARNING, file + " schedules no reload: " + why);
+  private void warn(String reason) {
+    log.accept(System.Logger.Level.WARNING, file + " schedules no reload: " + reason);
   }
 
   private void delete() {
     try {
       boolean _ = Files.deleteIfExists(file);
-      seen = Content.NONE;
+      lastContent = Content.NONE;
     } catch (IOException e) {
       log.accept(
           System.Logger.Level.WARNING,
@@ -134,7 +148,7 @@ final class ReloadSchedule {
     }
   }
 
-  private String text(Instant time) {
+  private String format(Instant time) {
     return DateTimeFormatter.ISO_OFFSET_DATE_TIME.format(time.atZone(zone));
   }
 }

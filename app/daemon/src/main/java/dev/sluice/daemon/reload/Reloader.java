@@ -30,147 +30,156 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts configurations into force while the daemon runs: its own file again, or another one on
- * trial. All on the main thread, one order after the other.
+ * Changes the configuration of a running daemon. It either reloads the daemon's file, or runs a
+ * candidate file on <em>trial</em>, which is rolled back unless a reload confirms or replaces it in
+ * time. {@link ReloadPreview} validates each file, and the {@link Target} applies it.
  *
  * <pre>
- *   no trial   apply                     on trial
- *   on trial   apply                     on trial with the newer one
- *   on trial   reload of a valid file    no trial, the file is in force, or as much as is possible
- *   on trial   rollback, time is up      no trial, what ran before the trial is in force
+ *   state      event                    next state
+ *   no trial   apply                    on trial
+ *   on trial   apply                    on trial, with the newer candidate
+ *   on trial   reload of a valid file   no trial; the file is active, fully or in part
+ *   on trial   rollback or timeout      no trial; the configuration before it is active
  * </pre>
+ *
+ * <p>Commands run one at a time on the main thread. {@link #problems} and {@link #tick} are called
+ * on the core thread.
  */
 public final class Reloader {
   private static final System.Logger LOG = System.getLogger(Reloader.class.getName());
 
   private final RunOptions options;
-  private final HomeNamespace home;
+  private final DaemonNamespace namespace;
   private final Target target;
   private final Consumer<JournalEvent> journal;
-  private final PastFiles past;
+  private final RollbackHistory rollbackHistory;
   private final ReloadPreview preview;
 
-  /** Why the newest file is not in force; null: it is. */
+  /** Why the newest file is not fully active, or null if it is. */
   private volatile @Nullable Diagnosis refusal;
 
-  private volatile @Nullable Trial trial;
+  private volatile @Nullable ConfigTrial trial;
 
-  /** What puts a configuration into force. */
+  /** The running daemon, to which the reloader applies configurations. */
   public interface Target {
-    /** The configuration that runs, of a daemon that has a file. */
-    Running running();
+    /** Returns the active configuration. Requires that the daemon has a file. */
+    ConfigSnapshot running();
 
-    /** The number of the configuration that runs; there is one without a file, too. */
+    /** Returns the generation of the active configuration, even if the daemon has no file. */
     long generation();
 
     /**
-     * Applies a configuration. An exception with another generation in force means: in part.
+     * Applies a configuration. If this method throws after the generation has changed, the
+     * configuration was applied in part.
      *
-     * @param name of its file
-     * @param changes in a few words
+     * @param name the name of the file
+     * @param changes a short description of the changes, for the log
      */
-    void apply(String name, LoadResult loaded, KeyFiles files, String changes);
+    void apply(String name, LoadResult loaded, KeyFileSnapshot keyFiles, String changes);
 
     /**
-     * What the operator has changed over the file, and therefore holds instead of it.
+     * Returns one sentence for each runtime override that takes precedence over the active file.
      *
-     * @param forget what was changed of objects that the running file no longer has
-     * @return a sentence each
+     * @param dropObsolete whether to drop the overrides of objects that the file no longer has
      */
-    List<String> overridden(boolean forget);
+    List<String> describeOverrides(boolean dropObsolete);
 
-    /** The same if this file ran. */
-    List<String> overridden(LoadResult file);
+    /** Returns one sentence for each runtime override that would apply to the given file. */
+    List<String> describeOverrides(LoadResult file);
 
-    /** Parts of the running file that do not run, a sentence each. */
-    List<String> faults();
+    /** Returns one sentence for each part of the active file that does not run. */
+    List<String> describeFaults();
 
-    /** The state of VRRP. */
-    VrrpSnapshot vrrp();
+    VrrpSnapshot vrrpSnapshot();
 
-    /** What runs is the daemon's own file, and no trial. */
-    default void installed() {}
+    /** Called when the daemon's own file has become active, as opposed to a file on trial. */
+    default void onInstalled() {}
 
-    /** The configuration that runs has just replaced another one. */
-    default void changed(LossWatch.Change change) {}
+    /** Called when the active configuration has just replaced a different one. */
+    default void onChanged(ClientLossMonitor.Change change) {}
 
-    /** A file with the complaints that depend on the plane. */
-    default LoadResult judged(LoadResult file) {
+    /** Returns the file with the diagnostics added that depend on the kind of data plane. */
+    default LoadResult withPlaneDiagnostics(LoadResult file) {
       return file;
     }
   }
 
-  /** A configuration file in force; {@code loaded} is what was read for it. */
-  public record Running(LoadResult loaded, KeyFiles keys, long generation) {}
+  /** An active configuration: its parse result, its key files and its generation. */
+  public record ConfigSnapshot(LoadResult loaded, KeyFileSnapshot keys, long generation) {}
 
   public Reloader(
       RunOptions options,
-      HomeNamespace home,
+      DaemonNamespace namespace,
       Target target,
       Consumer<JournalEvent> journal,
       Executor disk) {
     this.options = options;
-    this.home = home;
+    this.namespace = namespace;
     this.target = target;
     this.journal = journal;
-    this.past = new PastFiles(options.runtimeDir(), disk);
-    this.preview = new ReloadPreview(options, home, target);
-  }
-
-  /** Why the configuration file is not, or not wholly, in force; empty: it is. */
-  public List<Problem> problems() {
-    Trial now = trial;
-    List<Problem> all = new ArrayList<>();
-    if (now != null) {
-      all.add(now.problem());
-    }
-    Subject file = Subject.of(Subject.Kind.FILE, String.valueOf(options.configFile()));
-    Stream.ofNullable(refusal).forEach(why -> all.add(ProblemCode.CONFIG_REFUSED.of(file, why)));
-    return all;
-  }
-
-  /** The first file runs with faults. */
-  public void startedWith(String fault) {
-    refusal = Diagnosis.of(fault);
-  }
-
-  /** Housekeeping. */
-  public void tick() {
-    past.tick();
-  }
-
-  /** The first file runs. */
-  public void started(Path file) {
-    past.inForce(file);
+    this.rollbackHistory = new RollbackHistory(options.runtimeDir(), disk);
+    this.preview = new ReloadPreview(options, namespace, target);
   }
 
   /**
-   * Reads the file again. A faulty one changes nothing, nor does one that would remove everything
-   * that runs; never throws. Ends a trial.
-   *
-   * @param force accept a file that removes everything
-   * @param rival the other daemon that forbids it to run, as a reason; null: none
+   * Returns the problems that explain why the daemon's file is not fully active, such as a running
+   * trial or a refused reload.
    */
-  public ReloadResult reload(boolean force, @Nullable String rival) {
+  public List<Problem> problems() {
+    ConfigTrial currentTrial = trial;
+    List<Problem> all = new ArrayList<>();
+    if (currentTrial != null) {
+      all.add(currentTrial.problem());
+    }
+    Subject file = Subject.of(Subject.Kind.FILE, String.valueOf(options.configFile()));
+    Stream.ofNullable(refusal)
+        .forEach(reason -> all.add(ProblemCode.CONFIG_REFUSED.of(file, reason)));
+    return all;
+  }
+
+  /** Records that the first configuration has errors, and that only its valid parts run. */
+  public void onStartedWithErrors(String fault) {
+    refusal = Diagnosis.of(fault);
+  }
+
+  /** Retries a failed write of the rollback history. Called once a second. */
+  public void tick() {
+    rollbackHistory.tick();
+  }
+
+  /** Saves the first configuration's file for a later rollback. */
+  public void onStarted(Path file) {
+    rollbackHistory.onApplied(file);
+  }
+
+  /**
+   * Reloads the daemon's file, which ends a trial. A refused file changes nothing. Failures are
+   * returned as results and never thrown.
+   *
+   * @param force whether to accept a file even if it removes everything that is running
+   * @param daemonConflict why another daemon on this host prevents the reload, or null
+   */
+  public ReloadResult reload(boolean force, @Nullable String daemonConflict) {
     Path file = options.configFile();
-    ConfigFile source = home.source();
+    ConfigFile source = namespace.source();
     if (file == null || source == null) {
       LOG.log(System.Logger.Level.WARNING, "nothing to reload: started without a file");
       return new ReloadResult.NoFile(target.generation());
     }
     ReloadResult result =
-        guarded(
+        runGuarded(
             file.toString(),
             () -> {
-              LoadResult loaded = target.judged(HomeNamespace.load(options, source));
-              return put(file.toString(), loaded, force, rival, null);
+              LoadResult loaded =
+                  target.withPlaneDiagnostics(DaemonNamespace.load(options, source));
+              return validateAndActivate(file.toString(), loaded, force, daemonConflict, null);
             });
     switch (result) {
-      case ReloadResult.InForce _ -> {
+      case ReloadResult.Applied _ -> {
         refusal = null;
         trial = null;
-        past.inForce(file);
-        target.installed();
+        rollbackHistory.onApplied(file);
+        target.onInstalled();
       }
       case ReloadResult.Refused r ->
           refusal =
@@ -180,7 +189,7 @@ public final class Reloader {
                           + " was refused at "
                           + now()
                           + ", the previous configuration stays active: ");
-      case ReloadResult.Halfway r -> {
+      case ReloadResult.PartlyApplied r -> {
         refusal =
             Diagnosis.of(file + " could only be applied in part at " + now() + ": " + r.reason());
         trial = null;
@@ -191,205 +200,221 @@ public final class Reloader {
   }
 
   /**
-   * Has another file run until {@link #rollback}, or a reload.
+   * Runs a candidate on trial until {@link #rollback} or a reload. A candidate that can be applied
+   * only in part is rolled back at once.
    *
-   * @param time that the trial has
+   * @param duration the length of the trial; the caller must schedule the rollback
    */
-  public ReloadResult apply(
-      Candidate candidate, Duration time, boolean force, @Nullable String rival) {
+  public ReloadResult startTrial(
+      Candidate candidate, Duration duration, boolean force, @Nullable String daemonConflict) {
     Path file = options.configFile();
-    ConfigFile source = home.source();
+    ConfigFile source = namespace.source();
     if (file == null || source == null) {
       return new ReloadResult.NoFile(target.generation());
     }
     String name = candidate.name();
-    Trial running = trial;
-    Running before = running == null ? target.running() : running.before();
+    ConfigTrial currentTrial = trial;
+    ConfigSnapshot before = currentTrial == null ? target.running() : currentTrial.before();
     ReloadResult result =
-        guarded(
+        runGuarded(
             name,
             () -> {
               LoadResult loaded =
-                  target.judged(
-                      HomeNamespace.load(options, preview.successor(source, candidate, file)));
-              return put(name, loaded, force, rival, candidate);
+                  target.withPlaneDiagnostics(
+                      DaemonNamespace.load(
+                          options, preview.openCandidate(source, candidate, file)));
+              return validateAndActivate(name, loaded, force, daemonConflict, candidate);
             });
-    if (result instanceof ReloadResult.InForce inForce) {
-      trial = new Trial(candidate, before, now().plus(time), inForce.generation());
-    } else if (result instanceof ReloadResult.Halfway half) {
-      trial = new Trial(candidate, before, now(), half.generation());
-      ReloadResult back = rollback(half.generation(), "it could only be applied in part");
-      if (back instanceof ReloadResult.InForce again) {
-        return new ReloadResult.Refused(name, again.generation(), Diagnosis.of(half.reason()));
+    if (result instanceof ReloadResult.Applied applied) {
+      trial = new ConfigTrial(candidate, before, now().plus(duration), applied.generation());
+    } else if (result instanceof ReloadResult.PartlyApplied partial) {
+      trial = new ConfigTrial(candidate, before, now(), partial.generation());
+      ReloadResult rollbackResult =
+          rollback(partial.generation(), "it could only be applied in part");
+      if (rollbackResult instanceof ReloadResult.Applied restored) {
+        return new ReloadResult.Refused(
+            name, restored.generation(), Diagnosis.of(partial.reason()));
       }
     }
     return result;
   }
 
   /**
-   * Ends a trial: what ran before it runs again.
+   * Ends a trial, and restores the configuration that was active before it.
    *
-   * @param generation that the trial began with; null: whichever runs
-   * @param why in a few words
+   * @param generation the generation with which the trial began, or null for any trial
+   * @param reason a few words for the log
    */
-  public ReloadResult rollback(@Nullable Long generation, String why) {
-    Trial ended = trial;
+  public ReloadResult rollback(@Nullable Long generation, String reason) {
+    ConfigTrial ended = trial;
     if (ended == null || (generation != null && generation != ended.generation())) {
       return new ReloadResult.NoTrial(target.generation());
     }
     String file = String.valueOf(options.configFile());
     LoadResult before = ended.before().loaded();
     ReloadResult result =
-        guarded(
+        runGuarded(
             file,
             () -> {
-              KeyFiles files = KeyFiles.of(before.configuration());
-              return enter(
+              KeyFileSnapshot keyFiles = KeyFileSnapshot.of(before.configuration());
+              return activate(
                   file,
                   before,
-                  files,
+                  keyFiles,
                   "the trial of "
                       + ended.name()
                       + " ended, "
-                      + ended.cause(generation == null, why),
+                      + ended.endReason(generation == null, reason),
                   /* keepOverrides= */ true,
-                  /* watch= */ false);
+                  /* monitorClients= */ false);
             });
     trial = null;
-    Diagnosis aftermath = ended.aftermath(result, file, now(), why);
-    if (aftermath != null) {
-      refusal = aftermath;
+    Diagnosis mismatch = ended.mismatchAfterRollback(result, file, now(), reason);
+    if (mismatch != null) {
+      refusal = mismatch;
     }
     return result;
   }
 
-  /** The number of the active configuration. */
   public long generation() {
     return target.generation();
   }
 
-  /** See {@link ReloadPreview#difference}. */
-  public DiffAnswer difference(@Nullable Candidate candidate) {
-    return preview.difference(candidate);
+  /** See {@link ReloadPreview#diff}. */
+  public DiffAnswer diff(@Nullable Candidate candidate) {
+    return preview.diff(candidate);
   }
 
   /** See {@link ReloadPreview#dryRun}. */
-  public ReloadAnswer dryRun(@Nullable Candidate candidate, boolean force, @Nullable String rival) {
-    return preview.dryRun(candidate, force, rival);
+  public ReloadAnswer dryRun(
+      @Nullable Candidate candidate, boolean force, @Nullable String daemonConflict) {
+    return preview.dryRun(candidate, force, daemonConflict);
   }
 
-  /** Answers {@code apply --all}. */
-  public RolloutPreview rollout() {
-    return new RolloutPreview(options, home, target, preview);
+  /** Returns the handler for the queries of {@code apply --all}. */
+  public RolloutPreview rolloutPreview() {
+    return new RolloutPreview(options, namespace, target, preview);
   }
 
-  /** The files that are active. */
-  public Answer files() {
-    return rollout().files(trial);
+  /** Returns the files that the active configuration was read from. */
+  public Answer listActiveFiles() {
+    return rolloutPreview().listActiveFiles(trial);
   }
 
-  /** What {@link #rollback} would answer. */
+  /** Returns the response that {@link #rollback} would give, without changing anything. */
   public ReloadAnswer dryRunRollback() {
-    Trial now = trial;
-    return now == null
-        ? new ReloadResult.NoTrial(target.generation()).answer()
-        : preview.possible(
-            String.valueOf(options.configFile()), now.before().loaded(), target.running());
+    ConfigTrial currentTrial = trial;
+    return currentTrial == null
+        ? new ReloadResult.NoTrial(target.generation()).toResponse()
+        : preview.successfulDryRun(
+            String.valueOf(options.configFile()), currentTrial.before().loaded(), target.running());
   }
 
-  /** A defect of ours must not stop a running daemon. */
-  private ReloadResult guarded(String name, Supplier<ReloadResult> reload) {
-    long before = target.generation();
+  /**
+   * Runs a reload, and records a failure in the journal. An unexpected exception becomes a result,
+   * because a bug must not stop a running daemon.
+   */
+  private ReloadResult runGuarded(String name, Supplier<ReloadResult> reload) {
+    long oldGeneration = target.generation();
     ReloadResult result;
     try {
       result = reload.get();
     } catch (RuntimeException e) {
       LOG.log(System.Logger.Level.ERROR, "the reload failed", e);
-      result = failed(name, before, "a bug in sluice; the log shows where");
+      result = failureResult(name, oldGeneration, "a bug in sluice; the log shows where");
     }
     switch (result) {
       case ReloadResult.Refused r ->
           journal.accept(new JournalEvent.ConfigurationRejected(name, r.reason().sentence()));
-      case ReloadResult.Halfway r ->
+      case ReloadResult.PartlyApplied r ->
           journal.accept(new JournalEvent.ConfigurationHalfway(name, r.reason()));
-      case ReloadResult.InForce _, ReloadResult.NoFile _, ReloadResult.NoTrial _ -> {}
+      case ReloadResult.Applied _, ReloadResult.NoFile _, ReloadResult.NoTrial _ -> {}
     }
     return result;
   }
 
   /**
-   * The result of an exception.
-   *
-   * @param before the generation that ran then
+   * Returns the result of a reload that threw: refused if the generation is unchanged, and
+   * otherwise partly applied.
    */
-  private ReloadResult failed(String name, long before, String reason) {
-    long now = target.generation();
-    return now == before
-        ? new ReloadResult.Refused(name, now, Diagnosis.of(reason))
-        : new ReloadResult.Halfway(name, now, reason);
+  private ReloadResult failureResult(String name, long oldGeneration, String reason) {
+    long newGeneration = target.generation();
+    return newGeneration == oldGeneration
+        ? new ReloadResult.Refused(name, newGeneration, Diagnosis.of(reason))
+        : new ReloadResult.PartlyApplied(name, newGeneration, reason);
   }
 
-  private ReloadResult put(
+  private ReloadResult validateAndActivate(
       String name,
-      LoadResult read,
+      LoadResult parsed,
       boolean force,
-      @Nullable String rival,
-      @Nullable Candidate onTrial) {
-    Running running = target.running();
+      @Nullable String daemonConflict,
+      @Nullable Candidate candidate) {
+    ConfigSnapshot running = target.running();
     LoadResult loaded =
         new LoadResult(
-            ReloadPreview.toRun(read, running, onTrial),
-            read.diagnostics(),
-            read.verdict(),
-            read.positions(),
-            read.onIpvs(),
-            read.text());
-    ConfigurationLog.write(loaded, running.loaded, name);
-    Diagnosis refusal = preview.refusalNow(loaded, running, force, rival, onTrial);
-    boolean watch = onTrial == null || !onTrial.rollsOut();
+            ReloadPreview.effectiveConfiguration(parsed, running, candidate),
+            parsed.diagnostics(),
+            parsed.verdict(),
+            parsed.positions(),
+            parsed.onIpvs(),
+            parsed.text());
+    ConfigDiagnosticLogger.write(loaded, running.loaded, name);
+    Diagnosis refusal =
+        preview.validateWithPeers(loaded, running, force, daemonConflict, candidate);
+    boolean monitorClients = candidate == null || !candidate.rollsOut();
     return refusal == null
-        ? enter(name, loaded, KeyFiles.of(loaded.configuration()), "", onTrial != null, watch)
+        ? activate(
+            name,
+            loaded,
+            KeyFileSnapshot.of(loaded.configuration()),
+            "",
+            candidate != null,
+            monitorClients)
         : new ReloadResult.Refused(name, running.generation, refusal);
   }
 
   /**
-   * Puts a configuration into force.
+   * Applies a validated configuration.
    *
-   * @param cause goes before the changes in the log; empty: none
-   * @param keepOverrides also those of objects that it does not have
-   * @param watch whether to warn if a service loses its clients by this change
+   * @param cause precedes the changes in the log; may be empty
+   * @param keepOverrides whether to keep the overrides of objects that the configuration lacks
+   * @param monitorClients whether to warn if a service loses its clients after this change
    */
-  private ReloadResult enter(
+  private ReloadResult activate(
       String name,
       LoadResult next,
-      KeyFiles files,
+      KeyFileSnapshot keyFiles,
       String cause,
       boolean keepOverrides,
-      boolean watch) {
-    Running running = target.running();
+      boolean monitorClients) {
+    ConfigSnapshot running = target.running();
     List<String> changes =
         ConfigurationChanges.between(running.loaded.configuration(), next.configuration());
-    changes.addAll(files.changesSince(running.keys));
-    String words = ReloadAnswer.words(changes);
+    changes.addAll(keyFiles.changesSince(running.keys));
+    String description = ReloadAnswer.summarize(changes);
     try {
-      target.apply(name, next, files, cause.isEmpty() ? words : cause + ": " + words);
+      target.apply(
+          name, next, keyFiles, cause.isEmpty() ? description : cause + ": " + description);
     } catch (PlaneException | SyscallException e) {
-      return failed(name, running.generation, String.valueOf(e.getMessage()));
+      return failureResult(name, running.generation, String.valueOf(e.getMessage()));
     }
     if (!changes.isEmpty()) {
-      target.changed(LossWatch.Change.between(now(), words, running.loaded, next, watch));
+      target.onChanged(
+          ClientLossMonitor.Change.between(
+              now(), description, running.loaded, next, monitorClients));
     }
-    List<String> unused =
-        new ArrayList<>(target.overridden(!keepOverrides && next.losses().isEmpty()));
-    unused.forEach(line -> LOG.log(System.Logger.Level.INFO, line));
-    unused.addAll(target.faults());
-    return new ReloadResult.InForce(
+    List<String> notes =
+        new ArrayList<>(target.describeOverrides(!keepOverrides && next.losses().isEmpty()));
+    notes.forEach(line -> LOG.log(System.Logger.Level.INFO, line));
+    notes.addAll(target.describeFaults());
+    return new ReloadResult.Applied(
         name,
         target.generation(),
-        ReloadPreview.atLeast(Diagnostic.Severity.WARNING, next),
-        ReloadPreview.atLeast(Diagnostic.Severity.ERROR, next),
+        ReloadPreview.countAtLeast(Diagnostic.Severity.WARNING, next),
+        ReloadPreview.countAtLeast(Diagnostic.Severity.ERROR, next),
         changes,
-        unused);
+        notes);
   }
 
   private static Instant now() {

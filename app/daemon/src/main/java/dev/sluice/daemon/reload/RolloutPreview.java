@@ -11,10 +11,10 @@ import dev.sluice.api.rollout.Member;
 import dev.sluice.api.rollout.RunningFiles;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigFile;
+import dev.sluice.config.HostAddress;
 import dev.sluice.config.LoadResult;
-import dev.sluice.config.OwnAddress;
 import dev.sluice.config.diff.ConfigurationChanges;
-import dev.sluice.config.diff.VrrpAgreement;
+import dev.sluice.config.diff.VrrpPeerCompatibility;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.global.Cluster;
 import dev.sluice.daemon.process.RunOptions;
@@ -31,24 +31,36 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Tells {@code apply --all} what runs here, and what its files would change. Changes nothing. */
+/**
+ * Serves the read-only queries of {@code apply --all}, the command that rolls a configuration out
+ * to all directors. It reports which files are active on this director, and what the command's
+ * candidate files would change here. The command collects these reports from all directors before
+ * it changes any of them. Runs on the main thread.
+ */
 public final class RolloutPreview {
   private static final Failure NO_FILE = new Failure("it was started without a configuration file");
 
   private final RunOptions options;
-  private final HomeNamespace home;
+  private final DaemonNamespace namespace;
   private final Reloader.Target target;
   private final ReloadPreview preview;
 
   RolloutPreview(
-      RunOptions options, HomeNamespace home, Reloader.Target target, ReloadPreview preview) {
+      RunOptions options,
+      DaemonNamespace namespace,
+      Reloader.Target target,
+      ReloadPreview preview) {
     this.options = options;
-    this.home = home;
+    this.namespace = namespace;
     this.target = target;
     this.preview = preview;
   }
 
-  Answer files(@Nullable Trial trial) {
+  /**
+   * Returns the active files with their checksums, the kind of trial that is running, and the
+   * cluster that the files define.
+   */
+  Answer listActiveFiles(@Nullable ConfigTrial trial) {
     Path file = options.configFile();
     if (file == null) {
       return Answer.of(NO_FILE);
@@ -59,7 +71,7 @@ public final class RolloutPreview {
     loaded
         .text()
         .checksums()
-        .forEach((path, sum) -> files.add(new RunningFiles.File(name(path, file), sum)));
+        .forEach((path, checksum) -> files.add(new RunningFiles.File(name(path, file), checksum)));
     RunningFiles.Trial kind = RunningFiles.Trial.NONE;
     if (trial != null) {
       kind =
@@ -70,7 +82,7 @@ public final class RolloutPreview {
         new RunningFiles(
             file.toString(),
             files,
-            unread(loaded, file),
+            unreadIncludeMatches(loaded, file),
             kind,
             cluster == null ? List.of() : members(cluster),
             !running.vrrpInstances().isEmpty(),
@@ -79,14 +91,17 @@ public final class RolloutPreview {
             cluster == null ? Map.of() : sites(cluster)));
   }
 
-  /** The directors of a block, in its order. */
+  /** Returns the directors of a {@code cluster} block, in the order in which it lists them. */
   public static List<Member> members(Cluster cluster) {
     return cluster.directors().stream()
         .map(d -> new Member(d.name(), Addresses.text(d.address())))
         .toList();
   }
 
-  /** The site of each director of a block, by its name; empty: it has none. */
+  /**
+   * Returns the site of each director of a {@code cluster} block, by director name. Directors
+   * without a site are omitted.
+   */
   public static Map<String, String> sites(Cluster cluster) {
     Map<String, String> sites = new TreeMap<>();
     for (Cluster.Director director : cluster.directors()) {
@@ -97,37 +112,41 @@ public final class RolloutPreview {
     return sites;
   }
 
-  /** The {@link ChangePreview} of an offered file. */
-  public Answer of(Candidate candidate, boolean force, @Nullable String rival) {
+  /**
+   * Returns the {@link ChangePreview} of a candidate: whether the daemon would refuse it, and what
+   * it would do to VRRP, the services and the servers.
+   */
+  public Answer previewChange(Candidate candidate, boolean force, @Nullable String daemonConflict) {
     Path file = options.configFile();
-    ConfigFile source = home.source();
+    ConfigFile source = namespace.source();
     if (file == null || source == null) {
       return Answer.of(NO_FILE);
     }
-    Reloader.Running running = target.running();
+    Reloader.ConfigSnapshot running = target.running();
     LoadResult loaded =
-        target.judged(HomeNamespace.load(options, preview.successor(source, candidate, file)));
+        target.withPlaneDiagnostics(
+            DaemonNamespace.load(options, preview.openCandidate(source, candidate, file)));
     Configuration before = running.loaded().configuration();
     Configuration next = loaded.configuration();
     List<String> changes = ConfigurationChanges.allBetween(before, next);
-    changes.addAll(KeyFiles.of(next).changesSince(running.keys()));
-    List<String> remarks = new ArrayList<>(target.overridden(loaded));
-    FileFaults.of(loaded, candidate.name()).forEach(fault -> remarks.add(fault.sentence()));
-    remarks.addAll(FileFaults.newWarnings(running.loaded(), loaded));
+    changes.addAll(KeyFileSnapshot.of(next).changesSince(running.keys()));
+    List<String> remarks = new ArrayList<>(target.describeOverrides(loaded));
+    ConfigFileProblems.of(loaded, candidate.name()).forEach(fault -> remarks.add(fault.sentence()));
+    remarks.addAll(ConfigFileProblems.newWarnings(running.loaded(), loaded));
     List<String> peers = unicastPeers(next);
     ServicePlan planBefore = plan(before);
     ServicePlan planAfter = plan(next);
     var servers = new ChangedServers(planBefore, planAfter);
     Cluster.Director self = next.cluster() == null ? null : next.cluster().self();
     String refusal =
-        Objects.toString(preview.refusal(loaded, running, force, rival, candidate), null);
+        Objects.toString(preview.validate(loaded, running, force, daemonConflict, candidate), null);
     return Answer.of(
         new ChangePreview(
             refusal,
             self == null ? null : self.name(),
             changes,
             remarks,
-            VrrpAgreement.broken(before.vrrpInstances(), next.vrrpInstances()),
+            VrrpPeerCompatibility.incompatibleChanges(before.vrrpInstances(), next.vrrpInstances()),
             unicastPeers(before).stream().filter(peer -> !peers.contains(peer)).toList(),
             !next.vrrpInstances().isEmpty(),
             keyFile(next),
@@ -135,61 +154,66 @@ public final class RolloutPreview {
                 .map(path -> name(path, file))
                 .distinct()
                 .toList(),
-            unread(loaded, file),
-            Departures.between(planBefore, planAfter),
+            unreadIncludeMatches(loaded, file),
+            RemovedServerFinder.between(planBefore, planAfter),
             servers.all(),
             servers.checkSeconds(),
-            links(before, next),
-            Inspector.of(running.loaded(), loaded, planBefore, planAfter),
-            ServiceImpacts.between(planBefore, planAfter, loaded.duplicatedSince(running.loaded())),
+            predictLinks(before, next),
+            CandidateConfigInspector.inspect(running.loaded(), loaded, planBefore, planAfter),
+            ServiceImpactAnalyzer.between(
+                planBefore, planAfter, loaded.duplicatedSince(running.loaded())),
             refusal != null && refusal.contains(ReloadAnswer.forceCommand("apply"))
                 ? Failure.Code.FORCE_REQUIRED
                 : null));
   }
 
-  /** The addresses of the running services. */
+  /** Returns the addresses of the services in the active configuration. */
   public Set<InetAddress> vips() {
     return options.configFile() == null
         ? Set.of()
         : plan(target.running().loaded().configuration()).addresses();
   }
 
-  private Links links(Configuration before, Configuration next) {
-    return new LinkForecast(before, FormerAddresses.kept(before, next), target.vrrp().instances())
+  private Links predictLinks(Configuration before, Configuration next) {
+    return new VrrpAndSyncForecast(
+            before, FormerPeerAddresses.addTo(before, next), target.vrrpSnapshot().instances())
         .links(
-            ConfigEnvironment.ofThisMachine().ownAddresses().stream()
-                .map(OwnAddress::address)
+            ConfigEnvironment.ofThisHost().hostAddresses().stream()
+                .map(HostAddress::address)
                 .toList());
   }
 
-  private static String name(Path path, Path main) {
-    return path.equals(main) ? FileText.MAIN : FileText.nameOf(path, main);
+  private static String name(Path path, Path mainFile) {
+    return path.equals(mainFile) ? FileText.MAIN : FileText.nameOf(path, mainFile);
   }
 
-  /** A pattern may match the main file or a folder, which are never included. */
-  private static List<String> unread(LoadResult loaded, Path main) {
+  /**
+   * Returns the files that match an {@code include} pattern but were not read. The main file and
+   * directories are omitted: a pattern may match them, but they are never included.
+   */
+  private static List<String> unreadIncludeMatches(LoadResult loaded, Path mainFile) {
     return loaded.text().unreadMatches().stream()
-        .filter(path -> Files.isRegularFile(path) && !path.normalize().equals(main.normalize()))
-        .map(path -> name(path, main))
+        .filter(path -> Files.isRegularFile(path) && !path.normalize().equals(mainFile.normalize()))
+        .map(path -> name(path, mainFile))
         .distinct()
         .toList();
   }
 
-  private ServicePlan plan(Configuration of) {
-    return ServicePlan.of(of, options.vrrp(), options.checkers());
+  private ServicePlan plan(Configuration configuration) {
+    return ServicePlan.of(configuration, options.vrrp(), options.checkers());
   }
 
-  private static List<String> unicastPeers(Configuration of) {
-    return of.vrrpInstances().stream()
+  private static List<String> unicastPeers(Configuration configuration) {
+    return configuration.vrrpInstances().stream()
         .flatMap(i -> i.transport().unicastPeers().stream())
         .map(peer -> Addresses.text(peer.address()))
         .distinct()
         .toList();
   }
 
-  private static @Nullable String keyFile(Configuration of) {
-    return of.connectionSync() == null
+  private static @Nullable String keyFile(Configuration configuration) {
+    return configuration.connectionSync() == null
         ? null
-        : of.connectionSync().key().toAbsolutePath().toString();
+        : configuration.connectionSync().key().toAbsolutePath().toString();
   }
 }

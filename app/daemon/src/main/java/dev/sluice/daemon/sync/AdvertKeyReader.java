@@ -7,20 +7,29 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Reads the keys for the copies of adverts on a director whose plane has no connection sync, which
- * reads them otherwise.
+ * Reads the keys that authenticate advert copies, which are the duplicates of VRRP adverts that
+ * directors send each other over UDP.
+ *
+ * <p>Normally the driver for connection sync reads the cluster's key file, and passes the keys to
+ * VRRP. The daemon uses this class instead when connection sync cannot run because IPVS is the data
+ * plane. The core thread calls {@link #read}, and each reading runs on a new thread.
  */
 public final class AdvertKeyReader {
   private final Consumer<List<byte[]>> consumer;
   private volatile Path file = Path.of("");
   private List<byte[]> keys = List.of();
 
-  /** The consumer gets the keys after each reading, on another thread; none if there is no key. */
+  /**
+   * Creates a reader.
+   *
+   * @param consumer receives the keys after each reading, on the reading thread; the list is empty
+   *     if no key is available
+   */
   public AdvertKeyReader(Consumer<List<byte[]>> consumer) {
     this.consumer = consumer;
   }
 
-  /** Reads a key file in the background, as that takes a tenth of a second. */
+  /** Reads a key file in the background, because reading takes about a tenth of a second. */
   public void read(Path next) {
     file = next;
     var _ = Thread.ofPlatform().name("sluice-sync-key").daemon().start(this::readLatest);
@@ -30,7 +39,8 @@ public final class AdvertKeyReader {
     try {
       keys = ClusterKeys.read(file).advertKeys();
     } catch (KeyFileException _) {
-      // The earlier keys stay in use, as with connection sync. Without any, 'why instance' says so.
+      // The previous keys stay in use, as with connection sync. If there are none, 'sluice why
+      // instance' reports that.
     }
     consumer.accept(keys);
   }

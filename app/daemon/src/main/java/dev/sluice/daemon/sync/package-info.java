@@ -1,4 +1,13 @@
-/** Shares the connections with other directors. */
+/**
+ * Connects connection sync to the daemon. Connection sync copies connections to the other
+ * directors, so that they survive a failover.
+ *
+ * <p>{@link ConnectionSyncService} runs the sync driver according to the director's effects, and
+ * reports the peers' state back. The driver's threads read and write the plane's connection table
+ * through {@code PlaneConnectionAccess}. {@link PeerDiffHandler} compares the peers' services for
+ * {@code sluice diff --peer}, and {@link AdvertKeyReader} reads the cluster's key for VRRP when
+ * connection sync cannot run.
+ */
 @NullMarked
 package dev.sluice.daemon.sync;
 

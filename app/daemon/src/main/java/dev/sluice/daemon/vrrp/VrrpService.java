@@ -8,20 +8,20 @@ import dev.sluice.config.model.track.BfdInstance;
 import dev.sluice.daemon.bfd.BfdService;
 import dev.sluice.daemon.loop.DirectorLoop;
 import dev.sluice.director.event.JournalEvent;
-import dev.sluice.director.port.Effect;
-import dev.sluice.director.port.Input;
+import dev.sluice.director.port.DirectorEffect;
+import dev.sluice.director.port.DirectorInput;
 import dev.sluice.hooks.script.LongRunningScript;
 import dev.sluice.hooks.script.ScriptRunner;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.FileError;
-import dev.sluice.report.source.VrrpSource;
-import dev.sluice.vrrp.VrrpDesired;
+import dev.sluice.report.source.VrrpStateSource;
+import dev.sluice.vrrp.DesiredVrrpConfig;
 import dev.sluice.vrrp.VrrpEvent;
-import dev.sluice.vrrp.VrrpHolds;
 import dev.sluice.vrrp.VrrpListener;
 import dev.sluice.vrrp.VrrpSnapshot;
 import dev.sluice.vrrp.VrrpStatus;
-import dev.sluice.vrrp.driver.AddressPolicy;
+import dev.sluice.vrrp.VrrpTakeoverHolds;
+import dev.sluice.vrrp.driver.LeftoverAddressPolicy;
 import dev.sluice.vrrp.driver.VrrpDriver;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -44,155 +44,179 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The VRRP driver and the scripts that move its priorities. The driver is started with the first
- * configuration that has an instance or static objects, so that a daemon without them needs no raw
- * socket; or with the first configuration, to remove the objects of a killed predecessor.
+ * Runs the VRRP driver, which elects the master of each instance and adds or removes its VIPs, and
+ * connects the driver to the director.
  *
- * <p>{@link #apply}, {@link #hold} and {@link #close} come from one thread at a time; the rest from
- * any.
+ * <p>The director's effects arrive through {@link #apply} (the configuration), {@link #setHolds}
+ * (the reasons not to become MASTER) and {@link #move} (planned handovers). In the other direction,
+ * the state of all instances goes to the director, and events go to the journal. {@link
+ * VrrpTrackers} gives the driver the state of tracked scripts and other objects, which change
+ * priorities.
+ *
+ * <p>The driver starts with the first configuration that has an instance or static addresses,
+ * routes or rules, so a daemon without these needs no raw socket. After a killed daemon, the driver
+ * starts with any first configuration, to remove what that daemon has left behind. Calls that need
+ * the driver generally do nothing before it starts.
+ *
+ * <p>{@link #apply}, {@link #setHolds} and {@link #close} must be called by one thread at a time:
+ * the core thread, and the main thread when the daemon stops. Any thread may call the other
+ * methods.
  */
-public final class VrrpService implements VrrpSource, BfdService.Routers {
-  /** Time limit for VRRP's last adverts; it needs a tenth of a second. */
-  private static final long HAND_OVER_SECONDS = 2;
+public final class VrrpService implements VrrpStateSource, BfdService.NeighborLossListener {
+  /** How long a stop waits for VRRP's last adverts, which normally take a tenth of a second. */
+  private static final long STOP_TIMEOUT_SECONDS = 2;
 
-  private static final long APPLY_SECONDS = 30;
+  private static final long APPLY_TIMEOUT_SECONDS = 30;
 
   private final VrrpTrackers trackers;
-  private final StrandedConnections stranded = new StrandedConnections(this::warn);
+  private final StrandedConnectionResetter stranded = new StrandedConnectionResetter(this::warn);
   private final Consumer<JournalEvent> journal;
-  private final Map<String, String> causes = new ConcurrentHashMap<>();
-  private final Path lastAdverts;
-  private final String table;
-  private final RecordedAddresses recorded;
+  private final Map<String, String> causeByInstance = new ConcurrentHashMap<>();
+  private final Path lastAdvertsPath;
+  private final String firewallTable;
+  private final VirtualAddressFile addressFile;
   private final boolean afterKill;
-  private final Supplier<Map<String, Instant>> standingBack;
-  private final LongConsumer contested;
-  private final LongConsumer overdue;
-  private final Runnable statusChanged;
+  private final Supplier<Map<String, Instant>> standbyInstances;
+  private final LongConsumer dualMasterListener;
+  private final LongConsumer virtualMacDeadlineListener;
+  private final Runnable notifyDirector;
   private volatile @Nullable VrrpDriver driver;
   private volatile VrrpStatus status = VrrpStatus.NONE;
   private volatile boolean closed;
-  private VrrpHolds holds = VrrpHolds.NONE;
+  private VrrpTakeoverHolds holds = VrrpTakeoverHolds.NONE;
 
-  /** Null until the key file has been read. */
+  /**
+   * The keys that authenticate the UDP copies of adverts. Null until the key file has been read.
+   */
   private @Nullable List<byte[]> copyKeys;
 
   private volatile CompletableFuture<Void> applied = CompletableFuture.completedFuture(null);
 
   /**
-   * Creates the service; nothing runs until {@link #apply}.
+   * Creates the service. The driver does not start until {@link #apply} is called.
    *
-   * @param standingBack gives the instances that leave the mastership to others
-   * @param contested see {@link VrrpListener#contested}
-   * @param overdue see {@link VrrpListener#virtualMacOverdueAt}
+   * @param standbyInstances supplies the instances that must not preempt after a switchover, each
+   *     with the time of its switchover
+   * @param dualMasterListener see {@link VrrpListener#onDualMaster}
+   * @param virtualMacDeadlineListener see {@link VrrpListener#virtualMacOverdueAt}
    */
   public VrrpService(
       ScriptRunner runner,
       ScheduledExecutorService timers,
       RuntimeDir runtime,
       DirectorLoop director,
-      Supplier<Map<String, Instant>> standingBack,
-      LongConsumer contested,
-      LongConsumer overdue,
+      Supplier<Map<String, Instant>> standbyInstances,
+      LongConsumer dualMasterListener,
+      LongConsumer virtualMacDeadlineListener,
       Consumer<JournalEvent> journal) {
     this.journal = journal;
-    this.lastAdverts = runtime.lastAdverts();
-    this.table = runtime.firewallTable();
-    this.recorded = new RecordedAddresses(runtime);
-    this.afterKill = Files.exists(lastAdverts);
-    this.standingBack = standingBack;
-    this.contested = contested;
-    this.overdue = overdue;
-    this.statusChanged = director.whenChanged(() -> new Input.Vrrp(status));
+    this.lastAdvertsPath = runtime.lastAdverts();
+    this.firewallTable = runtime.firewallTable();
+    this.addressFile = new VirtualAddressFile(runtime);
+    this.afterKill = Files.exists(lastAdvertsPath);
+    this.standbyInstances = standbyInstances;
+    this.dualMasterListener = dualMasterListener;
+    this.virtualMacDeadlineListener = virtualMacDeadlineListener;
+    this.notifyDirector = director.stateChangeListener(() -> new DirectorInput.Vrrp(status));
     this.trackers = new VrrpTrackers(() -> driver, runner, timers, text -> warn("", text));
   }
 
-  /** Hears the driver, on its thread. */
+  /** Receives the driver's callbacks, on VRRP's thread. */
   private final class Listener implements VrrpListener {
     @Override
     public void on(VrrpEvent event) {
-      heard(event);
+      onEvent(event);
     }
 
     @Override
-    public void changed(VrrpStatus now) {
-      // The director may hear of the stop later than of the instances that end by it.
+    public void onStatusChanged(VrrpStatus next) {
+      // Ignore changes during a stop. Otherwise the director might see the instances end before it
+      // learns that the daemon is stopping.
       if (!closed) {
-        status = now;
-        statusChanged.run();
+        status = next;
+        notifyDirector.run();
       }
     }
 
     @Override
-    public void contested(long contests) {
-      contested.accept(contests);
+    public void onDualMaster(long count) {
+      dualMasterListener.accept(count);
     }
 
     @Override
     public void virtualMacOverdueAt(long nanos) {
-      overdue.accept(nanos);
+      virtualMacDeadlineListener.accept(nanos);
     }
   }
 
-  private void heard(VrrpEvent event) {
+  private void onEvent(VrrpEvent event) {
     if (event instanceof VrrpEvent.StateChanged changed) {
-      causes.put(changed.instance(), changed.cause());
+      causeByInstance.put(changed.instance(), changed.cause());
     } else if (event instanceof VrrpEvent.Resumed resumed) {
-      causes.put(resumed.instance(), resumed.cause());
+      causeByInstance.put(resumed.instance(), resumed.cause());
     }
     if (event instanceof VrrpEvent.InstancesRenamed(Map<String, String> names)) {
-      Map<String, String> before = Map.copyOf(causes);
-      names.keySet().forEach(causes::remove);
-      names.forEach((old, now) -> causes.put(now, before.getOrDefault(old, "")));
+      Map<String, String> before = Map.copyOf(causeByInstance);
+      names.keySet().forEach(causeByInstance::remove);
+      names.forEach(
+          (oldName, newName) -> causeByInstance.put(newName, before.getOrDefault(oldName, "")));
     }
     journal.accept(new JournalEvent.Vrrp(event));
   }
 
-  /** The connections of tracked programs, which break when their VIP moves. */
-  public StrandedConnections stranded() {
+  /**
+   * Returns the object that counts and resets the connections of tracked programs, which break when
+   * their VIP moves.
+   */
+  public StrandedConnectionResetter stranded() {
     return stranded;
   }
 
-  /** Sets what keeps instances from becoming MASTER. */
-  public void hold(VrrpHolds next) {
+  /** Sets the holds, which are the reasons that keep instances from becoming MASTER. */
+  public void setHolds(VrrpTakeoverHolds next) {
     holds = next;
-    VrrpDriver to = driver;
-    if (to != null) {
-      to.holds(next);
+    VrrpDriver current = driver;
+    if (current != null) {
+      current.setHolds(next);
     }
   }
 
-  /** Sets the keys for the copies of adverts; see {@link VrrpDriver#copyKeys}. */
+  /**
+   * Sets the keys that authenticate the UDP copies of adverts. See {@link VrrpDriver#setCopyKeys}.
+   */
   public synchronized void copyKeys(List<byte[]> secrets) {
     copyKeys = secrets;
-    VrrpDriver to = driver;
-    if (to != null) {
-      to.copyKeys(secrets);
+    VrrpDriver current = driver;
+    if (current != null) {
+      current.setCopyKeys(secrets);
     }
   }
 
-  private synchronized void started(VrrpDriver started) {
-    driver = started;
+  private synchronized void setDriver(VrrpDriver newDriver) {
+    driver = newDriver;
     if (copyKeys != null) {
-      started.copyKeys(copyKeys);
+      newDriver.setCopyKeys(copyKeys);
     }
   }
 
-  /** Moves instances, each with its sync group. */
-  public void move(Effect.MoveInstances order) {
-    VrrpDriver to = Objects.requireNonNull(driver);
-    for (String instance : order.instances()) {
-      switch (order.move()) {
+  /**
+   * Makes instances enter standby, leave standby or step down. Each instance moves together with
+   * its sync group.
+   */
+  public void move(DirectorEffect.MoveInstances effect) {
+    VrrpDriver current = Objects.requireNonNull(driver);
+    for (String instance : effect.instances()) {
+      switch (effect.move()) {
         case LEAVE -> {
-          var _ = to.leave(instance);
+          var _ = current.enterStandby(instance);
         }
         case COME_BACK -> {
-          var _ = to.comeBack(instance);
+          var _ = current.exitStandby(instance);
         }
-        case GIVE_WAY -> to.giveWay(instance);
+        case STEP_DOWN -> current.stepDown(instance);
       }
     }
-    to.revision(order.revision());
+    current.setRevision(effect.revision());
   }
 
   @Override
@@ -202,13 +226,13 @@ public final class VrrpService implements VrrpSource, BfdService.Routers {
 
   @Override
   public String cause(String instance) {
-    return causes.getOrDefault(instance, "");
+    return causeByInstance.getOrDefault(instance, "");
   }
 
   @Override
   public Map<Path, Diagnosis> memoryFault() {
-    VrrpDriver of = driver;
-    return of == null ? Map.of() : of.memoryFault();
+    VrrpDriver current = driver;
+    return current == null ? Map.of() : current.lastAdvertFileErrors();
   }
 
   @Override
@@ -221,100 +245,116 @@ public final class VrrpService implements VrrpSource, BfdService.Routers {
     return trackers.scripts().longRuns();
   }
 
-  /** Sets the state of a BFD session, see {@link VrrpDriver#bfd}. */
-  public void bfd(String session, @Nullable Boolean up, String evidence) {
-    trackers.bfd(session, up, evidence);
+  /** Passes the state of a BFD session to the driver. See {@link VrrpDriver#onBfdState}. */
+  public void onBfdState(String session, @Nullable Boolean up, String evidence) {
+    trackers.onBfdState(session, up, evidence);
   }
 
-  /** Announces a virtual address again, where an instance of ours is MASTER with it. */
-  public void announce(InetAddress vip) {
-    VrrpDriver to = driver;
-    if (to != null) {
-      to.announce(vip);
+  /**
+   * Sends gratuitous ARP (or neighbor advertisements) for a VIP again, if a local instance is
+   * MASTER for it.
+   */
+  public void sendGarp(InetAddress vip) {
+    VrrpDriver current = driver;
+    if (current != null) {
+      current.sendGarp(vip);
     }
   }
 
   @Override
   public void announceOnce(String instance) {
-    VrrpDriver to = driver;
-    if (to != null) {
-      to.announceOnce(instance);
+    VrrpDriver current = driver;
+    if (current != null) {
+      current.sendGarpOnce(instance);
     }
   }
 
   @Override
-  public void neighbourLost(String session, InetAddress neighbour, Duration silence, long atNanos) {
-    VrrpDriver to = driver;
-    if (to != null) {
-      to.neighbourLost(session, neighbour, silence, atNanos);
+  public void onNeighborLost(String session, InetAddress neighbor, Duration silence, long atNanos) {
+    VrrpDriver current = driver;
+    if (current != null) {
+      current.onNeighborLost(session, neighbor, silence, atNanos);
     }
   }
 
-  /** {@code --no_bfd}: as with keepalived its sessions count as down. */
-  public void withoutBfd(Configuration configuration) {
+  /** Reports all BFD sessions as down, which is what keepalived does with {@code --no_bfd}. */
+  public void reportBfdDisabled(Configuration configuration) {
     for (BfdInstance session : configuration.trackers().bfdInstances()) {
-      bfd(session.name(), false, "BFD does not run: the daemon was started with --no_bfd");
+      onBfdState(session.name(), false, "BFD does not run: the daemon was started with --no_bfd");
     }
   }
 
-  /** Whether a killed predecessor has recorded that it was MASTER. */
-  public boolean mayGoOn() {
-    return driver == null && Files.exists(lastAdverts);
+  /**
+   * Returns whether a killed daemon has recorded that it was MASTER, so that this daemon may resume
+   * that role. Returns false once the driver has started.
+   */
+  public boolean mayResumeAsMaster() {
+    return driver == null && Files.exists(lastAdvertsPath);
   }
 
-  /** Drops that record: the services that it was MASTER for are gone. */
-  private void beginAnew() {
+  /**
+   * Deletes the killed daemon's record that it was MASTER. This daemon must not resume that role,
+   * because the services are gone.
+   */
+  private void deleteLastAdverts() {
     try {
-      Files.deleteIfExists(lastAdverts);
+      Files.deleteIfExists(lastAdvertsPath);
     } catch (IOException e) {
       journal.accept(
           new JournalEvent.Vrrp(
               new VrrpEvent.Warning(
-                  "", "cannot remove " + lastAdverts + ": " + FileError.reason(e))));
+                  "", "cannot remove " + lastAdvertsPath + ": " + FileError.reason(e))));
     }
   }
 
-  /** Waits until the last configuration of {@link #apply} runs, so that VRRP listens. */
+  /**
+   * Waits until the driver runs the configuration from the last {@link #apply}, which means that
+   * VRRP is listening.
+   */
   public void awaitApplied() {
     try {
-      applied.get(APPLY_SECONDS, TimeUnit.SECONDS);
+      applied.get(APPLY_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException e) {
-      // The driver has logged why.
+      // The driver has logged the reason.
     }
   }
 
-  /** Applies the instances of a configuration; unchanged ones keep state, timers and addresses. */
-  public void apply(Effect.ConfigureVrrp wanted) {
-    Configuration configuration = wanted.configuration();
-    VrrpDriver to = driver;
-    boolean reload = to != null;
-    if (to == null) {
+  /**
+   * Applies the VRRP instances of a configuration, and starts the driver if necessary. Unchanged
+   * instances keep their state, timers and addresses.
+   */
+  public void apply(DirectorEffect.ConfigureVrrp effect) {
+    Configuration configuration = effect.configuration();
+    VrrpDriver current = driver;
+    boolean reload = current != null;
+    if (current == null) {
       if (!afterKill
           && configuration.vrrpInstances().isEmpty()
           && configuration.statics().equals(StaticObjects.none())) {
-        status = new VrrpStatus(List.of(), 0, wanted.revision());
-        statusChanged.run();
+        status = new VrrpStatus(List.of(), 0, effect.revision());
+        notifyDirector.run();
         return;
       }
-      if (!wanted.mayResume()) {
-        beginAnew();
+      if (!effect.mayResume()) {
+        deleteLastAdverts();
       }
-      to = VrrpDriver.start(new Listener(), lastAdverts, table);
-      to.addressPolicy(new AddressPolicy(recorded.leftBehind(), KeepalivedCompat.hasName()));
-      to.connectionReset(stranded);
-      to.standingBack(standingBack.get());
-      to.holds(holds);
-      started(to);
+      current = VrrpDriver.start(new Listener(), lastAdvertsPath, firewallTable);
+      current.setAddressPolicy(
+          new LeftoverAddressPolicy(addressFile.predecessorFilter(), KeepalivedCompat.hasName()));
+      current.setConnectionReset(stranded);
+      current.restoreStandby(standbyInstances.get());
+      current.setHolds(holds);
+      setDriver(current);
     }
-    recorded.store(configuration);
+    addressFile.store(configuration);
     stranded.configure(configuration);
-    VrrpDriver running = to;
-    // First the tracked objects, so that no instance starts without their state.
-    trackers.watch(to, configuration);
-    applied = to.apply(VrrpDesired.of(configuration, wanted.planeNeeds()));
-    to.revision(wanted.revision());
+    VrrpDriver running = current;
+    // Set up the tracked objects first, so that no instance starts without knowing their state.
+    trackers.watch(current, configuration);
+    applied = current.apply(DesiredVrrpConfig.of(configuration, effect.planeNeeds()));
+    current.setRevision(effect.revision());
     if (reload && configuration.global().fifos().statesOnReload()) {
       var _ =
           applied.thenRun(() -> journal.accept(new JournalEvent.VrrpReloaded(running.snapshot())));
@@ -322,61 +362,68 @@ public final class VrrpService implements VrrpSource, BfdService.Routers {
     trackers.scripts().apply(configuration.trackers().scripts());
   }
 
-  /** Passes a snapshot to {@code to} soon, in order with the events. */
-  public void states(Consumer<VrrpSnapshot> to) {
-    VrrpDriver of = driver;
-    if (of != null) {
-      of.states(to);
+  /**
+   * Passes a snapshot to the consumer asynchronously, on VRRP's thread and in order with the
+   * events.
+   */
+  public void requestSnapshot(Consumer<VrrpSnapshot> consumer) {
+    VrrpDriver current = driver;
+    if (current != null) {
+      current.requestSnapshot(consumer);
     }
   }
 
-  /** Returns when VRRP's thread has completed a turn; at once without such a thread. */
-  public void takeTurn() {
-    var turn = new CompletableFuture<VrrpSnapshot>();
-    VrrpDriver of = driver;
-    if (of != null) {
-      of.states(turn::complete);
-      turn.join();
+  /**
+   * Waits until VRRP's thread has completed an iteration of its loop, which shows that the thread
+   * does not hang. Returns at once if the driver has not started.
+   */
+  public void awaitLoopIteration() {
+    var iteration = new CompletableFuture<VrrpSnapshot>();
+    VrrpDriver current = driver;
+    if (current != null) {
+      current.requestSnapshot(iteration::complete);
+      iteration.join();
     }
   }
 
   @Override
   public VrrpSnapshot snapshot() {
-    VrrpDriver of = driver;
-    return of == null ? VrrpSnapshot.empty() : of.snapshot();
+    VrrpDriver current = driver;
+    return current == null ? VrrpSnapshot.empty() : current.snapshot();
   }
 
   /**
-   * Sends priority 0, removes the addresses, and ends the thread.
+   * Stops VRRP: resigns with priority 0, removes the addresses, and ends the thread.
    *
-   * @param successorWait see {@link VrrpDriver#handOver}
+   * @param successorWait see {@link VrrpDriver#beginGracefulStop}
    */
   public void close(Duration successorWait) {
     closed = true;
     trackers.close();
-    VrrpDriver of = driver;
-    if (of != null) {
+    VrrpDriver current = driver;
+    if (current != null) {
       try {
-        of.handOver(successorWait)
-            .get(successorWait.plusSeconds(HAND_OVER_SECONDS).toNanos(), TimeUnit.NANOSECONDS);
+        current
+            .beginGracefulStop(successorWait)
+            .get(successorWait.plusSeconds(STOP_TIMEOUT_SECONDS).toNanos(), TimeUnit.NANOSECONDS);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       } catch (TimeoutException _) {
-        withoutHandover("VRRP's thread did not answer within " + HAND_OVER_SECONDS + " s");
+        warnNoHandover("VRRP's thread did not answer within " + STOP_TIMEOUT_SECONDS + " s");
       } catch (ExecutionException e) {
         Throwable cause = e.getCause();
-        withoutHandover(cause == null ? "no reason given" : String.valueOf(cause.getMessage()));
+        warnNoHandover(cause == null ? "no reason given" : String.valueOf(cause.getMessage()));
       }
-      of.close();
+      current.close();
       stranded.close();
-      recorded.clear();
+      addressFile.clear();
     }
   }
 
-  private void withoutHandover(String why) {
+  private void warnNoHandover(String reason) {
     journal.accept(
         new JournalEvent.Vrrp(
             new VrrpEvent.Warning(
-                "", "no orderly handover, the addresses are removed immediately: " + why)));
+                "", "no orderly handover, the addresses are removed immediately: " + reason)));
   }
 }

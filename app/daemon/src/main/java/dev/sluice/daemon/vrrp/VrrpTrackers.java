@@ -7,8 +7,8 @@ import dev.sluice.config.model.track.TrackProcess;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.config.model.vrrp.VrrpSyncGroup;
 import dev.sluice.hooks.script.ScriptRunner;
-import dev.sluice.hooks.script.TrackScripts;
-import dev.sluice.hooks.track.Trackings;
+import dev.sluice.hooks.script.TrackScriptScheduler;
+import dev.sluice.hooks.track.FileAndProcessTrackers;
 import dev.sluice.vrrp.driver.VrrpDriver;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -22,19 +22,27 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells the VRRP driver the state of tracked scripts, files, processes, programs and BFD sessions.
+ * Monitors the objects that VRRP instances track, and passes their state to the VRRP driver. These
+ * objects are scripts, files, processes, programs and BFD sessions. A failed object changes an
+ * instance's priority, or puts the instance into FAULT.
+ *
+ * <p>{@link VrrpService} configures the trackers on the core thread. Each result goes to the driver
+ * directly from the thread that produced it, so that a failover does not wait for the director.
  */
 final class VrrpTrackers implements AutoCloseable {
   private final Supplier<@Nullable VrrpDriver> driver;
-  private final TrackScripts scripts;
-  private final Trackings trackings;
-  private final TrackedPrograms programs = new TrackedPrograms(this::programResult);
+  private final TrackScriptScheduler scripts;
+  private final FileAndProcessTrackers filesAndProcesses;
+  private final TrackedProgramChecker programs = new TrackedProgramChecker(this::onProgramState);
 
-  /** BFD sessions by name; also the lock that keeps the driver's updates in order. */
-  private final Map<String, Standing> bfdSessions = new HashMap<>();
+  /**
+   * The last state of each BFD session, by name. The map is also the lock that keeps the updates to
+   * the driver in order.
+   */
+  private final Map<String, BfdSessionState> bfdSessions = new HashMap<>();
 
-  /** The state of a BFD session, as {@link VrrpDriver#bfd} takes it. */
-  private record Standing(@Nullable Boolean up, String evidence) {}
+  /** The state of a BFD session, in the form that {@link VrrpDriver#onBfdState} accepts. */
+  private record BfdSessionState(@Nullable Boolean up, String evidence) {}
 
   VrrpTrackers(
       Supplier<@Nullable VrrpDriver> driver,
@@ -42,82 +50,91 @@ final class VrrpTrackers implements AutoCloseable {
       ScheduledExecutorService timers,
       Consumer<String> warn) {
     this.driver = driver;
-    this.scripts = new TrackScripts(runner, timers, this::scriptResult);
-    this.trackings = new Trackings(new Seen(), warn);
+    this.scripts = new TrackScriptScheduler(runner, timers, this::onScriptResult);
+    this.filesAndProcesses = new FileAndProcessTrackers(new FileAndProcessListener(), warn);
   }
 
-  TrackScripts scripts() {
+  TrackScriptScheduler scripts() {
     return scripts;
   }
 
-  /** Begins to watch the files, processes and programs, and passes on the BFD sessions. */
-  void watch(VrrpDriver to, Configuration configuration) {
-    trackings.apply(
-        tracked(configuration),
+  /**
+   * Starts watching the configuration's files, processes and programs, and passes the known BFD
+   * states to the driver.
+   */
+  void watch(VrrpDriver current, Configuration configuration) {
+    filesAndProcesses.apply(
+        trackedFiles(configuration),
         trackedProcesses(configuration),
         configuration.global().buffers().processMonitor());
     programs.apply(configuration.trackers().programs());
-    tellBfd(to, configuration);
+    publishBfdStates(current, configuration);
   }
 
-  /** Sets the state of a BFD session, see {@link VrrpDriver#bfd}. */
-  void bfd(String session, @Nullable Boolean up, String evidence) {
+  /**
+   * Records the state of a BFD session, and passes it to the driver if the driver is running. See
+   * {@link VrrpDriver#onBfdState}.
+   */
+  void onBfdState(String session, @Nullable Boolean up, String evidence) {
     synchronized (bfdSessions) {
-      bfdSessions.put(session, new Standing(up, evidence));
-      VrrpDriver to = driver.get();
-      if (to != null) {
-        to.bfd(session, up, evidence);
+      bfdSessions.put(session, new BfdSessionState(up, evidence));
+      VrrpDriver current = driver.get();
+      if (current != null) {
+        current.onBfdState(session, up, evidence);
       }
     }
   }
 
   /** Passes the state of files and processes to the driver. */
-  private final class Seen implements Trackings.Sink {
+  private final class FileAndProcessListener implements FileAndProcessTrackers.Sink {
     @Override
     public void file(String name, long value, String evidence) {
-      VrrpDriver to = driver.get();
-      if (to != null) {
-        to.fileValue(name, value, evidence);
+      VrrpDriver current = driver.get();
+      if (current != null) {
+        current.onFileValue(name, value, evidence);
       }
     }
 
     @Override
     public void processes(String name, boolean up, int running, String evidence) {
-      VrrpDriver to = driver.get();
-      if (to != null) {
-        to.processes(name, up, running, evidence);
+      VrrpDriver current = driver.get();
+      if (current != null) {
+        current.onProcessState(name, up, running, evidence);
       }
     }
   }
 
-  private void programResult(String program, boolean up, String evidence) {
-    VrrpDriver to = driver.get();
-    if (to != null) {
-      to.program(program, up, evidence);
+  private void onProgramState(String program, boolean up, String evidence) {
+    VrrpDriver current = driver.get();
+    if (current != null) {
+      current.onProgramState(program, up, evidence);
     }
   }
 
-  private void scriptResult(String script, boolean success, String evidence) {
-    VrrpDriver to = driver.get();
-    if (to != null) {
-      to.scriptResult(script, success, evidence);
+  private void onScriptResult(String script, boolean success, String evidence) {
+    VrrpDriver current = driver.get();
+    if (current != null) {
+      current.onScriptResult(script, success, evidence);
     }
   }
 
-  /** Passes all sessions to the driver, which may be new, or have forgotten untracked ones. */
-  private void tellBfd(VrrpDriver to, Configuration configuration) {
+  /**
+   * Passes the state of all BFD sessions to the driver, which may be new, or may have forgotten
+   * sessions that no instance tracked.
+   */
+  private void publishBfdStates(VrrpDriver current, Configuration configuration) {
     Set<String> names =
         configuration.trackers().bfdInstances().stream()
             .map(BfdInstance::name)
             .collect(Collectors.toSet());
     synchronized (bfdSessions) {
       bfdSessions.keySet().retainAll(names);
-      bfdSessions.forEach((name, standing) -> to.bfd(name, standing.up(), standing.evidence()));
+      bfdSessions.forEach((name, state) -> current.onBfdState(name, state.up(), state.evidence()));
     }
   }
 
-  /** The files that an instance or a group tracks. */
-  private static List<TrackFile> tracked(Configuration configuration) {
+  /** Returns the files that an instance or a sync group tracks. */
+  private static List<TrackFile> trackedFiles(Configuration configuration) {
     var used = new HashSet<String>();
     for (VrrpInstance instance : configuration.vrrpInstances()) {
       instance.tracking().files().forEach(line -> used.add(line.name()));
@@ -146,7 +163,7 @@ final class VrrpTrackers implements AutoCloseable {
   @Override
   public void close() {
     scripts.apply(List.of());
-    trackings.close();
+    filesAndProcesses.close();
     programs.close();
   }
 }

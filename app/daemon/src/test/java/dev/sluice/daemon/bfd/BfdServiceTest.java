@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.director.election.FailoverSessions;
+import dev.sluice.director.election.BfdSessionPlanner;
 import dev.sluice.director.testing.Eventually;
 import dev.sluice.linux.NetworkNamespace;
 import java.io.IOException;
@@ -77,7 +77,7 @@ class BfdServiceTest {
   }
 
   @Test
-  void packetsThatAreDroppedAreNoSilence() throws Exception {
+  void droppedPacketsDoNotCountAsATimeout() throws Exception {
     inNamespace(this::follow);
   }
 
@@ -132,7 +132,7 @@ class BfdServiceTest {
     return ConfigLoader.parse(
             "test.conf",
             "bfd_instance " + name + " {\n  neighbor_ip 127.0.0.2\n  " + more + "\n}\n",
-            ConfigEnvironment.ofThisMachine())
+            ConfigEnvironment.ofThisHost())
         .configuration();
   }
 
@@ -163,6 +163,6 @@ class BfdServiceTest {
 
   private static void apply(BfdService service, Configuration configuration) {
     service.configure(configuration);
-    service.run(FailoverSessions.with(configuration, Map.of()));
+    service.apply(BfdSessionPlanner.desiredSessions(configuration, Map.of()));
   }
 }

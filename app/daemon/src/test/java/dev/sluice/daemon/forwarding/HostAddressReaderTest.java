@@ -17,7 +17,7 @@ class HostAddressReaderTest {
     var route =
         new Route(
             255, InetAddress.ofLiteral(destination), bits, null, 2, null, Route.LOCAL, protocol, 0);
-    return HostAddressReader.Lists.of(List.of(), List.of(route)).local(Set.of(VIP));
+    return HostAddressReader.KernelLists.of(List.of(), List.of(route)).localAddresses(Set.of(VIP));
   }
 
   /** Else a director that becomes MASTER at that moment would reset its connections. */

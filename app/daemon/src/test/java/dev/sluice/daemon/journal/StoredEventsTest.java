@@ -9,8 +9,8 @@ import dev.sluice.api.testing.ProblemLifecycle;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.event.JournalEvent;
-import dev.sluice.director.event.ServerNames;
-import dev.sluice.linux.state.Checksum;
+import dev.sluice.director.event.ServiceAndServerNames;
+import dev.sluice.linux.state.StateFileChecksum;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.vrrp.VrrpEvent;
 import dev.sluice.vrrp.VrrpState;
@@ -40,16 +40,16 @@ class StoredEventsTest {
 
   @TempDir Path state;
 
-  private EventMemory daemon(Instant start) {
+  private EventHistory daemon(Instant start) {
     return daemon(start, Runnable::run);
   }
 
-  private EventMemory daemon(Instant start, Executor disk) {
-    return new EventMemory(
+  private EventHistory daemon(Instant start, Executor disk) {
+    return new EventHistory(
         state.resolve("events"),
         () -> disk,
         Clock.fixed(start, ZoneOffset.UTC),
-        EventClass.CAPACITY);
+        EventCategory.CAPACITY);
   }
 
   private Path failovers() {
@@ -61,19 +61,19 @@ class StoredEventsTest {
         new VrrpEvent.StateChanged("web", VrrpState.BACKUP, VrrpState.MASTER, cause, 100));
   }
 
-  private static List<Event> all(EventMemory daemon) {
+  private static List<Event> all(EventHistory daemon) {
     return daemon.after(0L, Duration.ZERO).events();
   }
 
   @Test
   void aFollowerGetsWhatAKilledDaemonCouldNotSendAnyMore() {
-    EventMemory killed = daemon(NIGHT);
+    EventHistory killed = daemon(NIGHT);
     killed.read(new JournalEvent.Started("1.0", 7));
     long seen = killed.after(0L, Duration.ZERO).last();
     killed.read(takeover(SILENT));
     List<Event> night = all(killed);
 
-    EventMemory next = daemon(MORNING);
+    EventHistory next = daemon(MORNING);
     next.read(new JournalEvent.Started("1.0", 8));
     EventList news = next.after(seen, Duration.ZERO);
 
@@ -82,7 +82,7 @@ class StoredEventsTest {
         .containsExactly("vrrp_state_changed", "started");
     assertThat(news.restarted()).isTrue();
     assertThat(news.missed()).isZero();
-    assertThat(next.earlier(Duration.ZERO)).isEqualTo(night);
+    assertThat(next.earlierEvents(Duration.ZERO)).isEqualTo(night);
     assertThat(next.after(news.last(), Duration.ZERO).events()).isEmpty();
     assertThat(next.after(null, Duration.ZERO).events()).isEmpty();
   }
@@ -91,12 +91,17 @@ class StoredEventsTest {
   void floodsDisplaceNoFailoverAndFillNoDisk() throws IOException {
     InetAddress address = InetAddress.ofLiteral("192.0.2.10");
     var service = new VirtualServer.Key(address, 80, Protocol.TCP);
-    EventMemory flooded = daemon(NIGHT);
+    EventHistory flooded = daemon(NIGHT);
     flooded.read(takeover(SILENT));
     for (int i = 0; i < 2_500; i++) {
       flooded.read(
           new JournalEvent.CheckFailed(
-              service, new RealKey(address, 80), "x".repeat(600), 0, 0, ServerNames.NONE));
+              service,
+              new RealKey(address, 80),
+              "x".repeat(600),
+              0,
+              0,
+              ServiceAndServerNames.NONE));
       flooded.read(new JournalEvent.NotifyFailed("x".repeat(1_000)));
     }
 
@@ -110,7 +115,7 @@ class StoredEventsTest {
 
   @Test
   void aCutOrAFlippedBitCostsOnlyItsOwnLine() throws IOException {
-    EventMemory first = daemon(NIGHT);
+    EventHistory first = daemon(NIGHT);
     first.read(takeover("one"));
     int firstLine = (int) Files.size(failovers());
     first.read(takeover("two"));
@@ -138,7 +143,7 @@ class StoredEventsTest {
     Files.write(failovers(), noise);
     Files.writeString(
         failovers().resolveSibling("other.jsonl"),
-        "{\"id\":5}\n" + Checksum.JSON.add("{\"id\":6,\"at\":\"night\"}") + "\n");
+        "{\"id\":5}\n" + StateFileChecksum.JSON.add("{\"id\":6,\"at\":\"night\"}") + "\n");
 
     daemon(NIGHT).read(takeover(SILENT));
 
@@ -150,7 +155,7 @@ class StoredEventsTest {
     Path elsewhere = Files.writeString(state.resolve("precious"), "stays");
     Files.createDirectories(failovers().getParent());
     Files.createSymbolicLink(failovers(), elsewhere);
-    EventMemory daemon = daemon(NIGHT);
+    EventHistory daemon = daemon(NIGHT);
     daemon.read(takeover(SILENT));
     daemon.tick();
 
@@ -167,15 +172,15 @@ class StoredEventsTest {
   }
 
   @Test
-  void nobodyWaitsForADiskThatDoesNotAnswer() {
+  void aHungDiskBlocksNoCaller() {
     daemon(NIGHT).read(takeover("before"));
     Queue<Runnable> stuck = new ArrayDeque<>();
-    EventMemory daemon = daemon(MORNING, stuck::add);
+    EventHistory daemon = daemon(MORNING, stuck::add);
     daemon.read(takeover("meanwhile"));
 
-    assertThat(daemon.earlier(Duration.ZERO)).isEmpty();
+    assertThat(daemon.earlierEvents(Duration.ZERO)).isEmpty();
     assertThat(daemon.problems()).isEmpty();
-    assertThat(daemon.flapping(List.of("web"))).isEmpty();
+    assertThat(daemon.flappingProblems(List.of("web"))).isEmpty();
     daemon.close();
 
     while (!stuck.isEmpty()) {
@@ -190,7 +195,7 @@ class StoredEventsTest {
     daemon(NIGHT.minusSeconds(86_400)).read(takeover("the day before"));
     daemon(NIGHT).read(takeover("night"));
     daemon(Instant.EPOCH).read(takeover("1970"));
-    EventMemory now = daemon(MORNING);
+    EventHistory now = daemon(MORNING);
     now.read(takeover("morning"));
 
     assertThat(all(now)).extracting(Event::id).isSorted().doesNotHaveDuplicates();

@@ -61,7 +61,7 @@ class LogWriterTest {
   }
 
   @Test
-  void moreThanThatCostsInfosFirstAndIsToldOnce() throws Exception {
+  void anOverflowDropsInfoLinesFirstAndIsReportedOnce() throws Exception {
     List<String> written = rush(100_000, 10_000);
     assertThat(written).filteredOn("warning"::equals).hasSize(10_000);
     long infos = written.stream().filter("info"::equals).count();
@@ -73,7 +73,7 @@ class LogWriterTest {
   }
 
   @Test
-  void noTerminalObeysTheLog() {
+  void terminalControlCharactersAreNeutralized() {
     List<String> written = new CopyOnWriteArrayList<>();
     writer.sink(line -> written.add(line.text()));
     say("a\u001b[2J\rb\nc");

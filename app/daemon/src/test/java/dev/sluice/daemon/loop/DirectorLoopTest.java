@@ -13,10 +13,10 @@ import dev.sluice.config.model.Configuration;
 import dev.sluice.director.Director;
 import dev.sluice.director.plan.HostAddresses;
 import dev.sluice.director.plan.ServicePlan;
-import dev.sluice.director.port.Effect;
-import dev.sluice.director.port.Environment;
-import dev.sluice.director.port.Input;
-import dev.sluice.director.port.Options;
+import dev.sluice.director.port.DirectorEffect;
+import dev.sluice.director.port.DirectorEnvironment;
+import dev.sluice.director.port.DirectorInput;
+import dev.sluice.director.port.DirectorOptions;
 import dev.sluice.director.testing.TestDirector;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -36,14 +36,15 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class DirectorLoopTest {
-  private static final Options NO_PLANE = new Options(true, true, Options.PlanePolicy.NEVER);
+  private static final DirectorOptions NO_PLANE =
+      new DirectorOptions(true, true, DirectorOptions.PlanePolicy.NEVER);
 
   /** The core thread's queue, which the test runs. */
   private final Queue<Runnable> tasks = new ArrayDeque<>();
 
-  private final List<Effect> effects = new ArrayList<>();
+  private final List<DirectorEffect> effects = new ArrayList<>();
   private int timers;
-  private Consumer<Effect> observer = _ -> {};
+  private Consumer<DirectorEffect> observer = _ -> {};
 
   private final ScheduledThreadPoolExecutor core =
       new ScheduledThreadPoolExecutor(1) {
@@ -67,23 +68,23 @@ class DirectorLoopTest {
     core.shutdownNow();
   }
 
-  private @Nullable Input perform(Effect effect) {
+  private @Nullable DirectorInput perform(DirectorEffect effect) {
     effects.add(effect);
     observer.accept(effect);
     return switch (effect) {
-      case Effect.ReadAddresses _ ->
-          new Input.LocalAddresses(new HostAddresses(Set.of(), Set.of(), Set.of()));
-      case Effect.ConfigureSync _ -> new Input.Peers(List.of(), List.of());
+      case DirectorEffect.ReadAddresses _ ->
+          new DirectorInput.LocalAddresses(new HostAddresses(Set.of(), Set.of(), Set.of()));
+      case DirectorEffect.ConfigureSync _ -> new DirectorInput.Peers(List.of(), List.of());
       default -> null;
     };
   }
 
-  private static Input configured(String text) {
+  private static DirectorInput configured(String text) {
     Configuration read =
         ConfigLoader.parse("test", text, ConfigEnvironment.withEveryInterface("test"))
             .configuration();
-    return new Input.Configured(
-        read, ServicePlan.of(read, true, true), Map.of(), Environment.booted("lb1"));
+    return new DirectorInput.Configured(
+        read, ServicePlan.of(read, true, true), Map.of(), DirectorEnvironment.booted("lb1"));
   }
 
   private void runCore() {
@@ -96,13 +97,14 @@ class DirectorLoopTest {
   void anEffectThatFailsKeepsNoOtherFromBeingCarriedOut() {
     observer =
         effect -> {
-          if (effect instanceof Effect.ConfigurePlane || effect instanceof Effect.ReadAddresses) {
+          if (effect instanceof DirectorEffect.ConfigurePlane
+              || effect instanceof DirectorEffect.ReadAddresses) {
             throw new IllegalStateException(effect.getClass().getSimpleName());
           }
         };
-    assertThatThrownBy(() -> loop.run(configured(instance(100) + service())))
+    assertThatThrownBy(() -> loop.process(configured(instance(100) + service())))
         .hasMessage("ConfigurePlane");
-    assertThat(effects).hasAtLeastOneElementOfType(Effect.ConfigureVrrp.class);
+    assertThat(effects).hasAtLeastOneElementOfType(DirectorEffect.ConfigureVrrp.class);
     assertThat(timers).as("the director is woken again").isOne();
   }
 
@@ -110,9 +112,9 @@ class DirectorLoopTest {
   void aDriverIsAskedForItsStateOnceAndLate() {
     var asked = new AtomicInteger();
     Runnable changed =
-        loop.whenChanged(() -> {
+        loop.stateChangeListener(() -> {
           asked.incrementAndGet();
-          return new Input.NetworkChanged();
+          return new DirectorInput.NetworkChanged();
         });
     changed.run();
     changed.run();
@@ -126,23 +128,23 @@ class DirectorLoopTest {
 
   /** Many servers fail or come back at once. */
   @Test
-  void resultsAreTakenInBatchesAndOthersGetTheirTurn() {
+  void resultsAreBatchedWithoutStarvingOtherTasks() {
     int servers = 2_000;
-    loop.run(
+    loop.process(
         configured(
             IntStream.range(0, servers)
                 .mapToObj(i -> service("10.0." + i / 250 + "." + (1 + i % 250), "", ONE))
                 .collect(Collectors.joining())));
-    loop.run(new Input.NetworkChanged());
+    loop.process(new DirectorInput.NetworkChanged());
     List<CheckTarget> targets =
         effects.stream()
-            .filter(Effect.RunChecks.class::isInstance)
-            .flatMap(effect -> ((Effect.RunChecks) effect).targets().stream())
+            .filter(DirectorEffect.RunChecks.class::isInstance)
+            .flatMap(effect -> ((DirectorEffect.RunChecks) effect).targets().stream())
             .toList();
     assertThat(targets).hasSize(servers);
 
     targets.forEach(
-        target -> loop.postResult(TestDirector.result(target, false, System.nanoTime())));
+        target -> loop.postCheckResult(TestDirector.result(target, false, System.nanoTime())));
     var downAtTheOthersTurn = new AtomicInteger(-1);
     tasks.add(() -> downAtTheOthersTurn.set(down()));
     runCore();
@@ -152,6 +154,6 @@ class DirectorLoopTest {
   }
 
   private int down() {
-    return (int) loop.view().all().stream().filter(pool -> !pool.status().quorumUp()).count();
+    return (int) loop.view().pools().stream().filter(pool -> !pool.status().quorumUp()).count();
   }
 }

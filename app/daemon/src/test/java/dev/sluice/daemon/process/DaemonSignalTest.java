@@ -16,13 +16,13 @@ class DaemonSignalTest {
   @ParameterizedTest
   @CsvSource({"RELOAD,1", "STOP,15", "DATA,10", "STATS,12", "STATS_CLEAR,63", "JSON,36"})
   void numbersAreKeepalivedsOwn(String request, int number) {
-    assertThat(DaemonSignal.requested(request)).map(DaemonSignal::number).contains(number);
-    assertThat(DaemonSignal.of(number)).isEqualTo(DaemonSignal.requested(request));
+    assertThat(DaemonSignal.bySignumName(request)).map(DaemonSignal::number).contains(number);
+    assertThat(DaemonSignal.of(number)).isEqualTo(DaemonSignal.bySignumName(request));
   }
 
   @Test
   void anUnknownRequestHasNone() {
-    assertThat(DaemonSignal.requested("TDATA")).isEmpty();
+    assertThat(DaemonSignal.bySignumName("TDATA")).isEmpty();
   }
 
   @Test
@@ -30,10 +30,10 @@ class DaemonSignalTest {
   void keepalivedOnThisMachineAgrees() throws Exception {
     Assumptions.assumeTrue(
         Files.isExecutable(Path.of("/usr/sbin/keepalived")), "keepalived is not installed");
-    for (String request : DaemonSignal.requests()) {
+    for (String request : DaemonSignal.signumNames()) {
       assertThat(signum(request))
           .as(request)
-          .isEqualTo(DaemonSignal.requested(request).orElseThrow().number());
+          .isEqualTo(DaemonSignal.bySignumName(request).orElseThrow().number());
     }
   }
 

@@ -30,7 +30,7 @@ class HeapReclaimerTest {
   }
 
   private int after(Configuration configuration) {
-    care.reloaded(configuration, -3 * SECOND);
+    care.onReload(configuration, -3 * SECOND);
     for (int second = -3; second < 60; second++) {
       care.tick(second * SECOND);
     }
@@ -44,7 +44,7 @@ class HeapReclaimerTest {
     "advert_int 0.5, 0",
     "@sluice fast_failover, 0"
   })
-  void nobodyIsKeptWaiting(String line, int expected) {
+  void callersAreNotBlocked(String line, int expected) {
     assertThat(after(router(line))).isEqualTo(expected);
   }
 
@@ -77,9 +77,9 @@ class HeapReclaimerTest {
 
   @Test
   void reloadsInARowAreOne() {
-    care.reloaded(router("advert_int 1"), 0);
+    care.onReload(router("advert_int 1"), 0);
     care.tick(4 * SECOND);
-    care.reloaded(router("advert_int 1"), 4 * SECOND);
+    care.onReload(router("advert_int 1"), 4 * SECOND);
     care.tick(6 * SECOND);
     assertThat(collections).hasValue(0);
     care.tick(10 * SECOND);

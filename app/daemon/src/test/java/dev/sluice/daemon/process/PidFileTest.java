@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.director.testing.Eventually;
-import dev.sluice.linux.Accounts;
+import dev.sluice.linux.UnixAccounts;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -41,7 +41,7 @@ class PidFileTest {
   /** A stale pid would lead signals to another process. */
   @Test
   void aFullDiskLeavesNoDeadDaemonsPid(@TempDir Path folder) throws Exception {
-    assumeTrue(Accounts.effectiveUid() == 0, "mounts a small disk: needs root");
+    assumeTrue(UnixAccounts.effectiveUid() == 0, "mounts a small disk: needs root");
     Path file = folder.resolve("sluice.pid");
     run("mount", "-t", "tmpfs", "-o", "size=8k", "sluice-pidfile", folder.toString());
     try {
@@ -57,8 +57,8 @@ class PidFileTest {
 
   /** Without the file commands could not name a hanging daemon. */
   @Test
-  void itIsWrittenWhenThereIsRoom(@TempDir Path folder) throws Exception {
-    assumeTrue(Accounts.effectiveUid() == 0, "mounts a small disk: needs root");
+  void isWrittenOnceTheDiskHasSpace(@TempDir Path folder) throws Exception {
+    assumeTrue(UnixAccounts.effectiveUid() == 0, "mounts a small disk: needs root");
     Path file = folder.resolve("sluice.pid");
     run("mount", "-t", "tmpfs", "-o", "size=8k", "sluice-pidfile", folder.toString());
     try {

@@ -32,12 +32,12 @@ class NewWarningsTest {
   @Test
   void onlyTheChangeThatBringsAWarningPrintsIt() {
     String wrong = FILE.replace("0.21 80", "0.21 81");
-    assertThat(FileFaults.newWarnings(load(FILE), load(wrong)))
+    assertThat(ConfigFileProblems.newWarnings(load(FILE), load(wrong)))
         .singleElement()
         .asString()
         .startsWith("warning: new.conf:11:")
         .contains("with DR the port cannot change: 81 is not 80; 80 is used");
-    assertThat(FileFaults.newWarnings(load(wrong), load("# moved\n" + wrong))).isEmpty();
+    assertThat(ConfigFileProblems.newWarnings(load(wrong), load("# moved\n" + wrong))).isEmpty();
   }
 
   @Test
@@ -46,8 +46,9 @@ class NewWarningsTest {
         ConfigLoader.parse(
             "new.conf",
             "connection_sync {\n key /nonexistent/sync.key\n peer 192.0.2.12\n}\n",
-            ConfigEnvironment.ofThisMachine());
+            ConfigEnvironment.ofThisHost());
     assertThat(next.diagnostics()).anyMatch(d -> d.code().equals(LoadResult.NO_SYNC_KEY));
-    assertThat(FileFaults.newWarnings(load(FILE), next)).noneMatch(w -> w.contains("sync.key"));
+    assertThat(ConfigFileProblems.newWarnings(load(FILE), next))
+        .noneMatch(w -> w.contains("sync.key"));
   }
 }

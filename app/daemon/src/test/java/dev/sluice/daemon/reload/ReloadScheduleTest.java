@@ -39,11 +39,12 @@ class ReloadScheduleTest {
   }
 
   private boolean dueAt(long second) {
-    return schedule.isDue(NOON.plusSeconds(second), repeat);
+    return schedule.poll(NOON.plusSeconds(second), repeat);
   }
 
   private static String next(String line) {
-    return String.valueOf(Objects.requireNonNull(ReloadTime.parse(line)).after(NOON, BERLIN));
+    return String.valueOf(
+        Objects.requireNonNull(ReloadTime.parse(line)).nextOccurrence(NOON, BERLIN));
   }
 
   @Test

@@ -41,14 +41,16 @@ class ReloaderTest {
 
   /** Takes every configuration, except with the weight 13. */
   private static final class Engine implements Reloader.Target {
-    private Reloader.Running running =
-        new Reloader.Running(
-            ConfigLoader.parse("none", "", ConfigEnvironment.ofThisMachine()), KeyFiles.NONE, 0);
+    private Reloader.ConfigSnapshot running =
+        new Reloader.ConfigSnapshot(
+            ConfigLoader.parse("none", "", ConfigEnvironment.ofThisHost()),
+            KeyFileSnapshot.NONE,
+            0);
     private boolean forgets;
     private boolean breaks;
 
     @Override
-    public Reloader.Running running() {
+    public Reloader.ConfigSnapshot running() {
       if (breaks) {
         throw new IllegalStateException("a defect");
       }
@@ -61,8 +63,8 @@ class ReloaderTest {
     }
 
     @Override
-    public void apply(String name, LoadResult loaded, KeyFiles files, String changes) {
-      running = new Reloader.Running(loaded, files, running.generation() + 1);
+    public void apply(String name, LoadResult loaded, KeyFileSnapshot files, String changes) {
+      running = new Reloader.ConfigSnapshot(loaded, files, running.generation() + 1);
       if (weight() == 13) {
         throw new PlaneException("no room for it");
       }
@@ -80,23 +82,23 @@ class ReloaderTest {
     }
 
     @Override
-    public List<String> overridden(boolean forget) {
+    public List<String> describeOverrides(boolean forget) {
       forgets = forget;
       return List.of();
     }
 
     @Override
-    public List<String> overridden(LoadResult other) {
+    public List<String> describeOverrides(LoadResult other) {
       return List.of("10.0.0.2:80 keeps weight 9");
     }
 
     @Override
-    public VrrpSnapshot vrrp() {
+    public VrrpSnapshot vrrpSnapshot() {
       return VrrpSnapshot.empty();
     }
 
     @Override
-    public List<String> faults() {
+    public List<String> describeFaults() {
       return List.of();
     }
   }
@@ -119,12 +121,13 @@ class ReloaderTest {
   void startWithWeightOne() throws IOException {
     file = Files.writeString(folder.resolve("sluice.conf"), service(1));
     RunOptions options = RunOptions.of(file, RuntimeDir.of(folder.toString(), Map.of()));
-    HomeNamespace home;
+    DaemonNamespace home;
     try {
-      HomeNamespace.Entered entered = HomeNamespace.enter(options);
-      home = entered.home();
+      DaemonNamespace.Entered entered = DaemonNamespace.enter(options);
+      home = entered.namespace();
       engine.running =
-          new Reloader.Running(Objects.requireNonNull(entered.configuration()), KeyFiles.NONE, 1);
+          new Reloader.ConfigSnapshot(
+              Objects.requireNonNull(entered.configuration()), KeyFileSnapshot.NONE, 1);
     } catch (StartException e) {
       throw new AssertionError(e);
     }
@@ -141,12 +144,12 @@ class ReloaderTest {
   }
 
   private ReloadResult apply(int weight) {
-    return reloader.apply(candidate(service(weight)), MINUTE, false, null);
+    return reloader.startTrial(candidate(service(weight)), MINUTE, false, null);
   }
 
   @Test
   void aTrialEndsWithWhatRanBefore() throws IOException {
-    assertThat(apply(2)).isInstanceOf(ReloadResult.InForce.class);
+    assertThat(apply(2)).isInstanceOf(ReloadResult.Applied.class);
     assertThat(engine.weight()).isEqualTo(2);
     assertThat(engine.forgets).as("overrides of what the trial lacks").isFalse();
     var trial = ProblemLifecycle.raised(ProblemCode.CONFIG_ON_TRIAL, reloader::problems);
@@ -155,7 +158,7 @@ class ReloaderTest {
     Path _ = Files.writeString(file, service(7));
 
     assertThat(reloader.rollback(2L, "and was not confirmed"))
-        .isInstanceOf(ReloadResult.InForce.class);
+        .isInstanceOf(ReloadResult.Applied.class);
     assertThat(engine.weight()).isEqualTo(1);
     trial.assertEnded();
     assertThat(reloader.rollback(null, "")).isEqualTo(new ReloadResult.NoTrial(3));
@@ -165,7 +168,7 @@ class ReloaderTest {
   void aReloadKeepsTheFileAndEndsTheTrial() throws IOException {
     ReloadResult _ = apply(2);
     Path _ = Files.writeString(file, service(2));
-    assertThat(reloader.reload(false, null)).isInstanceOf(ReloadResult.InForce.class);
+    assertThat(reloader.reload(false, null)).isInstanceOf(ReloadResult.Applied.class);
     assertThat(engine.forgets).isTrue();
     assertThat(reloader.rollback(2L, "time is up")).isEqualTo(new ReloadResult.NoTrial(3));
     assertThat(engine.weight()).isEqualTo(2);
@@ -198,7 +201,7 @@ class ReloaderTest {
   }
 
   @Test
-  void whatTheMachineRefusesIsTakenBackAtOnce() {
+  void aChangeThatTheHostRefusesIsRolledBackAtOnce() {
     assertThat(apply(13))
         .isEqualTo(new ReloadResult.Refused("/root/new.conf", 3, Diagnosis.of("no room for it")));
     assertThat(engine.weight()).isEqualTo(1);
@@ -209,7 +212,7 @@ class ReloaderTest {
   void aReloadThatSucceedsInPartEndsTheTrial() throws IOException {
     ReloadResult _ = apply(2);
     Path _ = Files.writeString(file, service(13));
-    assertThat(reloader.reload(false, null)).isInstanceOf(ReloadResult.Halfway.class);
+    assertThat(reloader.reload(false, null)).isInstanceOf(ReloadResult.PartlyApplied.class);
     assertThat(reloader.problems().getFirst().summary())
         .startsWith(file + " could only be applied in part");
     assertThat(reloader.rollback(2L, "time is up")).isInstanceOf(ReloadResult.NoTrial.class);
@@ -227,21 +230,21 @@ class ReloaderTest {
     reloader =
         new Reloader(
             RunOptions.of(null, RuntimeDir.of(folder.toString(), Map.of())),
-            new HomeNamespace(null, null),
+            new DaemonNamespace(null, null),
             engine,
             journal::add,
             Runnable::run);
     assertThat(reloader.reload(false, null)).isEqualTo(new ReloadResult.NoFile(1));
     assertThat(apply(2)).isEqualTo(new ReloadResult.NoFile(1));
     assertThat(reloader.rollback(null, "")).isEqualTo(new ReloadResult.NoTrial(1));
-    assertThat(reloader.difference(null).refused()).contains("without a file");
+    assertThat(reloader.diff(null).refused()).contains("without a file");
   }
 
   @Test
   void whatRanBeforeIsKeptAsItWas() throws IOException {
     Path running = folder.resolve("state/running.conf");
     Path previous = folder.resolve("state/previous.conf");
-    reloader.started(file);
+    reloader.onStarted(file);
     assertThat(running).hasContent(service(1));
     assertThat(previous).doesNotExist();
 
@@ -267,19 +270,19 @@ class ReloaderTest {
 
   @Test
   void aRemedyNamesTheCommandThatWasGiven() throws IOException {
-    assertThat(reloader.apply(candidate(""), MINUTE, false, null))
+    assertThat(reloader.startTrial(candidate(""), MINUTE, false, null))
         .isInstanceOfSatisfying(
             ReloadResult.Refused.class,
             r -> assertThat(r.reason().sentence()).contains("'sluice apply --force'"));
-    assertThat(reloader.difference(candidate("")).refused()).contains("'sluice apply --force'");
+    assertThat(reloader.diff(candidate("")).refused()).contains("'sluice apply --force'");
     Path _ = Files.writeString(file, "");
-    assertThat(reloader.difference(null).refused()).contains("'sluice reload --force'");
+    assertThat(reloader.diff(null).refused()).contains("'sluice reload --force'");
   }
 
   @Test
   void aFaultyFileChangesNothing() {
     assertThat(
-            reloader.apply(
+            reloader.startTrial(
                 candidate(service(2) + "virtual_server 10.0.0.3 80 {\n"), MINUTE, false, null))
         .isInstanceOfSatisfying(
             ReloadResult.Refused.class,
@@ -290,7 +293,7 @@ class ReloaderTest {
 
   @Test
   void aDifferenceChangesNothing() throws IOException {
-    assertThat(reloader.difference(candidate(service(5))))
+    assertThat(reloader.diff(candidate(service(5))))
         .satisfies(d -> {
           assertThat(d.configFile()).isEqualTo("/root/new.conf");
           assertThat(d.changes())
@@ -298,9 +301,9 @@ class ReloaderTest {
                   "virtual_server 10.0.0.1:80/tcp changed (real_server 10.0.0.2:80 weight 5 instead of 1)");
           assertThat(d.overridden()).containsExactly("10.0.0.2:80 keeps weight 9");
         });
-    assertThat(reloader.difference(null).changes()).isEmpty();
+    assertThat(reloader.diff(null).changes()).isEmpty();
     Path _ = Files.writeString(file, "");
-    assertThat(reloader.difference(null).refused())
+    assertThat(reloader.diff(null).refused())
         .contains("everything that is running would be removed");
     assertThat(engine.running.generation()).isEqualTo(1);
   }
@@ -309,18 +312,18 @@ class ReloaderTest {
   void aCandidateMayBringItsOwnIncludes() throws IOException {
     Path _ = Files.writeString(folder.resolve("web.conf"), service(1));
     Candidate candidate = candidate("include web.conf\n");
-    assertThat(reloader.difference(candidate).changes()).isEmpty();
+    assertThat(reloader.diff(candidate).changes()).isEmpty();
     Path root = candidate.includes(RuntimeDir.of(folder.toString(), Map.of()));
     Path beside = Files.createDirectories(Path.of(root.toString(), folder.toString()));
     Path _ = Files.writeString(beside.resolve("web.conf"), service(5));
-    assertThat(reloader.difference(candidate).changes().getFirst()).contains("weight 5 instead");
+    assertThat(reloader.diff(candidate).changes().getFirst()).contains("weight 5 instead");
   }
 
   @Test
-  void includesAreLookedUpBesideTheFileInForce() throws IOException {
+  void includesAreResolvedRelativeToTheActiveFile() throws IOException {
     Path _ = Files.writeString(folder.resolve("more.inc"), service(4));
-    assertThat(reloader.apply(candidate("include more.inc\n"), MINUTE, false, null))
-        .isInstanceOf(ReloadResult.InForce.class);
+    assertThat(reloader.startTrial(candidate("include more.inc\n"), MINUTE, false, null))
+        .isInstanceOf(ReloadResult.Applied.class);
     assertThat(engine.weight()).isEqualTo(4);
   }
 }

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.token.Token;
-import dev.sluice.api.token.Tokens;
+import dev.sluice.api.token.TokenStore;
 import dev.sluice.daemon.DamagedFiles;
-import dev.sluice.linux.state.Checksum;
-import dev.sluice.linux.state.LostState;
+import dev.sluice.linux.state.DamagedStateFiles;
 import dev.sluice.linux.state.StateFile;
-import dev.sluice.linux.state.TextHistory;
+import dev.sluice.linux.state.StateFileChecksum;
+import dev.sluice.linux.state.TwoVersionTextStore;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -27,12 +27,12 @@ import org.junit.jupiter.api.io.TempDir;
 class StoredStateTest {
   @TempDir Path folder;
   private RuntimeDir runtime;
-  private TextHistory texts;
+  private TwoVersionTextStore texts;
 
   @BeforeEach
   void directories() {
     runtime = RuntimeDir.of(folder.toString(), Map.of());
-    texts = PastFiles.texts(runtime);
+    texts = RollbackHistory.texts(runtime);
   }
 
   private void add(String text) throws IOException {
@@ -41,8 +41,8 @@ class StoredStateTest {
 
   @Test
   void aToken() throws Exception {
-    var tokens = new Tokens(runtime);
-    String shown = tokens.make("ci", Token.Role.READ_ONLY, Instant.now());
+    var tokens = new TokenStore(runtime);
+    String shown = tokens.create("ci", Token.Role.READ_ONLY, Instant.now());
     DamagedFiles.areNeverMisread(
         runtime.state().resolve("tokens/ci"),
         () -> {
@@ -50,23 +50,24 @@ class StoredStateTest {
           return Optional.ofNullable(tokens.find(shown));
         },
         Optional.empty());
-    assertThat(LostState.warnings(folder).values()).isEmpty();
+    assertThat(DamagedStateFiles.warnings(folder).values()).isEmpty();
   }
 
   @Test
   void aTimeWithoutAChecksumIsCutAtEveryLength() throws IOException {
     String time = "2026-11-01T12:00:00.123456Z";
     var file =
-        StateFile.runtime(runtime.drained(), "orders", "rw-------", Checksum.NONE, Runnable::run);
+        StateFile.runtime(
+            runtime.drained(), "orders", "rw-------", StateFileChecksum.NONE, Runnable::run);
     for (int length = 0; length < time.length(); length++) {
       Path _ = Files.writeString(runtime.drained(), time.substring(0, length));
       assertThat(file.load(Instant::parse)).isEmpty();
-      assertThat(LostState.warnings(folder).values())
+      assertThat(DamagedStateFiles.warnings(folder).values())
           .singleElement()
           .asString()
           .contains("orders are lost");
       Files.delete(folder.resolve("drained.damaged"));
-      assertThat(LostState.warnings(folder).values()).isEmpty();
+      assertThat(DamagedStateFiles.warnings(folder).values()).isEmpty();
     }
   }
 
@@ -79,7 +80,7 @@ class StoredStateTest {
       for (int length = 0; length < whole.length(); length++) {
         Path _ = Files.writeString(file, whole.substring(0, length));
         assertThat(texts.damaged()).containsExactly(file);
-        assertThat(ConfigurationPlace.damage(runtime, file)).contains("cut off or damaged");
+        assertThat(ConfigFileReplacer.checkIntegrity(runtime, file)).contains("cut off or damaged");
       }
       Path _ = Files.writeString(file, whole);
     }
@@ -97,7 +98,7 @@ class StoredStateTest {
     add("two");
     assertThat(texts.current()).hasContent("two");
     assertThat(texts.previous()).as("a restart with the same file").hasContent("one");
-    assertThat(LostState.warnings(folder).values()).hasSize(1);
+    assertThat(DamagedStateFiles.warnings(folder).values()).hasSize(1);
 
     Path _ = Files.writeString(texts.current(), "t");
     add("three");
@@ -105,11 +106,11 @@ class StoredStateTest {
   }
 
   @Test
-  void aTextThatTheDiskRefusedIsStoredWhenItHasRoom() throws IOException {
+  void aFailedWriteIsRetriedWhenTheDiskHasSpace() throws IOException {
     Path file = Files.writeString(folder.resolve("sluice.conf"), "one");
     Path obstacle = Files.createFile(runtime.state());
-    var past = new PastFiles(runtime, Runnable::run);
-    past.inForce(file);
+    var past = new RollbackHistory(runtime, Runnable::run);
+    past.onApplied(file);
     past.tick();
     Files.delete(obstacle);
     past.tick();
@@ -124,20 +125,22 @@ class StoredStateTest {
   }
 
   @Test
-  void theOperatorIsNeverToldToDeleteTheNewState() throws IOException {
+  void noRemedyAdvisesDeletingTheNewState() throws IOException {
     Path path = Files.writeString(folder.resolve("list"), "cut of");
     Path aside = folder.resolve("list.damaged");
     Path obstacle = Files.createDirectory(aside); // renaming fails, as on a read-only disk
-    var file = StateFile.persistent(path, "lists", "rw-------", Checksum.FIRST_LINE, Runnable::run);
+    var file =
+        StateFile.persistent(
+            path, "lists", "rw-------", StateFileChecksum.FIRST_LINE, Runnable::run);
     assertThat(file.load(text -> text)).isEmpty();
-    assertThat(LostState.warnings(folder).values())
+    assertThat(DamagedStateFiles.warnings(folder).values())
         .singleElement()
         .asString()
         .endsWith("delete " + path);
 
     Files.delete(obstacle);
-    file.keep("whole\n");
-    assertThat(LostState.warnings(folder).values())
+    file.save("whole\n");
+    assertThat(DamagedStateFiles.warnings(folder).values())
         .singleElement()
         .asString()
         .endsWith("delete " + aside);
@@ -156,6 +159,6 @@ class StoredStateTest {
     }
     add("four");
     assertThat(texts.previous()).hasContent("t");
-    assertThat(LostState.warnings(folder).values()).isEmpty();
+    assertThat(DamagedStateFiles.warnings(folder).values()).isEmpty();
   }
 }

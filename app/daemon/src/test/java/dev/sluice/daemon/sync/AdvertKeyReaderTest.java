@@ -3,7 +3,7 @@ package dev.sluice.daemon.sync;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.sync.key.ClusterKeys;
-import dev.sluice.sync.key.KeyChange;
+import dev.sluice.sync.key.KeyRotation;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -22,7 +22,7 @@ class AdvertKeyReaderTest {
     reader.read(file);
     assertThat(results.poll(1, TimeUnit.MINUTES)).isEmpty();
 
-    KeyChange.make(file);
+    KeyRotation.create(file);
     byte[] key = ClusterKeys.read(file).advertKeys().getFirst();
     reader.read(file);
     assertThat(results.poll(1, TimeUnit.MINUTES)).containsExactly(key);

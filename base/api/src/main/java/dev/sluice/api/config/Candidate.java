@@ -5,40 +5,47 @@ import io.avaje.jsonb.Json;
 import java.nio.file.Path;
 
 /**
- * A configuration that may take the place of the daemon's.
+ * Refers to a new configuration that a command wants the daemon to compare, preview or apply. The
+ * text does not travel over the control socket: the command writes it to a file in the runtime
+ * directory. Therefore only users who can write to that directory can choose the configuration.
  *
- * @param content the name of the file in the runtime directory that has its text: whoever can write
- *     there may choose the configuration
- * @param name the path by which people know it
+ * @param content the name of the file in the runtime directory that contains the text
+ * @param name the path under which the user knows the configuration
  */
 @Json
 public record Candidate(String content, String name) {
   private static final String ROLLOUT = "candidate-all";
 
-  /** That of {@code apply --all}, which runs once at a time and brings the included files along. */
+  /**
+   * Returns the candidate of {@code apply --all}. Only one such command runs at a time, and it
+   * supplies the included files too.
+   */
   public static Candidate ofRollout(String name) {
     return new Candidate(ROLLOUT, name);
   }
 
-  /** Whether it is {@link #ofRollout}. */
+  /** Returns whether this is the candidate of {@code apply --all} (see {@link #ofRollout}). */
   public boolean rollsOut() {
     return content.equals(ROLLOUT);
   }
 
-  /** The file with its text. */
+  /** Returns the file that contains the candidate's text. */
   public Path file(RuntimeDir runtime) {
     return runtime.directory().resolve(content);
   }
 
-  /** Stands for {@code /} to its includes, if it brings its own. */
+  /**
+   * Returns the directory that replaces {@code /} when includes are resolved, if the candidate
+   * comes with its own included files.
+   */
   public Path includes(RuntimeDir runtime) {
     return runtime.directory().resolve(rollsOut() ? "candidate-includes" : content + "-includes");
   }
 
   /**
-   * Demands a file directly in the runtime directory.
+   * Checks that {@code content} names a candidate file directly in the runtime directory.
    *
-   * @throws IllegalArgumentException it may be another one
+   * @throws IllegalArgumentException if {@code content} could name any other file
    */
   public Candidate {
     if (content == null || name == null || !content.matches("candidate-[0-9a-z]+")) {

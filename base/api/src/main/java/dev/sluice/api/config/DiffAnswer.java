@@ -5,14 +5,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The answer to {@code diff}: what would change if a file were applied.
+ * The response to {@code diff}: what would change if a configuration file were applied.
  *
- * @param configFile the file; empty: the daemon was started without one
- * @param generation that runs
- * @param changes one phrase for each change; empty: the file equals the active configuration
+ * @param configFile the path of the file; empty if the daemon was started without one
+ * @param generation the generation that is active
+ * @param changes one phrase for each change; empty if the file equals the active configuration
  * @param overridden the lines of the file that a runtime override takes precedence over, one
  *     sentence each
- * @param refused why the daemon would refuse the file, with the remedy; null: it would
+ * @param refused why the daemon would refuse the file, and how to fix that; null if it would accept
+ *     the file
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record DiffAnswer(

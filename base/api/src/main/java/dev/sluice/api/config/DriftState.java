@@ -2,11 +2,14 @@ package dev.sluice.api.config;
 
 import dev.sluice.api.OpenEnum;
 
-/** How a peer's services compare with ours. */
+/**
+ * Whether another director has the same services and real servers as this director. A difference is
+ * called drift.
+ */
 public enum DriftState implements OpenEnum {
   SAME,
   DIFFERENT,
-  /** They could not be compared. */
+  /** The services of the two directors could not be compared. */
   UNKNOWN,
   UNRECOGNIZED
 }

@@ -6,18 +6,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The answer to {@code reload}, {@code apply} and {@code rollback}.
+ * The response to {@code reload}, {@code apply} and {@code rollback}.
  *
- * @param result {@code in_force}; {@code refused}: the previous configuration stays active; {@code
- *     halfway}: the system would not do all that the file asks for; {@code no_trial}: there was
- *     nothing to roll back; {@code possible}: a dry run, which would have succeeded
- * @param configFile empty: the daemon was started without one
- * @param generation that runs now
- * @param complaints warnings and errors about the file
- * @param errors those of them that are errors: lines that have no effect, or another one
- * @param changes what has changed, one phrase for each change
- * @param reason why the file was refused, with the remedy; null: it was accepted
- * @param fileFaults what the file has and the daemon does not run, in sentences
+ * @param result {@code in_force} if the file was applied; {@code refused} if the previous
+ *     configuration stays active; {@code halfway} if the system did not accept everything that the
+ *     file asks for; {@code no_trial} if there was nothing to roll back; {@code possible} if a dry
+ *     run would have succeeded
+ * @param configFile the path of the file; empty if the daemon was started without one
+ * @param generation the generation that is active after the command
+ * @param complaints the number of warnings and errors about the file
+ * @param errors the number of errors: lines that have no effect, or not the intended one
+ * @param changes one phrase for each change
+ * @param reason why the file was refused, and how to fix that; null if it was accepted
+ * @param fileFaults the parts of the file that the daemon does not run, one sentence each
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record ReloadAnswer(
@@ -31,14 +32,14 @@ public record ReloadAnswer(
     List<String> fileFaults)
     implements ChangeAnswer {
   public ReloadAnswer {
-    // A daemon may be older than the command.
+    // An older daemon does not send this field.
     fileFaults = fileFaults == null ? List.of() : fileFaults;
   }
 
   private static final int CHANGES_SHOWN = 5;
 
-  /** Changes in a few words, however many they are. */
-  public static String words(List<String> changes) {
+  /** Summarizes any number of changes in one short phrase. */
+  public static String summarize(List<String> changes) {
     if (changes.isEmpty()) {
       return "nothing changed";
     }
@@ -49,22 +50,25 @@ public record ReloadAnswer(
 
   @Override
   public @Nullable String refusal() {
-    return inForce() || result == ReloadOutcome.POSSIBLE ? null : String.valueOf(reason);
+    return isApplied() || result == ReloadOutcome.POSSIBLE ? null : String.valueOf(reason);
   }
 
-  /** The same with other changes. */
+  /** Returns a copy with another list of changes. */
   public ReloadAnswer with(List<String> other) {
     return new ReloadAnswer(
         result, configFile, generation, complaints, errors, other, reason, fileFaults);
   }
 
-  /** Whether the file is in force. */
-  public boolean inForce() {
+  /** Returns whether the file was applied and is the active configuration. */
+  public boolean isApplied() {
     return result == ReloadOutcome.IN_FORCE;
   }
 
-  /** The quoted command in a refusal that can be overridden; {@code apply --all} looks for it. */
-  public static String forceCommand(String verb) {
-    return "'sluice " + verb + " --force'";
+  /**
+   * Returns the quoted command that a refusal suggests if {@code --force} can override it. {@code
+   * apply --all} searches refusals for this text.
+   */
+  public static String forceCommand(String subcommand) {
+    return "'sluice " + subcommand + " --force'";
   }
 }

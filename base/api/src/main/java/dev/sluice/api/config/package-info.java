@@ -1,4 +1,8 @@
-/** The configuration of a running daemon: reload, apply, rollback and diff. */
+/**
+ * The requests and responses about the configuration of a running daemon. They cover reloading,
+ * applying and rolling back a file, showing the active configuration, and comparing it with a file
+ * or with the other directors.
+ */
 @NullMarked
 package dev.sluice.api.config;
 

@@ -4,7 +4,7 @@ import dev.sluice.api.Answer;
 import dev.sluice.api.Failure;
 import dev.sluice.api.request.DaemonApi;
 import dev.sluice.api.request.Request;
-import dev.sluice.linux.thread.Supervisor;
+import dev.sluice.linux.thread.ThreadSupervisor;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
@@ -25,35 +25,47 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Accepts clients on one socket, and gives each a thread. The file's group may connect; without a
- * group that was made for this, only the owner.
+ * Listens on one Unix domain socket and starts a thread with a {@link ControlClientSession} for
+ * each client. {@link ControlServer} creates one acceptor for the control socket and one for the
+ * monitor socket.
+ *
+ * <p>File permissions control access: the owner and the given group may connect, or only the owner
+ * if there is no such group. The thread {@code sluice-control} accepts connections, and a virtual
+ * thread closes idle sessions. When the limit on clients is reached, a few more clients are
+ * admitted for commands about the daemon itself, so that an operator can always reload or stop it.
  */
 final class ControlAcceptor implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger(ControlAcceptor.class.getName());
 
-  /** The thread that accepts clients; {@link StuckDaemon} knows a daemon by it. */
+  /**
+   * The name of the thread that accepts clients. {@link StuckDaemon} recognizes a daemon's process
+   * by this name.
+   */
   static final String THREAD = "sluice-control";
 
-  /** The pause after a failure to accept, for descriptors or memory to come back. */
-  private static final long PAUSE_NANOS = 1_000_000_000L;
+  /**
+   * The delay after a failed accept, during which file descriptors or memory may become available
+   * again.
+   */
+  private static final long ACCEPT_BACKOFF_NANOS = 1_000_000_000L;
 
-  /** The time between two looks for idle clients. */
-  private static final long GLANCE_NANOS = 1_000_000_000L;
+  /** The interval between two scans for idle clients. */
+  private static final long IDLE_SCAN_INTERVAL_NANOS = 1_000_000_000L;
 
-  /** The clients above the limit that may still connect, to reload or stop the daemon. */
-  private static final int LATE = 32;
+  /** How many clients beyond the limit may still connect, to reload or stop the daemon. */
+  private static final int MAX_OVERFLOW_CLIENTS = 32;
 
   private final Path path;
   private final ClientLimits limits;
   private final Thread idleWatch =
       Thread.ofVirtual()
           .name("sluice-control-idle")
-          .unstarted(Supervisor.restarting(this::isClosed, this::watch));
+          .unstarted(ThreadSupervisor.restarting(this::isClosed, this::closeIdleSessions));
   private final DaemonApi daemon;
   private final ServerSocketChannel server;
-  private final Optional<Object> key;
-  private final Set<ClientSession> conversations = ConcurrentHashMap.newKeySet();
-  private volatile boolean full;
+  private final Optional<Object> fileKey;
+  private final Set<ControlClientSession> sessions = ConcurrentHashMap.newKeySet();
+  private volatile boolean atClientLimit;
 
   private ControlAcceptor(
       Path path, ClientLimits limits, DaemonApi daemon, ServerSocketChannel server) {
@@ -61,13 +73,13 @@ final class ControlAcceptor implements AutoCloseable {
     this.limits = limits;
     this.daemon = daemon;
     this.server = server;
-    this.key = key(path);
+    this.fileKey = fileKey(path);
   }
 
   /**
-   * Binds the socket; a file that is there is replaced.
+   * Binds the socket, replacing any file at its path, and starts accepting clients.
    *
-   * @param group whose members may come in; null: nobody's
+   * @param group the group whose members may connect, or null for the owner only
    */
   static ControlAcceptor open(
       Path path, @Nullable GroupPrincipal group, ClientLimits limits, DaemonApi daemon)
@@ -76,8 +88,9 @@ final class ControlAcceptor implements AutoCloseable {
     try {
       Files.deleteIfExists(path);
       server.bind(UnixDomainSocketAddress.of(path));
-      // Before the mode: in a folder with the set-group-ID bit it has the folder's group.
-      String mode = given(path, group) ? "rw-rw----" : "rw-------";
+      // Set the group before the mode: in a directory with the set-group-ID bit, the socket starts
+      // with the directory's group.
+      String mode = trySetGroup(path, group) ? "rw-rw----" : "rw-------";
       Files.setPosixFilePermissions(path, PosixFilePermissions.fromString(mode));
     } catch (IOException e) {
       server.close();
@@ -85,11 +98,11 @@ final class ControlAcceptor implements AutoCloseable {
     }
     var acceptor = new ControlAcceptor(path, limits, daemon, server);
     acceptor.idleWatch.start();
-    Supervisor.start(THREAD, acceptor::isClosed, acceptor::accept);
+    ThreadSupervisor.start(THREAD, acceptor::isClosed, acceptor::accept);
     return acceptor;
   }
 
-  private static boolean given(Path path, @Nullable GroupPrincipal group) {
+  private static boolean trySetGroup(Path path, @Nullable GroupPrincipal group) {
     if (group == null) {
       return false;
     }
@@ -106,12 +119,13 @@ final class ControlAcceptor implements AutoCloseable {
     boolean logged = false;
     while (server.isOpen()) {
       try {
-        welcome(server.accept());
+        startSession(server.accept());
         logged = false;
       } catch (ClosedChannelException e) {
         return;
       } catch (IOException | RuntimeException | Error e) {
-        // No descriptors, no memory: both may come back, and until then nothing is gained by haste.
+        // File descriptors or memory have run out. Both may become available again, so retry after
+        // a delay.
         if (!logged) {
           logged = true;
           LOG.log(
@@ -120,63 +134,64 @@ final class ControlAcceptor implements AutoCloseable {
               path,
               e.getMessage());
         }
-        LockSupport.parkNanos(PAUSE_NANOS);
+        LockSupport.parkNanos(ACCEPT_BACKOFF_NANOS);
       }
     }
   }
 
-  private void welcome(SocketChannel client) throws IOException {
-    int others = conversations.size();
-    boolean late = others >= limits.clients();
-    if (late && !full) {
+  private void startSession(SocketChannel client) throws IOException {
+    int others = sessions.size();
+    boolean overLimit = others >= limits.clients();
+    if (overLimit && !atClientLimit) {
       LOG.log(
           System.Logger.Level.WARNING,
           "{0} clients are connected to {1}: until one leaves, others may only reload and stop",
           others,
           path);
     }
-    full = late;
-    if (others >= limits.clients() + LATE) {
+    atClientLimit = overLimit;
+    if (others >= limits.clients() + MAX_OVERFLOW_CLIENTS) {
       client.close();
       return;
     }
-    var conversation =
-        new ClientSession(
+    var session =
+        new ControlClientSession(
             client,
-            late ? this::onlyOrders : daemon,
-            late ? ClientLimits.HURRY : limits.idle(),
+            overLimit ? this::handleOverflowRequest : daemon,
+            overLimit ? ClientLimits.OVERFLOW_IDLE_TIMEOUT : limits.idle(),
             limits.request());
-    conversations.add(conversation);
+    sessions.add(session);
     LockSupport.unpark(idleWatch);
     boolean begun = false;
     try {
-      // No virtual thread: the first one that waits for a socket opens descriptors for all later
-      // ones, and where there are none then, every later one fails until the daemon ends.
+      // Use a platform thread. The first virtual thread that blocks on a socket makes the JDK open
+      // descriptors for all later ones. If no descriptor is free at that moment, every later
+      // virtual thread that blocks on a socket fails until the daemon exits.
       Thread _ =
           Thread.ofPlatform()
               .name("sluice-control-client")
               .daemon()
-              .start(() -> converse(conversation));
+              .start(() -> runSession(session));
       begun = true;
     } finally {
       if (!begun) {
-        conversations.remove(conversation);
+        sessions.remove(session);
         client.close();
       }
     }
   }
 
-  private void converse(ClientSession conversation) {
+  private void runSession(ControlClientSession session) {
     try {
-      conversation.run();
+      session.run();
     } finally {
-      conversations.remove(conversation);
+      sessions.remove(session);
     }
   }
 
-  private Answer onlyOrders(Request request, @Nullable String network) {
+  private Answer handleOverflowRequest(Request request, @Nullable String network) {
     return request instanceof Request.Order
-        ? daemon.answer(request, network)
+        ? daemon.handle(request, network)
         : Answer.of(
             new Failure(
                 limits.clients()
@@ -185,16 +200,16 @@ final class ControlAcceptor implements AutoCloseable {
                     + " already: try again later"));
   }
 
-  /** Ends conversations in which the client does nothing. */
-  private void watch() {
+  /** Periodically ends the sessions whose clients have been idle for too long. */
+  private void closeIdleSessions() {
     while (server.isOpen()) {
-      if (conversations.isEmpty()) {
+      if (sessions.isEmpty()) {
         LockSupport.park();
       } else {
-        LockSupport.parkNanos(Math.min(GLANCE_NANOS, limits.idle().toNanos() / 4));
+        LockSupport.parkNanos(Math.min(IDLE_SCAN_INTERVAL_NANOS, limits.idle().toNanos() / 4));
       }
       long now = System.nanoTime();
-      conversations.forEach(c -> c.endIfIdle(now));
+      sessions.forEach(c -> c.endIfIdle(now));
     }
   }
 
@@ -206,17 +221,18 @@ final class ControlAcceptor implements AutoCloseable {
   public void close() throws IOException {
     server.close();
     LockSupport.unpark(idleWatch);
-    // If the directory was deleted, another daemon may serve a new one of the same name.
-    if (key.equals(key(path))) {
+    // Delete only our own socket file. If the directory was deleted and recreated, the path may
+    // belong to another daemon.
+    if (fileKey.equals(fileKey(path))) {
       Files.deleteIfExists(path);
     }
   }
 
   /**
-   * The identity of a file, which another file of the same name does not have; empty: there is no
-   * file.
+   * Returns the identity of the file at this path, which differs from that of a later file with the
+   * same name. Returns an empty result if there is no file.
    */
-  private static Optional<Object> key(Path path) {
+  private static Optional<Object> fileKey(Path path) {
     try {
       return Optional.ofNullable(
           Files.readAttributes(path, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS)

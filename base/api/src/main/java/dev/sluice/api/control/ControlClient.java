@@ -1,8 +1,8 @@
 package dev.sluice.api.control;
 
-import dev.sluice.api.Api;
+import dev.sluice.api.ApiJson;
 import dev.sluice.api.Failure;
-import dev.sluice.api.LongText;
+import dev.sluice.api.JsonTextStreamer;
 import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.control.DaemonSocket.StuckDaemonException;
 import dev.sluice.api.request.Request;
@@ -22,23 +22,31 @@ import java.nio.file.Path;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** A command's side of the control socket. */
+/**
+ * The client side of the control socket, through which the {@code sluice} commands talk to the
+ * daemon. {@link #open} returns a {@link Connection}, which sends each request as one line of JSON
+ * and blocks the caller until the response line arrives.
+ *
+ * <p>Errors become exceptions whose messages tell the user what to do: {@link NoDaemonException} if
+ * no daemon responds, and {@link RefusedException} if the daemon responds with a {@link Failure}. A
+ * connection is for one thread at a time.
+ */
 public final class ControlClient {
-  /** The service file of the packages. */
-  private static final Path UNIT = Path.of("/usr/lib/systemd/system/sluice.service");
+  /** The systemd unit that sluice's packages install. */
+  private static final Path SYSTEMD_UNIT_FILE = Path.of("/usr/lib/systemd/system/sluice.service");
 
-  /** Enough of an answer for the name of its first field. */
+  /** The number of bytes of a response that suffice to read the name of its first field. */
   private static final int PEEK_BYTES = 64;
 
   private ControlClient() {}
 
-  /** No answer from a daemon; the message says why and what to do. */
+  /** Thrown when no daemon responds. The message says why, and what to do. */
   public static final class NoDaemonException extends Exception {
     private static final long serialVersionUID = 1L;
 
     private final boolean forbidden;
     private final boolean absent;
-    private final transient @Nullable StuckDaemon standstill;
+    private final transient @Nullable StuckDaemon stuckDaemon;
 
     NoDaemonException(String message, boolean forbidden) {
       this(message, forbidden, false);
@@ -48,33 +56,36 @@ public final class ControlClient {
       super(message);
       this.forbidden = forbidden;
       this.absent = absent;
-      this.standstill = null;
+      this.stuckDaemon = null;
     }
 
-    NoDaemonException(StuckDaemon standstill, String consequence) {
-      super(standstill.sentence() + consequence);
+    NoDaemonException(StuckDaemon stuckDaemon, String consequence) {
+      super(stuckDaemon.sentence() + consequence);
       this.forbidden = false;
       this.absent = false;
-      this.standstill = standstill;
+      this.stuckDaemon = stuckDaemon;
     }
 
-    /** Whether nobody listens at all, so that nothing was asked. */
+    /** Returns whether no daemon is listening, so the request was never sent. */
     public boolean absent() {
       return absent;
     }
 
-    /** Whether there is one, and the caller may not talk to it. */
+    /** Returns whether the caller lacks the permission to connect to the socket. */
     public boolean forbidden() {
       return forbidden;
     }
 
-    /** The reason why the daemon's process does not answer; null: none is known. */
-    public @Nullable StuckDaemon standstill() {
-      return standstill;
+    /** Returns why the daemon's process is stuck, or null if it is not known to be stuck. */
+    public @Nullable StuckDaemon stuckDaemon() {
+      return stuckDaemon;
     }
   }
 
-  /** The daemon answers that it cannot or will not do what it was asked; the message says why. */
+  /**
+   * Thrown when the daemon responds that it cannot or will not carry out the request. The message
+   * says why.
+   */
   public static final class RefusedException extends Exception {
     private static final long serialVersionUID = 1L;
 
@@ -83,52 +94,55 @@ public final class ControlClient {
 
     RefusedException(Failure failure) {
       super(failure.error());
-      this.unknown = failure.unknown();
-      this.absent = failure.absent();
+      this.unknown = failure.isUnknownRequest();
+      this.absent = failure.isNotFound();
     }
 
-    /** Whether the daemon does not know the request: it is older than this command. */
+    /** Returns whether the daemon does not know the request, because it is older than this CLI. */
     public boolean unknown() {
       return unknown;
     }
 
-    /** Whether there is no such object. */
+    /** Returns whether the requested object does not exist. */
     public boolean absent() {
       return absent;
     }
   }
 
   /**
-   * Connects to the daemon of this runtime directory: by the monitors' socket, where the other one
-   * is closed to us.
+   * Connects to the daemon of a runtime directory. Falls back to the read-only monitor socket if
+   * the caller may not use the control socket.
    */
   public static Connection open(RuntimeDir runtime) throws NoDaemonException {
     return open(runtime, null);
   }
 
   /**
-   * Connects to the daemon of this runtime directory, if it is in a certain network.
+   * Connects to the daemon of a runtime directory, and restricts the requests to one network
+   * namespace.
    *
-   * @param network the namespace that the daemon must be in to answer; null: any
+   * @param network the namespace in which the daemon must run to serve the requests, or null for
+   *     any
    */
   public static Connection open(RuntimeDir runtime, @Nullable String network)
       throws NoDaemonException {
     try {
-      // Such a link leads to one of several daemons, which a command must not reach by chance.
-      if (!runtime.asked() && Files.isSymbolicLink(runtime.controlSocket())) {
+      // A symbolic link at the default path points to one of several daemons, and a command must
+      // not reach that daemon by accident.
+      if (!runtime.isExplicit() && Files.isSymbolicLink(runtime.controlSocket())) {
         throw new NoSuchFileException(runtime.controlSocket().toString());
       }
       return new Connection(
           runtime, network, DaemonSocket.open(runtime.controlSocket(), runtime.pidFile()));
     } catch (StuckDaemonException e) {
-      throw new NoDaemonException(e.what(), "");
+      throw new NoDaemonException(e.diagnosis(), "");
     } catch (IOException e) {
       if (forbidden(e)) {
         try {
           return new Connection(
               runtime, network, DaemonSocket.open(runtime.monitorSocket(), runtime.pidFile()));
         } catch (IOException alsoClosed) {
-          // The first one says more.
+          // Report the error of the control socket, which is more informative.
         }
       }
       throw new NoDaemonException(
@@ -136,70 +150,84 @@ public final class ControlClient {
     }
   }
 
-  /** A connection; the daemon keeps it open as long as it is used. */
+  /** An open connection to the daemon. The daemon closes it if it stays idle for too long. */
   public static final class Connection implements AutoCloseable {
     private final RuntimeDir runtime;
     private final @Nullable String network;
     private final DaemonSocket socket;
-    private final AnswerStream in;
+    private final ResponseInputStream in;
 
     private Connection(RuntimeDir runtime, @Nullable String network, DaemonSocket socket) {
       this.runtime = runtime;
       this.network = network;
       this.socket = socket;
-      this.in = new AnswerStream(socket);
+      this.in = new ResponseInputStream(socket);
     }
 
-    /** The daemon's answer as a record; waits for it as long as the daemon's process runs. */
-    public <T> T ask(Request request, Class<T> answer) throws NoDaemonException, RefusedException {
-      return asked(request, in -> Api.read(answer, in));
+    /**
+     * Sends a request and parses the response. Waits without a timeout, as long as the daemon's
+     * process keeps running.
+     */
+    public <T> T send(Request request, Class<T> responseType)
+        throws NoDaemonException, RefusedException {
+      return exchange(request, in -> ApiJson.read(responseType, in));
     }
 
-    /** The daemon's answer as it comes: one line of JSON. */
-    public String ask(Request request) throws NoDaemonException, RefusedException {
-      return asked(request, in -> new String(in.readAllBytes(), StandardCharsets.UTF_8));
+    /** Sends a request and returns the unparsed response, which is one line of JSON. */
+    public String send(Request request) throws NoDaemonException, RefusedException {
+      return exchange(request, in -> new String(in.readAllBytes(), StandardCharsets.UTF_8));
     }
 
-    /** Copies the daemon's answer while it arrives: one line of JSON, without its newline. */
+    /**
+     * Sends a request, and copies the response to a stream while it arrives. The response is one
+     * line of JSON, and is copied without its newline.
+     */
     public void copy(Request request, OutputStream to) throws NoDaemonException, RefusedException {
-      long _ = asked(request, in -> in.transferTo(to));
+      long _ = exchange(request, in -> in.transferTo(to));
     }
 
-    /** Copies a text of the daemon while it arrives: its metrics, or what a command prints. */
+    /**
+     * Sends a request whose response is a text, such as the metrics, and copies the unescaped text
+     * to a stream while it arrives.
+     */
     public void copyText(Request request, OutputStream to)
         throws NoDaemonException, RefusedException {
       boolean _ =
-          asked(
+          exchange(
               request,
               in -> {
-                LongText.copy(in, to);
+                JsonTextStreamer.copy(in, to);
                 return true;
               });
     }
 
-    private <T> T asked(Request request, Reading<T> reading)
+    private <T> T exchange(Request request, Reading<T> reading)
         throws NoDaemonException, RefusedException {
       try {
         in.next();
-        send((new RequestLine(request, network).toJson() + "\n").getBytes(StandardCharsets.UTF_8));
+        writeLine(
+            (new RequestLine(request, network).toJson() + "\n").getBytes(StandardCharsets.UTF_8));
         if (isFailure()) {
-          throw new RefusedException(Api.read(Failure.class, in));
+          throw new RefusedException(ApiJson.read(Failure.class, in));
         }
         return reading.read(in);
       } catch (JsonIoException e) {
-        throw unanswered(
+        throw noResponse(
             request, e.getCause() instanceof IOException cause ? cause : new IOException(e));
       } catch (IOException e) {
-        throw unanswered(request, e);
+        throw noResponse(request, e);
       }
     }
 
-    /** Whether the answer that comes is a {@link Failure}; others are copied while they arrive. */
+    /**
+     * Peeks at the first field of the response to find out whether it is a {@link Failure}, so that
+     * other responses can still be streamed.
+     */
     private boolean isFailure() throws IOException {
-      return "error".equals(Api.firstField(in.peek(PEEK_BYTES)));
+      return "error".equals(ApiJson.firstField(in.peek(PEEK_BYTES)));
     }
 
-    private NoDaemonException unanswered(Request request, IOException e) {
+    private NoDaemonException noResponse(Request request, IOException e) {
       return switch (e) {
         case EOFException _ ->
             new NoDaemonException(
@@ -209,7 +237,7 @@ public final class ControlClient {
                 false);
         case StuckDaemonException still ->
             new NoDaemonException(
-                still.what(),
+                still.diagnosis(),
                 request instanceof Request.Order
                         || request instanceof Request.Change
                         || request instanceof Request.Switchover
@@ -220,30 +248,33 @@ public final class ControlClient {
       };
     }
 
-    private void send(byte[] line) throws IOException {
+    private void writeLine(byte[] line) throws IOException {
       try {
         socket.write(ByteBuffer.wrap(line));
       } catch (StuckDaemonException e) {
         throw e;
       } catch (IOException e) {
-        // A daemon that has ended the connection has said why.
+        // If the daemon has closed the connection, it may have sent the reason first.
         if (!isFailure()) {
           throw e;
         }
       }
     }
 
-    /** Makes something of an answer. */
+    /** Consumes the stream of one response. */
     private interface Reading<T> {
-      T read(InputStream answer) throws IOException;
+      T read(InputStream response) throws IOException;
     }
 
-    /** Waits until the daemon has ended, at most this long; answers whether it has. */
-    public boolean awaitEnd(Duration patience) {
-      socket.waitOn();
+    /**
+     * Waits until the daemon has exited, which closes the connection. Returns false if the timeout
+     * expires first.
+     */
+    public boolean awaitEnd(Duration timeout) {
+      socket.stopWatchdog();
       var reader = Thread.ofVirtual().start(this::awaitClose);
       try {
-        return reader.join(patience);
+        return reader.join(timeout);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         return false;
@@ -254,7 +285,7 @@ public final class ControlClient {
       try {
         in.awaitClose();
       } catch (IOException e) {
-        // Reset: that is an end, too.
+        // A connection reset also means that the daemon has ended.
       }
     }
 
@@ -263,7 +294,7 @@ public final class ControlClient {
       try {
         socket.close();
       } catch (IOException e) {
-        // Nothing more was to be said on it.
+        // The connection is no longer needed, so the error does not matter.
       }
     }
   }
@@ -280,9 +311,9 @@ public final class ControlClient {
         || !Files.exists(runtime.controlSocket());
   }
 
-  /** Whether the daemon of a runtime directory is that of the installed service. */
+  /** Returns whether the runtime directory is that of the installed systemd service. */
   public static boolean isService(RuntimeDir runtime) {
-    return !runtime.asked() && Files.exists(UNIT);
+    return !runtime.isExplicit() && Files.exists(SYSTEMD_UNIT_FILE);
   }
 
   private static String explain(RuntimeDir runtime, IOException e) {
@@ -297,14 +328,15 @@ public final class ControlClient {
       return "no daemon answers at "
           + path
           + ": "
-          + howToStart(isService(runtime), runtime.asked());
+          + howToStart(isService(runtime), runtime.isExplicit());
     }
     return "cannot talk to the daemon at " + path + ": " + text;
   }
 
   /**
-   * Advice for a missing daemon. A unit may be installed at another path than the package's, so
-   * systemd comes first unless the user has named a runtime directory, which the unit does not use.
+   * Returns advice on how to start a missing daemon. A unit may be installed at another path than
+   * the package's, so the advice mentions systemd first unless the user has named a runtime
+   * directory, which the unit does not use.
    */
   static String howToStart(boolean packagedService, boolean namedDirectory) {
     if (packagedService) {

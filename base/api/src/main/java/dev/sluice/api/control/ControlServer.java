@@ -17,9 +17,13 @@ import java.nio.file.attribute.GroupPrincipal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The daemon's side of the control socket: group {@code sluice}, where it exists, may ask
- * everything. Where group {@code sluice-monitor} exists, a second socket answers its members what
- * changes nothing.
+ * The daemon's side of the control socket, a Unix domain socket on which each request and each
+ * response is one line of JSON. The daemon opens the server at startup, and the server passes every
+ * request to the {@link DaemonApi} on the client's own thread.
+ *
+ * <p>The socket's owner and the members of the group {@code sluice}, if that group exists, may send
+ * any request. If the group {@code sluice-monitor} exists, a second socket gives its members
+ * read-only access.
  */
 public final class ControlServer implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger(ControlServer.class.getName());
@@ -35,23 +39,23 @@ public final class ControlServer implements AutoCloseable {
   }
 
   /**
-   * Binds the sockets; a socket file that nobody serves is replaced.
+   * Binds the sockets. A stale socket file, on which no daemon listens, is replaced.
    *
-   * @param daemon called on the client's thread
-   * @throws BindException when another daemon serves this directory
-   * @throws IOException when it cannot be written
+   * @param daemon handles the requests, on each client's own thread
+   * @throws BindException if another daemon serves this directory
+   * @throws IOException if the directory cannot be written
    */
   public static ControlServer open(RuntimeDir runtime, DaemonApi daemon) throws IOException {
-    return open(runtime, daemon, ClientLimits.STANDARD, GROUP, MONITORS);
+    return open(runtime, daemon, ClientLimits.DEFAULT, GROUP, MONITORS);
   }
 
-  /** As above, with other limits and groups. */
+  /** Binds the sockets with the given limits and group names instead of the defaults. */
   static ControlServer open(
       RuntimeDir runtime, DaemonApi daemon, ClientLimits limits, String group, String monitors)
       throws IOException {
     Path path = runtime.controlSocket();
     Files.createDirectories(runtime.directory());
-    if (Files.exists(path, LinkOption.NOFOLLOW_LINKS) && served(path)) {
+    if (Files.exists(path, LinkOption.NOFOLLOW_LINKS) && isServed(path)) {
       throw new BindException(
           "another sluice serves " + path + ": stop it, or give this one its own --runtime-dir");
     }
@@ -69,13 +73,13 @@ public final class ControlServer implements AutoCloseable {
     }
     return new ControlServer(
         main,
-        forMonitors(
+        openMonitorSocket(
             runtime.monitorSocket(),
             monitors,
-            limits.forLooking(),
+            limits.forMonitors(),
             (request, network) ->
-                request.operation().right().isForMonitors()
-                    ? daemon.answer(request, network)
+                request.operation().permission().isForMonitors()
+                    ? daemon.handle(request, network)
                     : refusal(request, group, monitors)));
   }
 
@@ -91,7 +95,7 @@ public final class ControlServer implements AutoCloseable {
                 + " have read-only access"));
   }
 
-  private static @Nullable ControlAcceptor forMonitors(
+  private static @Nullable ControlAcceptor openMonitorSocket(
       Path path, String name, ClientLimits limits, DaemonApi daemon) {
     try {
       Files.deleteIfExists(path);
@@ -103,7 +107,7 @@ public final class ControlServer implements AutoCloseable {
     }
   }
 
-  private static boolean served(Path path) {
+  private static boolean isServed(Path path) {
     try (var probe = SocketChannel.open(StandardProtocolFamily.UNIX)) {
       return probe.connect(UnixDomainSocketAddress.of(path));
     } catch (IOException e) {
@@ -111,7 +115,7 @@ public final class ControlServer implements AutoCloseable {
     }
   }
 
-  /** Null: there is none of this name. */
+  /** Returns the group with this name, or null if there is none. */
   private static @Nullable GroupPrincipal group(Path path, String name) {
     try {
       return path.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByGroupName(name);

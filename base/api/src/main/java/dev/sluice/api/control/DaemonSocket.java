@@ -13,37 +13,49 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command's connection. A daemon that works may take its time to answer; one whose process stands
- * still is waited for no longer than three seconds.
+ * A command's blocking connection to the control socket, with a watchdog instead of a fixed
+ * timeout. A busy daemon may take as long as it needs, but a command must not hang on a daemon
+ * whose process is stopped or frozen.
+ *
+ * <p>While the caller is blocked in connect, read or write, a watchdog thread samples the daemon's
+ * threads in {@code /proc}. If two consecutive samples show that the process is stuck (see {@link
+ * StuckDaemon}), which takes about three seconds, the watchdog closes the channel. The blocked call
+ * then throws a {@link StuckDaemonException}.
  */
 final class DaemonSocket extends InputStream {
-  /** Between two looks; more than the second after which the daemon always does something. */
-  private static final long LOOK_MILLIS = 1_500;
+  /**
+   * The interval between two samples. It exceeds one second, within which a running daemon always
+   * does some work.
+   */
+  private static final long POLL_INTERVAL_MILLIS = 1_500;
 
   private final SocketChannel channel;
   private final Path pidFile;
 
-  /** Counted down when nobody is to look any more. */
-  private final CountDownLatch over = new CountDownLatch(1);
+  /** Counted down to stop the watchdog. */
+  private final CountDownLatch watchdogStop = new CountDownLatch(1);
 
-  /** Odd while we wait for the daemon. */
-  private final AtomicInteger waits = new AtomicInteger();
+  /**
+   * Incremented before and after each blocking call. An odd value means that the caller is blocked,
+   * and an unchanged odd value that it is still blocked in the same call.
+   */
+  private final AtomicInteger ioSequence = new AtomicInteger();
 
-  private volatile @Nullable StuckDaemon standstill;
+  private volatile @Nullable StuckDaemon stuckDaemon;
 
-  /** The daemon's process stands still. */
+  /** Thrown when the daemon's process is not running, so that no response can be expected. */
   static final class StuckDaemonException extends IOException {
     private static final long serialVersionUID = 1L;
 
-    private final transient StuckDaemon what;
+    private final transient StuckDaemon diagnosis;
 
     private StuckDaemonException(StuckDaemon what) {
       super(what.sentence());
-      this.what = what;
+      this.diagnosis = what;
     }
 
-    StuckDaemon what() {
-      return what;
+    StuckDaemon diagnosis() {
+      return diagnosis;
     }
   }
 
@@ -53,27 +65,30 @@ final class DaemonSocket extends InputStream {
   }
 
   /**
-   * Connects.
+   * Connects to the socket and starts the watchdog.
    *
-   * @param pidFile names the daemon's process
+   * @param pidFile the file with the ID of the daemon's process, which the watchdog samples
    */
   static DaemonSocket open(Path socket, Path pidFile) throws IOException {
     var connection = new DaemonSocket(SocketChannel.open(StandardProtocolFamily.UNIX), pidFile);
-    connection.new Watch().start();
+    connection.new Watchdog().start();
     try {
-      connection.waits.incrementAndGet();
+      connection.ioSequence.incrementAndGet();
       connection.channel.connect(UnixDomainSocketAddress.of(socket));
-      connection.waits.incrementAndGet();
+      connection.ioSequence.incrementAndGet();
       return connection;
     } catch (IOException e) {
       connection.close();
-      throw connection.reason(e);
+      throw connection.translateError(e);
     }
   }
 
-  /** Looks at the daemon's process while we wait for it. */
-  private final class Watch extends Thread {
-    Watch() {
+  /**
+   * Samples the daemon's process while the caller is blocked, and closes the channel if the process
+   * is stuck.
+   */
+  private final class Watchdog extends Thread {
+    Watchdog() {
       super("sluice-patience");
       setDaemon(true);
     }
@@ -81,55 +96,58 @@ final class DaemonSocket extends InputStream {
     @Override
     public void run() {
       int last = 0;
-      StuckDaemon.Look before = null;
+      StuckDaemon.Sample before = null;
       try {
-        while (!over.await(LOOK_MILLIS, TimeUnit.MILLISECONDS)) {
-          int now = waits.get();
-          StuckDaemon.Look seen = now % 2 == 0 ? null : StuckDaemon.Look.at(pidFile);
-          if (seen != null && before != null && now == last) {
-            standstill = seen.since(before);
-            if (standstill != null) {
+        while (!watchdogStop.await(POLL_INTERVAL_MILLIS, TimeUnit.MILLISECONDS)) {
+          int sequence = ioSequence.get();
+          StuckDaemon.Sample seen = sequence % 2 == 0 ? null : StuckDaemon.Sample.at(pidFile);
+          if (seen != null && before != null && sequence == last) {
+            stuckDaemon = seen.since(before);
+            if (stuckDaemon != null) {
               channel.close();
               return;
             }
           }
-          last = now;
+          last = sequence;
           before = seen;
         }
       } catch (InterruptedException | IOException e) {
-        // Nobody waits any more.
+        // The watchdog was interrupted or could not close the channel, and has nothing more to do.
       }
     }
   }
 
-  /** The exception to throw instead: we may have closed the channel ourselves. */
-  private IOException reason(IOException e) {
-    StuckDaemon found = standstill;
+  /**
+   * Returns a {@link StuckDaemonException} if the watchdog caused the error by closing the channel,
+   * and otherwise the error itself.
+   */
+  private IOException translateError(IOException e) {
+    StuckDaemon found = stuckDaemon;
     return found == null ? e : new StuckDaemonException(found);
   }
 
   void write(ByteBuffer bytes) throws IOException {
-    waits.incrementAndGet();
+    ioSequence.incrementAndGet();
     try {
       while (bytes.hasRemaining()) {
         channel.write(bytes);
       }
     } catch (IOException e) {
-      throw reason(e);
+      throw translateError(e);
     } finally {
-      waits.incrementAndGet();
+      ioSequence.incrementAndGet();
     }
   }
 
   @Override
   public int read(byte[] to, int from, int length) throws IOException {
-    waits.incrementAndGet();
+    ioSequence.incrementAndGet();
     try {
       return channel.read(ByteBuffer.wrap(to, from, length));
     } catch (IOException e) {
-      throw reason(e);
+      throw translateError(e);
     } finally {
-      waits.incrementAndGet();
+      ioSequence.incrementAndGet();
     }
   }
 
@@ -139,14 +157,14 @@ final class DaemonSocket extends InputStream {
     return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
   }
 
-  /** From now on it is waited for as long as it takes. */
-  void waitOn() {
-    over.countDown();
+  /** Stops the watchdog, so that later calls block for as long as it takes. */
+  void stopWatchdog() {
+    watchdogStop.countDown();
   }
 
   @Override
   public void close() throws IOException {
-    over.countDown();
+    watchdogStop.countDown();
     channel.close();
   }
 }

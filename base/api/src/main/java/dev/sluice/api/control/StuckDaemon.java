@@ -10,42 +10,48 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A daemon whose process does not run, as far as it would have to for an answer.
+ * The diagnosis for a daemon that cannot respond because its process is not being scheduled: it is
+ * stopped by a signal, paused by a debugger, in a frozen cgroup, or blocked in the kernel on a
+ * device. The watchdog of {@link DaemonSocket} derives it by comparing two samples of the process
+ * in {@code /proc}.
  *
- * @param fact of it, in a sentence part: "it is stopped"
- * @param remedy in another one
+ * @param fact what is wrong, as a clause such as "it is stopped"
+ * @param remedy a clause that says how to resume the process
  */
 public record StuckDaemon(long pid, String fact, String remedy) {
   private static final Path PROC = Path.of("/proc");
 
   /**
-   * The beginning of the names of the threads that an answer needs: "core", and "control" with its
-   * clients. Others may wait for a disk on their own.
+   * The common prefix of the threads that a response depends on: {@code sluice-core}, and {@code
+   * sluice-control} with its client threads. Other threads may block on a disk without delaying a
+   * response.
    */
-  private static final String ANSWERING = "sluice-co";
+  private static final String REQUEST_THREAD_PREFIX = "sluice-co";
 
   /**
-   * A thread as it is seen at a moment.
+   * The state of one thread in a sample.
    *
-   * @param state the kernel's letter: {@code S} sleeps, {@code D} waits for a device, …
-   * @param times how long and how often it has run: another text when it has run again
+   * @param state the kernel's state letter, such as {@code S} for sleeping or {@code D} for blocked
+   *     on a device
+   * @param times the contents of the thread's {@code schedstat} file, which change whenever the
+   *     thread runs
    */
   private record Task(String name, char state, String times) {}
 
-  /** The threads of a process at a moment, by their numbers. */
-  record Look(long pid, Map<Long, Task> tasks) {
+  /** A sample of all threads of a process, by thread ID. */
+  record Sample(long pid, Map<Long, Task> tasks) {
 
     /**
-     * At the process that a pid file names; null: it cannot be seen, or is no daemon. In a
-     * container the daemon has another number than here.
+     * Samples the process that a pid file names. Returns null if the process is not visible or is
+     * not a sluice daemon, which happens when the daemon runs in another PID namespace.
      */
-    static @Nullable Look at(Path pidFile) {
+    static @Nullable Sample at(Path pidFile) {
       try {
         long pid = Long.parseLong(Files.readString(pidFile, StandardCharsets.US_ASCII).strip());
         var tasks = new TreeMap<Long, Task>();
         try (var folders = Files.newDirectoryStream(PROC.resolve(pid + "/task"))) {
           for (Path folder : folders) {
-            // "NUMBER (NAME) STATE …"
+            // The line begins with "TID (NAME) STATE", and the name may contain parentheses.
             String stat = Files.readString(folder.resolve("stat"), StandardCharsets.ISO_8859_1);
             int end = stat.lastIndexOf(')');
             tasks.put(
@@ -57,15 +63,15 @@ public record StuckDaemon(long pid, String fact, String remedy) {
           }
         }
         return tasks.values().stream().anyMatch(task -> task.name().equals(ControlAcceptor.THREAD))
-            ? new Look(pid, tasks)
+            ? new Sample(pid, tasks)
             : null;
       } catch (IOException | DirectoryIteratorException | NumberFormatException e) {
-        return null; // it ends, or is not ours to see
+        return null; // The process is exiting, or is not visible to this user.
       }
     }
 
-    /** The reason why the process has not run since an earlier look; null: it has. */
-    @Nullable StuckDaemon since(Look before) {
+    /** Returns why the process has not run since an earlier sample, or null if it has run. */
+    @Nullable StuckDaemon since(Sample before) {
       Task main = tasks.get(pid);
       if (main != null && main.state() == 'T') {
         return new StuckDaemon(pid, "it is stopped", "'kill -CONT " + pid + "' resumes it");
@@ -84,7 +90,7 @@ public record StuckDaemon(long pid, String fact, String remedy) {
       }
       for (var task : tasks.entrySet()) {
         if (task.getValue().state() == 'D'
-            && task.getValue().name().startsWith(ANSWERING)
+            && task.getValue().name().startsWith(REQUEST_THREAD_PREFIX)
             && task.getValue().equals(before.tasks().get(task.getKey()))) {
           return new StuckDaemon(
               pid,
@@ -98,7 +104,7 @@ public record StuckDaemon(long pid, String fact, String remedy) {
     }
   }
 
-  /** The complaint of a command that has waited for the daemon. */
+  /** Returns the error message that the CLI prints when it stops waiting for the daemon. */
   String sentence() {
     return "the daemon (process " + pid + ") does not answer: " + fact + "; " + remedy;
   }

@@ -7,13 +7,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The answer to {@code events}.
+ * The response to {@code events}: a part of the daemon's event log.
  *
- * @param events the oldest first; empty: none came in the time given
+ * @param events the events, oldest first; empty if none occurred during the wait
  * @param last the value for 'since' in the next request
  * @param missed how many of the requested events the daemon no longer has
- * @param restarted whether the requested number belongs to an earlier daemon, whose last events may
- *     be missing, too
+ * @param restarted whether the requested event number belongs to an earlier run of the daemon,
+ *     whose last events may be missing too
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record EventList(List<Event> events, long last, long missed, boolean restarted) {
@@ -22,8 +22,9 @@ public record EventList(List<Event> events, long last, long missed, boolean rest
   }
 
   /**
-   * Only the events of the last so long. Those that follow one of them stay, whatever their time:
-   * the clock may have been wrong meanwhile, as after a boot.
+   * Returns only the events that are at most {@code age} old. All events after the first such event
+   * are kept, whatever their timestamps, because the clock may have been wrong for a while, as
+   * after a boot.
    */
   public EventList within(Duration age, Instant now) {
     Instant oldest = now.minus(age);

@@ -14,27 +14,31 @@ import tools.jackson.core.StreamReadConstraints;
 import tools.jackson.core.json.JsonFactory;
 
 /**
- * Reads exactly one JSON value (RFC 8259) into maps, lists, strings, {@link BigDecimal}s, booleans
- * and nulls. The parser is Jackson's, because that of avaje, which writes our answers, wraps large
- * numbers around and accepts text that is not JSON.
+ * Parses exactly one JSON value (RFC 8259) into maps, lists, strings, {@link BigDecimal}s, booleans
+ * and nulls. {@link RequestFields} uses it for every request from a client. Duplicate fields, deep
+ * nesting and trailing text are errors.
+ *
+ * <p>The parser is Jackson's. The parser of avaje, the library that writes the responses, lets
+ * large numbers overflow and accepts text that is not JSON.
  */
 final class StrictJson {
-  /** The deepest request has five levels. */
+  /** The maximum nesting depth. The deepest valid request has five levels. */
   private static final int MAX_DEPTH = 32;
 
   private static final JsonFactory FACTORY =
       JsonFactory.builder()
           .streamReadConstraints(StreamReadConstraints.builder().maxNumberLength(64).build())
-          // Else the field names of all clients' requests stay in one table.
+          // Otherwise the field names of all clients' requests would accumulate in one shared
+          // table.
           .disable(JsonFactory.Feature.CANONICALIZE_PROPERTY_NAMES)
           .build();
 
   private StrictJson() {}
 
   /**
-   * The value of a text.
+   * Parses a text that contains exactly one JSON value.
    *
-   * @throws IllegalArgumentException it is not valid JSON; the message has the position
+   * @throws IllegalArgumentException if the text is not valid JSON; the message gives the position
    */
   static @Nullable Object parse(String text) {
     try (JsonParser parser = FACTORY.createParser(ObjectReadContext.empty(), text)) {
@@ -70,7 +74,7 @@ final class StrictJson {
     Map<String, @Nullable Object> members = new LinkedHashMap<>();
     for (String name = parser.nextName(); name != null; name = parser.nextName()) {
       if (members.containsKey(name)) {
-        throw error(parser, "the field " + Names.quoted(name) + " is given twice");
+        throw error(parser, "the field " + RequestErrorMessages.quoted(name) + " is given twice");
       }
       members.put(name, value(parser, parser.nextToken(), depth + 1));
     }
@@ -87,7 +91,10 @@ final class StrictJson {
     return elements;
   }
 
-  /** The grammar allows half a surrogate pair (RFC 8259, 8.2), which UTF-8 cannot store. */
+  /**
+   * Rejects a string with half a surrogate pair, which the JSON grammar allows (RFC 8259, 8.2) but
+   * UTF-8 cannot store.
+   */
   private static String unicode(JsonParser parser, String text) {
     if (text.codePoints().anyMatch(c -> Character.getType(c) == Character.SURROGATE)) {
       throw error(parser, "the string is not valid Unicode: it has half a surrogate pair");

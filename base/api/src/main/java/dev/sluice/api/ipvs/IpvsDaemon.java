@@ -3,18 +3,20 @@ package dev.sluice.api.ipvs;
 import io.avaje.jsonb.Json;
 
 /**
- * A synchronisation daemon of IPVS's, as {@code --start-daemon} asks for it.
+ * The settings of an IPVS connection sync daemon, as {@code ipvsadm --start-daemon} gives them.
  *
- * @param interfaceName by which the other director is reached
- * @param syncId 0 to 255
- * @param maxLength of a message; 0: as IPVS has it
- * @param group a multicast address
- * @param ttl of what a master sends
+ * @param interfaceName the interface through which the other director is reached
+ * @param syncId the sync ID, from 0 to 255
+ * @param maxLength the maximum length of a sync message; 0 selects the default of IPVS
+ * @param group the multicast address
+ * @param ttl the TTL of the messages that a master sends
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record IpvsDaemon(
     Role role, String interfaceName, int syncId, int maxLength, String group, int port, int ttl) {
-  /** Whether it sends connections, or receives them. */
+  /**
+   * Whether the sync daemon sends connections ({@code MASTER}) or receives them ({@code BACKUP}).
+   */
   public enum Role {
     MASTER,
     BACKUP

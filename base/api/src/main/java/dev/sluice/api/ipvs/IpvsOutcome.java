@@ -4,48 +4,50 @@ import io.avaje.jsonb.Json;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of one change that {@code ipvsadm} asked for.
+ * The result of one change that {@code ipvsadm} has requested from the daemon.
  *
- * @param detail the reason and the remedy, or a remark about a change that was made; null: the
- *     class says all
+ * @param detail why the change failed and how to fix that, or a remark about a successful change;
+ *     null if there is nothing to add to the result
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record IpvsOutcome(Result result, @Nullable String detail) {
-  /** IPVS's answers, named by what happened rather than by error numbers. */
+  /**
+   * The results that the kernel's IPVS can return, named by their meaning instead of their errno.
+   */
   public enum Result {
     DONE,
-    /** EEXIST: service or server. */
+    /** The service or server already exists (EEXIST). */
     EXISTS,
-    /** ESRCH. */
+    /** There is no such service (ESRCH). */
     NO_SERVICE,
-    /** ENOENT of a server. */
+    /** There is no such server (ENOENT). */
     NO_SERVER,
-    /** ENOENT of a name. */
+    /** There is no scheduler with this name (ENOENT). */
     NO_SCHEDULER,
-    /** ERANGE. */
+    /** A value is out of range (ERANGE). */
     OUT_OF_RANGE,
-    /** ENOMEM. */
+    /** The table has no capacity left (ENOMEM). */
     NO_ROOM,
-    /** ENODEV of the kernel's IPVS. */
+    /** The kernel's IPVS finds no such device (ENODEV). */
     NO_DEVICE,
-    /** EINVAL. */
+    /** The change is invalid for another reason (EINVAL). */
     INVALID
   }
 
-  /** It is done. */
+  /** The outcome of a successful change. */
   public static final IpvsOutcome DONE = new IpvsOutcome(Result.DONE, null);
 
-  /** It is not, for a reason that needs no words. */
+  /** Returns the outcome of a failed change that needs no explanation. */
   public static IpvsOutcome of(Result result) {
     return new IpvsOutcome(result, null);
   }
 
-  /** It is not, and why. */
+  /** Returns the outcome of an invalid change, with an explanation. */
   public static IpvsOutcome invalid(String detail) {
     return new IpvsOutcome(Result.INVALID, detail);
   }
 
-  /** Whether the change is in effect. */
+  /** Returns whether the change was made. */
   public boolean done() {
     return result == Result.DONE;
   }

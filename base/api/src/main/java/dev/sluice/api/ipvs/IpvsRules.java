@@ -6,11 +6,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rules made by hand, as they are kept between two lives of a daemon.
+ * The stored form of the services and settings that were created with {@code ipvsadm} rather than
+ * by the configuration. The daemon restores them after a restart, but not after a reboot, which
+ * would also clear the kernel's IPVS table.
  *
- * @param boot id of the machine's boot: the kernel would forget its rules with it
- * @param timeouts null: never set
- * @param daemons synchronisation daemons; null: kept by a version without them
+ * @param boot the ID of the host's boot during which the rules were stored
+ * @param timeouts the connection timeouts; null if they were never set
+ * @param daemons the connection sync daemons; null if the file was written by a version without
+ *     them
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record IpvsRules(
@@ -22,7 +25,7 @@ public record IpvsRules(
     rules = List.copyOf(rules);
   }
 
-  /** A service and its servers, the first added first. */
+  /** A service with its servers, in the order in which they were added. */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Rule(IpvsService service, List<IpvsServer> servers) {
     public Rule {

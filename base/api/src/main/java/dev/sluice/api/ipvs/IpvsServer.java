@@ -3,12 +3,13 @@ package dev.sluice.api.ipvs;
 import io.avaje.jsonb.Json;
 
 /**
- * A real server as ipvsadm sets it.
+ * The settings of a real server (a backend of a virtual service), as {@code ipvsadm} gives and
+ * lists them.
  *
- * @param address numeric
- * @param weight 0: no new connections
- * @param upperThreshold 0: none
- * @param lowerThreshold 0: three quarters of the upper one
+ * @param address the numeric address
+ * @param weight the scheduling weight; a server with weight 0 gets no new connections
+ * @param upperThreshold the upper connection threshold; 0 for none
+ * @param lowerThreshold the lower connection threshold; 0 for three quarters of the upper one
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record IpvsServer(
@@ -19,36 +20,39 @@ public record IpvsServer(
     long upperThreshold,
     long lowerThreshold,
     Tunnel tunnel) {
-  /** How a packet gets there; the words are those of listings. */
+  /** The forwarding method, with the label that {@code ipvsadm} prints for it. */
   public enum Method {
     MASQ("Masq"),
     LOCAL("Local"),
     TUNNEL("Tunnel"),
     ROUTE("Route"),
     BYPASS("Bypass"),
-    /** As DPVS calls it. */
+    /** Full NAT, under the name that the DPVS load balancer uses. */
     FULLNAT("FullNat");
 
-    private final String word;
+    private final String label;
 
-    Method(String word) {
-      this.word = word;
+    Method(String label) {
+      this.label = label;
     }
 
-    /** As listings write it. */
-    public String word() {
-      return word;
+    /** Returns the name of the method in the listings of ipvsadm. */
+    public String label() {
+      return label;
     }
   }
 
-  /** {@code --tun-type}. */
+  /** The encapsulation, as {@code --tun-type} selects it. */
   public enum TunnelType {
     IPIP,
     GUE,
     GRE
   }
 
-  /** {@code --tun-nocsum}, {@code --tun-csum}, {@code --tun-remcsum}. */
+  /**
+   * The checksum of the tunnel header, as {@code --tun-nocsum}, {@code --tun-csum} and {@code
+   * --tun-remcsum} select it.
+   */
   public enum Checksum {
     NONE,
     FULL,
@@ -56,13 +60,13 @@ public record IpvsServer(
   }
 
   /**
-   * The outer packet; meaningful with {@link Method#TUNNEL} only.
+   * The encapsulation settings, which apply only with {@link Method#TUNNEL}.
    *
-   * @param port of GUE; else 0
+   * @param port the UDP port of GUE; 0 for the other types
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Tunnel(TunnelType type, int port, Checksum checksum) {
-    /** IP in IP. */
+    /** The default, plain IP-in-IP encapsulation. */
     public static final Tunnel IPIP = new Tunnel(TunnelType.IPIP, 0, Checksum.NONE);
   }
 }

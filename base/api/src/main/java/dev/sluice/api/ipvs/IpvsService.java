@@ -5,16 +5,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A virtual service as ipvsadm sets it.
+ * The settings of a virtual service, as {@code ipvsadm} gives and lists them.
  *
- * @param scheduler {@code none}: nothing is scheduled
- * @param flags of the scheduler: 1 {@code flag-1} (fallback), 2 {@code flag-2} (port), 4 {@code
- *     flag-3}
- * @param persistentSeconds 0: not persistent
- * @param clientPrefix clients that agree in so many leading bits count as one
- * @param engine of persistence; null: the client's address
- * @param onePacket every datagram is scheduled on its own
- * @param localAddresses that servers with full NAT see; null: none is named
+ * @param scheduler the scheduler's name; with {@code none}, no connection is scheduled
+ * @param flags the scheduler's flags: 1 is {@code flag-1} (fallback), 2 is {@code flag-2} (port),
+ *     and 4 is {@code flag-3}
+ * @param persistentSeconds the persistence timeout; 0 if the service is not persistent
+ * @param clientPrefix the prefix length by which persistence groups clients
+ * @param engine the persistence engine; null if persistence uses the client's address
+ * @param onePacket whether every datagram is scheduled on its own
+ * @param localAddresses the source addresses that servers see with full NAT; null if none is set
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record IpvsService(
@@ -26,7 +26,7 @@ public record IpvsService(
     @Nullable String engine,
     boolean onePacket,
     @Nullable List<String> localAddresses) {
-  /** Without local addresses. */
+  /** Creates a service without local addresses. */
   public IpvsService(
       IpvsKey key,
       String scheduler,
@@ -38,8 +38,8 @@ public record IpvsService(
     this(key, scheduler, flags, persistentSeconds, clientPrefix, engine, onePacket, null);
   }
 
-  /** This service with these local addresses. */
-  public IpvsService seenAs(List<String> local) {
+  /** Returns a copy with these local addresses. */
+  public IpvsService withLocalAddresses(List<String> local) {
     return new IpvsService(
         key,
         scheduler,
@@ -51,17 +51,20 @@ public record IpvsService(
         local.isEmpty() ? null : List.copyOf(local));
   }
 
-  /** Its local addresses. */
-  public List<String> seen() {
+  /** Returns the local addresses, or an empty list if none is set. */
+  public List<String> localAddressesOrEmpty() {
     return localAddresses == null ? List.of() : localAddresses;
   }
 
-  /** {@code flag-1}: another server instead of a refusal. */
+  /**
+   * The scheduler flag {@code flag-1}: if the hash selects an unavailable server, another server is
+   * chosen instead of refusing the client.
+   */
   public static final int FALLBACK = 1;
 
-  /** {@code flag-2}: the client's port counts. */
+  /** The scheduler flag {@code flag-2}: the hash includes the client's port. */
   public static final int PORT = 2;
 
-  /** {@code flag-3}. */
+  /** The scheduler flag {@code flag-3}. */
   public static final int THIRD = 4;
 }

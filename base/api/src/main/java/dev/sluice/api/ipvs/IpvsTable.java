@@ -7,15 +7,16 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The answer to {@code ipvs-table} and {@code ipvs-connections}: what the daemon forwards, as IPVS
- * would list it.
+ * The response to {@code ipvs-table} and {@code ipvs-connections}: the services and connections
+ * that the daemon forwards, in the form in which {@code ipvsadm} lists those of IPVS.
  *
- * <p>In the daemon the lists are {@link PagedList}s.
+ * <p>In the daemon the lists are {@link PagedList}s, so they are fetched while they are serialized.
  *
- * @param size of the connection table, in entries
- * @param services in the order they were made
- * @param connections empty unless asked for
- * @param daemons those that run; null: the daemon that answers knows of none yet
+ * @param size the capacity of the connection table, in entries
+ * @param services the services in the order of their creation
+ * @param connections the connections; empty unless they were requested
+ * @param daemons the running connection sync daemons; null if the responding version does not
+ *     support them
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record IpvsTable(
@@ -25,7 +26,7 @@ public record IpvsTable(
     List<Connection> connections,
     @Nullable List<Daemon> daemons) {
 
-  /** Without synchronisation daemons. */
+  /** Creates a table without sync daemons. */
   public IpvsTable(
       long size,
       IpvsChange.Timeouts timeouts,
@@ -34,18 +35,19 @@ public record IpvsTable(
     this(size, timeouts, services, connections, List.of());
   }
 
-  /** This table with these synchronisation daemons. */
+  /** Returns a copy with these sync daemons. */
   public IpvsTable with(List<Daemon> running) {
     return new IpvsTable(size, timeouts, services, connections, running);
   }
 
   /**
-   * A synchronisation daemon that runs.
+   * A running IPVS connection sync daemon.
    *
-   * @param fault why it does not work at the moment, with the remedy; empty: it does
-   * @param messages sent or received since it began
-   * @param connections sent or received, repetitions included
-   * @param refused connections and messages that were not used, by the reason
+   * @param fault why the sync daemon currently does not work, and how to fix that; empty if it
+   *     works
+   * @param messages the number of messages sent or received since it started
+   * @param connections the number of connections sent or received, including repetitions
+   * @param refused the number of connections and messages that were not used, by reason
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Daemon(
@@ -58,8 +60,8 @@ public record IpvsTable(
   /**
    * A virtual service.
    *
-   * @param byHand added by ipvsadm, not by the configuration
-   * @param servers in the order they were added
+   * @param byHand whether ipvsadm created the service, rather than the configuration
+   * @param servers the real servers, in the order in which they were added
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Service(
@@ -72,14 +74,14 @@ public record IpvsTable(
   /**
    * A real server.
    *
-   * @param active connections that count as active
-   * @param persistent templates that lead to it
+   * @param active the number of connections that count as active
+   * @param persistent the number of persistence templates that point to this server
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Server(
       IpvsServer server, long active, long inactive, long persistent, Statistics statistics) {}
 
-  /** Since the last zero, and per second. */
+  /** The counters since they were last zeroed, and the rates per second. */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Statistics(
       long connections,
@@ -92,17 +94,19 @@ public record IpvsTable(
       long outPacketsPerSecond,
       long inBytesPerSecond,
       long outBytesPerSecond) {
-    /** Nothing happened. */
+    /** The statistics with all counters and rates at 0. */
     public static final Statistics ZERO = new Statistics(0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
   }
 
   /**
    * An entry of the connection table.
    *
-   * @param protocol {@code TCP}, {@code UDP}, {@code SCTP}; {@code IP}: template of a mark
-   * @param engineData what the persistence engine knows the client by; null: nothing
-   * @param serviceName the service's name; null: it has none
-   * @param serverName the server's name; null: it has none
+   * @param protocol {@code TCP}, {@code UDP} or {@code SCTP}; {@code IP} for a persistence template
+   *     of a firewall mark
+   * @param engineData the value by which the persistence engine identifies the client; null if
+   *     there is none
+   * @param serviceName the service's name; null if it has none
+   * @param serverName the server's name; null if it has none
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Connection(
@@ -120,7 +124,7 @@ public record IpvsTable(
       @Nullable String serviceName,
       @Nullable String serverName) {
 
-    /** Without names. */
+    /** Creates an entry without the names of the service and the server. */
     public Connection(
         String protocol,
         long expiresInSeconds,

@@ -1,4 +1,8 @@
-/** The IPVS table as {@code ipvsadm} lists and changes it. */
+/**
+ * The records with which sluice's {@code ipvsadm} command lists and changes the daemon's service
+ * table over the control socket. They follow the model of the kernel's IPVS, whichever data plane
+ * forwards the packets.
+ */
 @NullMarked
 package dev.sluice.api.ipvs;
 

@@ -8,14 +8,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a new configuration does to a running service, as far as the counts of its clients cannot
- * show it. Clients that no longer reach a service are not counted anywhere, so they look like
- * clients that have stopped coming.
+ * How a new configuration affects a running service, as derived from comparing the two
+ * configurations. {@link ClientLossEvaluator} needs it in addition to the traffic counts: clients
+ * that no longer reach a service are not counted anywhere, so they look like clients that have
+ * stopped coming.
  *
- * @param service as {@code 192.0.2.10:80/tcp}
- * @param name from the running configuration; null: it has none
+ * @param service the service, as {@code 192.0.2.10:80/tcp}
+ * @param name the service's name in the running configuration; null if it has none
  * @param detail a clause that explains {@link Kind#MOVED} or {@link Kind#REROUTED}; otherwise empty
- * @param blindSpot a harm that this change could do although every handshake succeeds; null: none
+ * @param blindSpot a harm that this change could do although every handshake succeeds; null if
+ *     there is none
  * @param risks the failures that the changed settings of the service can cause
  */
 @Json
@@ -33,35 +35,50 @@ public record ServiceImpact(
 
   /** How clients reach the service after the change. */
   public enum Kind implements OpenEnum {
-    /** Clients reach it as before. */
+    /** Clients reach the service as before. */
     KEPT,
-    /** It stays, but its address is held differently, or other rules select its packets. */
+    /**
+     * The service stays, but its address is assigned in another way, or other rules select its
+     * packets.
+     */
     REROUTED,
-    /** It is removed, and its servers appear in another service, as after a typing error. */
+    /**
+     * The service is removed, and its servers appear in another service, as after a typing error in
+     * its address.
+     */
     MOVED,
-    /** It is simply removed, which is taken to be intended. */
+    /** The service is simply removed, which is assumed to be intended. */
     REMOVED,
     UNRECOGNIZED
   }
 
-  /** A service that clients reach as before. */
+  /** Returns the impact on a service that clients reach as before. */
   public static ServiceImpact kept(String service, @Nullable String name) {
     return new ServiceImpact(service, name, Kind.KEPT, "", null, List.of());
   }
 
-  /** The same without the suspicion that clients who stay away do so because of the change. */
+  /**
+   * Returns a copy with {@link Kind#REROUTED} replaced by {@link Kind#KEPT}, so that missing
+   * clients alone are not blamed on the change.
+   */
   public ServiceImpact ignoringRoute() {
     return kind == Kind.REROUTED
         ? new ServiceImpact(service, name, Kind.KEPT, "", blindSpot, risks)
         : this;
   }
 
-  /** The same without the suspicion that the changed settings cause the service's failures. */
+  /**
+   * Returns a copy without {@link #risks}, so that the service's failures are not blamed on the
+   * changed settings.
+   */
   public ServiceImpact ignoringRisks() {
     return new ServiceImpact(service, name, kind, detail, blindSpot, List.of());
   }
 
-  /** {@code web (192.0.2.10:80/tcp)}, or the address alone. */
+  /**
+   * Returns the service's label for messages: {@code web (192.0.2.10:80/tcp)}, or the address alone
+   * if it has no name.
+   */
   public String label() {
     return ObjectNames.label(name, service);
   }

@@ -8,21 +8,22 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The answer to {@code drain director}.
+ * The response to a command that drains or undrains a director or a site. A drain moves the virtual
+ * addresses, and so the clients, to other directors.
  *
- * @param result {@code done}; {@code begun}: the other directors were notified, and are taking
- *     over; {@code possible}: all could go; {@code refused}: nothing was done; {@code nobody}: some
- *     addresses are here again, as no other director took them; {@code stays}: the command was
- *     carried out, and all addresses are where they were
- * @param moves one for each instance or sync group with addresses here, with the same words; of a
- *     refusal only those that cannot go
- * @param reason why it was refused as a whole, or why clients still come; null: each move has its
- *     own, or it was not
- * @param connections what happens to those that the other directors do not know, and what a forced
- *     command breaks, in a sentence; null: nothing
- * @param announced the addresses that are announced to routers; of a refusal only those that cannot
- *     go
- * @param note why the next daemon would not know of the command; null: it would
+ * @param result {@code done}; {@code begun} if the other directors were notified and are taking
+ *     over; {@code possible} if a dry run found that all addresses can move; {@code refused} if
+ *     nothing was done; {@code nobody} if some addresses have returned because no other director
+ *     took them; {@code stays} if the command was carried out and no address has moved
+ * @param moves one result for each VRRP instance or sync group with addresses on this director;
+ *     after a refusal, only those that cannot move
+ * @param reason why the entire command was refused, or why clients still arrive; null if it was not
+ *     refused, or if each move has its own reason
+ * @param connections a sentence about the connections that the other directors do not know, and
+ *     about those that a forced command breaks; null if there are none
+ * @param announced the addresses that are announced to routers; after a refusal, only those that
+ *     cannot move
+ * @param note why the command would not survive a restart of the daemon; null if it would
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record DirectorAnswer(
@@ -35,7 +36,7 @@ public record DirectorAnswer(
     implements ChangeAnswer {
   public DirectorAnswer {
     moves = List.copyOf(moves);
-    // A daemon may be older than the command.
+    // An older daemon does not send this field.
     announced = announced == null ? List.of() : List.copyOf(announced);
   }
 
@@ -57,7 +58,10 @@ public record DirectorAnswer(
     return String.join("; ", reasons);
   }
 
-  /** This answer to {@code drain site}, after a wait for the clients of that site. */
+  /**
+   * Returns this response to {@code drain site}, updated with the result of waiting for the site's
+   * clients to leave.
+   */
   public DirectorAnswer after(String site, ServerWaitAnswer clients) {
     var reasons = new ArrayList<String>();
     if (reason != null && result == MoveResult.DONE) {
@@ -77,7 +81,7 @@ public record DirectorAnswer(
         note);
   }
 
-  /** Without a note. */
+  /** Creates a response without a note. */
   public DirectorAnswer(
       MoveResult result,
       List<SwitchoverAnswer> moves,
@@ -87,18 +91,19 @@ public record DirectorAnswer(
     this(result, moves, reason, connections, announced, null);
   }
 
-  /** An answer about the order as a whole. */
+  /** Returns a response about the command as a whole, without results for individual addresses. */
   public static DirectorAnswer of(MoveResult result, @Nullable String reason) {
     return new DirectorAnswer(result, List.of(), reason, null, List.of(), null);
   }
 
   /**
-   * An announced address.
+   * An address that is announced to routers.
    *
-   * @param state its route class after the command, or {@code withdrawn}; of an undrain that is
-   *     only tried, the present one
-   * @param others the directors that announce it as up or backup
-   * @param obstacle why its clients may suffer, with the remedy; null: they do not
+   * @param state the route class after the command, or {@code withdrawn}; for a dry run of an
+   *     undrain, the current class
+   * @param others the directors that announce the address as up or backup
+   * @param obstacle why the address's clients may be harmed, and how to fix that; null if they are
+   *     not
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Announced(

@@ -4,16 +4,17 @@ import io.avaje.jsonb.Json;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command to move the addresses of all VRRP instances, and the announced ones, to other
- * directors.
+ * A command to drain this director: it moves the addresses of all VRRP instances, and the announced
+ * addresses, to other directors.
  *
- * @param back ends the drain that this command began
- * @param force also move the addresses of instances that the other directors are not ready for
- * @param waits answer only when the other directors have taken the addresses
- * @param dryRun only say whether all can go
- * @param by who sent the command, for the log; null: unknown. By HTTP it is always the token
- * @param survivesReboot the drain does not end with a reboot. False is kept as null, since an older
- *     daemon refuses the field
+ * @param back undrain instead: ends the drain that this command began
+ * @param force also move the addresses of instances for which the other directors are not ready
+ * @param waits respond only after the other directors have taken the addresses
+ * @param dryRun only report whether all addresses can move
+ * @param by who sent the command, for the log; null if unknown. Over HTTP it is always the token's
+ *     name
+ * @param survivesReboot the drain continues after a reboot. False is treated as null, because an
+ *     older daemon refuses the field
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record DirectorOrder(
@@ -27,18 +28,18 @@ public record DirectorOrder(
     survivesReboot = Boolean.TRUE.equals(survivesReboot) ? survivesReboot : null;
   }
 
-  /** One that a reboot ends. */
+  /** Creates a command whose drain ends at the next reboot. */
   public DirectorOrder(
       boolean back, boolean force, boolean waits, boolean dryRun, @Nullable String by) {
     this(back, force, waits, dryRun, by, null);
   }
 
-  /** Of an unknown author. */
+  /** Creates a command whose author is unknown. */
   public DirectorOrder(boolean back, boolean force, boolean waits, boolean dryRun) {
     this(back, force, waits, dryRun, null);
   }
 
-  /** The same as a dry run. */
+  /** Returns a copy that is a dry run. */
   public DirectorOrder asDryRun() {
     return new DirectorOrder(back, force, waits, true, by, survivesReboot);
   }

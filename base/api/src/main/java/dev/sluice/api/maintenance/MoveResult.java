@@ -3,8 +3,13 @@ package dev.sluice.api.maintenance;
 import dev.sluice.api.OpenEnum;
 
 /**
- * What came of an order that moves addresses; {@link SwitchoverAnswer} and {@link DirectorAnswer}
- * have the meanings.
+ * The result of a command that moves virtual addresses to other directors, such as a switchover or
+ * a drain.
+ *
+ * <p>{@code DONE} means that the addresses have moved, and {@code BEGUN} that the other directors
+ * are taking over. {@code POSSIBLE} is a successful dry run. {@code STAYS} means that the command
+ * was carried out without moving an address, and {@code REFUSED} that nothing was done. {@code
+ * NOBODY} means that addresses have returned because no other director took them.
  */
 public enum MoveResult implements OpenEnum {
   DONE,
@@ -15,7 +20,7 @@ public enum MoveResult implements OpenEnum {
   NOBODY,
   UNRECOGNIZED;
 
-  /** Whether the order was carried out, wherever the addresses are now. */
+  /** Returns whether the command was carried out, wherever the addresses are now. */
   public boolean tookEffect() {
     return this != REFUSED && this != POSSIBLE;
   }

@@ -6,12 +6,13 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Waits for real servers; the answer is a {@link ServerWaitAnswer}.
+ * A long-polling request that waits until real servers are drained or up, or until the clients have
+ * left a drained site. The response is a {@link ServerWaitAnswer}.
  *
- * @param service as in {@link ServiceChange}
- * @param real as in {@link ServiceChange}
- * @param waitSeconds until the answer comes at the latest; ask again to wait longer
- * @param site instead of servers: until the clients have left this drained site
+ * @param service selects services, as in {@link ServiceChange}
+ * @param real selects real servers, as in {@link ServiceChange}
+ * @param waitSeconds the timeout; a client repeats the request to wait longer
+ * @param site the drained site to wait for instead of servers, or null
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record ServerWait(
@@ -20,24 +21,24 @@ public record ServerWait(
     @Nullable String real,
     int waitSeconds,
     @Nullable String site) {
-  /** Of servers. */
+  /** Creates a request that waits for real servers rather than for a site. */
   public ServerWait(Until until, @Nullable String service, @Nullable String real, int waitSeconds) {
     this(until, service, real, waitSeconds, null);
   }
 
-  /** The longest wait of one request. */
-  public static final int MOST_SECONDS = 60;
+  /** The maximum time that one request waits. */
+  public static final int MAX_WAIT_SECONDS = 60;
 
-  /** What is waited for. */
+  /** The state that the servers must reach. */
   public enum Until {
-    /** No director has a connection to them. */
+    /** No director has a connection to the servers. */
     DRAINED,
-    /** They have passed their checks, and get clients. */
+    /** The servers have passed their health checks, and get clients. */
     UP;
 
-    /** The word in JSON. */
+    /** Returns the name of this constant in JSON. */
     @Json.Value
-    public String word() {
+    public String wireName() {
       return name().toLowerCase(Locale.ROOT);
     }
   }

@@ -6,15 +6,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of the servers of a {@link ServerWait}.
+ * The result of waiting until real servers are drained or up, or until the clients have left a
+ * drained site.
  *
- * @param done whether the servers have reached the requested state
- * @param futile whether they have not, and waiting longer will not help
- * @param connections that are left, in the whole cluster
- * @param idle connections that are not waited for: they had no packet for {@code drain_idle}
- * @param waitingFor why it is not done, in sentences
- * @param notes what an operator has to know besides, in sentences
- * @param code {@code not_drained} if a director still sends new clients; absent from older daemons
+ * @param done whether the requested state has been reached
+ * @param futile whether the state has not been reached and waiting longer will not help
+ * @param connections the number of connections that remain in the whole cluster
+ * @param idle the number of connections that are not waited for, because they have had no packet
+ *     for {@code drain_idle}
+ * @param waitingFor the reasons why the state has not been reached, as sentences
+ * @param notes further information for the operator, as sentences
+ * @param code {@code not_drained} if a director still sends new clients to the servers; absent in
+ *     responses of older daemons
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record ServerWaitAnswer(
@@ -25,10 +28,15 @@ public record ServerWaitAnswer(
     List<String> waitingFor,
     List<String> notes,
     @Nullable Code code) {
-  /** How the sentence of {@code waitingFor} ends that counts the connections. */
+  /**
+   * The ending of the sentence in {@code waitingFor} that gives the number of remaining
+   * connections.
+   */
   public static final String LEFT = " left";
 
-  /** Released commands recognize these words, so they must not change. */
+  /**
+   * The CLI of released versions searches {@code waitingFor} for this text, so it must not change.
+   */
   public static final String NOT_DRAINED = " is not drained on ";
 
   public ServerWaitAnswer {
@@ -36,7 +44,7 @@ public record ServerWaitAnswer(
     notes = List.copyOf(notes);
   }
 
-  /** An answer without a code. */
+  /** Creates a response without a code. */
   public ServerWaitAnswer(
       boolean done,
       boolean futile,
@@ -47,7 +55,10 @@ public record ServerWaitAnswer(
     this(done, futile, connections, idle, waitingFor, notes, null);
   }
 
-  /** Whether a director still sends new clients. An older daemon only says so in its text. */
+  /**
+   * Returns whether a director still sends new clients to the servers. An older daemon says so only
+   * in its text.
+   */
   public boolean notDrained() {
     return code == null
         ? waitingFor.stream().anyMatch(why -> why.contains(NOT_DRAINED))

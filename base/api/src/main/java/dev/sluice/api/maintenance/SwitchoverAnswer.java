@@ -6,19 +6,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The answer to {@code switchover}.
+ * The result of a switchover, a planned move of a VRRP instance's addresses to another director.
  *
- * @param result {@code done}: the addresses have moved; {@code stays}: the command was carried out,
- *     and they are where they were; {@code refused}: nothing was done; {@code nobody}: no other
- *     director took them, so they are here again; {@code possible}: a dry run, which would have
+ * @param result {@code done} if the addresses have moved; {@code stays} if the command was carried
+ *     out and they have not moved; {@code refused} if nothing was done; {@code nobody} if they have
+ *     returned because no other director took them; {@code possible} if a dry run would have
  *     succeeded
- * @param instances that moved, or would have: the members of a sync group move together
- * @param master the router that has the addresses now; null: not known
- * @param tookMs from this director's last advert as MASTER to the new master's first advert; null:
- *     nothing moved
- * @param reason why it was refused, or nothing moved, with the remedy; null: it moved
- * @param connections which connections break, in a sentence; null: nothing, as far as is known
- * @param successor the director that a dry run would move the addresses to; null: not known
+ * @param instances the instances that moved or would have moved; the members of a sync group move
+ *     together
+ * @param master the router that now has the addresses; null if unknown
+ * @param tookMs the milliseconds from this director's last advert as MASTER to the new master's
+ *     first advert; null if nothing moved
+ * @param reason why the command was refused or nothing moved, and how to fix that; null if the
+ *     addresses moved
+ * @param connections a sentence about the connections that break; null if none is known to break
+ * @param successor the director to which a dry run would move the addresses; null if unknown
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record SwitchoverAnswer(
@@ -31,7 +33,7 @@ public record SwitchoverAnswer(
     @Nullable String successor)
     implements ChangeAnswer {
 
-  /** Where no connection breaks. */
+  /** Creates the response for a switchover that breaks no connection. */
   public SwitchoverAnswer(
       MoveResult result,
       List<String> instances,
@@ -48,12 +50,12 @@ public record SwitchoverAnswer(
         : null;
   }
 
-  /** The same, with what the order breaks. */
+  /** Returns a copy with a sentence about the connections that the command breaks. */
   public SwitchoverAnswer with(@Nullable String breaks) {
     return new SwitchoverAnswer(result, instances, master, tookMs, reason, breaks, successor);
   }
 
-  /** The same, with the director that would get the addresses. */
+  /** Returns a copy that names the director which would get the addresses. */
   public SwitchoverAnswer to(@Nullable String director) {
     return new SwitchoverAnswer(result, instances, master, tookMs, reason, connections, director);
   }

@@ -6,21 +6,23 @@ import org.jspecify.annotations.Nullable;
 /**
  * A command to move the addresses of a VRRP instance, and of its sync group, to another director.
  *
- * @param instance its name, or that of a sync group
- * @param to the director that is to have them: its address or host name; null: whoever is next
+ * @param instance the name of the instance or of a sync group
+ * @param to the address or host name of the director that should take over; null leaves the choice
+ *     to the VRRP election
  * @param back ends the drain that this command began
- * @param force without asking the other directors
- * @param by who sent the command, for the log; null: unknown. By HTTP it is always the token
+ * @param force move the addresses without consulting the other directors
+ * @param by who sent the command, for the log; null if unknown. Over HTTP it is always the token's
+ *     name
  */
 @Json
 public record SwitchoverOrder(
     String instance, @Nullable String to, boolean back, boolean force, @Nullable String by) {
-  /** Of an unknown author. */
+  /** Creates a command whose author is unknown. */
   public SwitchoverOrder(String instance, @Nullable String to, boolean back, boolean force) {
     this(instance, to, back, force, null);
   }
 
-  /** The same of another author. */
+  /** Returns a copy with another author. */
   public SwitchoverOrder withAuthor(String author) {
     return new SwitchoverOrder(instance, to, back, force, author);
   }

@@ -1,4 +1,8 @@
-/** Planned maintenance: switchover, draining a director or a site, and waiting for servers. */
+/**
+ * The commands and responses for planned maintenance: a switchover, draining a director or a site,
+ * waiting for real servers, and stopping the daemon. In the names of these records, "order" means
+ * command and "answer" means response.
+ */
 @NullMarked
 package dev.sluice.api.maintenance;
 

@@ -4,12 +4,16 @@ import io.avaje.jsonb.Json;
 import java.util.List;
 
 /**
- * A drain or maintenance that names no service, and so covers those that are added later.
+ * A stored command that drains a real server, or puts it into maintenance, without naming a
+ * service. The director remembers the command so that it also applies to services that get this
+ * server later.
  *
- * @param real as it was typed: a name, or an address with or without port
- * @param address of the servers that it covers
- * @param value the state that it gives them, as a shared change has it
- * @param servers those that it has been applied to, as {@code REAL of SERVICE}
+ * @param real the server as the operator typed it: a name, or an address with or without port
+ * @param address the address of the servers that the command covers
+ * @param value the state that the command gives these servers, encoded as in a change that is
+ *     shared with peers
+ * @param servers the servers to which the command has already been applied, as {@code REAL of
+ *     SERVICE}
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record AddressOrder(String real, String address, String value, List<String> servers) {

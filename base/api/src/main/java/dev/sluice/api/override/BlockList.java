@@ -4,9 +4,9 @@ import io.avaje.jsonb.Json;
 import java.util.List;
 
 /**
- * The blocked networks of this director.
+ * The client networks that are blocked on this director.
  *
- * @param blocks in the order in which they were first made
+ * @param blocks the blocks in the order of their creation
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record BlockList(List<ClientBlock> blocks) {

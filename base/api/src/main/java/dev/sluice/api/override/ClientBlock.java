@@ -4,18 +4,23 @@ import io.avaje.jsonb.Json;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A network whose clients may not open connections. The state directory has these records, too.
+ * A network whose clients may not open new connections, as set by {@code sluice block}. The daemon
+ * stores these records in its state directory.
  *
- * @param network as {@code 198.51.100.0/24}
- * @param service as {@code 192.0.2.10:80/tcp}; null: all services
- * @param since ISO-8601, UTC: when it was last changed
- * @param until ISO-8601, UTC: when it expires; null: never
- * @param by who has made it
+ * @param network the network, as {@code 198.51.100.0/24}
+ * @param service the service to which the block applies, as {@code 192.0.2.10:80/tcp}; null for all
+ *     services
+ * @param since when the block was last changed (ISO-8601, UTC)
+ * @param until when the block expires (ISO-8601, UTC); null if it does not expire
+ * @param by who created the block
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record ClientBlock(
     String network, @Nullable String service, String since, @Nullable String until, String by) {
-  /** As {@code 198.51.100.0/24 is blocked in 192.0.2.10:80/tcp until 2026-11-01T13:00:00Z}. */
+  /**
+   * Describes the block, as in {@code 198.51.100.0/24 is blocked in 192.0.2.10:80/tcp until
+   * 2026-11-01T13:00:00Z}.
+   */
   public String sentence() {
     return network
         + " is blocked"
@@ -23,7 +28,7 @@ public record ClientBlock(
         + (until == null ? "" : " until " + until);
   }
 
-  /** The same, and how to end it. */
+  /** Returns the {@link #sentence}, followed by the command that ends the block. */
   public String withRemedy() {
     return sentence() + "; 'sluice unblock " + network + "' ends that";
   }

@@ -3,15 +3,18 @@ package dev.sluice.api.override;
 import io.avaje.jsonb.Json;
 
 /**
- * A director of the cluster that is drained as a real server. Its director is probably drained as
- * well, so only {@code undrain machine} is sure to bring all of it back.
+ * Identifies a drained real server that runs on the same host as a director of the cluster. That
+ * director is probably drained as well, so only {@code undrain machine} is sure to restore both.
  *
- * @param name its name in the {@code cluster} block
- * @param here whether it is the director that answers
+ * @param name the director's name in the {@code cluster} block
+ * @param here whether it is the director that sent this response
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record DrainedMachine(String name, boolean here) {
-  /** What brings it back. This names the machine, because peers show each other's remedies. */
+  /**
+   * Returns the advice on how to undrain the host. The text names the host, because directors also
+   * display the advice of their peers.
+   */
   public String remedy() {
     return "run 'sluice undrain machine' on "
         + name

@@ -5,42 +5,46 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of a shared change on another director.
+ * The result on another director of a runtime override that is shared through {@code
+ * share_changes}.
  *
- * @param name its host name; null: it was never heard
- * @param reason why the change is not active there; null: it is, or would be
+ * @param name the director's host name; null if it has never reported one
+ * @param reason why the change is not active on that director; null if it is active, or would be
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record PeerResult(
     String address, @Nullable String name, State state, @Nullable String reason) {
-  /** The outcome. */
+  /** The outcome of the change on the other director. */
   public enum State {
-    /** The change is active there. */
+    /** The change is active on that director. */
     APPLIED,
-    /** Of a dry run: the change would be sent there. */
+    /** The request was a dry run, and the change would be sent to that director. */
     REACHABLE,
-    /** It has the change, and could not apply all of it. */
+    /** The director has received the change, but could not apply all of it. */
     SKIPPED,
-    /** It is connected, and has not answered in time. */
+    /** The director is connected, but has not responded in time. */
     UNCONFIRMED,
-    /** It gets the change when it is back. */
+    /** The director is not connected, and gets the change when it is back. */
     UNREACHABLE,
-    /** It lacks {@code share_changes}, or is of a version without it. */
+    /** The director has no {@code share_changes}, or its version does not support that. */
     NOT_SHARING;
 
-    /** The word in JSON. */
+    /** Returns the name of this constant in JSON. */
     @Json.Value
-    public String word() {
+    public String wireName() {
       return name().toLowerCase(Locale.ROOT);
     }
   }
 
-  /** As {@code lb2 (192.0.2.12)}. */
+  /** Returns the director's label for messages, such as {@code lb2 (192.0.2.12)}. */
   public String label() {
     return name == null || name.isEmpty() ? address : name + " (" + address + ")";
   }
 
-  /** A sentence for the operator; null: there is nothing to warn of. */
+  /**
+   * Returns a warning for the operator, or null if the change has reached the director or would
+   * reach it.
+   */
   public @Nullable String warning() {
     return switch (state) {
       case APPLIED, REACHABLE -> null;

@@ -4,23 +4,26 @@ import io.avaje.jsonb.Json;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An operator has taken a real server out, whatever its checks say.
+ * The state of a real server that an operator has drained or put into maintenance. The server gets
+ * no new connections, whatever its health checks say.
  *
- * @param state {@code draining}: it has connections, or that is not known yet; {@code drained}: no
- *     director has any; {@code maintenance}
- * @param since ISO-8601, UTC: when its override was last changed
- * @param connections that are left, in the whole cluster
- * @param machine the director that this server is; null: it is none
+ * @param state {@code draining} if the server has connections, or that is not known yet; {@code
+ *     drained} if no director has a connection to it; or {@code maintenance}
+ * @param since when the server's runtime override was last changed (ISO-8601, UTC)
+ * @param connections the number of connections that remain in the whole cluster
+ * @param machine the director that runs on the server's host; null if there is none
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record ServerDrain(
     DrainState state, String since, long connections, @Nullable DrainedMachine machine) {
-  /** Of a server that is not a director. */
+  /** Creates the state of a server that does not run on a director's host. */
   public ServerDrain(DrainState state, String since, long connections) {
     this(state, since, connections, null);
   }
 
-  /** The same, of a server that may be a director. */
+  /**
+   * Returns a copy that names the director on the server's host, or none if the argument is null.
+   */
   public ServerDrain on(@Nullable DrainedMachine director) {
     return new ServerDrain(state, since, connections, director);
   }

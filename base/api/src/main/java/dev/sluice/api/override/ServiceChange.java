@@ -4,27 +4,28 @@ import io.avaje.jsonb.Json;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A change of the running services, made without editing the configuration file. It overrides the
- * file until it is reset, or until the file drops its object.
+ * One runtime override: a change of the running services that is made without editing the
+ * configuration file. It takes precedence over the file until it is reset, or until its service or
+ * server is removed from the file.
  *
  * @param operation the kind of change, which determines the fields that apply
- * @param service a name, an address with or without port and protocol, or {@code fwmark 7}; null:
- *     every service that has the server; of {@code block}: all services
- * @param real a server's name, or its address with or without port; null: every server of the
- *     service
- * @param weight of {@code set} and {@code add}
- * @param deadlineSeconds of {@code drain}: the time until {@code then}; of {@code block}: until it
- *     expires; null: none
- * @param then of {@code drain} with a deadline: what becomes of connections that are left; {@code
- *     keep}, {@code reset}, or {@code drop}: as if the server was removed
- * @param block of {@code add} without a server: a {@code virtual_server} block in the
- *     configuration's language
- * @param name of {@code add} with a server: its name; null: none
- * @param keep of {@code drain} and {@code maintenance}: refused if fewer servers would get the new
- *     clients of a service; null: never
- * @param network of {@code block} and {@code unblock}: an address, or {@code ADDRESS/LENGTH}
- * @param force of {@code block}: also if the network contains a director, a real server or
- *     everybody. False is kept as null, since an older daemon refuses the field
+ * @param service a service's name, its address with or without port and protocol, or {@code fwmark
+ *     7}; null selects every service that has the server, and for {@code block} all services
+ * @param real a real server's name, or its address with or without port; null selects every server
+ *     of the service
+ * @param weight the new weight, for {@code set} and {@code add}
+ * @param deadlineSeconds for {@code drain}, the time until {@code then} applies; for {@code block},
+ *     the time until the block expires; null for no deadline
+ * @param then for {@code drain} with a deadline, what happens to the remaining connections: {@code
+ *     keep}, {@code reset}, or {@code drop}, which treats them as if the server was removed
+ * @param block for {@code add} without a server, the new service as a {@code virtual_server} block
+ *     in the syntax of the configuration file
+ * @param name for {@code add} with a server, the server's name; null for none
+ * @param keep for {@code drain} and {@code maintenance}, the minimum number of servers that must
+ *     still get new clients in each service, or else the change is refused; null for no minimum
+ * @param network for {@code block} and {@code unblock}, an address or {@code ADDRESS/LENGTH}
+ * @param force for {@code block}, also block a network that contains a director, a real server or
+ *     all clients. False is treated as null, because an older daemon refuses the field
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record ServiceChange(
@@ -44,7 +45,7 @@ public record ServiceChange(
     force = Boolean.TRUE.equals(force) ? force : null;
   }
 
-  /** Whatever is left. */
+  /** Creates a change without {@code keep}, {@code network} and {@code force}. */
   public ServiceChange(
       Operation operation,
       @Nullable String service,
@@ -57,7 +58,7 @@ public record ServiceChange(
     this(operation, service, real, weight, deadlineSeconds, then, block, name, null, null, null);
   }
 
-  /** The same, if it leaves so many servers; null: whatever it leaves. */
+  /** Returns a copy that is refused unless this many servers remain; null sets no minimum. */
   public ServiceChange keeping(@Nullable Integer servers) {
     return new ServiceChange(
         operation,
@@ -73,7 +74,7 @@ public record ServiceChange(
         force);
   }
 
-  /** Without a name. */
+  /** Creates a change that gives no name to an added server. */
   public ServiceChange(
       Operation operation,
       @Nullable String service,
@@ -87,53 +88,53 @@ public record ServiceChange(
 
   /** The kind of change. */
   public enum Operation {
-    /** Another weight. */
+    /** Sets a server's weight. */
     SET,
-    /** No new connections; the present ones go on. */
+    /** Stops new connections to a server. Existing connections continue. */
     DRAIN,
-    /** The same, and nothing checks the server. */
+    /** Drains a server and pauses its health checks. */
     MAINTENANCE,
-    /** The end of both. */
+    /** Ends a drain or maintenance. */
     UNDRAIN,
-    /** A server, configured as the service's first one; or a service. */
+    /** Adds a service, or a server with the settings of the service's first server. */
     ADD,
-    /** No such server, or no such service. */
+    /** Removes a server or a service. */
     REMOVE,
-    /** As the file says. */
+    /** Removes the override, so that the configuration file applies again. */
     RESET,
-    /** No new connections from a network; the present ones go on. */
+    /** Stops new connections from a network. Existing connections continue. */
     BLOCK,
-    /** The end of that. */
+    /** Ends a block. */
     UNBLOCK;
 
-    /** The word in JSON. */
+    /** Returns the name of this constant in JSON. */
     @Json.Value
-    public String word() {
+    public String wireName() {
       return name().toLowerCase(java.util.Locale.ROOT);
     }
   }
 
-  /** What becomes of the connections that a deadline finds. */
+  /** What happens to the connections that remain at the deadline of a drain. */
   public enum Then {
-    /** They go on. */
+    /** The connections continue. */
     KEEP,
-    /** Their clients are reset. */
+    /** The connections are reset. */
     RESET,
-    /** As those of a server that is removed. */
+    /** The connections are treated like those of a removed server. */
     DROP;
 
-    /** The word in JSON. */
+    /** Returns the name of this constant in JSON. */
     @Json.Value
-    public String word() {
+    public String wireName() {
       return name().toLowerCase(java.util.Locale.ROOT);
     }
   }
 
   /**
-   * A block.
+   * Returns a change that blocks the clients of a network.
    *
-   * @param service null: all
-   * @param seconds until it expires; null: it does not
+   * @param service the service in which they are blocked, or null for all services
+   * @param seconds the time until the block expires, or null if it does not expire
    */
   public static ServiceChange block(
       String network, @Nullable String service, @Nullable Long seconds, boolean force) {
@@ -141,13 +142,19 @@ public record ServiceChange(
         Operation.BLOCK, service, null, null, seconds, null, null, null, null, network, force);
   }
 
-  /** The end of a network's block in one service; null: of all its blocks. */
+  /**
+   * Returns a change that ends a network's block in one service, or all its blocks if {@code
+   * service} is null.
+   */
   public static ServiceChange unblock(String network, @Nullable String service) {
     return new ServiceChange(
         Operation.UNBLOCK, service, null, null, null, null, null, null, null, network, null);
   }
 
-  /** A change of a server that needs no more than its name. */
+  /**
+   * Returns a change that needs no arguments besides the service and the server, such as an
+   * undrain.
+   */
   public static ServiceChange of(
       Operation operation, @Nullable String service, @Nullable String real) {
     return new ServiceChange(operation, service, real, null, null, null, null);

@@ -5,14 +5,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes that are made as a whole or not at all.
+ * A batch of runtime overrides that is applied atomically: either all changes are made, or none.
  *
- * @param dryRun only say what would change
- * @param generation of the status that the client has seen: where another one is active by now,
- *     nothing is changed; null: whatever is active
- * @param by who changes it, for the log: a user; over HTTP always the token's name
- * @param local with {@code share_changes}: the other directors do not get them. False is kept as
- *     null, since an older daemon refuses the field
+ * @param dryRun only report what would change
+ * @param generation the generation in the status that the client has seen; if another generation is
+ *     active, nothing is changed. Null skips this check
+ * @param by who makes the change, for the log; over HTTP it is always the token's name
+ * @param local do not send the changes to the other directors, even with {@code share_changes}.
+ *     False is treated as null, because an older daemon refuses the field
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record ServiceChanges(
@@ -27,12 +27,12 @@ public record ServiceChanges(
     local = Boolean.TRUE.equals(local) ? local : null;
   }
 
-  /** Whether they stay on this director. */
+  /** Returns whether the changes apply only to this director and are not sent to its peers. */
   public boolean staysHere() {
     return local != null;
   }
 
-  /** Changes that are shared if the configuration says so. */
+  /** Creates a batch that is sent to the peers if {@code share_changes} is configured. */
   public ServiceChanges(
       List<ServiceChange> changes, boolean dryRun, @Nullable Long generation, @Nullable String by) {
     this(changes, dryRun, generation, by, null);

@@ -6,15 +6,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What came of {@link ServiceChanges}.
+ * The result of a batch of runtime overrides ({@link ServiceChanges}).
  *
- * @param generation that is active now
- * @param dryRun nothing was changed
- * @param refused why nothing was changed; null: it was, or would be
- * @param conflict refused, as another generation is active than the one that the client has seen
- * @param changes in sentences; empty: everything was like that before
- * @param note what the operator has to know besides; null: nothing
- * @param peers the directors that the changes go to; null: they are not shared
+ * @param generation the generation that is active after the request
+ * @param dryRun whether the request was a dry run, which changes nothing
+ * @param refused why the changes were refused; null if they were made, or would be
+ * @param conflict whether they were refused because the active generation is not the one that the
+ *     client has seen
+ * @param changes one sentence for each change; empty if everything was already as requested
+ * @param note further information for the operator; null if there is none
+ * @param peers the results on the other directors; null if the changes are not shared
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record ServiceChangesAnswer(
@@ -30,7 +31,7 @@ public record ServiceChangesAnswer(
     changes = List.copyOf(changes);
   }
 
-  /** Of changes that are not shared. */
+  /** Creates the response for changes that are not shared with peers. */
   public ServiceChangesAnswer(
       long generation,
       boolean dryRun,
@@ -41,14 +42,17 @@ public record ServiceChangesAnswer(
     this(generation, dryRun, refused, conflict, changes, note, null);
   }
 
-  /** The same with the results of the peers, and a note of each that lacks the changes. */
+  /**
+   * Returns a copy with the results of the peers, and with a note about each peer that lacks the
+   * changes.
+   */
   public ServiceChangesAnswer withPeers(List<PeerResult> results) {
-    var answer =
+    var response =
         new ServiceChangesAnswer(generation, dryRun, refused, conflict, changes, note, results);
     for (PeerResult peer : results) {
-      answer = answer.with(peer.warning());
+      response = response.with(peer.warning());
     }
-    return answer;
+    return response;
   }
 
   @Override
@@ -56,7 +60,7 @@ public record ServiceChangesAnswer(
     return refused;
   }
 
-  /** The same with a further note; null: none. */
+  /** Returns a copy with a further line in the note. Null adds nothing. */
   public ServiceChangesAnswer with(@Nullable String other) {
     String both = note == null ? other : other == null ? note : note + "\n" + other;
     return new ServiceChangesAnswer(generation, dryRun, refused, conflict, changes, both, peers);

@@ -4,20 +4,21 @@ import io.avaje.jsonb.Json;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What was set while the daemon ran, and overrides the configuration file. The state directory has
- * these records, too.
+ * The runtime override of one service or real server: the settings that were changed while the
+ * daemon ran, and that take precedence over the configuration file. The daemon stores these records
+ * in its state directory.
  *
- * @param service its name: {@code 192.0.2.10:80/tcp}, {@code fwmark 7}
- * @param real the server's address and port; null: the service as a whole
- * @param weight null: not set
- * @param admin {@code drain} or {@code maintenance}; null: neither
- * @param since ISO-8601, UTC: when it was last changed
- * @param deadline ISO-8601, UTC, of {@code drain}; null: none
- * @param then what becomes of connections after the deadline; null: none
- * @param added the file does not have it
- * @param removed the file has it, but an override has removed it
- * @param block the text of an added service; else null
- * @param name of an added server; null: it has none
+ * @param service the service, as {@code 192.0.2.10:80/tcp} or {@code fwmark 7}
+ * @param real the server's address and port; null if the override concerns the entire service
+ * @param weight the weight; null if it is not overridden
+ * @param admin {@code drain} or {@code maintenance}; null if neither applies
+ * @param since when the override was last changed (ISO-8601, UTC)
+ * @param deadline the deadline of a drain (ISO-8601, UTC); null if there is none
+ * @param then what happens to the remaining connections at the deadline; null if it is not set
+ * @param added whether the override adds a service or server that the file does not have
+ * @param removed whether the override removes a service or server that the file has
+ * @param block the configuration text of an added service; otherwise null
+ * @param name the name of an added server; null if it has none
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record ServiceOverride(
@@ -33,7 +34,7 @@ public record ServiceOverride(
     @Nullable String block,
     @Nullable String name) {
 
-  /** Without a name. */
+  /** Creates an override without a server name. */
   public ServiceOverride(
       String service,
       @Nullable String real,
@@ -48,19 +49,25 @@ public record ServiceOverride(
     this(service, real, weight, admin, since, deadline, then, added, removed, block, null);
   }
 
-  /** The words behind {@code sluice reset} or {@code undrain} that end it. */
-  public String words() {
+  /**
+   * Returns the arguments with which {@code sluice reset} or {@code sluice undrain} ends this
+   * override.
+   */
+  public String commandArguments() {
     String name = service.indexOf(' ') < 0 ? service : "'" + service + "'";
     return real == null ? "service " + name : "real " + real + " --service " + name;
   }
 
-  /** The same for everybody: a block may have passwords. */
+  /**
+   * Returns a copy without the configuration text, which may contain passwords, so that any client
+   * may see the copy.
+   */
   public ServiceOverride withoutBlock() {
     return new ServiceOverride(
         service, real, weight, admin, since, deadline, then, added, removed, null, name);
   }
 
-  /** The same with the name of an added server. */
+  /** Returns a copy with this name for the added server. */
   public ServiceOverride named(@Nullable String otherName) {
     return new ServiceOverride(
         service, real, weight, admin, since, deadline, then, added, removed, block, otherName);

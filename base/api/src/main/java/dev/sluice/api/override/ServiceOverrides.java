@@ -5,11 +5,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The overrides as the state directory keeps them.
+ * The contents of the state file in which the daemon stores all runtime overrides, so that they
+ * survive a restart.
  *
- * @param shared the changes of {@code share_changes}; null: there are none
- * @param orders those that are not shared; null: there are none
- * @param blocks null: there are none. Released versions skip the field
+ * @param shared the changes that are shared with peers through {@code share_changes}; null if there
+ *     are none
+ * @param orders the drains by address that are not shared; null if there are none
+ * @param blocks the blocked client networks; null if there are none. Released versions ignore this
+ *     field
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record ServiceOverrides(

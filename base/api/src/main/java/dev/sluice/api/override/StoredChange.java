@@ -5,11 +5,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A change of {@code share_changes} as the state directory keeps it.
+ * The stored form of one runtime override that the directors share through {@code share_changes}.
+ * The site, service, real server and aspect (such as the weight) identify what was changed. The
+ * time, the origin and {@code seen} form the version by which directors merge concurrent changes.
  *
- * @param seen pairs of an origin and its time
- * @param covers with {@code keep} and {@code setAside} its terms; null: stored by an earlier
- *     release
+ * @param value the new value; null if the override has ended
+ * @param seen a flat list of pairs, each of an origin and a time in milliseconds
+ * @param covers the address or name that the operator typed, if the change also applies to other
+ *     ports of the server, and otherwise empty; null if an earlier release stored the change
+ * @param keep the number of healthy servers that the change promised to leave in each service
+ * @param setAside whether this entry ends a change that would have broken such a promise
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record StoredChange(

@@ -7,12 +7,14 @@ import java.time.temporal.ChronoUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Something that needs an operator. It stays the same problem while its code and its subject do.
+ * A condition that needs an operator's attention, such as a service without healthy servers. The
+ * code and the subject together identify a problem; its other fields may change while it lasts.
  *
- * @param code stable; {@code sluice help CODE} explains it, and later versions may add codes
- * @param since ISO-8601, UTC; null: an older version reported it
- * @param summary what was observed, for people
- * @param remedy how to fix it, for people
+ * @param code a stable identifier, which {@code sluice help CODE} explains; later versions may add
+ *     codes
+ * @param since when the problem began (ISO-8601, UTC); null if an older version reported it
+ * @param summary what was observed, as text for people
+ * @param remedy how to fix the problem, as text for people
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record Problem(
@@ -27,7 +29,10 @@ public record Problem(
   /** The identity of a problem. Renaming its subject does not change it. */
   public record Key(String code, Subject.Kind kind, String id) {}
 
-  /** A sentence of a peer or a daemon whose version has no codes. */
+  /**
+   * Converts a warning from an older peer or daemon, which has no problem codes, to an unclassified
+   * problem.
+   */
   public static Problem ofOlderVersion(String sentence) {
     int at = sentence.indexOf(OLD_REMEDY);
     return at < 0
@@ -38,33 +43,39 @@ public record Problem(
             sentence.substring(at + OLD_REMEDY.length()));
   }
 
-  /** Its identity. */
+  /** Returns the identity of this problem, which stays the same while its texts change. */
   public Key key() {
     return new Key(code, subject.kind(), subject.id());
   }
 
-  /** Whether it has this code. */
+  /** Returns whether this problem has the given code. */
   public boolean is(ProblemCode other) {
-    return code.equals(other.word());
+    return code.equals(other.wireName());
   }
 
-  /** Critical if clients fail because of it now, else a warning. */
+  /**
+   * Returns a copy that is critical if clients currently fail because of the problem, and otherwise
+   * a warning.
+   */
   public Problem criticalIf(boolean clientsFail) {
     return with(clientsFail ? Severity.CRITICAL : Severity.WARNING);
   }
 
-  /** The same with another severity. */
+  /** Returns a copy with another severity. */
   public Problem with(Severity other) {
     return new Problem(code, other, subject, since, summary, remedy);
   }
 
-  /** The same with the time when it began. */
+  /** Returns a copy with the time at which the problem began. */
   public Problem begunAt(Instant time) {
     String iso = time.truncatedTo(ChronoUnit.MILLIS).toString();
     return new Problem(code, severity, subject, iso, summary, remedy);
   }
 
-  /** Summary and remedy in one line, as {@code warnings} has them. */
+  /**
+   * Returns the summary and the remedy in one line, as the field {@code warnings} of the status
+   * lists them.
+   */
   public String sentence() {
     return new Diagnosis(summary, remedy).sentence();
   }

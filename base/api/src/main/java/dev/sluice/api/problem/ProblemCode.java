@@ -13,8 +13,12 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * Every kind of problem, with its entry in the reference. The names are part of the API. Within a
- * severity, problems are listed in this order: causes stand before their effects.
+ * The catalog of all problems that sluice can report, each with its severity, its meaning and a
+ * general fix. These texts are also the problem's entry in the reference manual. Code that detects
+ * a problem creates the {@link Problem} with one of the {@code of} methods.
+ *
+ * <p>The names of the constants are part of the API. Within a severity, problems are listed in the
+ * order of the constants, so causes are declared before their effects.
  */
 public enum ProblemCode {
   PLANE_FAILED(
@@ -278,7 +282,7 @@ public enum ProblemCode {
   KUBERNETES_WRITE_FAILED(
       WARNING,
       "Addresses or Events cannot be recorded in the Kubernetes cluster.",
-      "give sluice's service account the permissions that the manual lists"),
+      "give sluice's service account the permissions in the manifest that 'sluice kubernetes-config' prints"),
   KUBERNETES_PORTS_OPEN(
       WARNING,
       "The director's own ports answer on the addresses of Kubernetes Services.",
@@ -378,10 +382,10 @@ public enum ProblemCode {
       "The configuration was edited and not reloaded, so a restart would change what runs.",
       "'sluice diff' shows the changes, 'sluice reload' applies them");
 
-  private static final Map<String, ProblemCode> BY_WORD =
-      Arrays.stream(values()).collect(Collectors.toUnmodifiableMap(ProblemCode::word, c -> c));
+  private static final Map<String, ProblemCode> BY_WIRE_NAME =
+      Arrays.stream(values()).collect(Collectors.toUnmodifiableMap(ProblemCode::wireName, c -> c));
 
-  private final String word = name().toLowerCase(Locale.ROOT);
+  private final String wireName = name().toLowerCase(Locale.ROOT);
   private final Severity severity;
   private final String meaning;
   private final String remedy;
@@ -392,51 +396,65 @@ public enum ProblemCode {
     this.remedy = remedy;
   }
 
-  /** The code with this word; empty: this version has none. */
-  public static Optional<ProblemCode> named(String word) {
-    return Optional.ofNullable(BY_WORD.get(word));
+  /** Returns the code with this wire name, or an empty result if this version does not know it. */
+  public static Optional<ProblemCode> named(String wireName) {
+    return Optional.ofNullable(BY_WIRE_NAME.get(wireName));
   }
 
-  /** The word in JSON and metrics. */
-  public String word() {
-    return word;
+  /** Returns the name of this code in JSON and in metrics. */
+  public String wireName() {
+    return wireName;
   }
 
-  /** Its worst severity. A critical code is a warning while no client depends on this director. */
+  /**
+   * Returns the worst severity of this code. A critical problem is reported as a warning while no
+   * client depends on this director.
+   */
   public Severity severity() {
     return severity;
   }
 
-  /** What it means, in whole sentences. */
+  /** Returns the explanation of this code, in whole sentences. */
   public String meaning() {
     return meaning;
   }
 
-  /** The general remedy. Most problems have a more exact one. */
+  /** Returns the general fix. Most reported problems carry a more specific one. */
   public String remedy() {
     return remedy;
   }
 
-  /** A problem with the general remedy. */
+  /** Creates a problem with the general fix. */
   public Problem of(Subject subject, String summary) {
     return of(subject, summary, "");
   }
 
-  /** A problem that a driver found. */
+  /** Creates a problem from a driver's diagnosis. */
   public Problem of(Subject subject, Diagnosis diagnosis) {
     return of(subject, diagnosis.fact(), diagnosis.remedy());
   }
 
-  /** A problem for each of a driver's findings, whose keys are subjects of one kind. */
+  /**
+   * Creates a problem for each of a driver's diagnoses. The keys of the map identify subjects of
+   * the given kind.
+   */
   public List<Problem> ofEach(Subject.Kind kind, Map<?, Diagnosis> findings) {
     return findings.entrySet().stream()
         .map(e -> of(Subject.of(kind, e.getKey().toString()), e.getValue()))
         .toList();
   }
 
-  /** A problem with its own remedy, unless that is empty. The collector adds the time. */
-  public Problem of(Subject subject, String summary, String ownRemedy) {
+  /**
+   * Creates a problem with a specific fix, or with the general fix if {@code specificRemedy} is
+   * empty. The start time is added later, when the problems are collected.
+   */
+  public Problem of(Subject subject, String summary, String specificRemedy) {
     return new Problem(
-        word, severity, subject, null, summary, ownRemedy.isEmpty() ? remedy : ownRemedy);
+        wireName,
+        severity,
+        subject,
+        null,
+        summary,
+        specificRemedy.isEmpty() ? remedy : specificRemedy);
   }
 }

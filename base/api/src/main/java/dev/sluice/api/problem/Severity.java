@@ -3,24 +3,30 @@ package dev.sluice.api.problem;
 import io.avaje.jsonb.Json;
 import java.util.Locale;
 
-/** What a problem means for clients, worst first. */
+/**
+ * How serious a {@link Problem} is for the clients of the load balancer. The constants are ordered
+ * worst first.
+ */
 public enum Severity {
   /** Clients fail now. */
   CRITICAL,
   /** Redundancy is lost, or clients will fail later. */
   WARNING,
-  /** Neither. */
+  /** Clients do not fail, and no redundancy is lost. */
   NOTICE;
 
-  /** The word in JSON and metrics. */
+  /** Returns the name of this severity in JSON and in metrics. */
   @Json.Value
-  public String word() {
+  public String wireName() {
     return name().toLowerCase(Locale.ROOT);
   }
 
-  /** A word that this version does not know counts as a warning. */
-  public static Severity of(String word) {
-    return switch (word) {
+  /**
+   * Returns the severity with this wire name. A name that this version does not know counts as a
+   * warning.
+   */
+  public static Severity of(String wireName) {
+    return switch (wireName) {
       case "critical" -> CRITICAL;
       case "notice" -> NOTICE;
       default -> WARNING;

@@ -7,14 +7,15 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a problem is about.
+ * The object that a problem is about, such as a service, a real server or a peer.
  *
- * @param id as commands take it: {@code 192.0.2.10:80/tcp}; empty: the director as a whole
- * @param name of a service, a server or a peer; null: it has none
+ * @param id the identifier that commands accept, such as {@code 192.0.2.10:80/tcp}; empty for the
+ *     director itself
+ * @param name the name of a service, a server or a peer; null if it has none
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record Subject(Kind kind, String id, @Nullable String name) {
-  /** The director as a whole. */
+  /** The subject of problems that concern the director as a whole. */
   public static final Subject DIRECTOR = of(Kind.DIRECTOR, "");
 
   /** The type of a subject. */
@@ -37,19 +38,19 @@ public record Subject(Kind kind, String id, @Nullable String name) {
     SOURCE,
     KUBERNETES_SERVICE,
     THREAD,
-    /** A kind of a later version. */
+    /** A kind that a later version has added. */
     UNKNOWN;
 
-    /** The word in JSON. */
+    /** Returns the name of this kind in JSON. */
     @Json.Value
-    public String word() {
+    public String wireName() {
       return name().toLowerCase(Locale.ROOT);
     }
 
-    /** The kind with this word. */
-    public static Kind of(String word) {
+    /** Returns the kind with this wire name, or {@link #UNKNOWN} if there is none. */
+    public static Kind of(String wireName) {
       for (Kind kind : values()) {
-        if (kind.word().equals(word)) {
+        if (kind.wireName().equals(wireName)) {
           return kind;
         }
       }
@@ -57,22 +58,24 @@ public record Subject(Kind kind, String id, @Nullable String name) {
     }
   }
 
-  /** A subject without a name. */
+  /** Returns a subject that has an ID but no name. */
   public static Subject of(Kind kind, String id) {
     return new Subject(kind, id, null);
   }
 
-  /** A virtual address. */
+  /** Returns the subject for a virtual address. */
   public static Subject address(InetAddress address) {
     return of(Kind.ADDRESS, Addresses.text(address));
   }
 
-  /** A tracker of VRRP instances, by the kind and name that the status gives it. */
+  /**
+   * Returns the subject for a tracker of VRRP instances, given its kind and name as in the status.
+   */
   public static Subject tracker(String kind, String name) {
     return of(Kind.SETTING, "track_" + kind + " " + name);
   }
 
-  /** Another director. */
+  /** Returns the subject for another director. */
   public static Subject peer(InetAddress address, @Nullable String name) {
     return new Subject(Kind.PEER, Addresses.text(address), name);
   }

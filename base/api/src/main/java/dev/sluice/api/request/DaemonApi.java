@@ -4,18 +4,27 @@ import dev.sluice.api.Answer;
 import dev.sluice.api.Failure;
 import org.jspecify.annotations.Nullable;
 
-/** The daemon's one entrance for questions and orders, whatever transport carries them. */
+/**
+ * The daemon's single entry point for requests. The daemon implements it, and both the control
+ * socket and the HTTP server call it, concurrently, on the threads that serve their clients. A call
+ * may block until the response is ready.
+ */
 @FunctionalInterface
 public interface DaemonApi {
   /**
-   * Answers a request; where that cannot be, with a {@link Failure}. Any thread may ask.
+   * Handles a request. If that is not possible, the response is a {@link Failure}. Any thread may
+   * call this method.
    *
-   * @param network the namespace that the daemon must be in, by the kernel's word; null: any
+   * @param network the kernel's ID of the network namespace in which the daemon must run, or null
+   *     for any
    */
-  Answer answer(Request request, @Nullable String network);
+  Answer handle(Request request, @Nullable String network);
 
-  /** Answers without waiting for the peers, so the cluster's rates may be incomplete. */
-  default Answer answerAlone(Request request, @Nullable String network) {
-    return answer(request, network);
+  /**
+   * Handles a request without waiting for the other directors, so the cluster-wide client rates in
+   * the response may be incomplete.
+   */
+  default Answer handleLocally(Request request, @Nullable String network) {
+    return handle(request, network);
   }
 }

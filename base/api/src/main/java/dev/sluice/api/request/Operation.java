@@ -12,7 +12,7 @@ import dev.sluice.api.config.DiffAnswer;
 import dev.sluice.api.config.DriftAnswer;
 import dev.sluice.api.config.ReloadAnswer;
 import dev.sluice.api.event.EventList;
-import dev.sluice.api.input.Fields;
+import dev.sluice.api.input.RequestFields;
 import dev.sluice.api.ipvs.IpvsAnswer;
 import dev.sluice.api.ipvs.IpvsTable;
 import dev.sluice.api.maintenance.DirectorAnswer;
@@ -44,19 +44,21 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything that the daemon can be asked. A row has the verb on the control socket, the question,
- * the answer, the right that a client needs, and the HTTP route. The socket, the HTTP server and
- * the OpenAPI document follow from it; docs/development/walkthroughs.md#a-command says how to add
- * one.
+ * The table of all operations that the daemon offers. Each constant declares the operation's name
+ * on the control socket (its "verb", after the JSON field that carries it), its request record, its
+ * response record, the permission that a client needs, and its HTTP route. The control socket, the
+ * HTTP server and the OpenAPI document are all driven by this table.
+ * docs/development/walkthroughs.md#a-command says how to add an operation.
  *
- * <p>Every command loads this table, so it holds no lambdas: linking them would slow the start.
+ * <p>Every command loads this table, so it contains no lambdas: linking them would slow the start.
  */
 public enum Operation {
   // Monitoring
 
   HEALTH(
       Right.HEALTH,
-      Route.at("/healthz", "getHealth", "Whether clients that are sent to this director are served")
+      HttpRoute.at(
+              "/healthz", "getHealth", "Whether clients that are sent to this director are served")
           .with(
               text("service", "check only this service, given as 192.0.2.10:80 or by name"),
               text(
@@ -68,7 +70,7 @@ public enum Operation {
       Request.Metrics.class,
       MetricsText.class,
       Right.METRICS,
-      Route.at("/metrics", "getMetrics", "The metrics, in the text format of Prometheus")
+      HttpRoute.at("/metrics", "getMetrics", "The metrics, in the text format of Prometheus")
           .with(
               flag(
                   "exporter_names",
@@ -80,7 +82,7 @@ public enum Operation {
       Request.Status.class,
       StatusReport.class,
       Right.STATUS,
-      Route.at(
+      HttpRoute.at(
           "/api/v1/status", "getStatus", "The status of the daemon, without the list of services")),
   TEXT("text", Request.Text.class, MetricsText.class, Right.READ),
   OVERVIEW(
@@ -88,7 +90,7 @@ public enum Operation {
       Request.Overview.class,
       Overview.class,
       Right.STATUS,
-      Route.at(
+      HttpRoute.at(
               "/api/v1/overview",
               "getOverview",
               "An overview of the cluster: directors, warnings, services without servers")
@@ -104,7 +106,7 @@ public enum Operation {
       Request.History.class,
       TrafficHistory.class,
       Right.STATUS,
-      Route.at("/api/v1/history", "getHistory", "The traffic of the last hour")
+      HttpRoute.at("/api/v1/history", "getHistory", "The traffic of the last hour")
           .with(
               text(
                   "service",
@@ -113,7 +115,7 @@ public enum Operation {
   TRAFFIC("traffic", Request.Traffic.class, TrafficReport.class, Right.STATUS),
   SERVICES(
       Right.STATUS,
-      Route.at(
+      HttpRoute.at(
               "/api/v1/services",
               "listServices",
               "The services with their servers, a page at a time")
@@ -123,7 +125,7 @@ public enum Operation {
           .paged("services", StatusReport.Service.class)),
   SERVICE(
       Right.STATUS,
-      Route.at("/api/v1/services/{name}", "getService", "One service")
+      HttpRoute.at("/api/v1/services/{name}", "getService", "One service")
           .with(
               requiredText(
                   "name",
@@ -134,7 +136,7 @@ public enum Operation {
       Request.Events.class,
       EventList.class,
       Right.READ,
-      Route.at(
+      HttpRoute.at(
               "/api/v1/events",
               "listEvents",
               "The event log; with 'Accept: text/event-stream', a live stream of events")
@@ -149,8 +151,9 @@ public enum Operation {
                   0,
                   60,
                   "seconds to wait for an event if there is none yet; up to 60"))
-          .waiting()),
-  OPEN_API(Right.STATUS, Route.at("/api/v1/openapi.json", "getOpenApi", "This API's description")),
+          .longPolling()),
+  OPEN_API(
+      Right.STATUS, HttpRoute.at("/api/v1/openapi.json", "getOpenApi", "This API's description")),
 
   // Troubleshooting
 
@@ -159,7 +162,8 @@ public enum Operation {
       Request.Why.class,
       WhyAnswer.class,
       Right.STATUS,
-      Route.at("/api/v1/why/{kind}/{name}", "why", "Why an object has its state, with the evidence")
+      HttpRoute.at(
+              "/api/v1/why/{kind}/{name}", "why", "Why an object has its state, with the evidence")
           .with(
               choice(
                   "kind",
@@ -172,7 +176,7 @@ public enum Operation {
       Request.Connections.class,
       IpvsTable.class,
       Right.READ,
-      Route.at("/api/v1/connections", "listConnections", "The connections, a page at a time")
+      HttpRoute.at("/api/v1/connections", "listConnections", "The connections, a page at a time")
           .with(
               text("client", "an address"),
               text("virtual", "the address or name of a service"),
@@ -184,7 +188,7 @@ public enum Operation {
       Request.Which.class,
       WhichAnswer.class,
       Right.READ_PRIVATE,
-      Route.at(
+      HttpRoute.at(
               "/api/v1/which",
               "which",
               "The server that a client would get now, and why; the request changes nothing")
@@ -203,7 +207,7 @@ public enum Operation {
       Request.Trace.class,
       TraceAnswer.class,
       Right.READ_PRIVATE,
-      Route.at(
+      HttpRoute.at(
               "/api/v1/trace",
               "trace",
               "Packets as the forwarding plane sees them, with its verdicts")
@@ -221,13 +225,13 @@ public enum Operation {
                   0,
                   Integer.MAX_VALUE,
                   "the value of 'last' in the previous answer, so that no packet is missed"))
-          .waiting()),
+          .longPolling()),
   CONFIGURATION(
       "configuration",
       Request.ShowConfiguration.class,
       ActiveConfiguration.class,
       Right.READ_PRIVATE,
-      Route.at(
+      HttpRoute.at(
               "/api/v1/configuration",
               "getConfiguration",
               "The active configuration, without secrets")
@@ -238,13 +242,13 @@ public enum Operation {
       Request.Diff.class,
       DiffAnswer.class,
       Right.READ_PRIVATE,
-      Route.at("/api/v1/diff", "getDiff", "What a reload would change now")),
+      HttpRoute.at("/api/v1/diff", "getDiff", "What a reload would change now")),
   DRIFT(
       "diff-peers",
       Request.DiffPeers.class,
       DriftAnswer.class,
       Right.READ_PRIVATE,
-      Route.at("/api/v1/drift", "getDrift", "How the services of the peers differ")),
+      HttpRoute.at("/api/v1/drift", "getDrift", "How the services of the peers differ")),
 
   // Maintenance
 
@@ -253,7 +257,7 @@ public enum Operation {
       Request.ChangeServices.class,
       ServiceChangesAnswer.class,
       Right.CHANGE,
-      Route.at(
+      HttpRoute.at(
               "/api/v1/changes",
               "changeServices",
               "Set runtime overrides of servers, services and clients, all or nothing")
@@ -263,14 +267,14 @@ public enum Operation {
       Request.Blocks.class,
       BlockList.class,
       Right.READ,
-      Route.at("/api/v1/blocks", "listBlocks", "The networks whose clients are blocked")
+      HttpRoute.at("/api/v1/blocks", "listBlocks", "The networks whose clients are blocked")
           .compressed()),
   SWITCHOVER(
       "switchover",
       Request.Switchover.class,
       SwitchoverAnswer.class,
       Right.CHANGE,
-      Route.at(
+      HttpRoute.at(
               "/api/v1/switchover",
               "switchover",
               "Give the addresses of a VRRP instance to another director")
@@ -280,7 +284,7 @@ public enum Operation {
       Request.Director.class,
       DirectorAnswer.class,
       Right.CHANGE,
-      Route.at(
+      HttpRoute.at(
               "/api/v1/director",
               "drainDirector",
               "Give all addresses of this director to the others, or take them back")
@@ -290,7 +294,7 @@ public enum Operation {
       Request.Site.class,
       DirectorAnswer.class,
       Right.CHANGE,
-      Route.at(
+      HttpRoute.at(
               "/api/v1/site",
               "drainSite",
               "Send the clients of a site to other sites, or let them return")
@@ -300,7 +304,7 @@ public enum Operation {
       Request.Wait.class,
       ServerWaitAnswer.class,
       Right.READ,
-      Route.at(
+      HttpRoute.at(
               "/api/v1/wait",
               "waitForServers",
               "Wait until servers are drained, or up; status 409 means that they are not, and a Retry-After header means that waiting longer may help")
@@ -313,26 +317,26 @@ public enum Operation {
               number(
                   "wait_seconds",
                   0,
-                  ServerWait.MOST_SECONDS,
+                  ServerWait.MAX_WAIT_SECONDS,
                   "seconds to wait, up to 60; default 60"))
           .failsWith(400, 404, 409)
-          .waiting()),
+          .longPolling()),
 
-  // The configuration and the daemon's life
+  // The configuration and the daemon's life cycle
 
   RELOAD(
       "reload",
       Request.Reload.class,
       ReloadAnswer.class,
       Right.CHANGE,
-      Route.at("/api/v1/reload", "reload", "Reload the configuration")
+      HttpRoute.at("/api/v1/reload", "reload", "Reload the configuration")
           .with(flag("force", "reload even if everything that is running would be removed"))),
   RESTORE(
       "restore",
       Request.Restore.class,
       ReloadAnswer.class,
       Right.CHANGE,
-      Route.at(
+      HttpRoute.at(
           "/api/v1/rollback",
           "rollback",
           "End a trial; without one, restore the previous configuration file")),
@@ -354,38 +358,41 @@ public enum Operation {
   IPVS_CHANGE("ipvs-change", Request.Change.class, IpvsAnswer.class, Right.CHANGE);
 
   private final @Nullable String verb;
-  private final @Nullable Class<? extends Record> question;
-  private final @Nullable Class<?> answer;
-  private final Right right;
+  private final @Nullable Class<? extends Record> requestType;
+  private final @Nullable Class<?> responseType;
+  private final Right permission;
 
   @SuppressWarnings("ImmutableEnumChecker") // only the rows above set its properties
-  private final @Nullable Route route;
+  private final @Nullable HttpRoute route;
 
-  /** Only on the control socket. */
+  /** Declares an operation that only the control socket offers. */
   <Q extends Record & Request> Operation(
-      String verb, Class<Q> question, Class<?> answer, Right right) {
-    this(verb, question, answer, right, null);
+      String verb, Class<Q> requestType, Class<?> responseType, Right permission) {
+    this(verb, requestType, responseType, permission, null);
   }
 
-  /** Only by HTTP, which makes the answer from those of other operations. */
-  Operation(Right right, Route route) {
-    this(null, null, null, right, route);
+  /**
+   * Declares an operation that only HTTP offers. The HTTP server builds the response itself,
+   * usually from other operations.
+   */
+  Operation(Right permission, HttpRoute route) {
+    this(null, null, null, permission, route);
   }
 
   <Q extends Record & Request> Operation(
       @Nullable String verb,
-      @Nullable Class<Q> question,
-      @Nullable Class<?> answer,
-      Right right,
-      @Nullable Route route) {
+      @Nullable Class<Q> requestType,
+      @Nullable Class<?> responseType,
+      Right permission,
+      @Nullable HttpRoute route) {
     this.verb = verb;
-    this.question = question;
-    this.answer = answer;
-    this.right = right;
+    this.requestType = requestType;
+    this.responseType = responseType;
+    this.permission = permission;
     this.route = route;
   }
 
-  /** The operation of a verb on the control socket; null: there is none. */
+  /** Returns the operation with this name on the control socket, or null if there is none. */
   static @Nullable Operation named(String verb) {
     for (Operation operation : values()) {
       if (verb.equals(operation.verb)) {
@@ -395,28 +402,28 @@ public enum Operation {
     return null;
   }
 
-  static Operation of(Class<? extends Request> question) {
+  static Operation of(Class<? extends Request> requestType) {
     for (Operation operation : values()) {
-      if (operation.question == question) {
+      if (operation.requestType == requestType) {
         return operation;
       }
     }
-    throw new IllegalStateException(question + " has no row in " + Operation.class);
+    throw new IllegalStateException(requestType + " has no row in " + Operation.class);
   }
 
   /**
-   * Reads the question by its record's {@code static read(Fields)}. A record without components
-   * needs none.
+   * Parses the request by calling the {@code static read(Fields)} method of its record through
+   * reflection. A record without components needs no such method.
    *
-   * @throws IllegalArgumentException it is refused; the message says why
+   * @throws IllegalArgumentException if the request is invalid; the message says why
    */
-  public Request read(Fields in) {
-    Class<? extends Record> type = Objects.requireNonNull(question);
+  public Request read(RequestFields in) {
+    Class<? extends Record> type = Objects.requireNonNull(requestType);
     try {
       return (Request)
           (fields().isEmpty()
               ? type.getDeclaredConstructor().newInstance()
-              : type.getDeclaredMethod("read", Fields.class).invoke(null, in));
+              : type.getDeclaredMethod("read", RequestFields.class).invoke(null, in));
     } catch (ReflectiveOperationException e) {
       if (e instanceof InvocationTargetException
           && e.getCause() instanceof RuntimeException cause) {
@@ -426,27 +433,33 @@ public enum Operation {
     }
   }
 
-  /** The names of the question's fields in JSON. */
+  /** Returns the JSON names of the request's fields. */
   public List<String> fields() {
-    return Fields.namesOf(Objects.requireNonNull(question));
+    return RequestFields.namesOf(Objects.requireNonNull(requestType));
   }
 
-  /** The word on the control socket; not of an operation that only HTTP has. */
+  /**
+   * Returns the operation's name on the control socket. Must not be called for an operation that
+   * only HTTP offers.
+   */
   public String verb() {
     return Objects.requireNonNull(verb);
   }
 
-  /** The record that the daemon answers with; not of an operation that only HTTP has. */
-  public Class<?> answer() {
-    return Objects.requireNonNull(answer);
+  /**
+   * Returns the record type of the response. Must not be called for an operation that only HTTP
+   * offers.
+   */
+  public Class<?> responseType() {
+    return Objects.requireNonNull(responseType);
   }
 
-  public Right right() {
-    return right;
+  public Right permission() {
+    return permission;
   }
 
-  /** Null: HTTP does not offer it. */
-  public @Nullable Route route() {
+  /** Returns the HTTP route, or null if HTTP does not offer this operation. */
+  public @Nullable HttpRoute route() {
     return route;
   }
 }

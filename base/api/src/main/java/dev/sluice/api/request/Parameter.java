@@ -3,12 +3,14 @@ package dev.sluice.api.request;
 import java.util.List;
 
 /**
- * A parameter of a {@link Route}: in the path if that has {@code {name}}, else in the query.
+ * Declares a parameter of an HTTP {@link HttpRoute}. It is a path parameter if the route's path
+ * contains its name in braces, and otherwise a query parameter. The HTTP server validates values
+ * against the declaration, and the OpenAPI document describes it.
  *
- * @param description for the OpenAPI document
- * @param min of a number
- * @param max of a number
- * @param choices of a parameter in the path; empty: any text
+ * @param description the text for the OpenAPI document
+ * @param min the minimum of an integer
+ * @param max the maximum of an integer
+ * @param choices the allowed values of a path parameter; empty if any text is allowed
  */
 public record Parameter(
     String name,
@@ -18,7 +20,7 @@ public record Parameter(
     long min,
     long max,
     List<String> choices) {
-  /** The types, by their names in OpenAPI. */
+  /** The type of a parameter, named as in OpenAPI. */
   public enum Type {
     STRING,
     BOOLEAN,

@@ -3,10 +3,10 @@ package dev.sluice.api.request;
 import dev.sluice.api.Failure;
 import dev.sluice.api.config.Candidate;
 import dev.sluice.api.event.EventQuestion;
-import dev.sluice.api.input.ChangeReader;
-import dev.sluice.api.input.Fields;
-import dev.sluice.api.input.IpvsReader;
-import dev.sluice.api.input.Names;
+import dev.sluice.api.input.ChangeRequestParser;
+import dev.sluice.api.input.IpvsRequestParser;
+import dev.sluice.api.input.RequestErrorMessages;
+import dev.sluice.api.input.RequestFields;
 import dev.sluice.api.ipvs.IpvsChange;
 import dev.sluice.api.ipvs.IpvsKey;
 import dev.sluice.api.maintenance.DirectorOrder;
@@ -23,34 +23,44 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The question of an {@link Operation}. A record's components are its fields on the control socket
- * ({@link RequestLine}), so their names must stay. {@link Operation#read} calls its {@code read}.
+ * A request to the daemon, with one record for each {@link Operation}. Commands send requests over
+ * the control socket, the HTTP server builds them from URLs and bodies, and both end up at {@link
+ * DaemonApi}.
+ *
+ * <p>A record's components are its JSON fields on the control socket (see {@link RequestLine}), so
+ * their names must not change. {@link Operation#read} parses a request by calling the record's
+ * static {@code read} method through reflection.
  */
 public sealed interface Request {
-  /** Its row in the table. */
+  /** Returns the operation that this request belongs to. */
   default Operation operation() {
     return Operation.of(getClass());
   }
 
-  /** The word for it on the control socket. */
+  /** Returns the name of this request on the control socket. */
   default String verb() {
     return operation().verb();
   }
 
-  /** An order about the daemon itself, which it also takes while it starts. */
+  /**
+   * A command about the daemon itself, such as reload or stop. The daemon accepts these even while
+   * it starts.
+   */
   sealed interface Order extends Request {}
 
   /** A command that has no dry run or expected generation of its own: {@link Guarded} adds them. */
   sealed interface Guardable extends Request {}
 
   /**
-   * A command as a dry run, or on condition of a generation. The answer is the command's, with the
-   * result {@code possible} after a successful dry run; or a {@link Failure#conflict}.
+   * Wraps a command to make it a dry run, or conditional on the active generation (the counter of
+   * configuration changes). The response is that of the command, with the result {@code possible}
+   * after a successful dry run. If another generation is active, the response is a {@link
+   * Failure#conflict}.
    *
-   * @param generation that must be active; null: any
+   * @param generation the generation that must be active, or null for any
    */
   record Guarded(Guardable command, boolean dryRun, @Nullable Long generation) implements Request {
-    /** The command itself if there is nothing to add. */
+    /** Wraps the command, or returns it unchanged if it is neither a dry run nor conditional. */
     public static Request of(Guardable command, boolean dryRun, @Nullable Long generation) {
       return dryRun || generation != null ? new Guarded(command, dryRun, generation) : command;
     }
@@ -63,95 +73,101 @@ public sealed interface Request {
 
   // Monitoring
 
-  /** The daemon in numbers, as the text of Prometheus. */
+  /** Requests the metrics in the Prometheus text format. */
   record Metrics() implements Request {
-    /** Also under the names of keepalived's exporters and of node_exporter, if that is wanted. */
+    /**
+     * Returns the request for the metrics, with or without the additional names of keepalived's
+     * exporters and of node_exporter.
+     */
     public static Request of(boolean exporterNames) {
       return exporterNames ? new ExporterMetrics() : new Metrics();
     }
   }
 
-  /** The {@link Metrics}, also under the names of other exporters. */
+  /** Requests the {@link Metrics}, and the same values under the names that other exporters use. */
   record ExporterMetrics() implements Request {}
 
   /**
-   * The state of the daemon.
+   * Requests the status of the daemon.
    *
-   * @param name answers only services of this name, and those that have a real server of this name;
-   *     empty: no services; null: all. An older daemon answers all in any case
+   * @param name selects the services with this name and those that have a real server with this
+   *     name; an empty name selects no service, and null selects all. An older daemon always
+   *     returns all services
    */
   record Status(@Nullable String name) implements Request {
-    /** The whole daemon. */
+    /** Requests the status with all services. */
     public Status() {
       this(null);
     }
 
-    /** All but the services. */
+    /** Returns a request for the status without the list of services. */
     public static Status withoutServices() {
       return new Status("");
     }
 
-    static Status read(Fields in) {
+    static Status read(RequestFields in) {
       return new Status(in.optionalText("name"));
     }
   }
 
   /**
-   * What a command prints, made by the daemon: of a long list it is much shorter than the JSON.
+   * Requests the output of a command, formatted by the daemon. For a long list, the text is much
+   * shorter than the JSON.
    *
-   * @param words of the command, such as {@code status wide} or {@code ipvsadm -Ln}
+   * @param words the command line, such as {@code status wide} or {@code ipvsadm -Ln}
    */
   record Text(List<String> words) implements Request {
     public Text {
       words = List.copyOf(words);
     }
 
-    static Text read(Fields in) {
+    static Text read(RequestFields in) {
       return new Text(in.texts("words"));
     }
   }
 
   /**
-   * The cluster at one glance.
+   * Requests an overview of the cluster.
    *
-   * @param since the edition that the asker has: only services that changed since are wanted; 0:
-   *     all, with an edition; null: all
+   * @param since the edition of the client's previous overview, which selects only the services
+   *     that have changed since then; 0 selects all services and starts the numbering of editions,
+   *     and null selects all without an edition
    */
   record Overview(@Nullable Long since) implements Request {
-    static Overview read(Fields in) {
+    static Overview read(RequestFields in) {
       return new Overview(in.optionalNumber("since", Long.MIN_VALUE, Long.MAX_VALUE));
     }
   }
 
   /**
-   * The traffic of the last hour.
+   * Requests the traffic of the last hour.
    *
-   * @param name of a service; null: all together
+   * @param name the service, or null for the sum of all services
    */
   record History(@Nullable String name) implements Request {
-    static History read(Fields in) {
+    static History read(RequestFields in) {
       return new History(in.optionalText("name"));
     }
   }
 
   /**
-   * The connection attempts of each service on this director, by outcome.
+   * Requests the connection attempts of each service on this director, counted by outcome.
    *
-   * @param seconds how much of the per-second history is wanted
+   * @param seconds how many seconds of the per-second history to return
    */
   record Traffic(int seconds) implements Request {
-    static Traffic read(Fields in) {
+    static Traffic read(RequestFields in) {
       return new Traffic((int) in.unsigned("seconds", TrafficReport.MAX_HISTORY_SECONDS));
     }
   }
 
-  /** What happened, and what will. */
+  /** Requests past events, or waits for the next one. */
   record Events(EventQuestion events) implements Request {
-    static Events read(Fields in) {
+    static Events read(RequestFields in) {
       if (!in.has("events")) {
         return new Events(new EventQuestion(null, 0));
       }
-      Fields events = in.object("events");
+      RequestFields events = in.object("events");
       return new Events(
           new EventQuestion(
               events.optionalNumber("since", Long.MIN_VALUE, Long.MAX_VALUE),
@@ -162,29 +178,29 @@ public sealed interface Request {
   // Troubleshooting
 
   /**
-   * The reason for the state of one object, or a failure that says that there is {@link
-   * Failure#absent none}.
+   * Requests the reason for the state of one object. If there is no such object, the response is a
+   * {@link Failure#isNotFound not-found failure}.
    *
    * @param kind one of {@link WhyAnswer#KINDS}
    * @param name the instance's name, or the address
    */
   record Why(String kind, String name) implements Request {
-    static Why read(Fields in) {
+    static Why read(RequestFields in) {
       String kind = in.text("kind");
       if (!WhyAnswer.KINDS.contains(kind)) {
-        throw in.error(Names.unknown("'kind'", kind, WhyAnswer.KINDS));
+        throw in.error(RequestErrorMessages.unknown("'kind'", kind, WhyAnswer.KINDS));
       }
       return new Why(kind, in.text("name"));
     }
   }
 
-  /** The connections. */
+  /** Requests the entries of the connection table. */
   record Connections() implements Request {}
 
-  /** The server that a client would get. */
+  /** Requests the real server that a given client would get. */
   record Which(WhichQuestion which) implements Request {
-    static Which read(Fields in) {
-      Fields which = in.object("which");
+    static Which read(RequestFields in) {
+      RequestFields which = in.object("which");
       return new Which(
           new WhichQuestion(
               which.text("client"),
@@ -196,10 +212,10 @@ public sealed interface Request {
     }
   }
 
-  /** The fate of watched packets. */
+  /** Requests traced packets with the data plane's verdicts. */
   record Trace(TraceQuestion trace) implements Request {
-    static Trace read(Fields in) {
-      Fields trace = in.object("trace");
+    static Trace read(RequestFields in) {
+      RequestFields trace = in.object("trace");
       return new Trace(
           new TraceQuestion(
               trace.optionalText("host"),
@@ -210,37 +226,39 @@ public sealed interface Request {
   }
 
   /**
-   * The next lines of the connection log.
+   * Requests the next lines of the connection log.
    *
-   * @param since {@code last} of the answer before; null: only those to come
-   * @param seconds how long to wait for a line where there is none
+   * @param since the field {@code last} of the previous response, or null for future lines only
+   * @param seconds how long to wait for a line if there is none yet
    */
   record FollowLog(@Nullable Long since, int seconds) implements Request {
-    static FollowLog read(Fields in) {
+    static FollowLog read(RequestFields in) {
       return new FollowLog(
           in.optionalNumber("since", 0, Long.MAX_VALUE), Math.clamp(in.integer("seconds"), 0, 60));
     }
   }
 
   /**
-   * The active configuration.
+   * Requests the text of the active configuration.
    *
-   * @param name only the top-level blocks that contain this text; null: all
+   * @param name selects the top-level blocks that contain this text; null selects all
    */
   record ShowConfiguration(@Nullable String name) implements Request {
-    static ShowConfiguration read(Fields in) {
+    static ShowConfiguration read(RequestFields in) {
       return new ShowConfiguration(in.optionalText("name"));
     }
   }
 
   /**
-   * Compares a configuration with what runs.
+   * Compares a configuration with the active one.
    *
-   * @param candidate null: the daemon's own file as it is now
+   * @param candidate the configuration to compare, or null for the current contents of the daemon's
+   *     own file
    */
   record Diff(@Nullable Candidate candidate) implements Order {
-    static Diff read(Fields in) {
-      return new Diff(in.has("candidate") ? ChangeReader.candidate(in.object("candidate")) : null);
+    static Diff read(RequestFields in) {
+      return new Diff(
+          in.has("candidate") ? ChangeRequestParser.candidate(in.object("candidate")) : null);
     }
   }
 
@@ -249,45 +267,45 @@ public sealed interface Request {
 
   // Maintenance
 
-  /** Runtime overrides of the services. */
+  /** Applies runtime overrides to the services. */
   record ChangeServices(ServiceChanges services) implements Request {
-    static ChangeServices read(Fields in) {
-      return new ChangeServices(ChangeReader.changes(in.object("services")));
+    static ChangeServices read(RequestFields in) {
+      return new ChangeServices(ChangeRequestParser.changes(in.object("services")));
     }
   }
 
-  /** The blocked networks. */
+  /** Requests the list of blocked client networks. */
   record Blocks() implements Request {}
 
-  /** Gives addresses to another director. */
+  /** Moves the addresses of a VRRP instance to another director. */
   record Switchover(SwitchoverOrder switchover) implements Guardable {
-    static Switchover read(Fields in) {
-      return new Switchover(ChangeReader.switchover(in.object("switchover")));
+    static Switchover read(RequestFields in) {
+      return new Switchover(ChangeRequestParser.switchover(in.object("switchover")));
     }
   }
 
-  /** The same for all instances at once. */
+  /** Drains this director by moving all its addresses to other directors, or undrains it. */
   record Director(DirectorOrder director) implements Guardable {
-    static Director read(Fields in) {
-      return new Director(ChangeReader.director(in.object("director")));
+    static Director read(RequestFields in) {
+      return new Director(ChangeRequestParser.director(in.object("director")));
     }
   }
 
   /** Sends the clients of a site to other sites. */
   record Site(String name, DirectorOrder director) implements Guardable {
-    static Site read(Fields in) {
-      return new Site(in.text("name"), ChangeReader.director(in.object("director")));
+    static Site read(RequestFields in) {
+      return new Site(in.text("name"), ChangeRequestParser.director(in.object("director")));
     }
   }
 
-  /** Waits for real servers. */
+  /** Waits until real servers are drained or up. */
   record Wait(ServerWait servers) implements Request {
-    static Wait read(Fields in) {
-      Fields servers = in.object("servers");
-      int seconds = (int) servers.unsigned("wait_seconds", ServerWait.MOST_SECONDS);
+    static Wait read(RequestFields in) {
+      RequestFields servers = in.object("servers");
+      int seconds = (int) servers.unsigned("wait_seconds", ServerWait.MAX_WAIT_SECONDS);
       return new Wait(
           new ServerWait(
-              servers.choice("until", ServerWait.Until.values(), ServerWait.Until::word),
+              servers.choice("until", ServerWait.Until.values(), ServerWait.Until::wireName),
               servers.optionalText("service"),
               servers.optionalText("real"),
               seconds,
@@ -295,64 +313,65 @@ public sealed interface Request {
     }
   }
 
-  // The configuration and the daemon's life
+  // The configuration and the daemon's life cycle
 
   /**
-   * Reads the configuration again.
+   * Reloads the configuration file.
    *
-   * @param force also when nothing of what runs would be left
+   * @param force reload even if that removes everything that is running
    */
   record Reload(boolean force) implements Order, Guardable {
-    static Reload read(Fields in) {
+    static Reload read(RequestFields in) {
       return new Reload(in.flag("force"));
     }
   }
 
   /**
-   * Ends a trial; without one, brings back the file that ran before the present one. The command
-   * {@code rollback} writes the file itself.
+   * Ends a trial (see {@link Apply}). If no trial is running, restores the file that was active
+   * before the current one. The CLI command {@code rollback} writes the file itself.
    */
   record Restore() implements Order, Guardable {}
 
   /**
-   * Runs a configuration on trial.
+   * Applies a configuration on trial: the daemon returns to the previous configuration when the
+   * time is up.
    *
-   * @param seconds that it runs, unless a reload or a rollback ends that
-   * @param force also when nothing of what runs would be left
+   * @param seconds the length of the trial, unless a reload or a rollback ends it earlier
+   * @param force apply even if that removes everything that is running
    */
   record Apply(Candidate candidate, int seconds, boolean force) implements Order, Guardable {
-    static Apply read(Fields in) {
-      Fields candidate = in.object("candidate");
+    static Apply read(RequestFields in) {
+      RequestFields candidate = in.object("candidate");
       candidate.refuseUnknown(Candidate.class);
       long seconds = in.required("seconds", in.optionalNumber("seconds", 1, Integer.MAX_VALUE));
-      return new Apply(ChangeReader.candidate(candidate), (int) seconds, in.flag("force"));
+      return new Apply(ChangeRequestParser.candidate(candidate), (int) seconds, in.flag("force"));
     }
   }
 
-  /** Ends a trial. */
+  /** Ends a trial (see {@link Apply}) and returns to the previous configuration. */
   record Rollback() implements Order, Guardable {}
 
-  /** Ends the daemon in good order. */
+  /** Shuts the daemon down gracefully. */
   record Stop() implements Order {}
 
   // apply --all
 
-  /** Asks which files are active. */
+  /** Requests the list of the files from which the active configuration was loaded. */
   record ListFiles() implements Order {}
 
-  /** Asks what {@code apply --all} has to know of a file. */
+  /** Requests a forecast of what a new configuration would change, for {@code apply --all}. */
   record Preview(Candidate candidate, boolean force) implements Order {
-    static Preview read(Fields in) {
-      return new Preview(ChangeReader.candidate(in.object("candidate")), in.flag("force"));
+    static Preview read(RequestFields in) {
+      return new Preview(ChangeRequestParser.candidate(in.object("candidate")), in.flag("force"));
     }
   }
 
-  /** Asks servers whether they accept VIPs. */
+  /** Probes whether real servers accept packets for the VIPs. */
   record ProbeVips(List<VipProbe> probes) implements Request {
-    static ProbeVips read(Fields in) {
-      List<Fields> probes = in.objects("probes");
-      if (probes.size() > VipProbe.MOST) {
-        throw in.error("at most " + VipProbe.MOST + " probes can be sent at once");
+    static ProbeVips read(RequestFields in) {
+      List<RequestFields> probes = in.objects("probes");
+      if (probes.size() > VipProbe.MAX_PROBES) {
+        throw in.error("at most " + VipProbe.MAX_PROBES + " probes can be sent at once");
       }
       return new ProbeVips(
           probes.stream()
@@ -363,17 +382,18 @@ public sealed interface Request {
   }
 
   /**
-   * Gives the installed files the revision of a rollout.
+   * Marks the installed configuration files with the revision of a rollout, or only queries the
+   * known revisions.
    *
-   * @param name its {@link Revision#line}; null: only asks
+   * @param name the revision in the form of {@link Revision#line}, or null to only query
    */
   record Revise(@Nullable String name) implements Request {
-    /** Null: it only asks. */
+    /** Returns the revision to set, or null if this request only queries. */
     public @Nullable Revision rollout() {
       return name == null ? null : Revision.parse(name);
     }
 
-    static Revise read(Fields in) {
+    static Revise read(RequestFields in) {
       return new Revise(in.has("name") ? Revision.parse(in.text("name")).line() : null);
     }
   }
@@ -381,31 +401,34 @@ public sealed interface Request {
   // ipvsadm
 
   /**
-   * The services as ipvsadm has them.
+   * Requests the services in the form in which ipvsadm lists them.
    *
-   * @param service the only one that is wanted; null: all
+   * @param service the only service to return, or null for all
    */
   record Services(@Nullable IpvsKey service) implements Request {
-    static Services read(Fields in) {
-      return new Services(in.has("service") ? IpvsReader.key(in.object("service")) : null);
+    static Services read(RequestFields in) {
+      return new Services(in.has("service") ? IpvsRequestParser.key(in.object("service")) : null);
     }
   }
 
-  /** The {@link Services}, with a count of the persistent connections that lead to each server. */
+  /**
+   * Requests the {@link Services}, with the number of persistence templates that point to each
+   * server.
+   */
   record Templates(@Nullable IpvsKey service) implements Request {
-    static Templates read(Fields in) {
+    static Templates read(RequestFields in) {
       return new Templates(Services.read(in).service());
     }
   }
 
-  /** Changes of the services made by hand. */
+  /** Changes the service table on behalf of {@code ipvsadm}. */
   record Change(List<IpvsChange> changes) implements Request {
     public Change {
       changes = List.copyOf(changes);
     }
 
-    static Change read(Fields in) {
-      return new Change(in.objects("changes").stream().map(IpvsReader::change).toList());
+    static Change read(RequestFields in) {
+      return new Change(in.objects("changes").stream().map(IpvsRequestParser::change).toList());
     }
   }
 }

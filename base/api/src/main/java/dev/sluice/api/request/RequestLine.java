@@ -1,9 +1,9 @@
 package dev.sluice.api.request;
 
-import dev.sluice.api.Api;
-import dev.sluice.api.input.ChangeReader;
-import dev.sluice.api.input.Fields;
-import dev.sluice.api.input.Names;
+import dev.sluice.api.ApiJson;
+import dev.sluice.api.input.ChangeRequestParser;
+import dev.sluice.api.input.RequestErrorMessages;
+import dev.sluice.api.input.RequestFields;
 import java.lang.reflect.RecordComponent;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -12,9 +12,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request as one line of JSON on the control socket: its verb, and the components of its record.
+ * The wire format of a request on the control socket: one line of JSON with the field {@code verb},
+ * which names the {@link Operation}, and a field for each component of the {@link Request} record.
+ * A command encodes the line with {@link #toJson}, and the daemon parses it with {@link #read}.
  *
- * @param network the namespace that the daemon must be in, by the kernel's word; null: any
+ * @param network the kernel's ID of the network namespace in which the daemon must run, or null for
+ *     any
  */
 public record RequestLine(Request request, @Nullable String network) {
   /**
@@ -46,7 +49,10 @@ public record RequestLine(Request request, @Nullable String network) {
           "dry_run",
           "generation");
 
-  /** The line. Unused fields are left out, because an older daemon refuses unknown ones. */
+  /**
+   * Encodes the request as a line of JSON. Unused fields are left out, because an older daemon
+   * refuses unknown ones.
+   */
   public String toJson() {
     Map<String, @Nullable Object> fields = new LinkedHashMap<>();
     for (String name : COMMON_FIELDS) {
@@ -62,13 +68,13 @@ public record RequestLine(Request request, @Nullable String network) {
     } else {
       putComponents(request, fields);
     }
-    return Api.requestJson(fields);
+    return ApiJson.requestJson(fields);
   }
 
-  private static void putComponents(Request question, Map<String, @Nullable Object> fields) {
-    for (RecordComponent component : question.getClass().getRecordComponents()) {
+  private static void putComponents(Request request, Map<String, @Nullable Object> fields) {
+    for (RecordComponent component : request.getClass().getRecordComponents()) {
       try {
-        fields.put(Fields.nameOf(component), component.getAccessor().invoke(question));
+        fields.put(RequestFields.nameOf(component), component.getAccessor().invoke(request));
       } catch (ReflectiveOperationException e) {
         throw new IllegalStateException("cannot read " + component, e);
       }
@@ -76,14 +82,14 @@ public record RequestLine(Request request, @Nullable String network) {
   }
 
   /**
-   * Reads a line. A request that changes something is refused if it has a field that is unknown or
-   * would be ignored. A query may have unknown fields, so that a newer command can read from an
-   * older daemon.
+   * Parses a line. A request that changes something is refused if it has a field that is unknown or
+   * would be ignored. A query may have unknown fields, so that a newer CLI can read from an older
+   * daemon.
    *
-   * @throws IllegalArgumentException it is refused; the message says why
+   * @throws IllegalArgumentException if the request is refused; the message says why
    */
   public static RequestLine read(String line) {
-    Fields in = parse(line);
+    RequestFields in = parse(line);
     if (!in.has("verb")) {
       in.refuseUnknown(COMMON_FIELDS);
     }
@@ -94,16 +100,17 @@ public record RequestLine(Request request, @Nullable String network) {
     Operation operation = Operation.named(verb);
     if (operation == null) {
       throw new UnknownRequestException(
-          Names.quoted(verb)
+          RequestErrorMessages.quoted(verb)
               + ": it knows 'status', 'metrics', 'ipvs-table', 'reload', 'stop' and others");
     }
     return new RequestLine(
-        operation.right() == Right.CHANGE ? change(operation, in) : operation.read(in), network);
+        operation.permission() == Right.CHANGE ? change(operation, in) : operation.read(in),
+        network);
   }
 
-  private static Fields parse(String line) {
+  private static RequestFields parse(String line) {
     try {
-      return Fields.parse(line);
+      return RequestFields.parse(line);
     } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException(
           "not a request: expected one line of JSON such as {\"verb\":\"status\"}: "
@@ -112,14 +119,14 @@ public record RequestLine(Request request, @Nullable String network) {
     }
   }
 
-  private static Request change(Operation operation, Fields in) {
+  private static Request change(Operation operation, RequestFields in) {
     in.refuseUnknown(
         Stream.concat(COMMON_FIELDS.stream(), operation.fields().stream()).distinct().toList());
     Request request = operation.read(in);
     // On the socket, a drain has its dry run inside the field 'director'.
     boolean drain = operation == Operation.DIRECTOR || operation == Operation.SITE;
     if (request instanceof Request.Guardable command && !drain) {
-      request = Request.Guarded.of(command, in.flag("dry_run"), ChangeReader.generation(in));
+      request = Request.Guarded.of(command, in.flag("dry_run"), ChangeRequestParser.generation(in));
     }
     in.refuseUnread("'" + operation.verb() + "'");
     return request;

@@ -1,21 +1,31 @@
 package dev.sluice.api.request;
 
-/** What a client must be permitted for an {@link Operation}, on the socket and by HTTP. */
+/**
+ * The permission that a client needs for an {@link Operation}. On the control socket, it determines
+ * whether members of the group {@code sluice-monitor} may send the request. Over HTTP, it
+ * determines whether a token is required, and with which role.
+ */
 public enum Right {
   HEALTH,
-  /** The web page itself, without any facts, and signing in. */
+  /** Allows loading the dashboard's static files, which contain no data, and signing in. */
   PAGE,
   METRICS,
-  /** The state of directors, services and servers. HTTP on loopback requires no token. */
+  /**
+   * Allows reading the state of directors, services and servers. HTTP on loopback requires no
+   * token.
+   */
   STATUS,
-  /** Connections and events. HTTP always requires a token. */
+  /** Allows reading connections and events. HTTP always requires a token. */
   READ,
-  /** As {@link #READ}, but closed to {@code sluice-monitor}: packets and configuration files. */
+  /**
+   * Allows reading packets and configuration files. It is like {@link #READ}, but the group {@code
+   * sluice-monitor} does not have it.
+   */
   READ_PRIVATE,
-  /** Anything that changes the daemon. HTTP requires POST and an admin's token. */
+  /** Allows anything that changes the daemon. HTTP requires POST and an admin's token. */
   CHANGE;
 
-  /** Whether the members of the group {@code sluice-monitor} have it. */
+  /** Returns whether the members of the group {@code sluice-monitor} have this permission. */
   public boolean isForMonitors() {
     return this != READ_PRIVATE && this != CHANGE;
   }

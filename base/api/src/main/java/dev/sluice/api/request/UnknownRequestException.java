@@ -2,7 +2,11 @@ package dev.sluice.api.request;
 
 import dev.sluice.api.Failure;
 
-/** A request has a verb that this version does not know. */
+/**
+ * Thrown when a request on the control socket names an operation that this version does not know,
+ * typically because the command is newer than the daemon. The client gets {@link #failure} as the
+ * response.
+ */
 public final class UnknownRequestException extends IllegalArgumentException {
   private static final long serialVersionUID = 1L;
 

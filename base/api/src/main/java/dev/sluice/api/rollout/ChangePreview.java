@@ -8,22 +8,31 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What other files would do to one director.
+ * A daemon's forecast of what new configuration files would change on its director. {@code apply
+ * --all} collects one from every director before it changes anything, and uses them to decide
+ * whether and in which order to roll the files out.
  *
- * @param refused why the daemon would refuse them; null: it would not
- * @param self its name in their block {@code cluster}; null: they have none
- * @param remarks errors that refuse nothing, and runtime overrides
- * @param disagreements the changes after which it would not understand its present VRRP peers
- * @param droppedPeers who would no longer get its adverts
- * @param files the names of those that it reads
- * @param strays files on its disk that their includes match, and that are not among them
- * @param departures the servers that go; null: the daemon is older
- * @param servers new or changed
- * @param checkSeconds the longest time until each of these has a verdict
- * @param links null: its daemon or agent is too old to tell
- * @param inspection null: the agent or the daemon is of a version without it
- * @param impacts on each service of the running files; null: the agent or the daemon is older
- * @param code the kind of the refusal; null for other kinds, and from older daemons
+ * @param refused why the daemon would refuse the files; null if it would accept them
+ * @param self the director's name in the new {@code cluster} block; null if the files have no such
+ *     block
+ * @param remarks errors that do not cause a refusal, and runtime overrides
+ * @param disagreements the changes after which the director would be incompatible with its current
+ *     VRRP peers
+ * @param droppedPeers the peers that would no longer get the director's adverts
+ * @param files the names of the files that the new configuration reads
+ * @param strays files on the director's disk that match an include pattern, but are not among the
+ *     new files
+ * @param departures the real servers that would be removed; null if the daemon is too old to report
+ *     them
+ * @param servers the real servers that are new or changed
+ * @param checkSeconds the maximum time until each of these servers has a health check result
+ * @param links the director's VRRP and connection sync settings; null if its daemon or agent is too
+ *     old to report them
+ * @param inspection what the files require of the director and the servers; null if the agent or
+ *     the daemon is too old
+ * @param impacts the impact on each service of the running configuration; null if the agent or the
+ *     daemon is too old
+ * @param code the kind of refusal; null for other kinds, and from older daemons
  */
 @Json
 public record ChangePreview(
@@ -44,7 +53,10 @@ public record ChangePreview(
     @Nullable Inspection inspection,
     @Nullable List<ServiceImpact> impacts,
     Failure.@Nullable Code code) {
-  /** Whether {@code --force} overrides the refusal. An older daemon only says so in its text. */
+  /**
+   * Returns whether {@code --force} overrides the refusal. An older daemon says so only in its
+   * text.
+   */
   public boolean needsForce() {
     return code == null
         ? refused != null && refused.contains(ReloadAnswer.forceCommand("apply"))
@@ -52,12 +64,14 @@ public record ChangePreview(
   }
 
   /**
-   * A server that has to pass its checks.
+   * A real server that has to pass its health checks during the trial.
    *
-   * @param service as {@code 192.0.2.10:80/tcp}
-   * @param endpoint null: all that discovery finds for the service
-   * @param inherits whether it begins with the verdicts of other checks, which prove nothing
-   * @param suspends whether only the director with the address checks it
+   * @param service the service, as {@code 192.0.2.10:80/tcp}
+   * @param endpoint the server's address and port; null stands for all servers that discovery finds
+   *     for the service
+   * @param inherits whether the server starts with the results of other checks, which prove nothing
+   *     about the new ones
+   * @param suspends whether only the director that has the virtual address checks the server
    */
   @Json
   public record Server(

@@ -5,10 +5,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** A configuration file and all that it includes. */
+/**
+ * The contents of a configuration file and of all files that it includes. {@code apply --all} sends
+ * such a set to each director, and stores the previous set for a rollback.
+ */
 @Json
 public record FileSet(List<FileText> files) {
-  /** Their checksums by name. */
+  /** Returns the checksum of each file, by the file's name. */
   public Map<String, String> checksums() {
     Map<String, String> all = new TreeMap<>();
     files.forEach(file -> all.put(file.name(), file.checksum()));

@@ -1,6 +1,6 @@
 package dev.sluice.api.rollout;
 
-import dev.sluice.linux.state.Checksum;
+import dev.sluice.linux.state.StateFileChecksum;
 import io.avaje.jsonb.Json;
 import java.nio.file.Path;
 import java.util.Base64;
@@ -8,48 +8,57 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file on its way between machines.
+ * The contents and read permissions of one file, in the form in which {@code apply --all} transfers
+ * it between hosts.
  *
- * @param name {@link #MAIN}, an absolute path, or one that is relative to the main file's folder
- * @param base64 in lines, as the JSON reader limits the length of a string
- * @param secret whether not every user may read it
- * @param group the one that may read a secret file; null: none
+ * @param name {@link #MAIN}, an absolute path, or a path relative to the main file's directory
+ * @param base64 the contents in Base64, split into lines because the JSON reader limits the length
+ *     of a string
+ * @param secret whether the file is not world-readable
+ * @param group the group that may read a secret file; null if only the owner may
  */
 @Json
 public record FileText(String name, List<String> base64, boolean secret, @Nullable String group) {
-  /** The name of the daemon's own file, wherever that is. */
+  /**
+   * The name that stands for the daemon's main configuration file, whatever its path on each host.
+   */
   public static final String MAIN = "";
 
-  /** A file with these contents. */
+  /** Returns a file with these contents, which only its owner may read if it is secret. */
   public static FileText of(String name, byte[] bytes, boolean secret) {
     return of(name, bytes, secret ? Readers.OWNER : Readers.EVERYBODY);
   }
 
-  /** The same for these readers. */
+  /** Returns a file with these contents and read permissions. */
   public static FileText of(String name, byte[] bytes, Readers readers) {
     String text = Base64.getMimeEncoder(4096, new byte[] {'\n'}).encodeToString(bytes);
     return new FileText(name, text.lines().toList(), !readers.everybody(), readers.group());
   }
 
-  /** Who may read its source. */
+  /** Returns who may read the original file. */
   public Readers readers() {
     return new Readers(!secret, group);
   }
 
-  /** The one name of an included file, for a daemon with this main file. */
+  /**
+   * Returns the canonical name of an included file: its path relative to the main file's directory
+   * if it is below that directory, and otherwise its absolute path.
+   */
   public static String nameOf(Path included, Path main) {
     Path folder = main.toAbsolutePath().resolveSibling("").normalize();
     Path file = folder.resolve(included).normalize();
     return (file.startsWith(folder) ? folder.relativize(file) : file).toString();
   }
 
-  /** The contents. */
+  /** Returns the decoded contents. */
   public byte[] bytes() {
     return Base64.getDecoder().decode(String.join("", base64));
   }
 
-  /** As in {@link RunningFiles#checksums}. */
+  /**
+   * Returns the checksum of the contents, comparable with those of {@link RunningFiles#checksums}.
+   */
   public String checksum() {
-    return Checksum.of(bytes());
+    return StateFileChecksum.of(bytes());
   }
 }

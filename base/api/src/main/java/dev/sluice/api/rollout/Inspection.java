@@ -5,32 +5,36 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What offered files need of one director and of the servers.
+ * What new configuration files require of one director and of its real servers. The daemon reports
+ * it as part of a {@link ChangePreview}, and {@code apply --all} verifies these requirements before
+ * it applies the files.
  *
- * @param compared the paths of the scripts, certificates, keys, tokens and lists that they name,
- *     and that are to be the same on every director
+ * @param compared the paths of the scripts, certificates, keys, tokens and lists that the files
+ *     name and that must be identical on every director
  */
 @Json
 public record Inspection(List<Fault> faults, List<String> compared, List<VipUse> vips) {
   /**
-   * An error of the files, or something that they name and the director lacks.
+   * An error in the new files, or something that they name and the director lacks.
    *
-   * @param id the same on each director, and wherever the line stands
-   * @param known whether the running files have it too
-   * @param missing whether it is about a script or another file
+   * @param id identifies the fault on every director, regardless of the line's position in the file
+   * @param known whether the running configuration has the same fault
+   * @param missing whether the fault concerns a script or another file
    */
   @Json
   public record Fault(String id, String text, boolean known, boolean missing) {}
 
   /**
-   * Servers that would newly get packets for a VIP unchanged, so that they must accept it.
+   * Real servers that would start to get packets that are still addressed to a VIP, as with direct
+   * routing, and that therefore must accept this VIP.
    *
-   * @param pool the service as {@link ChangePreview.Server} names it; a group has several VIPs
-   * @param service this VIP, port and protocol, for people
-   * @param servers their addresses
-   * @param discovers whether the servers that discovery finds are new, too
-   * @param witnesses some servers that get such packets already
-   * @param obstacle why they cannot be probed; null: they can
+   * @param pool the service as {@link ChangePreview.Server} names it; a group of services has
+   *     several VIPs
+   * @param service this VIP with its port and protocol, for messages
+   * @param servers the addresses of the servers
+   * @param discovers whether the servers that discovery finds are new too
+   * @param witnesses some servers that already get such packets
+   * @param obstacle why the servers cannot be probed; null if they can
    */
   @Json
   public record VipUse(

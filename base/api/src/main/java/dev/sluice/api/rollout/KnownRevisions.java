@@ -5,13 +5,15 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * What a director knows of revisions, and stores.
+ * The configuration revisions that a director knows of, which it stores and reports to {@code apply
+ * --all}. A {@link Revision} records which cluster-wide rollouts a director's files include.
  *
- * @param missed those of other directors that have a change which it lacks
+ * @param own the revision of this director's files
+ * @param missed the revisions of other directors that have a change which this director lacks
  */
 @Json
 public record KnownRevisions(Revision own, List<OfDirector> missed) {
-  /** Without a stored state. */
+  /** The value for a director that has not stored any revision. */
   public static final KnownRevisions NONE = new KnownRevisions(Revision.NONE, List.of());
 
   public KnownRevisions {
@@ -22,7 +24,7 @@ public record KnownRevisions(Revision own, List<OfDirector> missed) {
   /** A director and its revision. */
   @Json
   public record OfDirector(Member director, Revision revision) {
-    /** The command that fetches it. */
+    /** Returns the command that copies the configuration from that director. */
     public String command() {
       return "sluice apply --from " + director.name();
     }

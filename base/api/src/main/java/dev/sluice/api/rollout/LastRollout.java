@@ -5,11 +5,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a director remembers of the last {@code apply --all}, whether that finished or not.
+ * The record that each director stores of the last {@code apply --all}, whether or not that rollout
+ * finished. {@code rollback --all} restores the previous files from it.
  *
- * @param number counts them
- * @param before null: the director ran the new files already, or the old ones were overwritten
- * @param membersBefore the directors that {@code before} names; none if this one had missed changes
+ * @param number the sequence number of the rollout
+ * @param after the files that the rollout installs
+ * @param before the previous files; null if the director already ran the new files, or if the old
+ *     ones were overwritten
+ * @param membersBefore the directors that {@code before} names; empty if this director had missed
+ *     changes
  */
 @Json
 public record LastRollout(

@@ -5,13 +5,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a director deals with the others, now and with the offered files.
+ * A director's VRRP and connection sync relationships with the other directors, both currently and
+ * with new configuration files. {@code apply --all} uses them to predict elections, and to check
+ * that the directors can still reach each other during the rollout.
  *
- * @param addresses those of its machine, without the virtual ones
- * @param before its VRRP instances, except those in FAULT
- * @param after the same with the offered files
- * @param syncPort that of the offered files; 0: they share no connections
- * @param syncPeers whose connections it would receive
+ * @param addresses the host's addresses, without the virtual ones
+ * @param before the current VRRP instances, except those in FAULT
+ * @param after the VRRP instances with the new files
+ * @param syncPort the connection sync port in the new files; 0 if they have no connection sync
+ * @param syncPeers the peers whose connections the director would receive
  */
 @Json
 public record Links(
@@ -21,13 +23,16 @@ public record Links(
     int syncPort,
     List<String> syncPeers) {
   /**
-   * A VRRP instance.
+   * One VRRP instance of the director, which the RFCs call a VRRP router.
    *
-   * @param priority with the weights of its trackers; new ones are assumed to succeed
-   * @param preempts false also while it is on standby or held back
-   * @param source where its unicast adverts come from and arrive; null: unknown
-   * @param peers who gets its adverts; empty: everybody
-   * @param checksSource whether it ignores the adverts of all but these
+   * @param priority the priority including the weights of the trackers; new trackers are assumed to
+   *     succeed
+   * @param preempts whether the instance preempts; also false while it is on standby after a
+   *     switchover, or while its director is not ready to take over
+   * @param source the address from which it sends, and at which it receives, unicast adverts; null
+   *     if unknown
+   * @param peers the unicast peers that get its adverts; empty for multicast
+   * @param checksSource whether it ignores adverts from all routers except its peers
    */
   @Json
   public record Router(
@@ -40,7 +45,10 @@ public record Links(
       @Nullable String source,
       List<String> peers,
       boolean checksSource) {
-    /** Whether both belong to one virtual router. */
+    /**
+     * Returns whether both instances belong to one virtual router: they have the same ID, and share
+     * an address unless neither has any.
+     */
     public boolean isSame(Router other) {
       return id == other.id
           && (addresses.isEmpty()
@@ -48,18 +56,21 @@ public record Links(
               : addresses.stream().anyMatch(other.addresses::contains));
     }
 
-    /** Whether it gets the adverts of a master. */
+    /** Returns whether this instance would receive and accept the adverts of the given master. */
     public boolean receives(Router master) {
       return (master.peers.isEmpty() || source == null || master.peers.contains(source))
           && (!checksSource || master.source == null || peers.contains(master.source));
     }
   }
 
-  /** What an instance is now. */
+  /** The current VRRP state of an instance. */
   public enum Role {
     MASTER,
     BACKUP,
-    /** It does not run yet, or has to start anew, as with another source address. */
+    /**
+     * The instance does not run yet, or has to restart, for example because its source address
+     * changes.
+     */
     NEW
   }
 }

@@ -2,6 +2,9 @@ package dev.sluice.api.rollout;
 
 import io.avaje.jsonb.Json;
 
-/** A director of the block {@code cluster}. */
+/**
+ * A director as the {@code cluster} block of the configuration lists it, with its name and its
+ * address.
+ */
 @Json
 public record Member(String name, String address) {}

@@ -17,23 +17,32 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who may read a file besides its owner, so that a copy need not have more readers.
+ * The users who may read a file besides its owner: everybody, one group, or nobody. A configuration
+ * can contain passwords, so sluice uses this to keep a copy of a file from being readable by more
+ * users than the original.
  *
- * @param group the name of the one group that may, if not everybody; null: none
+ * @param group the name of the group that may read the file if not everybody may; null if there is
+ *     none
  */
 public record Readers(boolean everybody, @Nullable String group) {
-  /** No limit. */
+  /** Every user may read the file. */
   public static final Readers EVERYBODY = new Readers(true, null);
 
-  /** The owner alone. */
+  /** Only the owner may read the file. */
   public static final Readers OWNER = new Readers(false, null);
 
-  /** By the mode of a file. That of a pipe or a terminal says nothing about the text. */
+  /**
+   * Returns the readers according to a file's mode. A pipe or a terminal counts as readable by
+   * everybody, because its mode says nothing about the text.
+   */
   public static Readers of(Path file) throws IOException {
     return Files.isRegularFile(file) ? permitted(file, OTHERS_READ, GROUP_READ) : EVERYBODY;
   }
 
-  /** The same, less those whom a folder between {@code top} and the file keeps out. */
+  /**
+   * Returns the readers of a file, without those who may not enter a directory between {@code top}
+   * and the file.
+   */
   public static Readers of(Path file, Path top) throws IOException {
     Readers readers = of(file);
     Path start = top.toAbsolutePath().normalize();
@@ -47,11 +56,13 @@ public record Readers(boolean everybody, @Nullable String group) {
 
   private static Readers permitted(Path path, PosixFilePermission others, PosixFilePermission group)
       throws IOException {
-    var is = Files.readAttributes(path, PosixFileAttributes.class);
-    if (is.permissions().contains(others)) {
+    var attributes = Files.readAttributes(path, PosixFileAttributes.class);
+    if (attributes.permissions().contains(others)) {
       return EVERYBODY;
     }
-    return is.permissions().contains(group) ? new Readers(false, is.group().getName()) : OWNER;
+    return attributes.permissions().contains(group)
+        ? new Readers(false, attributes.group().getName())
+        : OWNER;
   }
 
   private Readers and(Readers other) {
@@ -61,20 +72,23 @@ public record Readers(boolean everybody, @Nullable String group) {
     return other.include(this) ? this : OWNER;
   }
 
-  /** Whether all of those are among these. */
+  /** Returns whether every reader in {@code other} is also among these readers. */
   public boolean include(Readers other) {
     return everybody || (!other.everybody && (other.group == null || other.group.equals(group)));
   }
 
-  /** Takes the permissions of all other users from a file; false: they had none, or it is gone. */
+  /**
+   * Removes the permissions of all users except these readers from a file. Returns false if no
+   * other user could read the file, or if it does not exist.
+   */
   public boolean restrict(Path file) throws IOException {
     if (!Files.isRegularFile(file) || include(of(file))) {
       return false;
     }
-    var is = Files.readAttributes(file, PosixFileAttributes.class);
-    Set<PosixFilePermission> mode = new HashSet<>(is.permissions());
+    var attributes = Files.readAttributes(file, PosixFileAttributes.class);
+    Set<PosixFilePermission> mode = new HashSet<>(attributes.permissions());
     mode.removeAll(Set.of(OTHERS_READ, OTHERS_WRITE, OTHERS_EXECUTE));
-    if (!is.group().getName().equals(group)) {
+    if (!attributes.group().getName().equals(group)) {
       mode.removeAll(Set.of(GROUP_READ, GROUP_WRITE, GROUP_EXECUTE));
     }
     Path _ = Files.setPosixFilePermissions(file, mode);

@@ -5,12 +5,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of {@code apply --all} and {@code rollback --all}.
+ * The result of {@code apply --all} or {@code rollback --all}, the commands that change the
+ * configuration on all directors of a cluster.
  *
  * @param active the directors on which the file is installed and active
- * @param left those that were left out
- * @param directors those that have checked the file
- * @param unverified a sentence for each service or director whose clients the trial could not judge
+ * @param left the directors that were left out
+ * @param directors the directors that have checked the file
+ * @param unverified a sentence for each service or director for which the trial could not verify
+ *     that clients are served
  */
 @Json
 public record RolloutAnswer(
@@ -24,7 +26,8 @@ public record RolloutAnswer(
   /**
    * A service that the change removes.
    *
-   * @param clientsPerSecond on the directors that remove it; null: their version does not tell
+   * @param clientsPerSecond the client rate on the directors that remove the service; null if their
+   *     version does not report it
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record RemovedService(
@@ -33,8 +36,8 @@ public record RolloutAnswer(
   /**
    * What the change means for one director.
    *
-   * @param breakingConnections the established ones whose server or service goes; null: its version
-   *     does not tell
+   * @param breakingConnections the number of established connections whose server or service is
+   *     removed; null if the director's version does not report it
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Director(

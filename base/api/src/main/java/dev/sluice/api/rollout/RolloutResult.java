@@ -2,7 +2,10 @@ package dev.sluice.api.rollout;
 
 import dev.sluice.api.OpenEnum;
 
-/** How a change of all directors ends; {@link #POSSIBLE} is the success of a dry run. */
+/**
+ * The overall result of {@code apply --all} or {@code rollback --all}, which change the
+ * configuration on all directors. {@link #POSSIBLE} means that a dry run succeeded.
+ */
 public enum RolloutResult implements OpenEnum {
   DONE,
   POSSIBLE,

@@ -8,14 +8,16 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files behind the active configuration.
+ * Describes the files from which a daemon loaded its active configuration, and the cluster settings
+ * in them. {@code apply --all} requests this first, to learn which directors exist and which files
+ * each one runs.
  *
- * @param added the names of those that a reload would include in addition
- * @param members empty: there is no block {@code cluster}
- * @param advertises whether there is a VRRP instance
- * @param unicastPeers who gets the adverts; empty: everybody
- * @param keyFile null: no connections are shared
- * @param sites the site of each member, by its name; empty: the block has none
+ * @param added the names of further files that a reload would include
+ * @param members the directors of the {@code cluster} block; empty if there is no such block
+ * @param advertises whether the configuration has a VRRP instance
+ * @param unicastPeers the peers that get the VRRP adverts; empty for multicast
+ * @param keyFile the key file of connection sync; null without connection sync
+ * @param sites the site of each member, by the member's name; empty if the block names no sites
  */
 @Json
 public record RunningFiles(
@@ -30,29 +32,32 @@ public record RunningFiles(
     Map<String, String> sites) {
 
   public RunningFiles {
-    // A daemon or an agent may be older than the command.
+    // An older daemon or agent does not send this field.
     sites = sites == null ? Map.of() : sites;
   }
 
-  /** A file by its {@link FileText#name}, as it was read. */
+  /**
+   * The name (as in {@link FileText#name}) of a loaded file, and its checksum at the time of
+   * loading.
+   */
   @Json
   public record File(String name, String checksum) {}
 
-  /** Their checksums by name. */
+  /** Returns the checksum of each file, by the file's name. */
   public Map<String, String> checksums() {
     Map<String, String> all = new TreeMap<>();
     files.forEach(file -> all.put(file.name, file.checksum));
     return all;
   }
 
-  /** Where the file with this name is. */
+  /** Returns the path of the file with this name on the director's host. */
   public String path(String name) {
     return name.equals(FileText.MAIN)
         ? configFile
         : Path.of(configFile).resolveSibling(name).toString();
   }
 
-  /** Who has put the configuration on trial. */
+  /** Who has put the configuration on trial, so that it is rolled back unless it is confirmed. */
   public enum Trial {
     NONE,
     OPERATOR,

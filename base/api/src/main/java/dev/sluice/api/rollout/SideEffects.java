@@ -5,11 +5,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What offered files would do to a director besides changing its configuration.
+ * What new configuration files would do to a director besides changing its configuration: the
+ * effects on other files, on file permissions and on established connections. The director's agent
+ * reports them to {@code apply --all} before anything is changed.
  *
- * @param foreign the names of the matched files that sluice must neither remove nor overwrite
- * @param restricted of the files that would lose readers, because their sources have fewer
- * @param broken null: its daemon is older, and does not say which servers go
+ * @param foreign the names of files that match an include pattern, and that sluice must neither
+ *     remove nor overwrite
+ * @param restricted the names of the files that would become readable by fewer users, because their
+ *     sources are
+ * @param broken the connections that would break; null if the daemon is too old to report which
+ *     servers are removed
  */
 @Json
 public record SideEffects(

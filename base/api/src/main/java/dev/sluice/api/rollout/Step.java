@@ -6,17 +6,30 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** A step that {@code apply --all} asks of one director. */
+/**
+ * The protocol of {@code apply --all}, which rolls new configuration files out to all directors.
+ * The command coordinates the rollout, and sends these steps to an agent on each director. The
+ * agent talks to its local daemon and writes the files. The nested types that do not implement
+ * {@code Step} are the agent's responses.
+ *
+ * <p>In outline, the command locks each director ({@link Plain#OPEN}) and has it check the new
+ * files ({@link Offer}). It then activates the files on trial ({@link Try}), and polls the result
+ * ({@link Plain#VERIFY}). Finally it installs the files ({@link Plain#CONFIRM}) or restores the
+ * previous configuration ({@link Plain#ABORT}).
+ */
 public sealed interface Step {
   /** The steps without arguments. */
   enum Plain implements Step {
     /** Locks the director for this command. Answered by {@link State}. */
     OPEN,
-    /** The same for a dry run: the trial of a killed command is left to run. */
+    /**
+     * Like {@link #OPEN}, but for a dry run: a trial that a killed command has left behind keeps
+     * running.
+     */
     LOOK,
-    /** Answered by the {@link FileText} of the sync key. */
+    /** Reads the connection sync key. The response is a {@link FileText}. */
     READ_KEY,
-    /** Answered by the {@link FileSet} that is active. */
+    /** Reads the active configuration files. The response is a {@link FileSet}. */
     READ_FILES,
     /** Waits for the {@link Verdict} on the trial, for a few seconds at most. */
     VERIFY,
@@ -26,15 +39,18 @@ public sealed interface Step {
     ABORT,
   }
 
-  /** Checks files that messages call {@code name}. Answered by {@link Offered}. */
+  /**
+   * Sends the new files for checking. Messages refer to them as {@code name}. The response is
+   * {@link Offered}.
+   */
   @Json
   record Offer(FileSet files, String name, boolean force) implements Step {}
 
-  /** Gives the key to a director that has none. */
+  /** Writes the connection sync key on a director that has none. */
   @Json
   record WriteKey(FileText key) implements Step {}
 
-  /** Replaces the key file by another step of its rotation. */
+  /** Replaces the sync key file with the next stage of a key rotation. */
   @Json
   record ReplaceKey(FileText key) implements Step {}
 
@@ -42,45 +58,64 @@ public sealed interface Step {
   @Json
   record AwaitPeers(List<String> addresses) implements Step {}
 
-  /** Stores the {@link LastRollout}; during a trial, only with the first installed file. */
+  /**
+   * Stores the {@link LastRollout}. During a trial, it is stored only when the first file is
+   * installed.
+   */
   @Json
   record Begin(long number, List<Member> members) implements Step {}
 
-  /** For a director whose preview has an {@link Inspection}. Answered by {@link Inspected}. */
+  /**
+   * Collects what the directors compare before a change. It is sent only to a director whose
+   * preview has an {@link Inspection}. The response is {@link Inspected}.
+   */
   @Json
   record Inspect(String salt) implements Step {}
 
-  /** Names what is broken on other directors already, and so does not fail the trial. */
+  /** Lists what is already broken on other directors, and therefore must not fail the trial. */
   @Json
   record Tolerate(List<String> broken) implements Step {}
 
-  /** Activates the offered files on trial. */
+  /**
+   * Activates the offered files on trial: the daemon rolls them back after this many seconds unless
+   * they are confirmed.
+   */
   @Json
   record Try(int seconds) implements Step {}
 
-  /** Reads the counts of clients, with this much history. Answered by {@link Clients}. */
+  /**
+   * Reads the counts of connection attempts for this many past seconds. The response is {@link
+   * Clients}.
+   */
   @Json
   record CountClients(int seconds) implements Step {}
 
-  /** Gives the installed files their revision; only for a {@link State} that has one. */
+  /**
+   * Marks the installed files with the rollout's revision. It is sent only to a director whose
+   * {@link State} reports revisions.
+   */
   @Json
   record Revise(Revision rollout) implements Step {}
 
-  /** Sets what {@code status} says about differing files; empty: nothing. */
+  /**
+   * Sets the warning that {@code status} shows about differing files. An empty text removes the
+   * warning.
+   */
   @Json
   record Warn(String text) implements Step {}
 
-  /** The answer to a step that has nothing to report. */
+  /** The response to a step that has nothing to report. */
   enum Done {
     DONE
   }
 
   /**
-   * A director before the change.
+   * The state of a director before the change.
    *
-   * @param serves whether it is a master, or gets clients otherwise
+   * @param serves whether the director is a VRRP master, or gets clients in another way
    * @param livePeers the addresses of the directors that it is connected to
-   * @param revisions null: its agent or daemon is of a version without them
+   * @param revisions the revisions that it knows of; null if its agent or daemon is too old to have
+   *     revisions
    */
   @Json
   record State(
@@ -91,13 +126,14 @@ public sealed interface Step {
       @Nullable KnownRevisions revisions) {}
 
   /**
-   * How offered files relate to those of a director.
+   * How the new files compare with the files of a director.
    *
    * @param replaced the names of the files that would be written, reloaded or removed
-   * @param edited of those that would lose edits which were never loaded
-   * @param unrecorded of those that are active, would be lost, and came by another way
-   * @param key the checksum of the key file that they name; null: there is none
-   * @param effects null: the agent is older
+   * @param edited the names of the files that would lose edits which were never loaded
+   * @param unrecorded the names of the active files that would be lost, and that no rollout has
+   *     installed
+   * @param key the checksum of the key file that the new files name; null if there is none
+   * @param effects the side effects; null if the agent is too old to report them
    */
   @Json
   record Offered(
@@ -109,31 +145,35 @@ public sealed interface Step {
       @Nullable SideEffects effects) {}
 
   /**
-   * What the directors compare before a change.
+   * The facts that are compared between the directors before a change.
    *
-   * @param fingerprints salted digests of {@link Inspection#compared}, by path
-   * @param outages servers and services that are down, for {@link Tolerate}
-   * @param symptoms likewise, the problems of clients
+   * @param fingerprints salted digests of the files in {@link Inspection#compared}, by path
+   * @param outages the servers and services that are already down, for {@link Tolerate}
+   * @param symptoms the problems that clients already have, also for {@link Tolerate}
    */
   @Json
   record Inspected(Map<String, String> fingerprints, List<String> outages, List<String> symptoms) {}
 
   /**
-   * The clients of one director.
+   * The connection attempts that one director has counted.
    *
-   * @param traffic null: its daemon is older than its agent, and does not count them
+   * @param traffic the counts; null if the daemon is older than the agent and does not count
+   *     attempts
    */
   @Json
   record Clients(@Nullable TrafficReport traffic) {}
 
-  /** What became of files that were edited in place, a sentence each. */
+  /**
+   * The response to {@link Plain#ABORT}, with a sentence about what became of each file that was
+   * edited in place.
+   */
   @Json
   record Aborted(List<String> notes) {}
 
-  /** How a trial goes, and why. */
+  /** The result of a trial so far, with the reasons. */
   @Json
   record Verdict(Result result, List<String> reasons) {
-    /** {@code WAITING}: ask again. */
+    /** The state of the trial. After {@code WAITING}, the command repeats the step. */
     public enum Result {
       WAITING,
       PASSED,

@@ -2,18 +2,21 @@ package dev.sluice.api.status;
 
 import dev.sluice.api.OpenEnum;
 
-/** The phase of one check of a real server. */
+/**
+ * The state of one health check of a real server. A check may need several results in a row to
+ * change between up and down, so there are two transitional states.
+ */
 public enum CheckState implements OpenEnum {
   UNCHECKED,
   UP,
-  /** It counts as up, and a failed try is being repeated. */
+  /** The server still counts as up while a failed check is retried. */
   GOING_DOWN,
   DOWN,
-  /** It counts as down, and has begun to pass. */
+  /** The server still counts as down, but the check has begun to pass. */
   GOING_UP,
   UNRECOGNIZED;
 
-  /** Whether it counts as down. */
+  /** Returns whether the server counts as down. */
   public boolean isDown() {
     return this == DOWN || this == GOING_UP;
   }

@@ -4,8 +4,8 @@ import io.avaje.jsonb.Json;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the clients of a service get, added up over the directors of the cluster. The rates are
- * averages of the last 5 seconds.
+ * How many connection attempts of a service succeed and fail, summed over the directors of the
+ * cluster. The rates are averages of the last 5 seconds.
  *
  * @param servedPerSecond completed handshakes, and UDP flows that got a reply
  * @param failedPerSecond attempts that were dropped, refused or not answered
@@ -22,10 +22,10 @@ public record ClientRates(
     ClientCounts recent,
     ClientCounts lastMinute,
     @Nullable String blindSpot) {
-  /** The length of {@link #recent}. */
+  /** The length of the period that {@link #recent} covers. */
   public static final int SECONDS = 5;
 
-  /** The rates that follow from these counts. */
+  /** Computes the rates from the counts. */
   public static ClientRates of(
       ClientCounts recent, ClientCounts lastMinute, @Nullable String blindSpot) {
     return new ClientRates(
@@ -37,7 +37,7 @@ public record ClientRates(
         blindSpot);
   }
 
-  /** The rate of one of the {@link #recent} counts. */
+  /** Converts one of the {@link #recent} counts to a rate per second. */
   public static double perSecond(long count) {
     return (double) count / SECONDS;
   }

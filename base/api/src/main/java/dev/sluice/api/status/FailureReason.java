@@ -1,10 +1,15 @@
 package dev.sluice.api.status;
 
-/** Why a connection attempt failed. */
+/**
+ * Why a client's attempt to connect to a service failed. {@link ClientCounts} has one counter for
+ * each reason.
+ */
 public enum FailureReason {
   /** An {@code allow} or {@code deny} line, or a block, excludes the client. */
   DENIED("denied by allow, deny or a block"),
-  /** A limit of new connections, or the defence {@code drop_packet}, dropped the attempt. */
+  /**
+   * A limit on new connections, or the overload defense {@code drop_packet}, dropped the attempt.
+   */
   LIMIT("dropped by a connection limit"),
   /** No server is up, or all are at their upper threshold. */
   NO_SERVER("dropped for lack of a server"),
@@ -21,7 +26,9 @@ public enum FailureReason {
     this.description = description;
   }
 
-  /** The reason in words, to follow a number: {@code 9/s refused by the server}. */
+  /**
+   * Returns a phrase that follows a number in messages, as in {@code 9/s refused by the server}.
+   */
   public String description() {
     return description;
   }

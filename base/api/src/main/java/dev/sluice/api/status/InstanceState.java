@@ -2,7 +2,11 @@ package dev.sluice.api.status;
 
 import dev.sluice.api.OpenEnum;
 
-/** The state of a VRRP instance or a sync group. */
+/**
+ * The state of a VRRP instance or a sync group, as the status reports it. Besides the states of the
+ * VRRP RFCs there is keepalived's {@code FAULT}, in which a failed interface or tracker keeps the
+ * instance from being master.
+ */
 public enum InstanceState implements OpenEnum {
   INIT,
   BACKUP,
@@ -10,9 +14,9 @@ public enum InstanceState implements OpenEnum {
   FAULT,
   UNRECOGNIZED;
 
-  /** In capitals, as keepalived writes it. */
+  /** Returns the name in capitals, as keepalived writes it. */
   @Override
-  public String word() {
+  public String wireName() {
     return name();
   }
 }

@@ -6,22 +6,25 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An overview of the cluster, as seen from one director. It stays short even with ten thousand
- * services. Times are ISO-8601 in UTC.
+ * An overview of the cluster, as seen from one director. It omits the details of real servers, so
+ * it stays short even with ten thousand services. Times are ISO-8601 in UTC.
  *
- * @param at the moment of this answer
+ * @param at the time of this response
  * @param name the director's host name
- * @param configFile null: started without one
- * @param directors this one first
- * @param warnings problems that need an operator, one sentence each; the first hundred
- * @param moreWarnings whether there are others
+ * @param configFile the path of the configuration file; null if the daemon was started without one
+ * @param directors the directors of the cluster, this one first
+ * @param warnings the first hundred problems that need an operator, one sentence each
+ * @param moreWarnings whether there are more problems than those listed
  * @param changes the number of runtime overrides
- * @param services with what is in a row of a list; their servers have answers of their own
- * @param edition identifies this answer in the next request; null: only changes are numbered
- * @param since {@code services} has only those that changed since this edition; null: all
- * @param site of this director, with the other sites; null: it has none
+ * @param services a summary of each service; the real servers need a separate request
+ * @param edition identifies this response; pass it as 'since' in the next request to get only the
+ *     changed services. Null if the request had no 'since'
+ * @param since the edition after which the listed services have changed; null if all services are
+ *     listed
+ * @param site this director's site, with the other sites; null if it has no site
  * @param sharesChanges whether {@code share_changes} is configured
- * @param problemGroups the problems, worst first; many of one code are folded into one entry
+ * @param problemGroups the problems, worst first; many problems with the same code are folded into
+ *     one entry
  * @param ratesLack the directors whose clients are missing from the services' rates, each as a
  *     sentence with the reason
  */
@@ -48,15 +51,17 @@ public record Overview(
     List<String> ratesLack) {
 
   /**
-   * A director.
+   * A director of the cluster.
    *
-   * @param name the name that it last reported; null: it never reported one
-   * @param address the address under which this director knows it; null: it is this director
-   * @param answers whether it reports its state
-   * @param reason why not; null: it does
-   * @param awaySince since when it cannot be reached; null: it can
-   * @param state its version, sync state, drift and Trouble; null: it is this one
-   * @param election the site within which it elects; null: the cluster block gives it none
+   * @param name the name that the director last reported; null if it has never reported one
+   * @param address the address under which the responding director knows it; null for the
+   *     responding director
+   * @param answers whether the director reports its state
+   * @param reason why it does not report its state; null if it does
+   * @param awaySince since when it has been unreachable; null if it is reachable
+   * @param state its version, sync state, drift and problems; null for the responding director
+   * @param election the site within which it takes part in VRRP elections; null if the cluster
+   *     block gives it none
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Director(
@@ -71,15 +76,18 @@ public record Overview(
       @Nullable String election) {}
 
   /**
-   * A VRRP instance.
+   * A VRRP instance on one director.
    *
-   * @param name each director may have another one; null: another director's
-   * @param state {@code INIT}, {@code BACKUP}, {@code MASTER}, {@code FAULT}
-   * @param priority the effective one
-   * @param addresses with the excluded and allocated ones; of another director the first eight
-   * @param since in this state since; null: another director's
-   * @param cause why it is in this state; null: another director's
-   * @param master address of the present master; null: none is known, or another director's
+   * @param name the instance's name, which may differ between directors; null for an instance of
+   *     another director
+   * @param state {@code INIT}, {@code BACKUP}, {@code MASTER} or {@code FAULT}
+   * @param priority the effective priority
+   * @param addresses the virtual addresses, including the excluded and allocated ones; for another
+   *     director only the first eight
+   * @param since when the instance entered this state; null for an instance of another director
+   * @param cause why it is in this state; null for an instance of another director
+   * @param master the address of the current master; null if none is known, and for an instance of
+   *     another director
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Instance(
@@ -93,22 +101,24 @@ public record Overview(
       @Nullable String master) {}
 
   /**
-   * A service.
+   * A summary of one service.
    *
-   * @param name as commands take it: {@code 192.0.2.10:80/tcp}
-   * @param state as {@link StatusReport.Service} has it
-   * @param unchecked none of its servers is checked: nobody knows whether they live
-   * @param serving as {@link StatusReport.Service} has it
-   * @param serversUp that get new connections
-   * @param servers configured ones
-   * @param draining those that an operator has taken out
-   * @param active present connections, of TCP the opening and established ones
-   * @param connections so far, as all counters
-   * @param since the last change of a server's state; null: none is known
-   * @param dropped packets that reached no server, so far
-   * @param serviceName from the configuration; null: it has none
-   * @param clients what its clients get, on all directors together; null: it has had no connection
-   *     attempt in the last minute, or the daemon is older
+   * @param name the identifier that commands accept, such as {@code 192.0.2.10:80/tcp}
+   * @param state {@code up}, {@code degraded}, {@code below_quorum}, {@code down} or {@code
+   *     never_reached}, as in the status
+   * @param unchecked whether none of the servers has a health check, so that their health is
+   *     unknown
+   * @param serving whether clients come to this director, and why, as in the status
+   * @param serversUp the number of servers that get new connections
+   * @param servers the number of configured servers
+   * @param draining the number of servers that an operator has drained or put into maintenance
+   * @param active the number of current connections; for TCP, the opening and established ones
+   * @param connections the total number of connections; like all counters, it is cumulative
+   * @param since when a server's state last changed; null if no change is known
+   * @param dropped the total number of packets that reached no server
+   * @param serviceName the name from the configuration; null if the service has none
+   * @param clients the rates of served and failed clients on all directors together; null if the
+   *     service has had no connection attempt in the last minute, or if the daemon is older
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Service(

@@ -3,28 +3,30 @@ package dev.sluice.api.status;
 import dev.sluice.api.config.DriftState;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemGroup;
-import dev.sluice.api.problem.Problems;
+import dev.sluice.api.problem.ProblemListSorter;
 import io.avaje.jsonb.Json;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Another director of {@code connection_sync}, as this one sees it.
+ * The state of another director of {@code connection_sync}, as this director sees it.
  *
- * @param name its host name; null: it was never heard
- * @param version of its sluice; null: it is down, or of a release that does not report it
- * @param site its site, also while it is down; null: it has none, or was never heard
- * @param sync {@code in_sync}, {@code syncing}, {@code connecting}; {@code behind}: one side lags
- *     or cannot continue some connections; {@code one_way}: it is up, but connections are not
- *     shared in both directions; {@code down}
- * @param text the sync state in words: "in sync", "lb2 does not answer on the sync port"
- * @param services {@code "same"}; {@code "different"}: some have differed for a while; {@code
- *     "unknown"}: it is down, or of a release that does not compare
+ * @param name the peer's host name; null if it has never reported one
+ * @param version the peer's sluice version; null if it is down, or its release does not report that
+ * @param site the peer's site, also while it is down; null if it has none or has never reported one
+ * @param sync {@code in_sync}, {@code syncing} or {@code connecting}; {@code behind} if one side
+ *     lags or cannot continue some connections; {@code one_way} if the peer is up, but connections
+ *     are not shared in both directions; or {@code down}
+ * @param text the sync state for people, such as "in sync" or "lb2 does not answer on the sync
+ *     port"
+ * @param services {@code "same"}; {@code "different"} if some services have differed for a while;
+ *     {@code "unknown"} if the peer is down, or its release does not compare services
  * @param drifted the number of services that have differed for a while
- * @param trouble the lines of {@code problem_groups}
- * @param troubleCount the number of all its problems; null: it does not report that
- * @param backupOf the VRRP instances of this director that it could take over
- * @param problemGroups its worst problems; many of one code are folded into one entry
+ * @param trouble the entries of {@code problem_groups} as lines of text
+ * @param troubleCount the total number of the peer's problems; null if it does not report that
+ * @param backupOf the VRRP instances of this director that the peer could take over
+ * @param problemGroups the peer's worst problems; many problems with the same code are folded into
+ *     one entry
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record PeerState(
@@ -40,9 +42,10 @@ public record PeerState(
     List<String> backupOf,
     List<ProblemGroup> problemGroups) {
   public PeerState {
-    // A daemon may be older than the command.
+    // An older daemon sends only the lines of text, so derive the groups from them.
     if (problemGroups == null) {
-      problemGroups = Problems.fold(trouble.stream().map(Problem::ofOlderVersion).toList());
+      problemGroups =
+          ProblemListSorter.fold(trouble.stream().map(Problem::ofOlderVersion).toList());
     }
   }
 }

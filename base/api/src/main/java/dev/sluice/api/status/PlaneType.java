@@ -2,9 +2,12 @@ package dev.sluice.api.status;
 
 import dev.sluice.api.OpenEnum;
 
-/** What forwards the packets. */
+/**
+ * The data plane that forwards packets on a director: sluice's eBPF programs, the kernel's IPVS, or
+ * none.
+ */
 public enum PlaneType implements OpenEnum {
-  /** The eBPF programs, at whichever hook. */
+  /** The eBPF programs, whether they are attached at XDP or at tc. */
   XDP,
   IPVS,
   NONE,

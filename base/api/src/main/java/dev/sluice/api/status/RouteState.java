@@ -2,7 +2,11 @@ package dev.sluice.api.status;
 
 import dev.sluice.api.OpenEnum;
 
-/** The class in which an address is announced to routers, if it is. */
+/**
+ * The route class with which a virtual address is announced to routers, or {@code WITHDRAWN} if it
+ * is not announced. The class sets the route's metric, so that routers prefer {@code UP} to {@code
+ * BACKUP}, that to {@code DRAIN}, and that to {@code LAST}.
+ */
 public enum RouteState implements OpenEnum {
   UP,
   BACKUP,
@@ -11,7 +15,10 @@ public enum RouteState implements OpenEnum {
   WITHDRAWN,
   UNRECOGNIZED;
 
-  /** Whether the director wants clients at the address. */
+  /**
+   * Returns whether the route is meant to attract clients, rather than being drained, a last resort
+   * or withdrawn.
+   */
   public boolean wantsClients() {
     return this == UP || this == BACKUP;
   }

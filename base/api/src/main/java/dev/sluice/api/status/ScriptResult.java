@@ -2,9 +2,12 @@ package dev.sluice.api.status;
 
 import dev.sluice.api.OpenEnum;
 
-/** The result of a script. */
+/**
+ * The state of a script in the status: the result of a {@code vrrp_script}, or the fact that a
+ * notify script is still running.
+ */
 public enum ScriptResult implements OpenEnum {
-  /** It has not run yet. */
+  /** The script has not run yet. */
   UNKNOWN,
   GOOD,
   BAD,

@@ -6,12 +6,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The director's site.
+ * The state of this director's site (the directors and servers of one data center), and of the
+ * other sites that it knows.
  *
  * @param state {@code up}, {@code backup} or {@code drained}
- * @param addresses whether it wants clients at each of them
- * @param others the sites that peers are in, and those that are drained
- * @param sites all that are known, this one first
+ * @param addresses for each virtual address, whether the site should get clients there
+ * @param others the other sites that have a peer or are drained
+ * @param sites all known sites, this one first
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record SiteReport(
@@ -19,7 +20,7 @@ public record SiteReport(
   public SiteReport {
     addresses = List.copyOf(addresses);
     others = List.copyOf(others);
-    // A daemon may be older than the command.
+    // An older daemon does not send this field.
     sites = sites == null ? ofOlderVersion(name, state, others) : List.copyOf(sites);
   }
 
@@ -42,16 +43,16 @@ public record SiteReport(
   }
 
   /**
-   * A site, as its own directors see it.
+   * The state of one site, as its own directors report it.
    *
    * @param state the first that applies of {@code drained}, {@code unreachable}, {@code unknown}
-   *     (its directors are of an older version), {@code borrowing}, {@code down}, {@code standby}
-   *     and {@code serving}
-   * @param healthy whether it wants clients at one of its addresses at least; null: it does not
-   *     report that
-   * @param serversUp its own servers that take clients in all their services, by address; null: it
+   *     (its directors are of an older version), {@code borrowing} (it also uses the servers of
+   *     other sites), {@code down}, {@code standby} (it is a backup site) and {@code serving}
+   * @param healthy whether the site should get clients on at least one of its addresses; null if it
    *     does not report that
-   * @param servers all its own servers; null: it does not report that
+   * @param serversUp the number of the site's own servers, counted by address, that accept clients
+   *     in all their services; null if it does not report that
+   * @param servers the total number of the site's own servers; null if it does not report that
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Line(
@@ -65,18 +66,18 @@ public record SiteReport(
   /**
    * A director of a site.
    *
-   * @param name null: none is known
-   * @param address as in {@code peers}, or else as in the block {@code cluster}; null: it is this
-   *     one
+   * @param name the director's name; null if unknown
+   * @param address the address as in {@code peers}, or else as in the {@code cluster} block; null
+   *     for the responding director
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Director(
       @Nullable String name, @Nullable String address, boolean here, boolean reachable) {}
 
   /**
-   * The health of an address, as DNS shall see it.
+   * The health of a virtual address, as reported to DNS health checks.
    *
-   * @param reason why it is not healthy; null: it is
+   * @param reason why the address is not healthy; null if it is healthy
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Address(String address, boolean healthy, @Nullable String reason) {}
@@ -84,7 +85,7 @@ public record SiteReport(
   /**
    * Another site.
    *
-   * @param directors those that are heard from
+   * @param directors the site's directors that are in contact with this director
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Other(String name, boolean drained, List<String> directors) {}

@@ -4,12 +4,13 @@ import io.avaje.jsonb.Json;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A name in DNS, or a file, that real servers come from.
+ * The state of a DNS name or a file from which real servers are discovered.
  *
- * @param source as {@code dns web.example.com}
- * @param servers how many its last good answer named
- * @param answeredAt when that was; ISO-8601, UTC; null: before this daemon began, or never
- * @param fault why it gives none now, with the remedy; null: it does
+ * @param source the kind and name of the source, such as {@code dns web.example.com}
+ * @param servers the number of servers in the last successful lookup
+ * @param answeredAt the time of the last successful lookup (ISO-8601, UTC); null if there was none
+ *     since the daemon started
+ * @param fault why the source currently fails, and how to fix that; null if it works
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record SourceReport(

@@ -16,34 +16,38 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The answer to {@code status}: the whole daemon at one moment.
+ * The response to {@code status}: a snapshot of one director, with its VRRP instances, services,
+ * data plane, peers and problems.
  *
- * @param version of sluice
- * @param generation counts accepted configurations, from 1; 0: none yet
- * @param configFile null: started without a file
- * @param startedAt ISO-8601, UTC
+ * @param version the version of sluice
+ * @param generation a counter that rises with each accepted configuration or runtime override; 0 if
+ *     no configuration was accepted yet
+ * @param configFile the path of the configuration file; null if the daemon was started without one
+ * @param startedAt when the daemon started (ISO-8601, UTC)
  * @param warnings the {@code problems} as sentences, except those in {@code flapping}
  * @param vrrpLoop how late the timers of the VRRP thread run
- * @param signs symptoms that clients are not served, or will not be served, although checks pass
- * @param bfdUnmatched packets of no BFD session, by why they were dropped
- * @param peers directors that connections are shared with
- * @param refusal why the newest configuration file is not, or not wholly, active, in a sentence
- *     that {@code warnings} have, too; null: it is
- * @param fileFaults what the active file has and the daemon does not run, in sentences that {@code
- *     warnings} have, too
- * @param overrides what was changed while the daemon ran, and overrides the file
- * @param announce the addresses that are announced to routers; null: there are none
- * @param sources the names in DNS and the files that real servers come from
- * @param site of this director; null: it has none
- * @param editedFiles the configuration file and its includes, as far as they were edited and not
+ * @param signs symptoms that clients are not served, or will not be served, although health checks
+ *     pass
+ * @param bfdUnmatched the number of dropped packets that belong to no BFD session, by reason
+ * @param peers the directors with which connections are shared
+ * @param refusal why the newest configuration file is not active, or only partly, in a sentence
+ *     that also appears in {@code warnings}; null if it is active
+ * @param fileFaults the parts of the active file that the daemon does not run, in sentences that
+ *     also appear in {@code warnings}
+ * @param overrides the runtime overrides, which take precedence over the file
+ * @param announce the addresses that are announced to routers; null if there are none
+ * @param sources the DNS names and files from which real servers are discovered
+ * @param site this director's site; null if it has none
+ * @param editedFiles the configuration files, including the included ones, that were edited and not
  *     reloaded
- * @param kubernetes the cluster whose Services are served; null: there is none
- * @param flapping a sentence for each instance that has failed over repeatedly of late; unlike
+ * @param kubernetes the Kubernetes cluster whose Services are served; null if there is none
+ * @param flapping a sentence for each instance that has recently failed over repeatedly; unlike
  *     {@code warnings}, which end with their cause, these stay for up to 15 minutes
- * @param problems all that needs an operator, worst first
- * @param revision counts the runs of {@code apply --all} and {@code rollback --all} that the file
- *     has; 0: none
- * @param blockCount how many blocks of clients there are; they are not among the {@code overrides}
+ * @param problems everything that needs an operator, worst first
+ * @param revision the number of runs of {@code apply --all} and {@code rollback --all} that the
+ *     file includes; 0 if there were none
+ * @param blockCount the number of blocked client networks, which are not listed in {@code
+ *     overrides}
  * @param ratesLack the directors whose clients are missing from the services' rates, each as a
  *     sentence with the reason
  */
@@ -80,7 +84,7 @@ public record StatusReport(
     int blockCount,
     List<String> ratesLack) {
   public StatusReport {
-    // A daemon may be older than the command.
+    // An older daemon does not send these fields.
     signs = signs == null ? List.of() : signs;
     bfdUnmatched = bfdUnmatched == null ? Map.of() : bfdUnmatched;
     peers = peers == null ? List.of() : peers;
@@ -103,12 +107,12 @@ public record StatusReport(
         .toList();
   }
 
-  /** The field {@code warnings} of a report with these problems. */
+  /** Derives the field {@code warnings} from the problems. */
   public static List<String> warningsOf(List<Problem> all) {
     return sentences(all, false);
   }
 
-  /** Its field {@code flapping}. */
+  /** Derives the field {@code flapping} from the problems. */
   public static List<String> flappingOf(List<Problem> all) {
     return sentences(all, true);
   }
@@ -120,14 +124,15 @@ public record StatusReport(
   }
 
   /**
-   * Another director of {@code connection_sync}.
+   * The connection sync with another director.
    *
-   * @param taking the sync of its connections to this director
-   * @param giving the sync of this director's connections to it
-   * @param unknown connections that it sent and whose services are not here
-   * @param homeless connections that it sent and that did not fit into the table
-   * @param clashed full NAT connections that it sent, whose local address and port were in use here
-   * @param state its version, sync state, drift and Trouble; null: the daemon is older
+   * @param taking the inbound direction, in which this director receives the peer's connections
+   * @param giving the outbound direction, in which this director sends its connections to the peer
+   * @param unknown the number of received connections whose services do not exist on this director
+   * @param homeless the number of received connections that did not fit into the connection table
+   * @param clashed the number of received full NAT connections whose local address and port were
+   *     already in use
+   * @param state the peer's version, sync state, drift and problems; null if the daemon is older
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Peer(
@@ -140,15 +145,17 @@ public record StatusReport(
       @Nullable PeerState state) {}
 
   /**
-   * One direction.
+   * One direction of the connection sync with a peer.
    *
-   * @param state {@code in_step}, {@code snapshot}: all connections are on their way, {@code
-   *     behind}: the receiver lags or cannot continue some connections, {@code apart}
-   * @param reason why it is not in sync; empty: it is
-   * @param connections sent since the daemon began, repetitions included
-   * @param behindMs age of the newest update that was not confirmed; null: not known
-   * @param withoutRoom live connections that have found no room at the receiver since its last full
-   *     copy, repetitions included
+   * @param state {@code in_step} if the receiver is in sync; {@code snapshot} while all connections
+   *     are being copied; {@code behind} if the receiver lags or cannot continue some connections;
+   *     {@code apart} if the directors are not connected
+   * @param reason why the direction is not in sync; empty if it is
+   * @param connections the number of connections sent since the daemon started, including
+   *     repetitions
+   * @param behindMs the age of the newest unconfirmed update, in milliseconds; null if unknown
+   * @param withoutRoom the number of live connections that did not fit into the receiver's table
+   *     since its last full copy, including repetitions
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Way(
@@ -159,21 +166,22 @@ public record StatusReport(
       long withoutRoom) {}
 
   /**
-   * A sign that clients are not served.
+   * An observation which suggests that clients are not served, with its likely cause and a fix.
    *
    * @param kind {@code unanswered}, {@code unfinished}, {@code refused}, {@code returning}, {@code
-   *     behind_router}, {@code address_taken}, {@code no_port}
-   * @param vip the virtual address; null: the service is of a firewall mark
-   * @param service as {@code 192.0.2.10:80/tcp}; null: of every service at the address
-   * @param reals those that it concerns, as {@code 10.0.0.11:80}
-   * @param nobody whether it concerns all clients of the service
-   * @param since ISO-8601, UTC
-   * @param fact what was seen
-   * @param likely what it probably comes from
-   * @param proof the command that shows it
-   * @param remedy the command that fixes it
-   * @param otherwise what else may fix it; empty: nothing
-   * @param serviceName null: the service has none
+   *     behind_router}, {@code address_taken} or {@code no_port}
+   * @param vip the virtual address; null if the service matches a firewall mark
+   * @param service the service, as {@code 192.0.2.10:80/tcp}; null if all services at the address
+   *     are affected
+   * @param reals the affected real servers, as {@code 10.0.0.11:80}
+   * @param nobody whether all clients of the service are affected
+   * @param since when the symptom began (ISO-8601, UTC)
+   * @param fact what was observed
+   * @param likely the probable cause
+   * @param proof a command that confirms the cause
+   * @param remedy a command that fixes the cause
+   * @param otherwise another possible fix; empty if there is none
+   * @param serviceName the service's name; null if it has none
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Symptom(
@@ -189,24 +197,25 @@ public record StatusReport(
       String remedy,
       String otherwise,
       @Nullable String serviceName) {
-    /** The service with its name, or else the address. */
+    /** Returns the label of the affected service, or the VIP if all its services are affected. */
     public String subject() {
       return service == null ? String.valueOf(vip) : ObjectNames.label(serviceName, service);
     }
 
     public Symptom {
-      // A daemon may be older than the command.
+      // An older daemon does not send this field.
       otherwise = otherwise == null ? "" : otherwise;
     }
   }
 
   /**
-   * The VRRP thread since its start.
+   * The timer latency of the VRRP thread since its start.
    *
    * @param realTime whether the thread has real-time priority
-   * @param timers that ran
-   * @param lateMedianMicros how late, in microseconds, to a factor of two
-   * @param unmatched packets that no instance could be found for
+   * @param timers the number of timers that have run
+   * @param lateMedianMicros the median delay of a timer in microseconds, accurate to a factor of
+   *     two
+   * @param unmatched the number of packets that belong to no instance
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record VrrpLoop(
@@ -217,49 +226,55 @@ public record StatusReport(
       long lateWorstMicros,
       Map<String, Long> unmatched) {}
 
-  /** A sync group. */
+  /** A VRRP sync group: instances that change their state together. */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record SyncGroup(String name, InstanceState state, List<String> members) {}
 
   /**
    * A {@code vrrp_script}, or a notify script that has been running for a while.
    *
-   * @param result {@code unknown}, {@code good} or {@code bad}; {@code running}: a notify script
+   * @param result {@code unknown}, {@code good} or {@code bad} for a {@code vrrp_script}; {@code
+   *     running} for a notify script
    * @param flaps how often its result changed from good to bad
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Script(String name, ScriptResult result, String evidence, long flaps) {}
 
   /**
-   * A virtual service.
+   * A virtual service with its real servers.
    *
-   * @param mode {@code DR}, {@code NAT}, {@code TUN}, {@code FNAT}
-   * @param state {@code up}, {@code degraded}, {@code below_quorum}, {@code down}; {@code
-   *     never_reached}: by a firewall mark that nothing makes here
-   * @param sorryServer null: none configured
-   * @param byHand made by ipvsadm, not by the configuration
-   * @param serving whether clients come to this director, and why: {@code master}, {@code held},
-   *     {@code local}, {@code by_mark}; {@code standby}, {@code elsewhere}: an instance has the
-   *     address and is not MASTER; {@code absent}, {@code unrouted}: nobody has it here; {@code
-   *     withdrawn}: it is not announced at present; {@code unknown}; null: an older daemon does not
-   *     say
-   * @param persistence seconds for which a client stays with its server; 0: each connection is
-   *     scheduled
-   * @param clientPrefix with persistence: clients whose addresses share this many leading bits are
+   * @param mode the forwarding method: {@code DR}, {@code NAT}, {@code TUN} or {@code FNAT}
+   * @param state {@code up}, {@code degraded}, {@code below_quorum} or {@code down}; {@code
+   *     never_reached} if the service matches a firewall mark that nothing sets on this director
+   * @param sorryServer the fallback server; null if none is configured
+   * @param byHand whether ipvsadm created the service, rather than the configuration
+   * @param serving whether clients come to this director, and why. They do with {@code master},
+   *     {@code held}, {@code local} and {@code by_mark}. With {@code standby} and {@code
+   *     elsewhere}, a VRRP instance has the address and is not MASTER. With {@code absent} and
+   *     {@code unrouted}, no instance or interface has the address. With {@code withdrawn}, the
+   *     address is currently not announced. The value may also be {@code unknown}, and is null if
+   *     the daemon is older
+   * @param persistence the seconds for which a client stays with its server; 0 if each connection
+   *     is scheduled separately
+   * @param clientPrefix with persistence, clients whose addresses share this many leading bits are
    *     treated as one
-   * @param outPackets of the servers; 0 where their answers do not pass this director
-   * @param drops packets that were dropped, by the plane's verdict; null: none, or an older daemon
-   *     does not count them
-   * @param localAddresses of this machine, that its servers see with {@code lb_kind FNAT}; null:
-   *     they see the clients'
-   * @param synProxy whether its SYN proxy answers SYNs now
-   * @param failOpenActive whether {@code fail_open} sends clients to servers that are down now
-   * @param notForwarded why this director cannot forward it; null: it can, or the daemon is older
-   * @param name from the configuration; null: it has none
-   * @param healthHold what keeps {@code /healthz} from counting it: {@code plane}, {@code table},
-   *     {@code machine}, {@code quorum}; null: nothing does, or the daemon is older
-   * @param clients what its clients get, on all directors together; null: it has had no connection
-   *     attempt in the last minute, or the daemon is older
+   * @param outPackets the number of packets from the servers; 0 if their replies do not pass
+   *     through this director
+   * @param drops the number of dropped packets, by the data plane's verdict; null if there are
+   *     none, or if the daemon is older
+   * @param localAddresses the source addresses that the servers see with {@code lb_kind FNAT}; null
+   *     if the servers see the clients' addresses
+   * @param synProxy whether the SYN proxy currently answers the service's SYNs
+   * @param failOpenActive whether {@code fail_open} currently sends clients to servers that are
+   *     down
+   * @param notForwarded why this director cannot forward the service; null if it can, or if the
+   *     daemon is older
+   * @param name the name from the configuration; null if the service has none
+   * @param healthHold why {@code /healthz} does not count the service as healthy: {@code plane},
+   *     {@code table}, {@code machine} or {@code quorum}; null if there is no such reason, or if
+   *     the daemon is older
+   * @param clients the rates of served and failed clients on all directors together; null if the
+   *     service has had no connection attempt in the last minute, or if the daemon is older
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Service(
@@ -291,39 +306,49 @@ public record StatusReport(
       @Nullable String healthHold,
       @Nullable ClientRates clients) {
 
-    /** {@code web (192.0.2.10:80/tcp)}, or the address alone. */
+    /**
+     * Returns the service's label for messages: {@code web (192.0.2.10:80/tcp)}, or the address
+     * alone if it has no name.
+     */
     public String label() {
       return ObjectNames.label(name, Addresses.endpoint(vip, port) + "/" + protocol);
     }
 
-    /** Whether this director is not MASTER of its address, or has withdrawn the route to it. */
+    /**
+     * Returns whether this director is not MASTER of the service's address, or has withdrawn the
+     * route to it.
+     */
     public boolean isLeftToPeers() {
       return serving == Serving.STANDBY
           || serving == Serving.ELSEWHERE
           || serving == Serving.WITHDRAWN;
     }
 
-    /** Whether its clients go to another director, or to none. */
+    /**
+     * Returns whether the service's clients go to another director, or reach no director at all.
+     */
     public boolean clientsStayAway() {
       return isLeftToPeers() || serving == Serving.ABSENT || serving == Serving.UNROUTED;
     }
   }
 
   /**
-   * A real server, also a dead one.
+   * A real server (backend) of a service, whether it is up or down.
    *
-   * @param weight in effect now; 0 while it is down
-   * @param state {@code up}, {@code going_down}, {@code down}, {@code going_up}, {@code unchecked}
-   * @param silent {@code passive_check} keeps new clients from it
-   * @param reserve it is another site's, and gets no new clients while this one has enough servers
-   * @param name from the configuration; null: it has none
-   * @param drain null: no operator has taken it out
-   * @param paused why redispatch or {@code passive_check} keeps new clients from it; null: neither
-   *     does
-   * @param redispatched connections that were moved from it to other servers since the daemon
-   *     started; null: the service has no redispatch
-   * @param weightSource where its weight comes from, in words: an agent, a header, a script, a file
-   *     or an operator; null: from the configuration
+   * @param weight the effective weight; 0 while the server is down
+   * @param state {@code up}, {@code going_down}, {@code down}, {@code going_up}, {@code unchecked},
+   *     {@code draining} or {@code maintenance}
+   * @param silent whether {@code passive_check} keeps new clients away from the server
+   * @param reserve whether the server belongs to another site, and gets no new clients while this
+   *     site has enough servers
+   * @param name the name from the configuration; null if the server has none
+   * @param drain the state of an operator's drain or maintenance; null if there is none
+   * @param paused why redispatch or {@code passive_check} keeps new clients away from the server;
+   *     null if neither does
+   * @param redispatched the number of connections that were moved from this server to others since
+   *     the daemon started; null if the service has no redispatch
+   * @param weightSource a text that says where the weight comes from: an agent, a header, a script,
+   *     a file or an operator; null if it comes from the configuration
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Real(
@@ -347,38 +372,57 @@ public record StatusReport(
       @Nullable Long redispatched,
       @Nullable String weightSource) {
 
-    /** The reason of a pause by {@code passive_check}. */
+    /**
+     * The reason that is shown while {@code passive_check} keeps new clients away from a server.
+     */
     public static final String SILENT = "not answering clients (passive_check)";
 
-    /** Why it is paused, also from a daemon that reports only {@code silent}; null: it is not. */
+    /**
+     * Returns why the server is paused, or null if it is not. This also works with a daemon that
+     * reports only {@code silent}.
+     */
     public @Nullable String pauseReason() {
       return silent ? SILENT : paused;
     }
 
-    /** Whether its agent or its {@code weight_header} has drained it, and no operator has. */
+    /**
+     * Returns whether the server has drained itself, through its agent or its {@code
+     * weight_header}, and no operator has drained it.
+     */
     public boolean drainsItself() {
       return state == ServerCondition.DRAINING && drain == null && weightSource != null;
     }
 
-    /** The director that this server is; null if it is none, or is not drained. */
+    /**
+     * Returns the director on the same host as this drained server. Returns null if there is none,
+     * or if the server is not drained.
+     */
     public @Nullable DrainedMachine drainedMachine() {
       return drain == null ? null : drain.machine();
     }
 
-    /** Whether a pause is all that keeps new clients from it. */
+    /** Returns whether a pause is the only reason why the server gets no new clients. */
     public boolean showsPause() {
       return paused != null && drain == null && carriesTraffic();
     }
 
-    /** Its state for people: that of an operator's drain, and whether it is down besides. */
-    public String shownState() {
+    /**
+     * Returns the state for display. An operator's drain takes precedence, with the prefix "down"
+     * if the server is down too.
+     */
+    public String displayState() {
       if (drain == null) {
-        return showsPause() ? "paused" : state.word();
+        return showsPause() ? "paused" : state.wireName();
       }
-      return state == ServerCondition.DOWN ? "down, " + drain.state().word() : drain.state().word();
+      return state == ServerCondition.DOWN
+          ? "down, " + drain.state().wireName()
+          : drain.state().wireName();
     }
 
-    /** Whether a typed name or address, with or without its port, means this server. */
+    /**
+     * Returns whether a name or an address that a user has typed, with or without a port, refers to
+     * this server.
+     */
     public boolean isCalled(String typed) {
       return typed.equals(name)
           || typed.equals(address)
@@ -386,12 +430,18 @@ public record StatusReport(
           || typed.equals(Addresses.endpoint(address, port));
     }
 
-    /** {@code web1 (192.0.2.21:80)}, or address and port alone. */
+    /**
+     * Returns the server's label for messages: {@code web1 (192.0.2.21:80)}, or the address and
+     * port alone if it has no name.
+     */
     public String label() {
       return ObjectNames.label(name, Addresses.endpoint(address, port));
     }
 
-    /** Whether new clients come to it, as far as its state decides that. */
+    /**
+     * Returns whether the server's state allows new clients. Its weight or a pause may still keep
+     * them away.
+     */
     public boolean carriesTraffic() {
       return switch (state) {
         case UP, UNCHECKED, GOING_DOWN -> true;
@@ -401,10 +451,12 @@ public record StatusReport(
   }
 
   /**
-   * The newest result of a real server's checks; of several, the one that decides.
+   * The latest health check result of a real server. If the server has several checks, this is the
+   * one that determines its state.
    *
-   * @param since ISO-8601, UTC: same verdict since; null: not checked yet
-   * @param remedy for a server that the plane cannot use; else null
+   * @param since since when the result has been the same (ISO-8601, UTC); null if the server was
+   *     not checked yet
+   * @param remedy how to fix a server that the data plane cannot use; otherwise null
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Check(
@@ -414,7 +466,7 @@ public record StatusReport(
       double durationMs,
       @Nullable String since,
       @Nullable String remedy) {
-    /** Without a remedy. */
+    /** Creates a result without a remedy. */
     public Check(
         String type, boolean up, String evidence, double durationMs, @Nullable String since) {
       this(type, up, evidence, durationMs, since, null);
@@ -422,13 +474,14 @@ public record StatusReport(
   }
 
   /**
-   * One check of a real server with all that is known of it.
+   * The details of one health check of a real server.
    *
-   * @param target what is asked: an address and port, a page, a command
-   * @param phase {@code unchecked}, {@code up}, {@code going_down}, {@code down}, {@code going_up}
-   * @param inARow how many tries in a row ended as the last one
-   * @param at ISO-8601, UTC: the last try; null: none yet
-   * @param changes verdicts, newest first
+   * @param target what is checked: an address and port, a web page, or a command
+   * @param phase {@code unchecked}, {@code up}, {@code going_down}, {@code down} or {@code
+   *     going_up}
+   * @param inARow how many consecutive attempts had the same result as the last one
+   * @param at the time of the last attempt (ISO-8601, UTC); null if there was none yet
+   * @param changes the changes between up and down, newest first
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record CheckDetail(
@@ -445,27 +498,34 @@ public record StatusReport(
       long inARow,
       double downtimeSeconds,
       List<CheckChange> changes) {
-    /** Whether it asks an agent: it always passes, and says nothing about the server's health. */
+    /**
+     * Returns whether this is an agent check, which always passes and says nothing about the
+     * server's health.
+     */
     public boolean ofAgent() {
       return type.equals("AGENT_CHECK");
     }
   }
 
-  /** A check's verdict, and what decided it. */
+  /** A change of a health check between up and down, with the evidence for it. */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record CheckChange(String at, boolean up, String evidence) {}
 
   /**
-   * The forwarding plane.
+   * The data plane, which forwards the packets.
    *
-   * @param kind "xdp", "ipvs" or "none"
-   * @param note why there is none, or what it lacks; null: nothing to say
-   * @param table of connections; null: there is none, or the daemon is older
-   * @param failed whether it does not forward what it should: the note says why
-   * @param localPorts of each server with {@code lb_kind FNAT}; null: there is none
-   * @param reason why it is of this kind; null: there is none, or the daemon is older
-   * @param untold packets that lost data or options, or were dropped, to keep the client's address
-   *     true; null: there is no plane, or the daemon is older
+   * @param kind "xdp" for the eBPF programs, "ipvs" or "none"
+   * @param note why there is no data plane, or what it lacks; null if there is nothing to report
+   * @param table the usage of the connection table; null if there is none, or if the daemon is
+   *     older
+   * @param failed whether the data plane fails to forward what it should; the note says why
+   * @param localPorts the port usage for each server with {@code lb_kind FNAT}; null if there is no
+   *     such server
+   * @param reason why this kind of data plane was chosen; null if there is none, or if the daemon
+   *     is older
+   * @param untold the number of packets that lost data or options, or were dropped, so that the
+   *     client address which is passed to the server stays correct; null if there is no data plane,
+   *     or if the daemon is older
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Plane(
@@ -482,26 +542,30 @@ public record StatusReport(
       @Nullable Long untold) {}
 
   /**
-   * The ports at which a server with {@code lb_kind FNAT} sees its clients.
+   * The usage of the source ports from which this director connects to one server with {@code
+   * lb_kind FNAT}.
    *
-   * @param server address and port
-   * @param addresses of this machine, from which it gets packets
-   * @param used by connections of all services
+   * @param server the server's address and port
+   * @param addresses the local addresses from which the server gets packets
+   * @param used the number of ports that the connections of all services use
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record LocalPorts(
       String server, String protocol, List<String> addresses, long used, long ports) {
-    /** Whether they run short. */
+    /** Returns whether more than 80% of the ports are in use. */
     public boolean scarce() {
       return ports > 0 && 100 * used > 80 * ports;
     }
 
-    /** The same of a server whose ports did. */
+    /**
+     * Returns whether more than 75% of the ports are in use. A warning ends at this lower
+     * threshold, so that it does not flap.
+     */
     public boolean stillScarce() {
       return ports > 0 && 100 * used > 75 * ports;
     }
 
-    /** The remedy. */
+    /** Returns the advice on how to get more local ports. */
     public String remedy() {
       return ("another local_address in its virtual_server, or a narrower"
               + " net.ipv4.ip_local_port_range, which now leaves %,d ports per address")
@@ -510,43 +574,50 @@ public record StatusReport(
   }
 
   /**
-   * How full the table of connections is, without half-open ones.
+   * The usage of the connection table, not counting half-open connections.
    *
+   * @param places the capacity of the table, in entries
    * @param full whether connections were evicted for newer ones within the last minute
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record ConnectionTable(long entries, long places, boolean full) {
-    /** The consequence for clients when the table is full. */
+    /** Returns a sentence about what a full table means for clients. */
     public String fact() {
       return ("the connection table is full (%,d of %,d entries used): new connections evict"
               + " closing, short-lived and long idle ones")
           .formatted(entries, places);
     }
 
-    /** The remedy for a full table. */
+    /** Returns the advice on how to enlarge a full table. */
     public String remedy() {
       return "write 'connections %d' into lvs_settings and reload, which doubles the table"
           .formatted(places);
     }
   }
 
-  /** A network interface of the plane; {@code hook} null: not attached. */
+  /**
+   * A network interface of the data plane.
+   *
+   * @param hook the kernel hook at which the data plane is attached; null if it is not attached
+   */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Interface(String name, int index, @Nullable String hook, String reason) {}
 
   /**
    * A BFD session.
    *
-   * @param state {@code up}, {@code init}, {@code down}, {@code admin_down}
+   * @param state {@code up}, {@code init}, {@code down} or {@code admin_down}
    * @param neighbour the address of the other end
-   * @param since of the state; ISO-8601, UTC
-   * @param reason why it is not up; empty: it is
-   * @param txMs milliseconds between our packets, as negotiated
-   * @param rxMs milliseconds between the neighbour's packets; 0: none was received
-   * @param detectionMs the session fails after this long without a packet; 0: no packet was
+   * @param since when the session entered this state (ISO-8601, UTC)
+   * @param reason why the session is not up; empty if it is up
+   * @param txMs the negotiated interval between this director's packets, in milliseconds
+   * @param rxMs the interval between the neighbor's packets, in milliseconds; 0 if none was
    *     received
-   * @param flaps how often it was up and failed; an administrative shutdown does not count
-   * @param counters by name; those of dropped packets begin with {@code dropped_}
+   * @param detectionMs the milliseconds without a packet after which the session fails; 0 if no
+   *     packet was received
+   * @param flaps how often the session failed after being up; an administrative shutdown does not
+   *     count
+   * @param counters the counters by name; those of dropped packets begin with {@code dropped_}
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Bfd(

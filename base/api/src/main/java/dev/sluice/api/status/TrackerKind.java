@@ -2,7 +2,10 @@ package dev.sluice.api.status;
 
 import dev.sluice.api.OpenEnum;
 
-/** What a VRRP instance tracks. */
+/**
+ * The kind of object that a VRRP instance monitors. A failed tracker changes the instance's
+ * priority or puts it into FAULT. {@code PLANE} stands for the director's own data plane.
+ */
 public enum TrackerKind implements OpenEnum {
   SCRIPT,
   INTERFACE,

@@ -5,15 +5,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The traffic of the last hour, or since the daemon began. Each list has a value for each step, the
- * oldest first. Only the busiest services have it: the lists of others are empty.
+ * A time series of the traffic in the last hour, or since the daemon started. Each list has one
+ * value for each step, oldest first. Only the busiest services have a history; for other services
+ * the lists are empty.
  *
- * @param service null: all together
+ * @param service the service; null for the sum of all services
  * @param stepSeconds the length of a step
- * @param until ISO-8601, UTC: the end of the newest step
- * @param connections new ones a second
- * @param packets from clients a second
- * @param bytes from clients a second
+ * @param until the end of the newest step (ISO-8601, UTC)
+ * @param connections new connections per second
+ * @param packets packets per second from clients
+ * @param bytes bytes per second from clients
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record TrafficHistory(

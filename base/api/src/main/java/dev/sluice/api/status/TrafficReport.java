@@ -5,10 +5,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connection attempts that one director has seen. A service that is not listed has had none in
- * the requested seconds, or has been removed.
+ * The per-second counts of connection attempts that one director has seen for each service. {@code
+ * apply --all} reads them to find out whether a change has made a service lose its clients. A
+ * service that is not listed has had no attempt in the requested period, or has been removed.
  *
- * @param seconds how many one-second samples the daemon has taken; the clock of the histories
+ * @param seconds the number of one-second samples that the daemon has taken, which serves as the
+ *     clock of the histories
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record TrafficReport(long seconds, List<Service> services) {
@@ -20,9 +22,9 @@ public record TrafficReport(long seconds, List<Service> services) {
   }
 
   /**
-   * The attempts of one service.
+   * The connection attempts of one service.
    *
-   * @param service as {@code 192.0.2.10:80/tcp}
+   * @param service the service, as {@code 192.0.2.10:80/tcp}
    * @param name the configured name, or null
    * @param blindSpot a sentence about what the director cannot see, or null if it sees all outcomes
    * @param history the counts of each of the last seconds, oldest first

@@ -6,30 +6,34 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A VRRP instance.
+ * The status of one VRRP instance on this director, including the reasons for its state.
  *
- * @param state {@code INIT}, {@code BACKUP}, {@code MASTER}, {@code FAULT}
- * @param priorityTerms how the effective priority comes about: "base 100", "-20 script chk"
- * @param master address of the current master; null: unknown
- * @param since ISO-8601, UTC: in this state since
- * @param cause why it is in this state
- * @param faults reasons of FAULT, in words
- * @param source the source address of its adverts; null: none
- * @param masterPriority the priority in the master's adverts; 0: none was received, or the master
- *     has resigned
- * @param preempt whether it preempts a running master with a lower priority
- * @param group its sync group; null: none
- * @param timerMs until the next deadline: advert (MASTER), Master_Down (BACKUP); null: none
- * @param preemptDelayMs what is left of preempt_delay; null: none runs
- * @param waitsForGroup its timer expired and the sync group is not ready
- * @param trackers what it tracks
- * @param history its last changes of state, the newest first
- * @param decisions the chain that led to its state, the oldest first
- * @param lease of its addresses
- * @param standsBackSince ISO-8601, UTC: {@code sluice switchover} made it leave MASTER, and it does
- *     not preempt a running master; null: it does what its configuration says
- * @param copies of its adverts, on the sync port; null: there is no connection sync, or the daemon
- *     is older
+ * @param state {@code INIT}, {@code BACKUP}, {@code MASTER} or {@code FAULT}
+ * @param priorityTerms the terms that add up to the effective priority, such as "base 100" and "-20
+ *     script chk"
+ * @param master the address of the current master; null if unknown
+ * @param since when the instance entered this state (ISO-8601, UTC)
+ * @param cause why the instance is in this state
+ * @param faults the reasons for FAULT, as text
+ * @param source the source address of the instance's adverts; null if it has none
+ * @param masterPriority the priority in the master's adverts; 0 if none was received, or if the
+ *     master has resigned
+ * @param preempt whether the instance preempts a running master with a lower priority
+ * @param group the instance's sync group; null if it has none
+ * @param timerMs the milliseconds until the next advert (as MASTER) or until Master_Down (as
+ *     BACKUP); null if no timer runs
+ * @param preemptDelayMs the milliseconds that remain of preempt_delay; null if that delay is not
+ *     running
+ * @param waitsForGroup whether the instance's timer has expired, but its sync group is not ready
+ * @param trackers the objects that the instance tracks
+ * @param history the latest state changes, newest first
+ * @param decisions the decisions that led to the current state, oldest first
+ * @param lease the lease of the instance's addresses
+ * @param standsBackSince since when the instance has been on standby (ISO-8601, UTC): {@code sluice
+ *     switchover} made it leave MASTER, and it does not preempt a running master. Null if it is not
+ *     on standby
+ * @param copies the state of the advert copies on the sync port; null without connection sync, or
+ *     if the daemon is older
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record VrrpReport(
@@ -62,12 +66,13 @@ public record VrrpReport(
     @Nullable AdvertCopies copies) {
 
   /**
-   * The copies of an instance's adverts, which directors send each other over UDP.
+   * The copies of an instance's adverts that directors send each other over UDP, so that a firewall
+   * which drops VRRP does not cause a second master.
    *
    * @param port the sync port
-   * @param unavailable why the instance has no copies; null: it has them
-   * @param answering the peers that exchange copies with it
-   * @param silent the peers that get its copies, but do not answer
+   * @param unavailable why the instance exchanges no copies; null if it does
+   * @param answering the peers that exchange copies with the instance
+   * @param silent the peers to which copies are sent, but that do not respond
    * @param onlyFrom the routers whose adverts arrive only as copies
    */
   @Json(naming = Json.Naming.LowerUnderscore)
@@ -79,15 +84,15 @@ public record VrrpReport(
       List<String> onlyFrom) {}
 
   /**
-   * A decision of the state machine, also one that changed nothing.
+   * A decision of the VRRP state machine, even one that did not change the state.
    *
-   * @param at ISO-8601, UTC
-   * @param state the one decided for
+   * @param at the time of the decision (ISO-8601, UTC)
+   * @param state the state that was chosen
    * @param text the reason, as a phrase
-   * @param priority our effective priority then
-   * @param terms how that priority was calculated, in words
-   * @param other the other router that influenced the decision; null: none
-   * @param otherPriority its priority; 0 also when it left
+   * @param priority this director's effective priority at that time
+   * @param terms how that priority was calculated, as text
+   * @param other the other router that influenced the decision; null if there was none
+   * @param otherPriority the other router's priority; also 0 if it resigned
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Decision(
@@ -100,9 +105,10 @@ public record VrrpReport(
       int otherPriority) {}
 
   /**
-   * {@code vip_lease}.
+   * The {@code vip_lease} of an instance, which makes the virtual addresses expire if the daemon
+   * dies.
    *
-   * @param seconds how long the kernel keeps an address that the daemon no longer renews; 0:
+   * @param seconds how long the kernel keeps an address that the daemon no longer renews; 0 means
    *     forever
    * @param runs whether the lease is active; it starts when another router of the group has been
    *     seen
@@ -111,15 +117,16 @@ public record VrrpReport(
   public record Lease(int seconds, boolean runs) {}
 
   /**
-   * An object that an instance tracks.
+   * An object that a VRRP instance tracks.
    *
    * @param kind {@code script}, {@code interface}, {@code file}, {@code process}, {@code program},
-   *     {@code bfd}
-   * @param weight 0: when it is bad, the instance is in FAULT
-   * @param standing {@code up}, {@code down}, {@code pending}, {@code unknown}, or a file's number
-   * @param term what it adds to the priority now
-   * @param fused a BFD session whose time-out ends the wait for the master; without weight it is no
-   *     fault
+   *     {@code bfd} or {@code plane}
+   * @param weight the configured weight; with 0, a failure puts the instance into FAULT
+   * @param standing the tracker's state: {@code up}, {@code down}, {@code pending}, {@code
+   *     unknown}, or the number in a tracked file
+   * @param term what the tracker currently adds to the priority
+   * @param fused whether this is a BFD session whose timeout triggers an immediate takeover;
+   *     without a weight, its failure does not cause FAULT
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Tracker(
@@ -130,27 +137,32 @@ public record VrrpReport(
       String evidence,
       int term,
       boolean fused) {
-    /** Whether it fails. A file has a number instead, and never does. */
+    /**
+     * Returns whether the tracker has failed. A tracked file has a number instead of a state, and
+     * is never down.
+     */
     public boolean isDown() {
       return standing.equals("down");
     }
 
-    /** Whether its first result is awaited. */
+    /** Returns whether the instance is waiting for the tracker's first result. */
     public boolean isPending() {
       return standing.equals("pending");
     }
 
-    /** Whether nothing is known of it, and nobody waits for a result. */
+    /**
+     * Returns whether the tracker's state is unknown, and the instance is not waiting for a result.
+     */
     public boolean isUnknown() {
       return standing.equals("unknown");
     }
   }
 
   /**
-   * A change of state.
+   * A state change of a VRRP instance.
    *
-   * @param at ISO-8601, UTC
-   * @param terms the priority's sum, then
+   * @param at the time of the change (ISO-8601, UTC)
+   * @param terms how the priority was calculated at that time
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Transition(

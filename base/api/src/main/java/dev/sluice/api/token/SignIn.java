@@ -2,6 +2,9 @@ package dev.sluice.api.token;
 
 import io.avaje.jsonb.Json;
 
-/** A sign-in with a token, from a browser. */
+/**
+ * The request body with which a browser signs in to the dashboard. It exchanges an API token for a
+ * session cookie.
+ */
 @Json
 public record SignIn(String token) {}

@@ -3,18 +3,19 @@ package dev.sluice.api.token;
 import io.avaje.jsonb.Json;
 
 /**
- * A token without its secret, as the state directory keeps it.
+ * The stored form of an HTTP API token, which {@link TokenStore} keeps in the state directory. It
+ * contains only a digest of the secret, so the file cannot be used to authenticate.
  *
- * @param digest SHA-256 of the secret, in hexadecimal digits
- * @param made ISO-8601, UTC
+ * @param digest the SHA-256 of the secret, in hexadecimal
+ * @param made when the token was created (ISO-8601, UTC)
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record Token(String name, Role role, String digest, String made) {
   /** What the token permits. */
   public enum Role {
-    /** To read everything. */
+    /** Permits reading everything. */
     READ_ONLY,
-    /** To change things, too. */
+    /** Permits reading and changing everything. */
     ADMIN
   }
 }

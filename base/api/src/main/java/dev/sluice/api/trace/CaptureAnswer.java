@@ -5,20 +5,23 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Traced packets with their bytes, for {@code sluice trace --pcap}. HTTP does not offer it.
+ * The response for {@code sluice trace --pcap}: traced packets together with their bytes. HTTP does
+ * not offer it.
  *
- * @param last the newest one's number
- * @param missed packets that came faster than they were fetched
- * @param frames null: an older daemon has answered, without the bytes
+ * @param last the sequence number of the newest packet
+ * @param missed the number of packets that were lost because they arrived faster than they were
+ *     fetched
+ * @param frames the packets; null if the response comes from an older daemon, which does not send
+ *     the bytes
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record CaptureAnswer(int last, int missed, @Nullable List<Frame> frames) {
   /**
    * An Ethernet frame as it arrived.
    *
-   * @param nanos since 1970
-   * @param length of the whole frame
-   * @param data in Base64; of a long frame only the beginning
+   * @param nanos the time of arrival, in nanoseconds since 1970
+   * @param length the length of the entire frame, in bytes
+   * @param data the frame's bytes in Base64; a long frame is truncated
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Frame(TraceAnswer.Packet packet, long nanos, int length, String data) {}

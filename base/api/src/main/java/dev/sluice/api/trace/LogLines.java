@@ -5,11 +5,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * New lines of the connection log.
+ * The response to a client that follows the connection log: the lines that were written since its
+ * previous request.
  *
- * @param lines the oldest first; empty: none came in the time given
+ * @param lines the lines, oldest first; empty if none was written during the wait
  * @param last the value for 'since' in the next request
- * @param skipped lines after the number asked with that the daemon no longer has in memory
+ * @param skipped the number of requested lines that the daemon no longer has in memory
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record LogLines(List<Line> lines, long last, long skipped) {
@@ -18,13 +19,15 @@ public record LogLines(List<Line> lines, long last, long skipped) {
   }
 
   /**
-   * A line, as the file has it. Each address has its port.
+   * One line of the connection log, with the fields of the log file. Each address includes its
+   * port.
    *
-   * @param time ISO-8601, UTC, in milliseconds
-   * @param protocol in lower case
-   * @param vip null: not known
-   * @param local what the server sees with full NAT; null: it sees the client
-   * @param redispatchedFrom the server that the handshake has left; null: none
+   * @param time the time of the connection (ISO-8601, UTC, with milliseconds)
+   * @param protocol the protocol's name in lower case
+   * @param vip the virtual address; null if it is not known
+   * @param local the source address that the server sees with full NAT; null if the server sees the
+   *     client's address
+   * @param redispatchedFrom the server from which the handshake was moved; null if it was not moved
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Line(

@@ -5,9 +5,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Traced packets and their verdicts.
+ * The result of a packet trace: the packets that the data plane saw, each with its verdict, which
+ * says what the data plane did with it.
  *
- * @param last the newest one's number
+ * @param last the sequence number of the newest packet; pass it as 'after' to continue the trace
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record TraceAnswer(int last, List<Packet> packets) {
@@ -16,17 +17,18 @@ public record TraceAnswer(int last, List<Packet> packets) {
   }
 
   /**
-   * A packet.
+   * A traced packet.
    *
-   * @param source address and port
-   * @param destination likewise
-   * @param protocol in lower case
-   * @param device where it came in
-   * @param service null: it belongs to none
-   * @param server where it went, or where it came from; null: nowhere
-   * @param at ISO-8601, UTC: when the plane saw it; null: an older daemon does not say
-   * @param serviceName the service's name; null: it has none
-   * @param serverName the server's name; null: it has none
+   * @param source the source address and port
+   * @param destination the destination address and port
+   * @param protocol the protocol's name in lower case
+   * @param device the interface on which the packet arrived
+   * @param service the service to which the packet belongs; null if there is none
+   * @param server the real server to which the packet went, or from which it came; null if there is
+   *     none
+   * @param at when the data plane saw the packet (ISO-8601, UTC); null if the daemon is older
+   * @param serviceName the service's name; null if it has none
+   * @param serverName the server's name; null if it has none
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Packet(

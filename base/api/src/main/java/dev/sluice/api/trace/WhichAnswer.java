@@ -4,24 +4,26 @@ import io.avaje.jsonb.Json;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The server that a client would get now, and why.
+ * The real server that a given client would currently get, and why. The query does not create a
+ * connection.
  *
- * @param served whether a server gets its packets by this director
- * @param client as it was asked for
- * @param destination address, port and protocol
- * @param service that takes the packets; null: none
- * @param server that is chosen, also where the packets do not reach it; null: none
- * @param method how the server is reached: {@code DR}, {@code NAT}, {@code TUN}; null: there is
- *     none
- * @param reason of a server: {@code connection}, {@code persistence}, {@code scheduler}, {@code
- *     sorry_server}. Without one: {@code no_service}, {@code no_server}; {@code withdrawn}, {@code
- *     standby}, {@code elsewhere}, {@code absent}, {@code unrouted}: clients do not come to this
- *     director, as in the status; or the plane's verdict
- * @param expiresSeconds until the connection, or persistence, is forgotten without another packet;
- *     null: it is neither
- * @param explanation in words
- * @param serviceName the service's name; null: it has none
- * @param serverName the server's name; null: it has none
+ * @param served whether the client's packets would reach a server through this director
+ * @param client the client, as given in the request
+ * @param destination the address, port and protocol to which the client connects
+ * @param service the service that matches the packets; null if there is none
+ * @param server the chosen server, even if the packets would not reach it; null if there is none
+ * @param method the forwarding method, such as {@code DR}, {@code NAT} or {@code TUN}; null if
+ *     there is no server
+ * @param reason why the server was chosen: {@code connection}, {@code persistence}, {@code
+ *     scheduler} or {@code sorry_server}. Without a server it is {@code no_service}, {@code
+ *     no_server} or the data plane's verdict. If clients do not come to this director, it is {@code
+ *     withdrawn}, {@code standby}, {@code elsewhere}, {@code absent} or {@code unrouted}, as in the
+ *     status
+ * @param expiresSeconds the time until the existing connection or persistence entry expires without
+ *     another packet; null if there is no such entry
+ * @param explanation the reason as text for people
+ * @param serviceName the service's name; null if it has none
+ * @param serverName the server's name; null if it has none
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record WhichAnswer(

@@ -10,14 +10,17 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which server would this client get?
+ * The request of {@code sluice which}: it describes a hypothetical client connection, for which the
+ * daemon reports the real server that it would choose. {@link #of} parses it from the user's input.
  *
- * @param client its address
- * @param clientPort 0: any from which it has no connection
- * @param address where it connects to
- * @param port likewise
- * @param protocol {@code tcp}, {@code udp}, {@code sctp}; null: that of the service there
- * @param device where its packets come in; null: any
+ * @param client the client's address
+ * @param clientPort the client's port; 0 stands for any port from which the client has no
+ *     connection
+ * @param address the address to which the client connects
+ * @param port the port to which the client connects
+ * @param protocol {@code tcp}, {@code udp} or {@code sctp}; null for the protocol of the service at
+ *     that address
+ * @param device the interface on which the client's packets arrive; null for any
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record WhichQuestion(
@@ -29,19 +32,23 @@ public record WhichQuestion(
     @Nullable String device) {
   private static final List<String> PROTOCOLS = List.of("tcp", "udp", "sctp");
 
-  /** {@code 192.0.2.10:80}, {@code [2001:db8::1]:80}; without a port either, without brackets. */
+  /**
+   * Matches {@code 192.0.2.10:80} and {@code [2001:db8::1]:80}. The port is optional, and an IPv6
+   * address without a port needs no brackets.
+   */
   private static final Pattern ENDPOINT =
       Pattern.compile(
           "(?:([0-9]+(?:\\.[0-9]+){3})|\\[([0-9a-fA-F:.]+)])(?::([0-9]{1,5}))?"
               + "|([0-9a-fA-F.]*:[0-9a-fA-F:.]*:[0-9a-fA-F:.]*)");
 
   /**
-   * The question as people write it.
+   * Parses the request from a user's input.
    *
    * @param client an address, with or without port
-   * @param service an address with its port, and perhaps the protocol: {@code 192.0.2.10:53/udp}
-   * @param protocol null: not said, or behind the service
-   * @throws IllegalArgumentException when it makes no sense; the message says why
+   * @param service an address with its port and optionally the protocol, such as {@code
+   *     192.0.2.10:53/udp}
+   * @param protocol the protocol; null if it is not given, or is part of {@code service}
+   * @throws IllegalArgumentException if the input is invalid; the message says why
    */
   public static WhichQuestion of(
       String client, String service, @Nullable String protocol, @Nullable String device) {
@@ -80,10 +87,10 @@ public record WhichQuestion(
   }
 
   /**
-   * An address.
+   * An address with an optional port, as the user typed it.
    *
-   * @param text without brackets
-   * @param port 0: none was written
+   * @param text the address without brackets
+   * @param port the port, or 0 if none was given
    */
   private record Endpoint(String text, InetAddress address, int port) {
     static Endpoint of(String text, String expected) {
@@ -98,7 +105,7 @@ public record WhichQuestion(
           }
         }
       } catch (IllegalArgumentException e) {
-        // Too many groups, or a number above 255.
+        // The address has too many groups, or a number above 255. The error below covers that.
       }
       throw new IllegalArgumentException("'" + text + "': expected " + expected);
     }

@@ -18,18 +18,18 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The master of an instance, and the reason: the present state, in the order in which the state
- * machine weighs them, the one that decided marked; and the chain of its decisions, as it took note
- * of them itself.
+ * The response to {@code why} for a VRRP instance: it explains which director is master, and why.
+ * It lists the factors in the order in which the state machine considers them and marks the
+ * deciding one. It also lists the decisions that the state machine has recorded.
  *
- * @param master null: unknown
- * @param verdict the answer in one sentence
- * @param chain from the strongest term to the weakest
- * @param decisions what the machine decided, the oldest first; the last one holds
- * @param history the last changes of state, the newest first
- * @param signs that clients of its addresses are not served
- * @param earlier its changes of state before this daemon started, the newest first; null: an older
- *     daemon does not keep them
+ * @param master the address of the current master; null if unknown
+ * @param verdict the conclusion in one sentence
+ * @param chain the factors, from the strongest to the weakest
+ * @param decisions the decisions of the state machine, oldest first; the last one is in effect
+ * @param history the latest state changes, newest first
+ * @param signs symptoms that clients of the instance's addresses are not served
+ * @param earlier the state changes before this daemon started, newest first; null if the daemon is
+ *     older and does not keep them
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record Why(
@@ -44,7 +44,7 @@ public record Why(
     List<Symptom> signs,
     @Nullable List<Event> earlier)
     implements WhyAnswer {
-  /** Without earlier events. */
+  /** Creates a response without events from before the daemon started. */
   public Why(
       String instance,
       InstanceState state,
@@ -58,39 +58,40 @@ public record Why(
     this(instance, state, since, master, verdict, chain, decisions, history, signs, null);
   }
 
-  /** The same after these events. */
+  /** Returns a copy with these events from before the daemon started. */
   public Why after(List<Event> events) {
     return new Why(
         instance, state, since, master, verdict, chain, decisions, history, signs, events);
   }
 
   /**
-   * A term of the decision.
+   * One factor that affects the state of an instance or an announced address.
    *
-   * @param name {@code fault}, {@code start}, {@code switchover}, {@code priority}, {@code
-   *     election}, {@code preempt}, {@code preempt_delay}, {@code sync_group}, {@code timer},
-   *     {@code copies}
-   * @param decides whether the state follows from this one
-   * @param remedy null: there is none
+   * @param name the kind of factor, such as {@code fault}, {@code start}, {@code switchover},
+   *     {@code priority}, {@code election}, {@code preempt}, {@code preempt_delay}, {@code
+   *     sync_group}, {@code timer} or {@code copies}
+   * @param decides whether this factor determines the state
+   * @param remedy how to fix it; null if there is no fix
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Term(String name, boolean decides, String text, @Nullable String remedy) {
-    /** Without a remedy. */
+    /** Creates a term without a remedy. */
     public Term(String name, boolean decides, String text) {
       this(name, decides, text, null);
     }
   }
 
-  /** The explanation of an instance of a report. */
+  /** Explains the state of one instance in a status report. */
   public static Why of(StatusReport report, VrrpReport i) {
     return of(i, report.vrrp(), report.syncGroups(), report.signs());
   }
 
   /**
-   * The explanation of an instance.
+   * Explains the state of an instance.
    *
-   * @param all instances
-   * @param signs that clients are not served, of whatever address
+   * @param all all instances of this director
+   * @param signs all symptoms that clients are not served; those of the instance's addresses are
+   *     selected
    */
   public static Why of(
       VrrpReport i, List<VrrpReport> all, List<SyncGroup> groups, List<Symptom> signs) {
@@ -100,17 +101,20 @@ public record Why(
         i.state(),
         i.since(),
         i.master(),
-        chain.verdict(),
+        chain.conclusion(),
         List.copyOf(chain.terms),
         i.decisions(),
         i.history(),
         signs.stream().filter(s -> i.vips().contains(String.valueOf(s.vip()))).toList());
   }
 
-  /** The same, with what providers say of the instance's floating addresses among these. */
+  /**
+   * Returns a copy with a term for each of the given floating addresses that belongs to this
+   * instance.
+   */
   public Why with(List<FloatingReport> floating) {
     List<Term> terms = new ArrayList<>(chain);
-    var answer = new StringBuilder(verdict);
+    var conclusion = new StringBuilder(verdict);
     for (FloatingReport one : floating) {
       if (one.instance().equals(instance)) {
         String held = one.address() + " " + one.holderText();
@@ -124,30 +128,32 @@ public record Why(
                         .formatted(held, one.since(), one.provider(), one.checkedAt())));
         one.troubles().forEach(text -> terms.add(new Term("floating_address", false, text)));
         if (one.state() == FloatingState.MOVING) {
-          answer.append("; but the provider has not confirmed the move of ").append(one.address());
+          conclusion
+              .append("; but the provider has not confirmed the move of ")
+              .append(one.address());
         }
       }
     }
     return new Why(
-        instance, state, since, master, answer.toString(), terms, decisions, history, signs);
+        instance, state, since, master, conclusion.toString(), terms, decisions, history, signs);
   }
 
-  /** Puts the terms together; the first that decides is the verdict. */
+  /** Builds the list of terms for an instance. The first deciding term becomes the conclusion. */
   private static final class Chain {
-    private final VrrpReport i;
+    private final VrrpReport instance;
     private final List<VrrpReport> all;
     private final List<SyncGroup> groups;
     private final List<Term> terms = new ArrayList<>();
 
-    Chain(VrrpReport i, List<VrrpReport> all, List<SyncGroup> groups) {
-      this.i = i;
+    Chain(VrrpReport instance, List<VrrpReport> all, List<SyncGroup> groups) {
+      this.instance = instance;
       this.all = all;
       this.groups = groups;
       faults();
       bfdThatDoesNotRun();
       switchover();
       priority();
-      switch (i.state()) {
+      switch (instance.state()) {
         case MASTER -> election();
         case BACKUP -> {
           election();
@@ -162,7 +168,7 @@ public record Why(
     }
 
     private void copies() {
-      VrrpReport.AdvertCopies copies = i.copies();
+      VrrpReport.AdvertCopies copies = instance.copies();
       if (copies == null) {
         return;
       }
@@ -189,13 +195,13 @@ public record Why(
     }
 
     private void otherGroup() {
-      long dropped = i.counters().getOrDefault("other_group", 0L);
+      long dropped = instance.counters().getOrDefault("other_group", 0L);
       if (dropped > 0) {
         add(
             "id",
             false,
             "another group uses virtual_router_id "
-                + i.vrid()
+                + instance.vrid()
                 + ", too: "
                 + dropped
                 + " adverts with none of our addresses were dropped");
@@ -207,13 +213,14 @@ public record Why(
     }
 
     private void faults() {
-      boolean start = i.state() == InstanceState.INIT;
-      for (String fault : i.faults()) {
-        // A BACKUP that waits for its plane may be one for a better reason.
-        boolean decides = i.state() != InstanceState.BACKUP || i.master() == null;
+      boolean start = instance.state() == InstanceState.INIT;
+      for (String fault : instance.faults()) {
+        // A BACKUP that waits for its data plane may also be BACKUP because another master exists,
+        // which is the better explanation.
+        boolean decides = instance.state() != InstanceState.BACKUP || instance.master() == null;
         add(start ? "start" : "fault", decides, fault + evidence(fault));
       }
-      if (i.faults().isEmpty()) {
+      if (instance.faults().isEmpty()) {
         if (start) {
           add("start", true, "it has not started yet: the startup delay is running");
         } else {
@@ -222,9 +229,12 @@ public record Why(
       }
     }
 
-    /** The evidence about the BFD session or the plane that a fault names. */
+    /**
+     * Returns the evidence about the BFD session or the data plane that a fault names, or an empty
+     * string.
+     */
     private String evidence(String fault) {
-      for (Tracker t : i.trackers()) {
+      for (Tracker t : instance.trackers()) {
         if (t.kind() == TrackerKind.BFD && fault.equals("BFD session " + t.name() + " is down")) {
           return ": " + t.evidence();
         }
@@ -237,7 +247,7 @@ public record Why(
     }
 
     private void bfdThatDoesNotRun() {
-      for (Tracker t : i.trackers()) {
+      for (Tracker t : instance.trackers()) {
         if (t.kind() == TrackerKind.BFD && t.isUnknown() && !t.evidence().isEmpty()) {
           String what = t.name().equals("fast_failover") ? "" : "session ";
           add("bfd", false, what + t.name() + " changes nothing: " + t.evidence());
@@ -246,15 +256,15 @@ public record Why(
     }
 
     private void switchover() {
-      if (i.standsBackSince() != null) {
+      if (instance.standsBackSince() != null) {
         add(
             "switchover",
             false,
             "it has been drained since "
-                + i.standsBackSince()
+                + instance.standsBackSince()
                 + " after a switchover or drain, and does not preempt; to end that: 'sluice"
                 + " switchover "
-                + i.name()
+                + instance.name()
                 + " --back', or 'sluice undrain director' for all instances; after 'drain machine',"
                 + " use 'sluice undrain machine' instead");
       }
@@ -262,8 +272,10 @@ public record Why(
 
     private void priority() {
       var text = new StringBuilder();
-      text.append(i.effectivePriority()).append(" = ").append(String.join(" ", i.priorityTerms()));
-      for (Tracker t : i.trackers()) {
+      text.append(instance.effectivePriority())
+          .append(" = ")
+          .append(String.join(" ", instance.priorityTerms()));
+      for (Tracker t : instance.trackers()) {
         String evidence = t.evidence().isEmpty() ? "" : ": " + t.evidence();
         if (t.term() == 0 && t.weight() > 0 && t.isDown()) {
           text.append(" (+%d is missing, as %s fails%s)".formatted(t.weight(), t.name(), evidence));
@@ -271,19 +283,19 @@ public record Why(
           text.append(" (").append(t.name()).append(evidence).append(')');
         }
       }
-      if (i.effectivePriority() == 255) {
+      if (instance.effectivePriority() == 255) {
         text.append(", as address owner: trackers do not change it");
       }
       add("priority", false, text.toString());
     }
 
-    /** The machine's own last word. */
+    /** Adds the latest decision of the state machine. */
     private void election() {
-      if (i.decisions().isEmpty()) {
+      if (instance.decisions().isEmpty()) {
         add("election", true, "no election has taken place yet");
         return;
       }
-      Decision last = i.decisions().getLast();
+      Decision last = instance.decisions().getLast();
       add(
           "election",
           true,
@@ -293,17 +305,17 @@ public record Why(
                       || last.text().contains("(priority ")
                   ? ""
                   : " (" + last.otherPriority() + " against our " + last.priority() + ")")
-              + (last.priority() == i.effectivePriority()
+              + (last.priority() == instance.effectivePriority()
                   ? ""
-                  : "; our priority is now " + i.effectivePriority()));
+                  : "; our priority is now " + instance.effectivePriority()));
     }
 
     private void preempt() {
       add(
           "preempt",
           false,
-          i.preempt() ? "on" : "off: a running master is not preempted (nopreempt)");
-      Long delay = i.preemptDelayMs();
+          instance.preempt() ? "on" : "off: a running master is not preempted (nopreempt)");
+      Long delay = instance.preemptDelayMs();
       if (delay != null && delay > 0) {
         add("preempt_delay", false, seconds(delay) + " are left before we take over");
       }
@@ -311,35 +323,37 @@ public record Why(
 
     private void group() {
       SyncGroup group =
-          groups.stream().filter(g -> g.name().equals(i.group())).findFirst().orElse(null);
+          groups.stream().filter(g -> g.name().equals(instance.group())).findFirst().orElse(null);
       if (group == null) {
         return;
       }
       List<String> others = new ArrayList<>();
       for (VrrpReport other : all) {
-        if (group.members().contains(other.name()) && !other.name().equals(i.name())) {
-          others.add(other.name() + " " + other.state().word());
+        if (group.members().contains(other.name()) && !other.name().equals(instance.name())) {
+          others.add(other.name() + " " + other.state().wireName());
         }
       }
       add(
           "sync_group",
-          i.waitsForGroup(),
+          instance.waitsForGroup(),
           group.name()
               + " is "
-              + group.state().word()
+              + group.state().wireName()
               + (others.isEmpty() ? "" : ": " + String.join(", ", others))
-              + (i.waitsForGroup()
+              + (instance.waitsForGroup()
                   ? "; our timer has expired, and we are waiting for the other members"
                   : ""));
     }
 
     private void timer() {
-      Long left = i.timerMs();
+      Long left = instance.timerMs();
       if (left != null) {
         add(
             "timer",
             false,
-            (i.state() == InstanceState.MASTER ? "next advert in " : "Master_Down_Timer ends in ")
+            (instance.state() == InstanceState.MASTER
+                    ? "next advert in "
+                    : "Master_Down_Timer ends in ")
                 + seconds(left));
       }
     }
@@ -348,15 +362,19 @@ public record Why(
       return String.format(Locale.ROOT, "%.3f s", millis / 1000.0);
     }
 
-    String verdict() {
+    String conclusion() {
       String head =
-          switch (i.state()) {
+          switch (instance.state()) {
             case MASTER -> "we are MASTER: ";
             case BACKUP ->
-                (i.master() == null ? "no MASTER is known" : i.master() + " is MASTER") + ": ";
-            default -> "we are in " + i.state().word() + " and cannot be MASTER: ";
+                (instance.master() == null
+                        ? "no MASTER is known"
+                        : instance.master() + " is MASTER")
+                    + ": ";
+            default -> "we are in " + instance.state().wireName() + " and cannot be MASTER: ";
           };
-      // A group that holds us back decides after the election, which we had won.
+      // A sync group that holds the instance back overrides the election, which the instance has
+      // won.
       Term decisive = null;
       for (Term term : terms) {
         if (term.decides() && (decisive == null || term.name().equals("sync_group"))) {

@@ -9,16 +9,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The answer to {@code why vip} for an address that is announced to routers.
+ * The response to {@code why vip} for an address that is announced to routers: it explains the
+ * address's route class.
  *
  * @param announced the address and its state
- * @param chain the conditions: {@code plane}, {@code table}, {@code quorum}, {@code connections},
- *     {@code drain}, {@code hold_up}, and {@code kernel} if that refuses; then {@code export} and
- *     {@code others}, which decide nothing
- * @param history the last changes, the newest first
- * @param signs that its clients are not served
- * @param earlier its changes of state before this daemon started, the newest first; null: an older
- *     daemon does not keep them
+ * @param chain the conditions {@code plane}, {@code table}, {@code quorum}, {@code connections},
+ *     {@code drain} and {@code hold_up}, and {@code kernel} if the kernel reports an error; then
+ *     {@code export} and {@code others}, which are only informational
+ * @param history the latest state changes, newest first
+ * @param signs symptoms that the address's clients are not served
+ * @param earlier the state changes before this daemon started, newest first; null if the daemon is
+ *     older and does not keep them
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record WhyAnnounced(
@@ -28,7 +29,7 @@ public record WhyAnnounced(
     List<StatusReport.Symptom> signs,
     @Nullable List<Event> earlier)
     implements WhyAnswer {
-  /** Without earlier events. */
+  /** Creates a response without events from before the daemon started. */
   public WhyAnnounced(
       AnnounceReport.Address announced,
       List<Why.Term> chain,
@@ -37,7 +38,7 @@ public record WhyAnnounced(
     this(announced, chain, history, signs, null);
   }
 
-  /** The same after these events. */
+  /** Returns a copy with these events from before the daemon started. */
   public WhyAnnounced after(List<Event> events) {
     return new WhyAnnounced(announced, chain, history, signs, events);
   }
@@ -45,7 +46,7 @@ public record WhyAnnounced(
   /**
    * A change of an announced address's state.
    *
-   * @param at ISO-8601, UTC
+   * @param at the time of the change (ISO-8601, UTC)
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Change(String at, RouteState from, RouteState to, String cause) {}

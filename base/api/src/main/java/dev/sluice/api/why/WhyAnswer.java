@@ -1,6 +1,6 @@
 package dev.sluice.api.why;
 
-import dev.sluice.api.Api;
+import dev.sluice.api.ApiJson;
 import dev.sluice.api.event.Event;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.VrrpReport;
@@ -10,36 +10,47 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The answer to {@code why}: one object, and what decided on its state. */
+/**
+ * The response to {@code sluice why}, which explains the state of one object: a VRRP instance
+ * ({@link Why}), an announced address ({@link WhyAnnounced}), a real server ({@link WhyReal}) or a
+ * service ({@link WhyService}).
+ */
 public sealed interface WhyAnswer permits Why, WhyAnnounced, WhyReal, WhyService {
   /**
-   * The kinds of objects. A {@code vip} is an announced one, or that of an instance; else its
-   * services.
+   * The kinds of object that can be explained. A {@code vip} means an announced address or the
+   * instance that has the address, and otherwise the services at that address.
    */
   List<String> KINDS = List.of("instance", "vip", "real", "service");
 
-  /** The changes of state before this daemon started, the newest first; null: unknown. */
+  /**
+   * Returns the state changes before this daemon started, newest first, or null if they are
+   * unknown.
+   */
   @Nullable List<Event> earlier();
 
-  /** The answer of a line of JSON. It names no type, but each has a field that the others lack. */
+  /**
+   * Parses a response. The JSON has no type field, so the type is recognized by a field that only
+   * it has.
+   */
   static WhyAnswer from(String json) {
-    Map<?, ?> fields = (Map<?, ?>) Api.from(Object.class, json);
+    Map<?, ?> fields = (Map<?, ?>) ApiJson.from(Object.class, json);
     if (fields.containsKey("announced")) {
-      return Api.from(WhyAnnounced.class, json);
+      return ApiJson.from(WhyAnnounced.class, json);
     }
     if (fields.containsKey("places")) {
-      return Api.from(WhyReal.class, json);
+      return ApiJson.from(WhyReal.class, json);
     }
     return fields.containsKey("services")
-        ? Api.from(WhyService.class, json)
-        : Api.from(Why.class, json);
+        ? ApiJson.from(WhyService.class, json)
+        : ApiJson.from(Why.class, json);
   }
 
   /**
-   * The answer of a daemon that only tells its whole status.
+   * Builds the response from a status report, for an older daemon that does not support {@code
+   * why}.
    *
-   * @param report at least with the services of this name
-   * @return null: there is none of this kind and name
+   * @param report a report that contains at least the services with this name
+   * @return null if there is no object of this kind and name
    */
   static @Nullable WhyAnswer of(StatusReport report, String kind, String name) {
     Optional<Why> instance =
@@ -60,12 +71,15 @@ public sealed interface WhyAnswer permits Why, WhyAnnounced, WhyReal, WhyService
     };
   }
 
-  /** The instance of this name, or that has this address. */
+  /**
+   * Finds the VRRP instance with this name (kind {@code instance}), or with this address (kind
+   * {@code vip}).
+   */
   static Optional<VrrpReport> instance(String kind, String name, List<VrrpReport> all) {
     Predicate<VrrpReport> meant =
         switch (kind) {
           case "instance" -> one -> one.name().equals(name);
-          // As it stands in the configuration, with the length of its network.
+          // The user may give the address with its prefix length, as in the configuration.
           case "vip" -> one -> one.vips().contains(name.replaceFirst("/.*", ""));
           default -> _ -> false;
         };

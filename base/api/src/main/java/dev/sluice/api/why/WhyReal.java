@@ -10,38 +10,41 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why a real server takes traffic or not: itself, in every service that has it.
+ * The response to {@code why} for a real server: it explains whether the server gets traffic in
+ * each service that contains it.
  *
- * @param places in the order of the configuration
- * @param earlier its changes of state before this daemon started, the newest first; null: an older
- *     daemon does not keep them
- * @param kubernetes why a node or pod gets no clients, in sentences; null: nothing is to be said
+ * @param places the server's entry in each of these services, in the order of the configuration
+ * @param earlier the state changes before this daemon started, newest first; null if the daemon is
+ *     older and does not keep them
+ * @param kubernetes why a Kubernetes node or pod gets no clients, as sentences; null if there is
+ *     nothing to report
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record WhyReal(
     List<Place> places, @Nullable List<Event> earlier, @Nullable List<String> kubernetes)
     implements WhyAnswer {
-  /** Without earlier events. */
+  /** Creates a response without events from before the daemon started. */
   public WhyReal(List<Place> places) {
     this(places, null, null);
   }
 
-  /** The same after these events. */
+  /** Returns a copy with these events from before the daemon started. */
   public WhyReal after(List<Event> events) {
     return new WhyReal(places, events, kubernetes);
   }
 
-  /** The same with what Kubernetes says. */
+  /** Returns a copy with these sentences about the server's state in Kubernetes. */
   public WhyReal with(List<String> sentences) {
     return new WhyReal(places, earlier, sentences);
   }
 
   /**
-   * A real server in one service.
+   * A real server's entry in one service.
    *
-   * @param failOpenActive whether {@code fail_open} sends clients to servers that are down now
-   * @param signs that clients are not served, which concern it
-   * @param serviceName the service's name; null: it has none
+   * @param failOpenActive whether {@code fail_open} currently sends clients to servers that are
+   *     down
+   * @param signs symptoms that clients of this server are not served
+   * @param serviceName the service's name; null if it has none
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Place(
@@ -54,15 +57,18 @@ public record WhyReal(
       List<StatusReport.Symptom> signs,
       @Nullable String serviceName) {}
 
-  /** The real server of this address, with or without its port; no places: there is none. */
+  /**
+   * Explains the real server with this name or address, with or without port. The result has no
+   * entries if there is no such server.
+   */
   public static WhyReal of(StatusReport report, String name) {
     return of(report.services(), report.signs(), name);
   }
 
   /**
-   * The same of some services.
+   * Explains the real server with this name or address within the given services.
    *
-   * @param all signs that clients are not served, of whatever service
+   * @param all all symptoms that clients are not served; those of this server are selected
    */
   public static WhyReal of(
       List<StatusReport.Service> services, List<StatusReport.Symptom> all, String name) {
@@ -95,7 +101,7 @@ public record WhyReal(
     return new WhyReal(places);
   }
 
-  /** Name, address and port of every real server. */
+  /** Returns the name, and the address with port, of every real server in the report. */
   public static List<String> known(StatusReport report) {
     return report.services().stream()
         .flatMap(s -> s.reals().stream())

@@ -14,17 +14,18 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The answer to {@code why service}: whether the services at an address serve their clients.
+ * The response to {@code why service}: it explains whether the services at an address serve their
+ * clients.
  *
- * @param services in the order of the configuration
- * @param notForwarded why this director forwards no packet to any service, with the remedy; null:
- *     it does
- * @param earlier its changes of state before this daemon started, the newest first; null: an older
- *     daemon does not keep them
- * @param kubernetes why a Service is pending, or a node or pod gets none of its clients, in
- *     sentences; null: nothing is to be said
+ * @param services the matching services, in the order of the configuration
+ * @param notForwarded why this director forwards no packets for any service, and how to fix that;
+ *     null if it forwards
+ * @param earlier the state changes before this daemon started, newest first; null if the daemon is
+ *     older and does not keep them
+ * @param kubernetes why a Kubernetes Service is pending, or why a node or pod gets none of its
+ *     clients, as sentences; null if there is nothing to report
  * @param ratesLack the directors whose clients are missing from the services' rates, each as a
- *     sentence with the reason; null: none, or the daemon is older
+ *     sentence with the reason; null if there are none, or if the daemon is older
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record WhyService(
@@ -34,36 +35,36 @@ public record WhyService(
     @Nullable List<String> kubernetes,
     @Nullable List<String> ratesLack)
     implements WhyAnswer {
-  /** Without earlier events. */
+  /** Creates a response without events from before the daemon started. */
   public WhyService(List<Place> services, @Nullable String notForwarded) {
     this(services, notForwarded, null, null, null);
   }
 
-  /** The same after these events. */
+  /** Returns a copy with these events from before the daemon started. */
   public WhyService after(List<Event> events) {
     return new WhyService(services, notForwarded, events, kubernetes, ratesLack);
   }
 
-  /** The same with what Kubernetes says. */
+  /** Returns a copy with these sentences about the service's state in Kubernetes. */
   public WhyService with(List<String> sentences) {
     return new WhyService(services, notForwarded, earlier, sentences, ratesLack);
   }
 
-  /** The same with the directors that are missing from the rates. */
+  /** Returns a copy that lists the directors whose clients are missing from the rates. */
   public WhyService lacking(List<String> directors) {
     return new WhyService(
         services, notForwarded, earlier, kubernetes, directors.isEmpty() ? null : directors);
   }
 
   /**
-   * A service.
+   * A service with its symptoms.
    *
-   * @param signs that its clients are not served
+   * @param signs symptoms that the service's clients are not served
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Place(StatusReport.Service service, List<StatusReport.Symptom> signs) {}
 
-  /** The services of this address, with or without port and protocol. */
+  /** Explains the services at this address, which may include a port and a protocol. */
   public static WhyService of(StatusReport report, String name) {
     return of(
         report.services().stream()
@@ -77,10 +78,10 @@ public record WhyService(
   }
 
   /**
-   * These services.
+   * Explains the given services.
    *
-   * @param signs that clients are not served, of whatever service
-   * @param notForwarded as the record has it
+   * @param signs all symptoms that clients are not served; each service gets its own
+   * @param notForwarded why this director forwards no packets at all, or null if it forwards
    */
   public static WhyService of(
       List<StatusReport.Service> services,
@@ -91,7 +92,7 @@ public record WhyService(
         services.stream().map(s -> new Place(s, which.apply(s))).toList(), notForwarded);
   }
 
-  /** Every service's name, address and port. */
+  /** Returns the name, and the address with port, of every service in the report. */
   public static List<String> known(StatusReport report) {
     return report.services().stream()
         .flatMap(s ->
@@ -102,8 +103,8 @@ public record WhyService(
   }
 
   /**
-   * Finds the signs that concern a service, or its address. For very many services: the signs are
-   * read once.
+   * Returns a function that finds the symptoms of a service or of its address. The symptoms are
+   * indexed once, so the function is fast enough for very many services.
    */
   public static Function<StatusReport.Service, List<StatusReport.Symptom>> signs(
       List<StatusReport.Symptom> signs) {
@@ -127,12 +128,13 @@ public record WhyService(
   }
 
   /**
-   * The one of these services that a client can connect to, as {@code 192.0.2.10:80/tcp}.
+   * Returns the only one of these services to which a client can connect, as {@code
+   * 192.0.2.10:80/tcp}.
    *
-   * @param name by which they were asked for
-   * @param client its address, with or without port
-   * @param protocol null: any
-   * @throws IllegalArgumentException there is none, or there are several
+   * @param name the name under which the services were requested, for error messages
+   * @param client the client's address, with or without port
+   * @param protocol the protocol, or null for any
+   * @throws IllegalArgumentException if no service or more than one service matches
    */
   public String destination(String name, String client, @Nullable String protocol) {
     boolean ipv6 = client.indexOf(':') != client.lastIndexOf(':');

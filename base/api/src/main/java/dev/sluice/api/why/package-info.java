@@ -1,4 +1,8 @@
-/** The answers to {@code why}: the reasons for the state of an address, a service or a server. */
+/**
+ * The responses to {@code sluice why}, which explain the state of a VRRP instance, an announced
+ * address, a service or a real server. Most of them are derived from the records of the status, so
+ * a command can also build them itself if the daemon is too old to do so.
+ */
 @NullMarked
 package dev.sluice.api.why;
 

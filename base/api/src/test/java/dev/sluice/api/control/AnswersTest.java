@@ -54,7 +54,7 @@ class AnswersTest {
             var copy = new ByteArrayOutputStream();
             daemon.copyText(new Request.Metrics(), copy);
             assertThat(copy.toString(StandardCharsets.UTF_8)).isEqualTo(text);
-            assertThat(daemon.ask(STATUS, StopAnswer.class)).isEqualTo(new StopAnswer(7));
+            assertThat(daemon.send(STATUS, StopAnswer.class)).isEqualTo(new StopAnswer(7));
             copy.reset();
             daemon.copy(STATUS, copy);
             assertThat(copy).hasToString("{\"pid\":7}");
@@ -74,7 +74,7 @@ class AnswersTest {
     try (var _ =
             ControlServer.open(runtime, (_, _) -> Answer.of(new StopAnswer(7)).followedBy(action));
         var daemon = ControlClient.open(runtime)) {
-      assertThat(daemon.ask(new Request.Stop(), StopAnswer.class)).isEqualTo(new StopAnswer(7));
+      assertThat(daemon.send(new Request.Stop(), StopAnswer.class)).isEqualTo(new StopAnswer(7));
       received.complete(true);
       assertThat(followed.get(1, TimeUnit.MINUTES)).isTrue();
     }
@@ -118,7 +118,7 @@ class AnswersTest {
             });
     try (var _ = ControlServer.open(runtime, broken);
         var daemon = ControlClient.open(runtime)) {
-      assertThatThrownBy(() -> daemon.ask(STATUS, MetricsText.class))
+      assertThatThrownBy(() -> daemon.send(STATUS, MetricsText.class))
           .isInstanceOf(RefusedException.class)
           .hasMessageContaining("see its log");
       assertThatThrownBy(() -> daemon.copyText(new Request.Metrics(), new ByteArrayOutputStream()))

@@ -46,19 +46,19 @@ class ClientLimitsTest {
   }
 
   @Test
-  void whoComesTooLateIsToldSoAndMayStillReloadAndStop() throws Exception {
+  void aClientOverTheLimitIsRefusedButMayReloadAndStop() throws Exception {
     try (var _ = open(2, Duration.ofMinutes(1), (_, _) -> Lines.EMPTY);
         Connection second = ControlClient.open(runtime)) {
       Connection first = ControlClient.open(runtime);
-      assertThat(first.ask(STATUS)).isEqualTo("{}");
-      assertThat(second.ask(STATUS)).isEqualTo("{}");
+      assertThat(first.send(STATUS)).isEqualTo("{}");
+      assertThat(second.send(STATUS)).isEqualTo("{}");
       assertThatThrownBy(() -> Lines.ask(runtime, STATUS))
           .isInstanceOf(RefusedException.class)
           .hasMessageStartingWith(
               "2 clients are connected to " + runtime.controlSocket() + " already");
       assertThat(Lines.ask(runtime, new Request.Reload(false))).isEqualTo("{}");
       assertThat(Lines.ask(runtime, new Request.Stop())).isEqualTo("{}");
-      assertThat(first.ask(STATUS)).isEqualTo("{}");
+      assertThat(first.send(STATUS)).isEqualTo("{}");
       first.close();
       while (isRefused()) {
         pass(Duration.ofMillis(10)); // until the daemon has seen that one has left
@@ -76,12 +76,12 @@ class ClientLimitsTest {
 
   @Test
   @Execution(ExecutionMode.CONCURRENT)
-  void whoAsksNothingIsToldThatTheConnectionHasEnded() throws Exception {
+  void anIdleClientIsNotifiedOfTheDisconnect() throws Exception {
     try (var _ = open(2, Duration.ofSeconds(2), (_, _) -> Lines.EMPTY);
         Connection idle = ControlClient.open(runtime)) {
       assertThatThrownBy(
               () -> {
-                while (idle.ask(STATUS).equals("{}")) {
+                while (idle.send(STATUS).equals("{}")) {
                   pass(Duration.ofSeconds(3));
                 }
               })
@@ -97,12 +97,12 @@ class ClientLimitsTest {
 
   @Test
   @Execution(ExecutionMode.CONCURRENT)
-  void whoAsksNowAndThenStays() throws Exception {
+  void anOccasionallyActiveClientStaysConnected() throws Exception {
     try (var _ = open(2, Duration.ofSeconds(2), (_, _) -> Lines.EMPTY);
         Connection monitor = ControlClient.open(runtime)) {
       long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(4);
       while (System.nanoTime() < end) {
-        assertThat(monitor.ask(STATUS)).isEqualTo("{}");
+        assertThat(monitor.send(STATUS)).isEqualTo("{}");
         pass(Duration.ofMillis(100));
       }
     }
@@ -111,7 +111,7 @@ class ClientLimitsTest {
   /** A reload may take longer than a client may be idle. */
   @Test
   @Execution(ExecutionMode.CONCURRENT)
-  void whoWaitsForTheDaemonMayWait() throws Exception {
+  void aClientWaitingForTheDaemonStaysConnected() throws Exception {
     var slow = new CountDownLatch(1);
     try (var _ =
             open(
@@ -126,12 +126,12 @@ class ClientLimitsTest {
                   return Lines.EMPTY;
                 });
         Connection patient = ControlClient.open(runtime)) {
-      assertThat(patient.ask(new Request.Reload(false))).isEqualTo("{}");
+      assertThat(patient.send(new Request.Reload(false))).isEqualTo("{}");
     }
   }
 
   @Test
-  void whoDoesNotReadIsCutOff() throws Exception {
+  void aClientThatDoesNotReadIsDisconnected() throws Exception {
     var gone = new CountDownLatch(1);
     Answer endless =
         out -> {
@@ -205,7 +205,7 @@ class ClientLimitsTest {
         all.add(ControlClient.open(runtime));
       }
       for (Connection c : all) {
-        assertThat(c.ask(STATUS)).isEqualTo("{}");
+        assertThat(c.send(STATUS)).isEqualTo("{}");
         c.close();
       }
     }

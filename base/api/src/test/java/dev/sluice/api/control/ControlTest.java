@@ -3,7 +3,7 @@ package dev.sluice.api.control;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.sluice.api.Api;
+import dev.sluice.api.ApiJson;
 import dev.sluice.api.Failure;
 import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.request.Request;
@@ -53,7 +53,7 @@ class ControlTest {
   private String modeWithGroup(String group) throws IOException {
     try (var _ =
         ControlServer.open(
-            runtime, (_, _) -> Lines.EMPTY, ClientLimits.STANDARD, group, "nor-this-one")) {
+            runtime, (_, _) -> Lines.EMPTY, ClientLimits.DEFAULT, group, "nor-this-one")) {
       return PosixFilePermissions.toString(Files.getPosixFilePermissions(runtime.controlSocket()));
     }
   }
@@ -105,17 +105,17 @@ class ControlTest {
           .hasMessageContaining("metrics")
           .hasMessageNotContaining("secret");
       assertThat(failure(raw("{\"verb\":\"of-tomorrow\"}\n")))
-          .matches(Failure::unknown)
+          .matches(Failure::isUnknownRequest)
           .extracting(Failure::error)
           .asString()
           .contains("'of-tomorrow'");
-      assertThat(raw("x".repeat(2 * ClientLimits.STANDARD.request()))).isEmpty();
+      assertThat(raw("x".repeat(2 * ClientLimits.DEFAULT.request()))).isEmpty();
       assertThat(Lines.ask(runtime, STATUS)).isEqualTo("{}");
     }
   }
 
   private static Failure failure(String answer) {
-    return Api.from(Failure.class, answer);
+    return ApiJson.from(Failure.class, answer);
   }
 
   private String raw(String text) throws IOException {

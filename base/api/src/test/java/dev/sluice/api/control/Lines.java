@@ -21,7 +21,7 @@ final class Lines {
   static String ask(RuntimeDir runtime, Request request)
       throws NoDaemonException, RefusedException {
     try (var daemon = ControlClient.open(runtime)) {
-      return daemon.ask(request);
+      return daemon.send(request);
     }
   }
 }

@@ -125,15 +125,17 @@ class RequestLineTest {
   @Test
   void aChangeWithARouteHasADryRunAndAChangeAnswer() {
     assertThat(everyKind())
-        .filteredOn(r -> r.operation().right() == Right.CHANGE && r.operation().route() != null)
-        .allMatch(r -> ChangeAnswer.class.isAssignableFrom(r.operation().answer()))
+        .filteredOn(
+            r -> r.operation().permission() == Right.CHANGE && r.operation().route() != null)
+        .allMatch(r -> ChangeAnswer.class.isAssignableFrom(r.operation().responseType()))
         .filteredOn(r -> !(r instanceof Request.ChangeServices || r instanceof Request.Guarded))
         .hasOnlyElementsOfType(Request.Guardable.class);
   }
 
   @Test
   void monitorsOnlyRead() {
-    assertThat(everyKind().filter(r -> r.operation().right().isForMonitors()).map(Request::verb))
+    assertThat(
+            everyKind().filter(r -> r.operation().permission().isForMonitors()).map(Request::verb))
         .contains("status", "why", "overview", "history", "text", "metrics", "exporter-metrics")
         .contains("ipvs-table", "ipvs-templates", "ipvs-connections", "events", "wait")
         .doesNotContain("which", "trace", "configuration", "diff", "diff-peers", "files")

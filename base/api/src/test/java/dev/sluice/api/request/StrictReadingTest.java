@@ -3,7 +3,7 @@ package dev.sluice.api.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import dev.sluice.api.Api;
+import dev.sluice.api.ApiJson;
 import dev.sluice.api.Failure;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChanges;
@@ -113,7 +113,7 @@ class StrictReadingTest {
   void halfASurrogatePairIsRefusedBecauseItCannotBeStored() {
     String add = "\"operation\":\"add\",\"block\":\"# %s\"";
     assertThat(
-            Api.toJson(
+            ApiJson.toJson(
                 ((Request.ChangeServices) read(change(add.formatted("\\ud83d\\ude00"))))
                     .services()))
         .contains("# " + Character.toString(0x1f600));
@@ -138,7 +138,7 @@ class StrictReadingTest {
         new ServiceChange(ServiceChange.Operation.DRAIN, "a\\\"\u0001", "b", null, 5L, null, null);
     String valid =
         "{\"verb\":\"change-services\",\"services\":"
-            + Api.toJson(new ServiceChanges(List.of(drain), true, 7L, "ann"))
+            + ApiJson.toJson(new ServiceChanges(List.of(drain), true, 7L, "ann"))
             + "}";
     String alphabet = "{}[]\",:\\u-+.eE0159 tfn";
     int refused = 0;

@@ -3,7 +3,7 @@ package dev.sluice.api.rollout;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import dev.sluice.api.Api;
+import dev.sluice.api.ApiJson;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -82,7 +82,7 @@ class RevisionTest {
 
     assertThat(NEW.line()).isEqualTo("2 2 2 c9 0 c8 64");
     assertThat(Revision.parse(any.line())).isEqualTo(any);
-    assertThat(Api.from(KnownRevisions.class, Api.toJson(known))).isEqualTo(known);
+    assertThat(ApiJson.from(KnownRevisions.class, ApiJson.toJson(known))).isEqualTo(known);
     assertThatIllegalArgumentException().isThrownBy(() -> Revision.parse("1 2"));
   }
 }

@@ -12,7 +12,7 @@ public record ProblemLifecycle(Problem problem, Supplier<List<Problem>> source) 
   /** Asserts that the source has a well-formed problem with this code now. */
   public static ProblemLifecycle raised(ProblemCode code, Supplier<List<Problem>> source) {
     List<Problem> all = source.get();
-    assertThat(all).extracting(Problem::code).contains(code.word());
+    assertThat(all).extracting(Problem::code).contains(code.wireName());
     Problem problem = all.stream().filter(p -> p.is(code)).findFirst().orElseThrow();
     assertThat(problem.severity())
         .as("no worse than the reference says")

@@ -2,7 +2,7 @@ package dev.sluice.api.why;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.Api;
+import dev.sluice.api.ApiJson;
 import dev.sluice.api.OpenEnum;
 import dev.sluice.api.status.InstanceState;
 import dev.sluice.api.status.PlaneType;
@@ -210,7 +210,7 @@ class WhyTest {
     Why why = it.why();
     assertThat(why.verdict()).isEqualTo("we are MASTER: no master heard");
     assertThat(why.history()).containsExactly(WON);
-    assertThat(Api.toJson(why))
+    assertThat(ApiJson.toJson(why))
         .startsWith("{\"instance\":\"VI_1\",\"state\":\"MASTER\"")
         .contains(
             "\"chain\":[{\"name\":\"fault\",\"decides\":false,\"text\":\"none\",\"remedy\":null}");

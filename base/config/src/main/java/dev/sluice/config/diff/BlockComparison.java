@@ -45,16 +45,17 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the differences between two versions of a {@code virtual_server}, a {@code vrrp_instance}
- * or a {@code vrrp_sync_group}. It walks through the records of both, so a new keyword needs
- * nothing here.
+ * Finds the differences between two versions of one block, such as a {@code virtual_server}, a
+ * {@code vrrp_instance} or a {@code vrrp_sync_group}, for {@link ConfigurationChanges}. It walks
+ * the model's records by reflection and derives each keyword from the component's name or its
+ * {@link SetBy} annotation, so a new keyword needs no code here.
  */
 final class BlockComparison {
   /**
    * Records that stand for one line of the file, or for a block whose lines are not named one by
    * one.
    */
-  private static final Set<Class<?>> LINES =
+  private static final Set<Class<?>> SINGLE_LINE_TYPES =
       Set.of(
           Authentication.None.class,
           Authentication.Pass.class,
@@ -77,35 +78,39 @@ final class BlockComparison {
           VirtualMac.class,
           VirtualServer.SorryServer.class);
 
-  private static final int LONGEST_VALUE = 40;
+  private static final int MAX_VALUE_CHARS = 40;
 
-  private final List<Difference> found = new ArrayList<>();
+  private final List<BlockDifference> found = new ArrayList<>();
 
   private BlockComparison() {}
 
-  /** The differences in the order of the records; empty: none, or only lines have moved. */
-  static List<Difference> between(Record before, Record after) {
+  /**
+   * Returns the differences in the order of the record components. The list is empty if the blocks
+   * are equal or differ only in the order of their lines.
+   */
+  static List<BlockDifference> between(Record before, Record after) {
     var comparison = new BlockComparison();
-    comparison.records("", before, after);
+    comparison.compareRecords("", before, after);
     return comparison.found;
   }
 
   /** The differences of a block whose lines are all of one kind, and need no keyword. */
-  static List<Difference> between(List<?> before, List<?> after) {
+  static List<BlockDifference> between(List<?> before, List<?> after) {
     var comparison = new BlockComparison();
-    comparison.lists("", "", before, after);
+    comparison.compareLists("", "", before, after);
     return comparison.found;
   }
 
-  /** Whether a component stands for several lines of the file, each of which has its word. */
+  /** Returns whether a type groups several lines of the file, each with its own keyword. */
   static boolean isGroup(Class<?> type) {
-    return type.isRecord() && !LINES.contains(type);
+    return type.isRecord() && !SINGLE_LINE_TYPES.contains(type);
   }
 
   /**
-   * The keyword of a component: its name with underscores, unless {@link SetBy} has another.
+   * Returns the keyword of a component, which is its name in snake case unless {@link SetBy} gives
+   * another.
    *
-   * @param outermost whether it stands in the block itself, and not in one inside
+   * @param outermost whether the component belongs to the top-level block, instead of a nested one
    */
   static String keyword(RecordComponent component, boolean outermost) {
     SetBy other = component.getAnnotation(SetBy.class);
@@ -115,22 +120,22 @@ final class BlockComparison {
     return outermost || other.inner().isEmpty() ? other.value() : other.inner();
   }
 
-  private void records(String at, Record before, Record after) {
+  private void compareRecords(String at, Record before, Record after) {
     for (RecordComponent component : before.getClass().getRecordComponents()) {
       Object old = read(before, component);
-      Object now = read(after, component);
-      if (Objects.equals(old, now) || isOfSite(component)) {
+      Object updated = read(after, component);
+      if (Objects.equals(old, updated) || isOfSite(component)) {
         continue;
       }
-      String word = keyword(component, at.isEmpty());
-      if (word.equals("warmup") && warmsUpByDefault(before) && warmsUpByDefault(after)) {
-        continue; // it follows delay_loop
+      String keyword = keyword(component, at.isEmpty());
+      if (keyword.equals("warmup") && warmsUpByDefault(before) && warmsUpByDefault(after)) {
+        continue; // the default warmup follows delay_loop
       }
-      values(at, word, old, now);
+      compareValues(at, keyword, old, updated);
     }
   }
 
-  /** Each service has a copy of these lines of the block {@code site}. */
+  /** Returns whether the component is a service's copy of settings from the {@code site} block. */
   private static boolean isOfSite(RecordComponent component) {
     return component.getDeclaringRecord() == PoolPolicy.class
         && component.getType() == Site.Tiers.class;
@@ -140,65 +145,68 @@ final class BlockComparison {
     return pace instanceof Checker.Pace p && p.warmup().equals(p.delayLoop());
   }
 
-  private void values(String at, String word, @Nullable Object before, @Nullable Object after) {
+  private void compareValues(
+      String at, String keyword, @Nullable Object before, @Nullable Object after) {
 
-    if (before instanceof List<?> old && after instanceof List<?> now) {
-      lists(at, word, old, now);
+    if (before instanceof List<?> old && after instanceof List<?> updated) {
+      compareLists(at, keyword, old, updated);
     } else if (before instanceof Record old
-        && after instanceof Record now
-        && old.getClass() == now.getClass()
+        && after instanceof Record updated
+        && old.getClass() == updated.getClass()
         && isGroup(old.getClass())) {
-      records(at, old, now);
+      compareRecords(at, old, updated);
     } else if (before == null && after != null) {
-      one(at, word, after, Difference.ADDED);
+      addDifferences(at, keyword, after, BlockDifference.ADDED);
     } else if (before != null && after == null) {
-      one(at, word, before, Difference.REMOVED);
+      addDifferences(at, keyword, before, BlockDifference.REMOVED);
     } else {
-      found.add(new Difference(at, word, how(word, before, after)));
+      found.add(new BlockDifference(at, keyword, describeChange(keyword, before, after)));
     }
   }
 
   /** Adds a line that appeared or disappeared, or several that the model keeps as one. */
-  private void one(String at, String word, Object value, String how) {
+  private void addDifferences(String at, String keyword, Object value, String how) {
     if (value instanceof Record group && isGroup(group.getClass())) {
       for (RecordComponent component : group.getClass().getRecordComponents()) {
         Object part = read(group, component);
-        if (part != null && !isNothing(part) && !isOfSite(component)) {
-          one(at, keyword(component, at.isEmpty()), part, how);
+        if (part != null && !isUnset(part) && !isOfSite(component)) {
+          addDifferences(at, keyword(component, at.isEmpty()), part, how);
         }
       }
     } else {
-      found.add(new Difference(at, word, how));
+      found.add(new BlockDifference(at, keyword, how));
     }
   }
 
-  private static boolean isNothing(Object value) {
+  private static boolean isUnset(Object value) {
     return value.equals(0)
         || value.equals(false)
         || value.equals(Duration.ZERO)
         || value.equals(List.of());
   }
 
-  private void lists(String at, String word, List<?> before, List<?> after) {
-    Map<String, Object> old = named(word, before);
-    Map<String, Object> now = named(word, after);
+  private void compareLists(String at, String keyword, List<?> before, List<?> after) {
+    Map<String, Object> old = indexByName(keyword, before);
+    Map<String, Object> updated = indexByName(keyword, after);
     old.forEach((name, element) -> {
-      Object other = now.get(name);
+      Object other = updated.get(name);
       String line = label(name.strip(), other == null ? element : other);
       if (other == null) {
-        found.add(new Difference(at, line, Difference.REMOVED));
+        found.add(new BlockDifference(at, line, BlockDifference.REMOVED));
       } else if (!element.equals(other)) {
         if (element instanceof Record a && other instanceof Record b && isGroup(a.getClass())) {
-          records(at.isEmpty() ? line : at, a, b);
+          compareRecords(at.isEmpty() ? line : at, a, b);
         } else {
-          found.add(new Difference(at, line, Difference.CHANGED));
+          found.add(new BlockDifference(at, line, BlockDifference.CHANGED));
         }
       }
     });
-    now.keySet().stream()
+    updated.keySet().stream()
         .filter(name -> !old.containsKey(name))
         .forEach(name ->
-            found.add(new Difference(at, label(name.strip(), now.get(name)), Difference.ADDED)));
+            found.add(
+                new BlockDifference(
+                    at, label(name.strip(), updated.get(name)), BlockDifference.ADDED)));
   }
 
   /** The first line of a block with the block's name: {@code real_server web1 (10.0.0.1:80)}. */
@@ -214,35 +222,35 @@ final class BlockComparison {
     return line.substring(0, address) + ObjectNames.label(name, line.substring(address));
   }
 
-  /** The lines by their names; a repeated name gets another blank. */
-  private static Map<String, Object> named(String word, List<?> lines) {
+  /** Indexes the lines by name. A repeated name gets trailing spaces, to keep the keys unique. */
+  private static Map<String, Object> indexByName(String keyword, List<?> lines) {
     Map<String, Object> named = new LinkedHashMap<>();
     Map<String, Integer> times = new HashMap<>();
     for (Object line : lines) {
-      String name = name(word, line);
+      String name = name(keyword, line);
       named.put(name + " ".repeat(times.merge(name, 1, Integer::sum) - 1), line);
     }
     return named;
   }
 
-  private static String name(String word, Object line) {
+  private static String name(String keyword, Object line) {
     return switch (line) {
-      case RealServer r -> word + " " + Addresses.endpoint(r.address(), r.port());
-      case ServerSource s -> word + " " + s.origin().label();
-      case VirtualAddress a -> word + " " + Addresses.text(a.address());
-      case InetAddress a -> word + " " + Addresses.text(a);
-      case UnicastPeer p -> word + " " + Addresses.text(p.address());
-      case TrackedInterface t -> word + " " + t.interfaceName();
-      case TrackedScript t -> word + " " + t.script();
-      case TrackedObject t -> word + " " + t.name();
-      case BfdCheck c -> word + " " + c.bfdInstance();
-      case Checker.Url u -> word + " " + SecretKeywords.mask("path", u.path());
+      case RealServer r -> keyword + " " + Addresses.endpoint(r.address(), r.port());
+      case ServerSource s -> keyword + " " + s.origin().label();
+      case VirtualAddress a -> keyword + " " + Addresses.text(a.address());
+      case InetAddress a -> keyword + " " + Addresses.text(a);
+      case UnicastPeer p -> keyword + " " + Addresses.text(p.address());
+      case TrackedInterface t -> keyword + " " + t.interfaceName();
+      case TrackedScript t -> keyword + " " + t.script();
+      case TrackedObject t -> keyword + " " + t.name();
+      case BfdCheck c -> keyword + " " + c.bfdInstance();
+      case Checker.Url u -> keyword + " " + SecretKeywords.mask("path", u.path());
       case Checker c -> c.keyword();
-      case RouteSpec r -> word + " " + destination(r);
-      case RuleSpec r -> word + " preference " + r.preference();
+      case RouteSpec r -> keyword + " " + destination(r);
+      case RuleSpec r -> keyword + " preference " + r.preference();
       case LvsSetting s -> s.name();
-      case Record _ -> word.isEmpty() ? "a line" : word;
-      default -> (word + " " + SecretKeywords.mask(word, line.toString())).strip();
+      case Record _ -> keyword.isEmpty() ? "a line" : keyword;
+      default -> (keyword + " " + SecretKeywords.mask(keyword, line.toString())).strip();
     };
   }
 
@@ -251,21 +259,22 @@ final class BlockComparison {
     return to == null ? "default" : Addresses.text(to.address()) + "/" + to.length();
   }
 
-  private static String how(String word, @Nullable Object before, @Nullable Object after) {
+  private static String describeChange(
+      String keyword, @Nullable Object before, @Nullable Object after) {
     String old = text(before);
-    String now = text(after);
-    return old == null || now == null || hasSecret(word, old) || hasSecret(word, now)
-        ? Difference.CHANGED
-        : now + " instead of " + old;
+    String updated = text(after);
+    return old == null || updated == null || hasSecret(keyword, old) || hasSecret(keyword, updated)
+        ? BlockDifference.CHANGED
+        : updated + " instead of " + old;
   }
 
-  private static boolean hasSecret(String word, String value) {
-    return SecretKeywords.of(word).start(value) < value.length();
+  private static boolean hasSecret(String keyword, String value) {
+    return SecretKeywords.of(keyword).secretStart(value) < value.length();
   }
 
   /**
-   * A value in words; null: it does not fit into a few. A flag may stand for the opposite of its
-   * keyword.
+   * Returns a short text for a value, or null if there is none. Booleans have no text, because a
+   * flag may mean the opposite of its keyword.
    */
   private static @Nullable String text(@Nullable Object value) {
     return switch (value) {
@@ -280,7 +289,7 @@ final class BlockComparison {
       case FullNat.ClientAddress _ -> null; // two keywords set it
       case ConnectionLimits.SynProxy p -> p.toString();
       case Enum<?> e -> e.name();
-      case String s when s.length() <= LONGEST_VALUE -> s;
+      case String s when s.length() <= MAX_VALUE_CHARS -> s;
       case null, default -> null;
     };
   }

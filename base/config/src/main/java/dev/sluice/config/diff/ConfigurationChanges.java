@@ -27,7 +27,11 @@ import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Describes the differences between two configurations, block by block. */
+/**
+ * Compares two configurations block by block, and describes the changes in the terms of the
+ * configuration file. Reloads and rollouts use it to preview and report a change, and to find what
+ * the new file would remove.
+ */
 public final class ConfigurationChanges {
   /** Follows the name of a removed block; {@code apply --all} looks for it in a daemon's answer. */
   public static final String REMOVED = " removed";
@@ -36,37 +40,40 @@ public final class ConfigurationChanges {
 
   private ConfigurationChanges() {}
 
-  /** The differences, each as a part of a sentence: "vrrp_instance VI_1 changed". Empty: none. */
+  /**
+   * Returns one phrase for each difference, such as "vrrp_instance VI_1 changed". Long lists of
+   * changed lines are abbreviated.
+   */
   public static List<String> between(Configuration before, Configuration after) {
-    return between(before, after, Difference::words);
+    return between(before, after, BlockDifference::summarize);
   }
 
-  /** The same, with every line that differs. */
+  /** Like {@link #between}, but lists every line that differs. */
   public static List<String> allBetween(Configuration before, Configuration after) {
-    return between(before, after, Difference::allWords);
+    return between(before, after, BlockDifference::describeAll);
   }
 
   private static List<String> between(
-      Configuration before, Configuration after, Function<List<Difference>, String> words) {
+      Configuration before, Configuration after, Function<List<BlockDifference>, String> words) {
     Map<String, Object> old = blocks(before);
-    Map<String, Object> now = blocks(after);
+    Map<String, Object> updated = blocks(after);
     List<String> changes = new ArrayList<>();
     renamed(before, after)
         .forEach((name, next) -> {
           old.remove(INSTANCE + name);
-          now.remove(INSTANCE + next);
+          updated.remove(INSTANCE + next);
           changes.add(INSTANCE + name + " is called " + next);
         });
     old.keySet().stream()
-        .filter(name -> !now.containsKey(name))
+        .filter(name -> !updated.containsKey(name))
         .forEach(name -> changes.add(BlockComparison.label(name, old.get(name)) + REMOVED));
-    now.forEach((name, block) -> {
+    updated.forEach((name, block) -> {
       Object was = old.get(name);
       String label = BlockComparison.label(name, block);
       if (was == null) {
         changes.add(label + " added");
       } else if (!was.equals(block)) {
-        String lines = words.apply(inside(was, block));
+        String lines = words.apply(differencesInside(was, block));
         boolean bySite =
             lines.isEmpty()
                 && forwarding(block) != null
@@ -77,22 +84,23 @@ public final class ConfigurationChanges {
       }
     });
     if (changes.isEmpty() && !before.equals(after)) {
-      boolean moved = !List.copyOf(old.keySet()).equals(List.copyOf(now.keySet()));
+      boolean moved = !List.copyOf(old.keySet()).equals(List.copyOf(updated.keySet()));
       changes.add(moved ? "the order of blocks changed" : "other settings changed");
     }
     return changes;
   }
 
   /**
-   * Blocks, and lines of instances, groups and services, that would disappear.
+   * Returns the blocks, and the lines of instances, groups and services, that the new configuration
+   * would remove.
    *
-   * @param vrrp whether instances run at all
-   * @param checkers whether services do
+   * @param vrrp whether the daemon runs VRRP instances; if not, their blocks are ignored
+   * @param checkers whether the daemon runs services; if not, their blocks are ignored
    */
   public static List<String> lost(
       Configuration before, Configuration after, boolean vrrp, boolean checkers) {
     Map<String, Object> old = blocks(before);
-    Map<String, Object> now = blocks(after);
+    Map<String, Object> updated = blocks(after);
     Map<String, String> renamed = renamed(before, after);
     List<String> lost = new ArrayList<>();
     old.forEach((name, block) -> {
@@ -105,17 +113,17 @@ public final class ConfigurationChanges {
         return;
       }
       String next = renamed.get(name.replace(INSTANCE, ""));
-      Object other = now.get(next == null ? name : INSTANCE + next);
+      Object other = updated.get(next == null ? name : INSTANCE + next);
       if (other == null) {
         lost.add(BlockComparison.label(name, block));
       } else if (!block.equals(other)) {
-        inside(block, other).stream()
-            .filter(Difference::lost)
-            .forEach(d -> lost.add(d.place() + " of " + BlockComparison.label(name, block)));
+        differencesInside(block, other).stream()
+            .filter(BlockDifference::lost)
+            .forEach(d -> lost.add(d.location() + " of " + BlockComparison.label(name, block)));
         Forwarding earlier = forwarding(block);
         Forwarding later = forwarding(other);
         if (earlier != null && later != null) {
-          defaults(earlier, later).forEach(word -> lost.add(word + " of " + name));
+          revertedToDefault(earlier, later).forEach(word -> lost.add(word + " of " + name));
         }
         if (connectionLog(block) != null && connectionLog(other) == null) {
           lost.add("connection_log of " + name);
@@ -128,28 +136,35 @@ public final class ConfigurationChanges {
           lost.add("max_new_connections_per_client of " + name);
         }
         if (block instanceof VrrpInstance was && other instanceof VrrpInstance is) {
-          defaults(was, is).forEach(word -> lost.add(word + " of " + name));
+          revertedToDefault(was, is).forEach(word -> lost.add(word + " of " + name));
         }
       }
     });
     return lost;
   }
 
-  /** Lines whose default came back, as a typing error leaves it: servers cannot use that. */
-  private static List<String> defaults(Forwarding before, Forwarding after) {
+  /**
+   * Returns the forwarding settings that have fallen back to their defaults, as happens when a
+   * keyword is misspelled. Servers that are set up for the previous value do not work with the
+   * default.
+   */
+  private static List<String> revertedToDefault(Forwarding before, Forwarding after) {
     List<String> words = new ArrayList<>();
     if (before.method() != ForwardingMethod.NAT && after.method() == ForwardingMethod.NAT) {
       words.add("lb_kind " + before.method().keyword());
     }
-    ClientAddress told = before.fullNat().tells();
-    if (told != ClientAddress.HIDDEN && after.fullNat().tells() == ClientAddress.HIDDEN) {
-      words.add(told == ClientAddress.TOA ? "toa" : "proxy_protocol");
+    ClientAddress clientAddress = before.fullNat().tells();
+    if (clientAddress != ClientAddress.HIDDEN && after.fullNat().tells() == ClientAddress.HIDDEN) {
+      words.add(clientAddress == ClientAddress.TOA ? "toa" : "proxy_protocol");
     }
     return words;
   }
 
-  /** The same for an instance: its peers would ignore its adverts, and both would be master. */
-  private static List<String> defaults(VrrpInstance before, VrrpInstance after) {
+  /**
+   * Returns the VRRP settings that have fallen back to their defaults. The peers would then ignore
+   * this instance's adverts, and both sides would become master.
+   */
+  private static List<String> revertedToDefault(VrrpInstance before, VrrpInstance after) {
     List<String> words = new ArrayList<>();
     if (!(before.adverts().authentication() instanceof Authentication.None)
         && after.adverts().authentication() instanceof Authentication.None) {
@@ -187,7 +202,7 @@ public final class ConfigurationChanges {
     };
   }
 
-  /** How a service forwards; null: the block is none. */
+  /** Returns the forwarding settings of a service, or null if the block is not a service. */
   private static @Nullable Forwarding forwarding(Object block) {
     return switch (block) {
       case VirtualServer s -> forwarding(s);
@@ -196,7 +211,10 @@ public final class ConfigurationChanges {
     };
   }
 
-  /** What servers are told of their clients stands with them. */
+  /**
+   * Returns the forwarding of the first full NAT server, or else that of the service. The setting
+   * for the client address header is stored with the real servers.
+   */
   private static Forwarding forwarding(VirtualServer service) {
     return service.realServers().stream()
         .map(RealServer::forwarding)
@@ -206,7 +224,7 @@ public final class ConfigurationChanges {
   }
 
   /** The differences inside a block, where its lines are named one by one. */
-  private static List<Difference> inside(Object before, Object after) {
+  private static List<BlockDifference> differencesInside(Object before, Object after) {
     return switch (before) {
       case VrrpInstance a when after instanceof VrrpInstance b -> BlockComparison.between(a, b);
       case VrrpSyncGroup a when after instanceof VrrpSyncGroup b -> BlockComparison.between(a, b);
@@ -221,17 +239,20 @@ public final class ConfigurationChanges {
     };
   }
 
-  /** Virtual routers that go on under another name. */
+  /**
+   * Maps the old name of each renamed VRRP instance to its new name. An instance is recognized by
+   * its VRID, interface, VRF and multicast group.
+   */
   private static Map<String, String> renamed(Configuration before, Configuration after) {
     Map<String, String> names = new LinkedHashMap<>();
     for (VrrpInstance old : before.vrrpInstances()) {
-      for (VrrpInstance now : after.vrrpInstances()) {
-        if (!old.name().equals(now.name())
-            && old.virtualRouterId() == now.virtualRouterId()
-            && Objects.equals(old.interfaceName(), now.interfaceName())
-            && Objects.equals(old.link().vrf(), now.link().vrf())
-            && old.transport().multicastGroup().equals(now.transport().multicastGroup())) {
-          names.put(old.name(), now.name());
+      for (VrrpInstance updated : after.vrrpInstances()) {
+        if (!old.name().equals(updated.name())
+            && old.virtualRouterId() == updated.virtualRouterId()
+            && Objects.equals(old.interfaceName(), updated.interfaceName())
+            && Objects.equals(old.link().vrf(), updated.link().vrf())
+            && old.transport().multicastGroup().equals(updated.transport().multicastGroup())) {
+          names.put(old.name(), updated.name());
         }
       }
     }
@@ -248,19 +269,19 @@ public final class ConfigurationChanges {
     c.trackers().files().forEach(f -> blocks.put("track_file " + f.name(), f));
     c.trackers().bfdInstances().forEach(b -> blocks.put("bfd_instance " + b.name(), b));
     c.trackers().groups().forEach(g -> blocks.put("track_group " + g.name(), g));
-    some(blocks, "static_ipaddress", c.statics().addresses());
-    some(blocks, "static_routes", c.statics().routes());
-    some(blocks, "static_rules", c.statics().rules());
-    some(blocks, "garp_group", c.garpGroups());
+    putIfNotEmpty(blocks, "static_ipaddress", c.statics().addresses());
+    putIfNotEmpty(blocks, "static_routes", c.statics().routes());
+    putIfNotEmpty(blocks, "static_rules", c.statics().rules());
+    putIfNotEmpty(blocks, "garp_group", c.garpGroups());
     for (VirtualServer s : c.virtualServers()) {
       blocks.put("virtual_server " + s.key(), s);
     }
     for (SelectedService s : c.selectedServices()) {
-      blocks.put("virtual_server " + words(s.selector()), s);
+      blocks.put("virtual_server " + describeSelector(s.selector()), s);
     }
     c.lvs().groups().forEach(g -> blocks.put("virtual_server_group " + g.name(), g));
-    some(blocks, "lvs_settings", c.lvs().settings());
-    some(blocks, "native_xdp", c.lvs().nativeXdp());
+    putIfNotEmpty(blocks, "lvs_settings", c.lvs().settings());
+    putIfNotEmpty(blocks, "native_xdp", c.lvs().nativeXdp());
     if (c.lvs().clientCertificate() != null) {
       blocks.put("SSL", c.lvs().clientCertificate());
     }
@@ -279,7 +300,7 @@ public final class ConfigurationChanges {
     c.floatingAddresses()
         .forEach(a -> blocks.put("floating_address " + Addresses.text(a.address()), a));
     if (c.kubernetes() != null) {
-      cluster(blocks, c.kubernetes());
+      putKubernetesBlocks(blocks, c.kubernetes());
     }
     if (c.api() != null) {
       blocks.put("api", c.api());
@@ -288,13 +309,16 @@ public final class ConfigurationChanges {
     return blocks;
   }
 
-  /** The lines whose loss would take Services away count as blocks of their own. */
-  private static void cluster(Map<String, Object> blocks, Kubernetes cluster) {
+  /**
+   * Adds the {@code kubernetes} block. Each line whose removal would take Services away counts as a
+   * block of its own.
+   */
+  private static void putKubernetesBlocks(Map<String, Object> blocks, Kubernetes cluster) {
     blocks.put("kubernetes", cluster);
     cluster.pools().forEach(pool -> blocks.put("kubernetes pool " + pool.name(), pool));
     cluster.podNetworks().forEach(net -> blocks.put("kubernetes pod_network " + net, net));
     blocks.put("kubernetes load_balancer_class " + cluster.loadBalancerClass(), true);
-    blocks.put("kubernetes method " + cluster.method().word(), true);
+    blocks.put("kubernetes method " + cluster.method().keyword(), true);
     blocks.put("kubernetes node_check_port " + cluster.nodeCheckPort(), true);
     cluster
         .localAddresses()
@@ -304,14 +328,14 @@ public final class ConfigurationChanges {
     }
   }
 
-  /** Compares blocks without a name, whose lines are reported as one. */
-  private static void some(Map<String, Object> blocks, String block, List<?> lines) {
+  /** Adds a block without a name, unless the block is empty. */
+  private static void putIfNotEmpty(Map<String, Object> blocks, String block, List<?> lines) {
     if (!lines.isEmpty()) {
       blocks.put(block, lines);
     }
   }
 
-  private static String words(SelectedService.Selector selector) {
+  private static String describeSelector(SelectedService.Selector selector) {
     return switch (selector) {
       case SelectedService.Selector.Mark m ->
           "fwmark " + m.mark() + (m.ipVersion() == 6 ? " inet6" : "");

@@ -29,16 +29,18 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One whole configuration.
+ * The root of the configuration model: an immutable, parsed configuration file with all defaults
+ * resolved.
  *
- * @param statics addresses, routes and rules that exist in every VRRP state
- * @param selectedServices virtual servers by firewall mark or group
- * @param connectionSync null: connections are not shared with other directors
- * @param announce null: no address is announced to routers
- * @param site null: the director belongs to none
- * @param api null: nothing is answered by HTTP
- * @param kubernetes null: no cluster is served
- * @param cluster null: the file does not name its directors
+ * @param statics the addresses, routes and rules that exist in every VRRP state
+ * @param selectedServices the virtual servers that are selected by a firewall mark or a group
+ * @param connectionSync the settings of connection sync, or null if connections are not shared with
+ *     other directors
+ * @param announce the BGP announcements, or null if no address is announced to routers
+ * @param site this director's site, or null if it belongs to none
+ * @param api the settings of the HTTP API, or null if the API is off
+ * @param kubernetes the Kubernetes integration, or null if it is off
+ * @param cluster the directors that share the file, or null if the file does not list them
  */
 public record Configuration(
     GlobalDefs global,
@@ -69,10 +71,10 @@ public record Configuration(
   }
 
   /**
-   * This configuration with the very service objects of {@code before} wherever they are equal:
-   * nothing is held twice, and later comparisons are quick.
+   * Returns an equal configuration that reuses the service objects of {@code before} wherever they
+   * are equal. This saves memory and makes later comparisons fast.
    */
-  public Configuration keeping(Configuration before) {
+  public Configuration reusingServicesOf(Configuration before) {
     Map<VirtualServer.Key, VirtualServer> known = new HashMap<>();
     before.virtualServers.forEach(s -> known.put(s.key(), s));
     List<VirtualServer> kept = new ArrayList<>();
@@ -145,7 +147,7 @@ public record Configuration(
         .orElse(List.of());
   }
 
-  /** Whether it has a virtual server of any kind, or a cluster that brings some. */
+  /** Returns whether there is any virtual server, or a Kubernetes cluster that may supply some. */
   public boolean hasServices() {
     return !virtualServers.isEmpty() || !selectedServices.isEmpty() || kubernetes != null;
   }
@@ -161,7 +163,10 @@ public record Configuration(
         .toList();
   }
 
-  /** Whether it asks for IPVS's sync daemon, by the new keyword or the old one. */
+  /**
+   * Returns whether the file requests the IPVS sync daemon, either globally or with the old keyword
+   * of a VRRP instance.
+   */
   public boolean hasSyncDaemon() {
     return global.lvs().syncDaemon() != null
         || vrrpInstances.stream().anyMatch(i -> i.link().syncDaemonInterface() != null);

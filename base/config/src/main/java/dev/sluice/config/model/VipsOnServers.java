@@ -24,7 +24,10 @@ import java.util.function.Predicate;
  * covers the servers that are added at run time.
  */
 public final class VipsOnServers {
-  /** For each network of VIPs, the addresses or discovery sources of the servers that have it. */
+  /**
+   * For each network of VIPs, the addresses or discovery sources of the servers that have those
+   * VIPs on their loopback.
+   */
   private final Map<Net, Set<Object>> holders = new HashMap<>();
 
   private final List<FullNatService> fullNat = new ArrayList<>();
@@ -52,7 +55,7 @@ public final class VipsOnServers {
     }
   }
 
-  /** Whether this service has full NAT, and one of its servers has the VIP. */
+  /** Returns whether one of this service's full NAT servers has the VIP on its loopback. */
   public boolean isOnServerOf(VirtualServer service, InetAddress vip) {
     return overlap(holdersOf(vip), servers(service, ForwardingMethod.FULLNAT::equals));
   }
@@ -62,7 +65,7 @@ public final class VipsOnServers {
     return fullNat.stream().flatMap(service -> service.keys().stream()).toList();
   }
 
-  /** The services with full NAT that have a server with this VIP. */
+  /** Returns the services with a full NAT server that has this VIP on its loopback. */
   public Set<VirtualServer.Key> fullNatServicesBehind(InetAddress vip) {
     Set<Object> withVip = holdersOf(vip);
     Set<VirtualServer.Key> keys = new HashSet<>();

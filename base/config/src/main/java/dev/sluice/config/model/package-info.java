@@ -1,6 +1,7 @@
 /**
- * The configuration with every default resolved: immutable records, compared by value, so that
- * "unchanged" at a reload is {@code equals}. Places in the text are kept elsewhere.
+ * The configuration model, whose root is {@link Configuration}. It consists of immutable records
+ * with every default resolved. A reload detects unchanged parts with {@code equals}, so source
+ * positions are kept outside the model.
  */
 @NullMarked
 package dev.sluice.config.model;

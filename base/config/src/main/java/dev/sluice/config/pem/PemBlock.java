@@ -30,7 +30,7 @@ final class PemBlock {
     return label;
   }
 
-  /** Headers of the old form (RFC 1421, 4.6): {@code DEK-Info}. */
+  /** Returns the legacy headers (RFC 1421, 4.6), such as {@code DEK-Info}. */
   Map<String, String> headers() {
     return headers;
   }
@@ -39,8 +39,10 @@ final class PemBlock {
     return der;
   }
 
-  /** All blocks of a text. One that never ends, or is not Base64, is none. */
-  static List<PemBlock> all(String text) {
+  /**
+   * Parses all blocks in a text. A block that has no end line or is not valid Base64 is skipped.
+   */
+  static List<PemBlock> parseAll(String text) {
     List<PemBlock> blocks = new ArrayList<>();
     String label = null;
     Map<String, String> headers = new HashMap<>();

@@ -1,6 +1,9 @@
 package dev.sluice.config.pem;
 
-/** A file that does not give what it is there for; the message says which one, and why. */
+/**
+ * Thrown when a certificate or key file cannot be read or parsed. The message names the file and
+ * the reason.
+ */
 public final class PemException extends Exception {
   private static final long serialVersionUID = 1L;
 
@@ -22,7 +25,7 @@ public final class PemException extends Exception {
     return file;
   }
 
-  /** Whether another user may read it. */
+  /** Returns whether access was denied, so that another user might be able to read the file. */
   boolean forbidden() {
     return forbidden;
   }

@@ -1,16 +1,16 @@
 package dev.sluice.config.table;
 
-import dev.sluice.config.text.Word;
+import dev.sluice.config.text.ConfigToken;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Literal addresses. */
+/** Parses IPv4 and IPv6 address literals in the configuration. It never resolves a host name. */
 public final class AddressLiterals {
   private AddressLiterals() {}
 
-  /** A literal address; null for anything else. Names are never looked up. */
+  /** Parses an address literal, or returns null if the text is not one. */
   public static @Nullable InetAddress parse(String text) {
     if (text.indexOf(':') >= 0) {
       if (text.indexOf('%') >= 0 || text.indexOf('[') >= 0 || text.length() > 45) {
@@ -53,9 +53,8 @@ public final class AddressLiterals {
   }
 
   /**
-   * The address of a word that may have a length or the end of a range behind it, {@code
-   * 10.0.0.2/24}: keepalived passes over that wherever one address stands ({@code
-   * inet_stosockaddr}).
+   * Parses an address and ignores a trailing prefix length or range end, as in {@code 10.0.0.2/24}.
+   * keepalived does the same wherever it expects a single address ({@code inet_stosockaddr}).
    */
   public static @Nullable InetAddress host(String text) {
     int dash = text.indexOf('-');
@@ -63,15 +62,15 @@ public final class AddressLiterals {
     return parse(end < 0 ? text : text.substring(0, end));
   }
 
-  /** {@link #host(String)}, with a warning where the word names more than one address. */
-  public static @Nullable InetAddress host(Args args, Word word) {
-    InetAddress address = host(word.text());
-    if (address != null && word.text().indexOf('-') >= 0) {
+  /** Like {@link #host(String)}, but warns if the token is an address range. */
+  public static @Nullable InetAddress host(LineArguments args, ConfigToken token) {
+    InetAddress address = host(token.text());
+    if (address != null && token.text().indexOf('-') >= 0) {
       args.diagnostics()
           .lint(
-              word.at(),
+              token.at(),
               "range",
-              "'" + word.text() + "' is a range, and one address is expected",
+              "'" + token.text() + "' is a range, and one address is expected",
               "only the first one is used, as by keepalived",
               "ranges belong into a virtual_server_group");
     }
@@ -87,7 +86,7 @@ public final class AddressLiterals {
     }
   }
 
-  /** An IPv4 or IPv6 address. */
+  /** The value type of a keyword that takes an IPv4 or IPv6 address. */
   record Type() implements ValueType<InetAddress> {
     @Override
     public String syntax() {
@@ -95,29 +94,29 @@ public final class AddressLiterals {
     }
 
     @Override
-    public @Nullable InetAddress read(Args args) {
-      Word word = args.require("an address");
-      if (word == null) {
+    public @Nullable InetAddress read(LineArguments args) {
+      ConfigToken token = args.require("an address");
+      if (token == null) {
         return null;
       }
-      InetAddress address = host(args, word);
+      InetAddress address = host(args, token);
       if (address == null) {
         args.invalid(
-            word,
+            token,
             "not-an-address",
-            "'" + word.text() + "' is not an IP address",
+            "'" + token.text() + "' is not an IP address",
             "write an IPv4 or IPv6 address, not a name");
       }
       return address;
     }
 
     @Override
-    public List<String> accepted() {
+    public List<String> validExamples() {
       return List.of("10.0.0.1", "10.0.0.1/24", "2001:db8::1");
     }
 
     @Override
-    public List<String> refused() {
+    public List<String> invalidExamples() {
       return List.of("10.0.0.300", "example", "10.0.0");
     }
   }

@@ -7,16 +7,24 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One row of a block's table: what the parser and the reference know about a keyword.
+ * The declaration of one configuration keyword: its names, syntax, default, documentation and
+ * parsing options. It is a row of a {@link KeywordTable} table, and serves both the parser and the
+ * generated reference.
  *
- * @param <K> the kind of row, which the methods that describe it return
+ * <p>A {@link Setting} stores a value, and an {@link ActionKeyword} runs a callback. The fluent
+ * setters are called once, when the table is declared.
+ *
+ * @param <K> the subclass, which the fluent setters return
  */
-public abstract sealed class Keyword<K extends Keyword<K>> permits Setting, Action {
-  /** Whether the running daemon does what the keyword says. */
-  public enum Built {
-    /** It does. */
+public abstract sealed class Keyword<K extends Keyword<K>> permits Setting, ActionKeyword {
+  /** Whether sluice implements a keyword. */
+  public enum Support {
+    /** The keyword is implemented. */
     YES,
-    /** keepalived itself ignores it, or it has no meaning here. */
+    /**
+     * The keyword is accepted but ignored, because keepalived ignores it too or it has no meaning
+     * in sluice.
+     */
     NO_EFFECT
   }
 
@@ -24,81 +32,84 @@ public abstract sealed class Keyword<K extends Keyword<K>> permits Setting, Acti
 
   private List<String> aliases = List.of();
   private List<String> deprecated = List.of();
-  private @Nullable String standard;
+  private @Nullable String defaultText;
   private String since = "";
   private String meaning = "";
   private String deprecation = "";
   private String dialect = "";
-  private String faultMeans = "";
+  private String invalidConsequence = "";
   private @Nullable String fallback;
   private boolean absentIsError;
   private boolean lineNeeded;
-  private boolean fromOutside;
+  private boolean allowUntrusted;
   private @Nullable Secrecy secrecy;
-  private Built built = Built.YES;
+  private Support support = Support.YES;
 
   Keyword(String name) {
     this.name = name;
   }
 
-  /** A row with the same description. */
+  /** Copies another row's names, documentation and options. */
   Keyword(Keyword<?> other) {
     name = other.name;
     aliases = other.aliases;
     deprecated = other.deprecated;
-    standard = other.standard;
+    defaultText = other.defaultText;
     since = other.since;
     meaning = other.meaning;
     deprecation = other.deprecation;
     dialect = other.dialect;
-    faultMeans = other.faultMeans;
+    invalidConsequence = other.invalidConsequence;
     absentIsError = other.absentIsError;
     lineNeeded = other.lineNeeded;
-    fromOutside = other.fromOutside;
+    allowUntrusted = other.allowUntrusted;
     secrecy = other.secrecy;
-    built = other.built;
+    support = other.support;
   }
 
   abstract K self();
 
   abstract Shape<?> shape();
 
-  /** The default as the file would have it; empty: none. */
+  /** Returns the default value in the file's syntax, or an empty string if there is none. */
   abstract String printedDefault();
 
-  /** The parameters of the keyword. */
+  /** What follows the keyword: arguments on the same line, or one of three kinds of block. */
   sealed interface Shape<B> {
     /** Values on the line. */
     record Line<B, T>(ValueType<T> type, Setter<B, T> set) implements Shape<B> {}
 
-    /** A block of lines that are no keywords: names, addresses. */
-    record Lines<B>(String lineSyntax, BiConsumer<B, Args> line) implements Shape<B> {}
+    /** A block whose lines are data, such as names or addresses, instead of keywords. */
+    record Lines<B>(String lineSyntax, BiConsumer<B, LineArguments> line) implements Shape<B> {}
 
-    /** A block with a header, of lines that are no keywords. */
+    /** A block that has arguments in its header, and whose lines are data instead of keywords. */
     record NamedLines<B, C>(
         String header,
         String lineSyntax,
-        BiFunction<B, Args, @Nullable C> open,
-        BiConsumer<C, Args> line,
+        BiFunction<B, LineArguments, @Nullable C> open,
+        BiConsumer<C, LineArguments> line,
         Closer<B, C> close)
         implements Shape<B> {}
 
     /** A block with a table of its own. */
-    record Sub<B, C extends Values>(
-        String header, Block<C> block, BiFunction<B, Args, @Nullable C> open, Closer<B, C> close)
+    record Sub<B, C extends ParsedValues>(
+        String header,
+        KeywordTable<C> block,
+        BiFunction<B, LineArguments, @Nullable C> open,
+        Closer<B, C> close)
         implements Shape<B> {}
   }
 
-  /** Puts a value into what is being built. */
+  /** Applies a parsed value to the block's builder. */
   @FunctionalInterface
   public interface Setter<B, T> {
-    void set(B builder, T value, Args args);
+    void set(B builder, T value, LineArguments args);
   }
 
-  /** The action at the end of a sub-block. */
+  /** The callback that runs at the end of a nested block. */
   @FunctionalInterface
   public interface Closer<B, C> {
-    void close(B builder, C child, Context context);
+    void close(B builder, C child, ParseContext context);
   }
 
   public String name() {
@@ -110,17 +121,20 @@ public abstract sealed class Keyword<K extends Keyword<K>> permits Setting, Acti
     return aliases;
   }
 
-  /** Old names, accepted with a message. */
+  /** Returns the deprecated names, which are accepted with a warning. */
   public List<String> deprecatedNames() {
     return deprecated;
   }
 
-  /** The default, as one would write it; empty: none. */
-  public String standard() {
-    return standard != null ? standard : printedDefault();
+  /** Returns the default that the reference shows, or an empty string if there is none. */
+  public String defaultText() {
+    return defaultText != null ? defaultText : printedDefault();
   }
 
-  /** The keepalived version that knows it first; empty: older than 2.2.7. */
+  /**
+   * Returns the keepalived version that introduced the keyword, "sluice" if keepalived lacks it, or
+   * an empty string for 2.2.7 or older.
+   */
   public String since() {
     return since;
   }
@@ -134,18 +148,21 @@ public abstract sealed class Keyword<K extends Keyword<K>> permits Setting, Acti
     return meaning;
   }
 
-  /** Why the keyword should no longer be used; empty: it may. */
+  /** Returns why the keyword is deprecated, or an empty string if it is not. */
   public String deprecation() {
     return deprecation;
   }
 
-  /** The dialect of keepalived that knows the keyword; empty: the original. */
+  /**
+   * Returns the explanation for a keyword that only a fork of keepalived supports, or an empty
+   * string for any other keyword.
+   */
   public String dialect() {
     return dialect;
   }
 
-  public Built built() {
-    return built;
+  public Support support() {
+    return support;
   }
 
   boolean absenceTolerated() {
@@ -162,17 +179,17 @@ public abstract sealed class Keyword<K extends Keyword<K>> permits Setting, Acti
     };
   }
 
-  /** The type of its parameter; null for blocks. */
+  /** Returns the type of the keyword's arguments, or null if it opens a block. */
   public @Nullable ValueType<?> type() {
     return shape() instanceof Shape.Line<?, ?> values ? values.type() : null;
   }
 
-  /** The table of its block; null where it has none. */
-  public @Nullable Block<?> block() {
+  /** Returns the keyword table of the block that this keyword opens, or null if there is none. */
+  public @Nullable KeywordTable<?> block() {
     return shape() instanceof Shape.Sub<?, ?> sub ? sub.block() : null;
   }
 
-  /** Whether a brace follows. */
+  /** Returns whether the keyword opens a block. */
   public boolean isBlock() {
     return !(shape() instanceof Shape.Line<?, ?>);
   }
@@ -191,9 +208,12 @@ public abstract sealed class Keyword<K extends Keyword<K>> permits Setting, Acti
     return self();
   }
 
-  /** Describes the default, where it is no plain value; empty: the reference shows none. */
-  public K standard(String words) {
-    standard = words;
+  /**
+   * Sets the default that the reference shows, for a default that is not a plain value. An empty
+   * text shows no default.
+   */
+  public K defaultText(String text) {
+    defaultText = text;
     return self();
   }
 
@@ -207,15 +227,18 @@ public abstract sealed class Keyword<K extends Keyword<K>> permits Setting, Acti
     return self();
   }
 
-  /** Nothing acts on it; its meaning says why. */
+  /**
+   * Marks the keyword as accepted but ignored. The text given to {@link #meaning(String)} should
+   * say why.
+   */
   public K noEffect() {
-    built = Built.NO_EFFECT;
+    support = Support.NO_EFFECT;
     return self();
   }
 
-  /** Whether anything acts on it, where that is decided elsewhere. */
-  public K as(Built how) {
-    built = how;
+  /** Sets whether the keyword is implemented, for declarations that get this as a parameter. */
+  public K withSupport(Support how) {
+    support = how;
     return self();
   }
 
@@ -224,45 +247,49 @@ public abstract sealed class Keyword<K extends Keyword<K>> permits Setting, Acti
     return self();
   }
 
-  /** An absent parameter is an ordinary error with this keyword, not the deadly one. */
+  /** Makes a missing parameter of this keyword an ordinary error instead of a fatal one. */
   public K absentIsError() {
     absentIsError = true;
     return self();
   }
 
-  /** The consequence of a value that cannot be used, where that is not the default. */
-  public K faultMeans(String consequence) {
-    faultMeans = consequence;
+  /**
+   * Sets the consequence that diagnostics state for an invalid value, if it is not that the default
+   * applies.
+   */
+  public K invalidConsequence(String consequence) {
+    invalidConsequence = consequence;
     return self();
   }
 
-  /** The consequence of a dropped value, as messages say it. */
+  /** Returns the text with which a diagnostic says what applies instead of an invalid value. */
   String fallback() {
     if (fallback == null) {
-      String usual = standard();
-      if (!faultMeans.isEmpty() || usual.isEmpty()) {
-        fallback = faultMeans;
-      } else if (standard == null) {
-        fallback = "default " + usual + " used";
+      String shownDefault = defaultText();
+      if (!invalidConsequence.isEmpty() || shownDefault.isEmpty()) {
+        fallback = invalidConsequence;
+      } else if (defaultText == null) {
+        fallback = "default " + shownDefault + " used";
       } else {
-        fallback = "the default applies (" + usual.replaceFirst(",$", "") + ")";
+        fallback = "the default applies (" + shownDefault.replaceFirst(",$", "") + ")";
       }
     }
     return fallback;
   }
 
   /**
-   * Allows the keyword in text from outside, such as a block that is added through the API. Not for
-   * a keyword that reads a file, runs a program or refers to another block of the configuration.
+   * Allows the keyword in untrusted text, such as a block that is added through the API. Do not use
+   * this for a keyword that reads a file, runs a program or refers to another block of the
+   * configuration.
    */
-  public K fromOutside() {
-    fromOutside = true;
+  public K allowUntrusted() {
+    allowUntrusted = true;
     return self();
   }
 
-  /** Whether text from outside may contain it; no keyword may unless its row says so. */
-  public boolean allowedFromOutside() {
-    return fromOutside;
+  /** Returns whether untrusted text may contain the keyword. The default is false. */
+  public boolean isAllowedInUntrustedText() {
+    return allowUntrusted;
   }
 
   /** Declares the part of the value that no output may show. */
@@ -271,13 +298,13 @@ public abstract sealed class Keyword<K extends Keyword<K>> permits Setting, Acti
     return self();
   }
 
-  /** The secret part of its value; unless the row declares one, that of its type. */
+  /** Returns the secret part of the value, as declared by this row or else by its value type. */
   public Secrecy secrecy() {
     ValueType<?> type = type();
     return secrecy != null ? secrecy : type == null ? Secrecy.NONE : type.secrecy();
   }
 
-  /** An empty block is a mistake. */
+  /** Makes an empty block an error. */
   public K atLeastOneLine() {
     lineNeeded = true;
     return self();
@@ -287,7 +314,10 @@ public abstract sealed class Keyword<K extends Keyword<K>> permits Setting, Acti
     return lineNeeded;
   }
 
-  /** A keyword of a relative of keepalived: reported as unknown, with an explanation. */
+  /**
+   * Marks the keyword as one that only a fork of keepalived supports. The parser reports it as
+   * unknown, with the given explanation.
+   */
   public K dialect(String name) {
     dialect = name;
     return self();

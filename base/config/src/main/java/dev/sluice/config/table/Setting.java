@@ -5,10 +5,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A row with a value: the one declaration of a keyword, and the key under which {@link Values}
- * stores what a block says. See docs/development/walkthroughs.md#a-keyword.
+ * A keyword that stores a value. The object both declares the keyword and is the typed key under
+ * which {@link ParsedValues} stores the parsed value. It also defines the default and the
+ * inheritance from other keywords and enclosing blocks. See
+ * docs/development/walkthroughs.md#a-keyword.
  *
- * @param <T> the value
+ * @param <T> the type of the value
  */
 public final class Setting<T> extends Keyword<Setting<T>> {
   private final Shape<?> shape;
@@ -18,18 +20,21 @@ public final class Setting<T> extends Keyword<Setting<T>> {
   private boolean cascades;
   private @Nullable String secondLineRemedy;
 
-  /** Checks what the type has read, and may read further words. */
+  /**
+   * Validates or converts the value that the value type has parsed. It may consume further tokens.
+   */
   @FunctionalInterface
   public interface Refinement<B, S, T> {
     /**
-     * The value to store; null: the line is dropped, which has been reported.
+     * Returns the value to store, or null after reporting why the line is dropped.
      *
-     * @param block has the lines above this one
+     * @param block the block's values from the lines above this one
      */
-    @Nullable T refine(B block, S value, Args args);
+    @Nullable T refine(B block, S value, LineArguments args);
   }
 
-  <B extends Values, S> Setting(String name, ValueType<S> type, Refinement<B, S, T> refinement) {
+  <B extends ParsedValues, S> Setting(
+      String name, ValueType<S> type, Refinement<B, S, T> refinement) {
     super(name);
     shape =
         new Shape.Line<B, S>(
@@ -37,10 +42,11 @@ public final class Setting<T> extends Keyword<Setting<T>> {
             (block, value, args) -> store(block, refinement.refine(block, value, args), args));
   }
 
-  Setting(String name, String lineSyntax, Function<Args, @Nullable T> line) {
+  Setting(String name, String lineSyntax, Function<LineArguments, @Nullable T> line) {
     super(name);
     shape =
-        new Shape.Lines<Values>(lineSyntax, (block, args) -> store(block, line.apply(args), args));
+        new Shape.Lines<ParsedValues>(
+            lineSyntax, (block, args) -> store(block, line.apply(args), args));
   }
 
   Setting(Setting<T> other) {
@@ -53,7 +59,7 @@ public final class Setting<T> extends Keyword<Setting<T>> {
     secondLineRemedy = other.secondLineRemedy;
   }
 
-  private void store(Values block, @Nullable T value, Args args) {
+  private void store(ParsedValues block, @Nullable T value, LineArguments args) {
     if (value != null && secondLineRemedy != null && block.has(this)) {
       args.diagnostics()
           .error(
@@ -63,35 +69,41 @@ public final class Setting<T> extends Keyword<Setting<T>> {
               "the first one applies",
               secondLineRemedy);
     } else if (value != null) {
-      block.store(this, value, args.words());
+      block.store(this, value, args.tokens());
     }
   }
 
-  /** The value where nothing is written or inherited. The reference and messages print it. */
+  /**
+   * Sets the value that applies if none is configured or inherited. The reference and the
+   * diagnostics show it.
+   */
   public Setting<T> byDefault(T value) {
     defaultValue = value;
     return this;
   }
 
-  /** Where it is not written, another keyword applies, of this block or of one around it. */
+  /**
+   * Makes the value of another keyword, in this block or an enclosing one, apply when this keyword
+   * is absent.
+   */
   public Setting<T> inherits(Setting<T> other) {
     inherited = other;
     return this;
   }
 
-  /** The value also applies in the blocks inside, unless they have this keyword themselves. */
+  /** Makes the value apply to nested blocks too, unless they set this keyword themselves. */
   public Setting<T> cascades() {
     cascades = true;
     return this;
   }
 
-  /** A second line is an error with this remedy, and the first one applies. */
+  /** Makes a repeated line an error with the given remedy. The first line then applies. */
   public Setting<T> once(String remedy) {
     secondLineRemedy = remedy;
     return this;
   }
 
-  /** Makes this keyword another way to set the value of that one. */
+  /** Makes this keyword another way to set the given keyword's value. */
   public Setting<T> sameAs(Setting<T> other) {
     key = other.key;
     return this;
@@ -113,12 +125,12 @@ public final class Setting<T> extends Keyword<Setting<T>> {
     return defaultValue != null || inherited == null ? defaultValue : inherited.defaultValue();
   }
 
-  /** The default of a row that has one. */
+  /** Returns the default value, which must exist. */
   public T requireDefault() {
     return Objects.requireNonNull(defaultValue(), name());
   }
 
-  /** A value as the file would have it. */
+  /** Formats a value in the file's syntax. */
   public String text(T value) {
     ValueType<?> type = type();
     return type == null ? value.toString() : type.text(value);

@@ -8,58 +8,66 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Words to a value. Everything a keyword's documentation, completion and tests need to know about
- * its parameter is here, too.
+ * Parses a keyword's arguments into a value. A type also describes its syntax for the documentation
+ * and for completion, and supplies valid and invalid examples for tests. {@link ValueTypes} has the
+ * common types.
  *
- * @param <T> the value
+ * @param <T> the type of the value
  */
 public interface ValueType<T> {
   /** The syntax of the parameter: {@code 1..255}, {@code on|off}. Empty for a flag. */
   String syntax();
 
-  /** Whether the line is cut by the rules for scripts: single quotes, backslash escapes. */
+  /**
+   * Returns whether the line is tokenized by the rules for scripts, with single quotes and
+   * backslash escapes.
+   */
   default boolean escaped() {
     return false;
   }
 
-  /** The part of such a value that is secret in every row. */
+  /** Returns the part of the value that is secret for every keyword of this type. */
   default Secrecy secrecy() {
     return Secrecy.NONE;
   }
 
-  /** Whether leaving the parameter out is a mistake. */
+  /** Returns whether omitting the argument is an error. */
   default boolean required() {
     return true;
   }
 
-  /** The value; null when it cannot be used, which has been reported. */
-  @Nullable T read(Args args);
+  /** Parses the arguments. Returns null after reporting an invalid value. */
+  @Nullable T read(LineArguments args);
 
   /**
-   * Parameters that are accepted without a message: the smallest, the largest, one of each kind.
+   * Returns examples of valid arguments for tests, such as the minimum, the maximum and one of each
+   * form.
    */
-  default List<String> accepted() {
+  default List<String> validExamples() {
     return List.of();
   }
 
-  /** Parameters that are reported: just outside, of the wrong kind. */
-  default List<String> refused() {
+  /**
+   * Returns examples of invalid arguments for tests, such as values just out of bounds or of the
+   * wrong kind.
+   */
+  default List<String> invalidExamples() {
     return List.of();
   }
 
-  /** A value as the file would have it, for defaults. */
+  /** Formats a value in the file's syntax, to show a default. */
   default String text(Object value) {
     if (value instanceof Boolean on) {
       return on ? "on" : "off";
     }
     if (value instanceof Duration time) {
-      return TimeType.decimal(time.toNanos() / 1000, 6);
+      return DurationValueType.decimal(time.toNanos() / 1000, 6);
     }
     return value instanceof InetAddress address ? Addresses.text(address) : value.toString();
   }
 
-  /** Fixed words that may be written, for completion. */
-  default List<String> words() {
+  /** Returns the fixed words that the type accepts, for completion in editors. */
+  default List<String> choices() {
     return List.of();
   }
 }

@@ -2,26 +2,33 @@ package dev.sluice.config.text;
 
 import org.jspecify.annotations.Nullable;
 
-/** The first stage of a line: takes comments and outer blanks off, and reports stray characters. */
+/**
+ * The first stage of the {@link ConfigPreprocessor}: removes the comment and the surrounding
+ * whitespace from a line. It also reports overlong lines, unmatched quotes and {@link
+ * StrayCharacters}. Used only by the parsing thread.
+ */
 final class CommentStripper {
   private final StringPool pool;
-  private final Diagnostics diagnostics;
+  private final DiagnosticCollector diagnostics;
   private boolean continues;
 
-  CommentStripper(StringPool pool, Diagnostics diagnostics) {
+  CommentStripper(StringPool pool, DiagnosticCollector diagnostics) {
     this.pool = pool;
     this.diagnostics = diagnostics;
   }
 
   /**
-   * Whether the comment that was taken off last ended with a backslash: it continues a definition,
-   * as if the comment were not there.
+   * Returns whether the latest stripped comment ended with a backslash. Such a backslash continues
+   * a multi-line variable definition, as if the comment were not there.
    */
   boolean continues() {
     return continues;
   }
 
-  /** What a line has become by an expansion, its comment off: {@code $_HASH} begins one. */
+  /**
+   * Removes the comment from a line after variables were expanded, because {@code $_HASH} can begin
+   * a comment.
+   */
   static TracedText uncommented(TracedText line) {
     String text = line.text();
     TracedText.Builder built = new TracedText.Builder();
@@ -46,8 +53,11 @@ final class CommentStripper {
     return (copied == 0 ? rest : built.append(rest).build(line.originAt(0))).strip();
   }
 
-  /** The line a file is at, its comment off. Empty where nothing is left. */
-  TracedText strip(SourceText source) {
+  /**
+   * Returns the source's current line without its comment. The result is empty if nothing is left
+   * or the line is invalid.
+   */
+  TracedText strip(SourceFileCursor source) {
     continues = false;
     String characters = source.characters();
     int start = source.lineStart();
@@ -57,7 +67,7 @@ final class CommentStripper {
           new TextSpan(
               TracedText.inLine(characters.substring(start, start + 60), source, 0), 0, 60),
           "line-too-long",
-          "the line is longer than " + ExpansionLimits.LINE_BYTES + " bytes",
+          "the line is longer than " + ExpansionLimits.MAX_LINE_BYTES + " bytes",
           "it is ignored",
           "shorten it, for example with a definition: $NAME=value");
       return TracedText.inLine("", source, 0);
@@ -76,10 +86,11 @@ final class CommentStripper {
 
   private static boolean tooLong(String text, int start, int end) {
     int length = end - start;
-    if (length * 3L <= ExpansionLimits.LINE_BYTES) {
+    // A char takes at most three bytes in UTF-8, so short lines need no counting.
+    if (length * 3L <= ExpansionLimits.MAX_LINE_BYTES) {
       return false;
     }
-    if (length > ExpansionLimits.LINE_BYTES) {
+    if (length > ExpansionLimits.MAX_LINE_BYTES) {
       return true;
     }
     int bytes = 0;
@@ -87,7 +98,7 @@ final class CommentStripper {
       char c = text.charAt(i);
       bytes += c < 0x80 ? 1 : c < 0x800 || Character.isSurrogate(c) ? 2 : 3;
     }
-    return bytes > ExpansionLimits.LINE_BYTES;
+    return bytes > ExpansionLimits.MAX_LINE_BYTES;
   }
 
   private static boolean continues(String text, int from, int stop) {
@@ -99,8 +110,8 @@ final class CommentStripper {
     return false;
   }
 
-  /** Takes blanks and comment off; a trailing backslash survives. */
-  private TracedText decomment(SourceText source, String text, int start, int stop) {
+  /** Removes the surrounding whitespace and the comment, but keeps a trailing backslash. */
+  private TracedText decomment(SourceFileCursor source, String text, int start, int stop) {
     int from = start;
     while (from < stop && TracedText.isBlank(text.charAt(from))) {
       from++;
@@ -135,7 +146,7 @@ final class CommentStripper {
     }
     if (suspicious) {
       TracedText whole = TracedText.inLine(text.substring(start, end), source, 0);
-      StrayCharacters.Found found = StrayCharacters.inLine(whole.text());
+      StrayCharacters.Found found = StrayCharacters.findInLine(whole.text());
       if (found != null) {
         diagnostics.stray(found.kind(), new TextSpan(whole, found.from(), found.to()));
       }

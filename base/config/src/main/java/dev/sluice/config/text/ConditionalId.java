@@ -6,11 +6,19 @@ import java.util.Map;
 import java.util.SequencedMap;
 
 /**
- * The ID that {@code @ID} lines are compared with, and that {@code ${_INSTANCE}} stands for. In a
- * cluster with sites, the name of the director's site matches, too.
+ * The configuration ID of one parse, which decides whether a conditional line ({@code @ID ...})
+ * applies, and which is the value of {@code ${_INSTANCE}}. In a cluster with sites, the name of the
+ * director's site matches too.
+ *
+ * <p>A {@code cluster} block can replace the ID with the director's name after earlier lines have
+ * used it. {@link #changedLate()} then signals that the file must be parsed again. Used only by the
+ * parsing thread.
  */
 public final class ConditionalId {
-  /** So that one file can serve keepalived and us. */
+  /**
+   * Lines with {@code @sluice} always apply here, while keepalived skips them, so one file can
+   * serve both programs.
+   */
   private static final String PROGRAM = "sluice";
 
   private final Map<String, TextSpan> mentioned = new LinkedHashMap<>();
@@ -31,7 +39,7 @@ public final class ConditionalId {
   /**
    * Replaces the ID with the name of a director.
    *
-   * @param sites the site of each director; empty: the cluster has none
+   * @param sites the site of each director; empty if the cluster has no sites
    */
   public void set(String name, SequencedMap<String, String> sites) {
     changedLate |= used && !(name.equals(id) && sites.equals(siteOf));
@@ -39,12 +47,12 @@ public final class ConditionalId {
     siteOf = sites;
   }
 
-  /** Begins with what an earlier reading of the same file has found out. */
+  /** Takes over the ID and the sites that an earlier pass over the same file has determined. */
   public void adopt(ConditionalId earlier) {
     set(earlier.id, earlier.siteOf);
   }
 
-  /** The sites of the {@code cluster} block; empty: it has none. */
+  /** Returns the sites of the {@code cluster} block, which may be empty. */
   public Collection<String> sites() {
     used = true;
     return siteOf.values();
@@ -55,12 +63,12 @@ public final class ConditionalId {
     return changedLate;
   }
 
-  /** The IDs of all conditional lines, each with its first place. */
+  /** Returns the IDs that conditional lines have used, each with the location of its first use. */
   public Map<String, TextSpan> mentioned() {
     return mentioned;
   }
 
-  boolean applies(Condition condition, TextSpan at) {
+  boolean applies(LineCondition condition, TextSpan at) {
     if (condition.name().equals(PROGRAM)) {
       return !condition.negated();
     }
@@ -68,18 +76,21 @@ public final class ConditionalId {
     return appliesTo(get(), condition);
   }
 
-  boolean appliesTo(String director, Condition condition) {
+  boolean appliesTo(String director, LineCondition condition) {
     String name = condition.name();
     return condition.negated()
         != (name.equals(PROGRAM) || name.equals(director) || name.equals(siteOf.get(director)));
   }
 
-  boolean namesSite(Condition condition) {
+  boolean namesSite(LineCondition condition) {
     return siteOf.containsValue(condition.name());
   }
 
-  /** A director that reads the lines with this prefix; this one, if none does. */
-  String readerOf(Condition condition) {
+  /**
+   * Returns the first director to which lines with this prefix apply, or the local ID if there is
+   * none.
+   */
+  String directorMatching(LineCondition condition) {
     return siteOf.keySet().stream().filter(d -> appliesTo(d, condition)).findFirst().orElse(id);
   }
 }

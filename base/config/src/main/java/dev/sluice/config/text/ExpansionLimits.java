@@ -1,48 +1,52 @@
 package dev.sluice.config.text;
 
 /**
- * Limits for how far a configuration may grow by itself. A file that includes itself, a definition
- * that doubles itself, a sequence to 10^12: each ends in one clear error and not in a full memory.
+ * Limits on the size of a configuration and on its expansion. They make a recursive include, a
+ * self-doubling variable or a sequence up to 10^12 end in one clear error instead of exhausting
+ * memory.
  */
 public final class ExpansionLimits {
   private ExpansionLimits() {}
 
-  /** keepalived's longest line, in bytes. */
-  public static final int LINE_BYTES = 1023;
+  /** The maximum length of a line, which is the same as in keepalived. */
+  public static final int MAX_LINE_BYTES = 1023;
 
-  /** Longest line after definitions are expanded, in characters. */
-  public static final int EXPANDED_LINE_CHARS = 8192;
+  /** The maximum length of a line after its variables are expanded. */
+  public static final int MAX_EXPANDED_LINE_CHARS = 8192;
 
-  /** Replacements of definitions in one line. */
-  public static final int REPLACEMENTS_PER_LINE = 1000;
+  /** The maximum number of variable substitutions in one line. */
+  public static final int MAX_REPLACEMENTS_PER_LINE = 1000;
 
-  /** Definitions and generators that are being expanded inside one another. */
-  public static final int EXPANSION_DEPTH = 64;
+  /** The maximum nesting of multi-line variables and generators. */
+  public static final int MAX_EXPANSION_DEPTH = 64;
 
-  /** Lines that one {@code ~SEQ} or {@code ~LST} may produce. */
-  public static final long LINES_PER_GENERATOR = 1_000_000;
+  /** The maximum number of lines that one {@code ~SEQ} or {@code ~LST} may produce. */
+  public static final long MAX_LINES_PER_GENERATOR = 1_000_000;
 
-  /** Lines that all definitions and generators of a configuration may produce. */
-  public static final long GENERATED_LINES = 2_000_000;
+  /** The maximum number of lines that all variables and generators together may produce. */
+  public static final long MAX_GENERATED_LINES = 2_000_000;
 
-  /** Characters that all expansions of a configuration may produce. */
-  public static final long EXPANDED_CHARS = 128L << 20;
+  /** The maximum number of characters that all expansions together may produce. */
+  public static final long MAX_EXPANDED_CHARS = 128L << 20;
 
-  /** Files that include one another. */
-  public static final int INCLUDE_DEPTH = 32;
+  /** The maximum nesting of includes. */
+  public static final int MAX_INCLUDE_DEPTH = 32;
 
-  /** Files of one configuration. */
-  public static final int FILES = 10_000;
+  /** The maximum number of files in one configuration. */
+  public static final int MAX_FILES = 10_000;
 
-  /** Bytes of one file. */
-  public static final long FILE_BYTES = 64L << 20;
+  /** The maximum size of one file. */
+  public static final long MAX_FILE_BYTES = 64L << 20;
 
-  /** Bytes of all files together. */
-  public static final long TOTAL_BYTES = 256L << 20;
+  /** The maximum size of all files together. */
+  public static final long MAX_TOTAL_BYTES = 256L << 20;
 
-  /** Blocks inside blocks. */
-  public static final int BLOCK_DEPTH = 64;
+  /** The maximum nesting of blocks. */
+  public static final int MAX_BLOCK_DEPTH = 64;
 
-  /** Remarks that are kept, and twice as many messages in all; the rest is counted. */
-  public static final int DIAGNOSTICS = 5_000;
+  /**
+   * The maximum number of warnings and hints that are kept. Errors are kept until there are twice
+   * as many diagnostics in total, and the rest are only counted.
+   */
+  public static final int MAX_DIAGNOSTICS = 5_000;
 }

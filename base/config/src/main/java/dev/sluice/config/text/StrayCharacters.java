@@ -1,6 +1,6 @@
 package dev.sluice.config.text;
 
-import dev.sluice.linux.ByteText;
+import dev.sluice.linux.LosslessUtf8;
 import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Matcher;
@@ -8,12 +8,13 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds text that got into a configuration by accident and is hard to see there: characters that
- * look like others, marks of a merge, placeholders of a template. keepalived takes them for text,
- * so that what it says about them names everything but the cause.
+ * Detects and classifies text that got into a configuration by accident and is hard to spot:
+ * look-alike Unicode characters, merge conflict markers, unfilled template placeholders and
+ * undefined variables. keepalived treats these as ordinary text, so its errors do not name the
+ * cause. {@link DiagnosticCollector} reports the cause instead.
  */
 enum StrayCharacters {
-  /** A blank that separates no words. */
+  /** A Unicode space, such as a no-break space, which does not separate tokens. */
   BLANK,
   INVISIBLE,
   DASH,
@@ -24,29 +25,35 @@ enum StrayCharacters {
   LETTER,
   MERGE,
   TEMPLATE,
-  /** A name that no definition has: {@code $VIP}, {@code ${VIP}}. */
+  /** An undefined variable, such as {@code $VIP} or {@code ${VIP}}. */
   UNDEFINED,
-  /** A name that has a definition, with text right behind it: {@code $DIR/file}. */
+  /**
+   * A defined variable that is not expanded because text follows it directly, as in {@code
+   * $DIR/file}.
+   */
   UNBRACED,
   NUL;
 
-  /** One of them, and where. */
+  /** An occurrence, with its kind and its range in the text. */
   record Found(StrayCharacters kind, int from, int to) {}
 
-  private static final String FOREIGN = "аеорсухіјѕԁАВЕКМНОРСТХІЈЅΑΒΕΖΗΙΚΜΝΟΡΤΥΧο";
+  private static final String LOOKALIKE_LETTERS = "аеорсухіјѕԁАВЕКМНОРСТХІЈЅΑΒΕΖΗΙΚΜΝΟΡΤΥΧο";
   private static final String LATIN = "aeopcyxijsdABEKMHOPCTXIJSABEZHIKMNOPTYXo";
 
-  /** Certain wherever it stands: no keepalived.conf has these. */
+  /** Matches template syntax, which is a mistake anywhere in a keepalived.conf. */
   private static final Pattern TEMPLATE_CODE = Pattern.compile("\\{\\{.*|\\{%.*|<%.*");
 
-  /** Likely where something is not understood. */
+  /** Matches text that is probably a placeholder if the parser has rejected it. */
   private static final Pattern PLACEHOLDER =
       Pattern.compile(
           "\\{\\{.*|\\{%.*|<%.*|<[A-Za-z-][^<>]*>?|__[A-Z][A-Z0-9_]*__|%%?[A-Za-z]\\w*%%?"
               + "|@[A-Z][A-Z0-9_]*@");
 
-  /** Likely where a number, an address or an interface should stand. */
-  private static final Pattern FORM =
+  /**
+   * Matches text such as {@code MY_VIP} or {@code 10.0.x.x}, which is probably a placeholder where
+   * a number, an address or an interface is expected.
+   */
+  private static final Pattern EXAMPLE_VALUE =
       Pattern.compile(
           "[A-Z][A-Z0-9]*(?:_[A-Z0-9]+)+|(?i:(?=[\\d.]*x)(?:\\d{1,3}|x{1,3})(?:\\.(?:\\d{1,3}|x{1,3})){3})");
 
@@ -56,12 +63,13 @@ enum StrayCharacters {
       Pattern.compile("(?:<{7}|>{7}|\\|{7}|={7})(?: .*)?", Pattern.DOTALL);
 
   /**
-   * Whether a line with this character is worth a look: nearly none is.
+   * Returns whether this character calls for a closer inspection of its line. This quick test
+   * passes over nearly all lines.
    *
-   * @param next the character behind it; 0 at the end
+   * @param next the following character, or 0 at the end of the line
    */
   static boolean suspicious(char c, char next) {
-    if (c < 0x80 && !control(c)) {
+    if (c < 0x80 && !isControl(c)) {
       return switch (c) {
         case '{' -> next == '{' || next == '%';
         case '<' -> next == '<' || next == '%';
@@ -73,11 +81,11 @@ enum StrayCharacters {
   }
 
   /**
-   * Characters that are an accident in any line, outside quotes and comments.
+   * Finds characters that are a mistake in any line, or returns null if there are none.
    *
-   * @param line as it stands in the file, its comment off
+   * @param line the line as written in the file, without its comment
    */
-  static @Nullable Found inLine(String line) {
+  static @Nullable Found findInLine(String line) {
     if (MERGE_MARK.matcher(line).matches()) {
       return new Found(MERGE, 0, line.length());
     }
@@ -91,7 +99,7 @@ enum StrayCharacters {
       if (c == '"') {
         quoted = !quoted;
       }
-      if ((c < 0x80 && !control(c)) || quoted) {
+      if ((c < 0x80 && !isControl(c)) || quoted) {
         continue;
       }
       boolean first = i == 0 || TracedText.isBlank(line.charAt(i - 1));
@@ -110,32 +118,33 @@ enum StrayCharacters {
     return null;
   }
 
-  /** Codes of messages about a value that has a form of its own. */
-  private static final Set<String> FORMS =
+  /** The diagnostic codes for an invalid address, number or interface. */
+  private static final Set<String> INVALID_VALUE_CODES =
       Set.of("not-an-address", "not-a-number", "no-such-interface");
 
-  /** Codes of messages about places where {@code $NAME} is no value that is missing. */
-  private static final Set<String> WITHOUT_VALUE = Set.of("unknown-keyword", "generator");
+  /** The diagnostic codes for places where {@code $NAME} does not stand for a value. */
+  private static final Set<String> NON_VALUE_CODES = Set.of("unknown-keyword", "generator");
 
   /**
-   * Characters that may have made a value or a keyword impossible to understand.
+   * Finds characters that may explain why a value or a keyword was rejected, or returns null if
+   * there are none.
    *
-   * @param code of the message that says so
+   * @param code the code of the diagnostic that rejects the text
    */
-  static @Nullable Found inFaulty(String text, String code) {
+  static @Nullable Found findInInvalidText(String text, String code) {
     for (int i = 0; i < text.length(); i++) {
       char c = text.charAt(i);
-      StrayCharacters kind = c < 0x80 && !control(c) ? null : of(c);
+      StrayCharacters kind = c < 0x80 && !isControl(c) ? null : of(c);
       if (kind != null && (kind != LETTER || inLatinWord(text, i))) {
         return new Found(kind, i, i + 1);
       }
     }
     Matcher name = NAME.matcher(text);
-    if (!WITHOUT_VALUE.contains(code) && name.find()) {
+    if (!NON_VALUE_CODES.contains(code) && name.find()) {
       return new Found(UNDEFINED, name.start(), name.end());
     }
-    Matcher form = FORM.matcher(text);
-    if (FORMS.contains(code) && form.find()) {
+    Matcher form = EXAMPLE_VALUE.matcher(text);
+    if (INVALID_VALUE_CODES.contains(code) && form.find()) {
       return new Found(TEMPLATE, form.start(), form.end());
     }
     Matcher placeholder = PLACEHOLDER.matcher(text);
@@ -155,17 +164,20 @@ enum StrayCharacters {
     return whole.find(from) ? whole.end() : text.length();
   }
 
-  /** An escape that coloured a terminal, most often. */
-  private static boolean control(char c) {
+  /**
+   * Returns whether this is a control character other than whitespace and NUL. Usually it is the
+   * escape of a terminal's color sequence.
+   */
+  private static boolean isControl(char c) {
     return c < 0x20 && c != '\t' && c != '\f' && c != '\u000b' && c != 0;
   }
 
   private static @Nullable StrayCharacters of(char written) {
-    char c = ByteText.shown(written);
-    if (control(c)) {
+    char c = LosslessUtf8.forDisplay(written);
+    if (isControl(c)) {
       return INVISIBLE;
     }
-    if (FOREIGN.indexOf(c) >= 0) {
+    if (LOOKALIKE_LETTERS.indexOf(c) >= 0) {
       return LETTER;
     }
     if (c >= '\uff01' && c <= '\uff5e') {
@@ -180,7 +192,10 @@ enum StrayCharacters {
     };
   }
 
-  /** Whether all letters of the word around it are Latin, or look so, and some are. */
+  /**
+   * Returns whether the word at this index has at least one Latin letter, and no other letters than
+   * Latin ones and their look-alikes.
+   */
   private static boolean inLatinWord(String text, int at) {
     int from = at;
     while (from > 0 && !TracedText.isBlank(text.charAt(from - 1))) {
@@ -191,19 +206,19 @@ enum StrayCharacters {
       char c = text.charAt(i);
       boolean ascii = (c | 32) >= 'a' && (c | 32) <= 'z';
       latin |= ascii;
-      if (Character.isLetter(c) && !ascii && FOREIGN.indexOf(c) < 0) {
+      if (Character.isLetter(c) && !ascii && LOOKALIKE_LETTERS.indexOf(c) < 0) {
         return false;
       }
     }
     return latin;
   }
 
-  /** The text as it was meant, where that is clear. */
-  static String meant(String text) {
+  /** Replaces look-alike characters with their ASCII counterparts, and removes invisible ones. */
+  static String normalize(String text) {
     StringBuilder meant = new StringBuilder(text.length());
     for (int i = 0; i < text.length(); i++) {
       char c = text.charAt(i);
-      StrayCharacters kind = c < 0x80 && !control(c) ? null : of(c);
+      StrayCharacters kind = c < 0x80 && !isControl(c) ? null : of(c);
       if (kind == null) {
         meant.append(c);
       } else {
@@ -214,18 +229,18 @@ enum StrayCharacters {
   }
 
   private static String plain(StrayCharacters kind, char written) {
-    char c = ByteText.shown(written);
+    char c = LosslessUtf8.forDisplay(written);
     return switch (kind) {
       case BLANK -> " ";
       case DASH -> "-";
       case QUOTE -> c == '\u2018' || c == '\u2019' || c == '\u201a' ? "'" : "\"";
       case FULL_WIDTH -> String.valueOf((char) (c - 0xfee0));
-      case LETTER -> String.valueOf(LATIN.charAt(FOREIGN.indexOf(c)));
+      case LETTER -> String.valueOf(LATIN.charAt(LOOKALIKE_LETTERS.indexOf(c)));
       case INVISIBLE, MERGE, TEMPLATE, UNDEFINED, UNBRACED, NUL -> "";
     };
   }
 
-  /** The stable name of its message. */
+  /** Returns the diagnostic code. */
   String code() {
     return switch (this) {
       case BLANK, INVISIBLE, DASH, QUOTE, FULL_WIDTH, LETTER -> "lookalike";
@@ -258,7 +273,7 @@ enum StrayCharacters {
     };
   }
 
-  /** The remedy. */
+  /** Returns the advice on how to fix the line. */
   String remedy(String text, String file) {
     return switch (this) {
       case BLANK, INVISIBLE ->
@@ -283,7 +298,7 @@ enum StrayCharacters {
   }
 
   private static String name(char written) {
-    char c = ByteText.shown(written);
+    char c = LosslessUtf8.forDisplay(written);
     String name = String.valueOf(Character.getName(c)).toLowerCase(Locale.ROOT);
     return ("aeiou".indexOf(name.charAt(0)) >= 0 ? "an " : "a ")
         + name
@@ -293,9 +308,9 @@ enum StrayCharacters {
   private static String bytes(char c) {
     StringBuilder bytes = new StringBuilder();
     if (c == '\u001b') {
-      return "\\x1b\\[[0-9;]*m"; // All of a colour.
+      return "\\x1b\\[[0-9;]*m"; // Matches a whole ANSI color sequence.
     }
-    for (byte b : ByteText.bytes(String.valueOf(c))) {
+    for (byte b : LosslessUtf8.bytes(String.valueOf(c))) {
       bytes.append(String.format(Locale.ROOT, "\\x%02x", b & 255));
     }
     return bytes.toString();

@@ -4,46 +4,58 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Lines to words, by the two sets of rules of the language. */
+/**
+ * Splits a configuration line into tokens. The language has two sets of rules: {@link #plain} for
+ * ordinary keywords, and {@link #escaped} for scripts and regular expressions, which also allows
+ * single quotes and backslash escapes.
+ */
 public final class Tokenizer {
   private Tokenizer() {}
 
-  /** The first word as it was meant, where characters stand in it that only look like others. */
-  public static String meant(String written) {
-    String meant = StrayCharacters.meant(written).strip();
+  /**
+   * Returns the first token of a text, with look-alike characters replaced by their ASCII
+   * counterparts.
+   */
+  public static String normalizeFirstToken(String written) {
+    String meant = StrayCharacters.normalize(written).strip();
     int blank = meant.indexOf(' ');
     return blank < 0 ? meant : meant.substring(0, blank);
   }
 
   /**
-   * Ordinary keywords: blanks separate, {@code "a b"} is one word, a quote in the middle of a word
-   * ends it. No escapes. An unmatched quote is reported and what follows it is lost.
+   * Tokenizes the line of an ordinary keyword. Whitespace separates tokens, {@code "a b"} is one
+   * token, and a quote in the middle of a token ends it. There are no escapes. An unmatched quote
+   * is reported, and the rest of the line is dropped.
    */
-  public static List<Word> plain(TracedText line, Diagnostics diagnostics) {
-    Word first = word(line, 0, diagnostics);
+  public static List<ConfigToken> plain(TracedText line, DiagnosticCollector diagnostics) {
+    ConfigToken first = nextToken(line, 0, diagnostics);
     if (first == null) {
       return List.of();
     }
-    Word second = word(line, first.to(), diagnostics);
+    ConfigToken second = nextToken(line, first.to(), diagnostics);
     if (second == null) {
       return List.of(first);
     }
-    Word next = word(line, second.to(), diagnostics);
+    ConfigToken next = nextToken(line, second.to(), diagnostics);
     if (next == null) {
       return List.of(first, second);
     }
-    List<Word> words = new ArrayList<>(4);
-    words.add(first);
-    words.add(second);
+    List<ConfigToken> tokens = new ArrayList<>(4);
+    tokens.add(first);
+    tokens.add(second);
     while (next != null) {
-      words.add(next);
-      next = word(line, next.to(), diagnostics);
+      tokens.add(next);
+      next = nextToken(line, next.to(), diagnostics);
     }
-    return words;
+    return tokens;
   }
 
-  /** The next word at or behind an index; null when there is none, or its quote stays open. */
-  private static @Nullable Word word(TracedText line, int from, Diagnostics diagnostics) {
+  /**
+   * Returns the next token at or after an index. Returns null if there is none, or if its quote is
+   * not closed.
+   */
+  private static @Nullable ConfigToken nextToken(
+      TracedText line, int from, DiagnosticCollector diagnostics) {
     String text = line.text();
     int i = from;
     while (i < text.length() && TracedText.isBlank(text.charAt(i))) {
@@ -63,7 +75,7 @@ public final class Tokenizer {
             "close it with another \"");
         return null;
       }
-      return new Word(line.cut(i + 1, end), line, i, end + 1, true);
+      return new ConfigToken(line.cut(i + 1, end), line, i, end + 1, true);
     }
     int end = i;
     while (end < text.length()
@@ -71,16 +83,16 @@ public final class Tokenizer {
         && text.charAt(end) != '"') {
       end++;
     }
-    return new Word(line.cut(i, end), line, i, end, false);
+    return new ConfigToken(line.cut(i, end), line, i, end, false);
   }
 
   /**
-   * Scripts and regular expressions: single and double quotes group, a backslash escapes, in and
-   * outside quotes.
+   * Tokenizes a line with a script or a regular expression. Single and double quotes group text,
+   * and a backslash escapes both inside and outside quotes.
    */
-  public static List<Word> escaped(TracedText line, Diagnostics diagnostics) {
-    List<Word> words = new ArrayList<>(4);
-    if (!split(line.text(), 0, line, words)) {
+  public static List<ConfigToken> escaped(TracedText line, DiagnosticCollector diagnostics) {
+    List<ConfigToken> tokens = new ArrayList<>(4);
+    if (!split(line.text(), 0, line, tokens)) {
       diagnostics.error(
           TextSpan.all(line),
           "unmatched-quote",
@@ -89,13 +101,16 @@ public final class Tokenizer {
           "close the quote, or write the backslash twice");
       return List.of();
     }
-    return words;
+    return tokens;
   }
 
-  /** A command given as one quoted string, cut into its arguments by the same rules. */
-  public static List<String> arguments(Word command, Diagnostics diagnostics) {
-    List<Word> words = new ArrayList<>(4);
-    if (!split(command.text(), -1, command.line(), words)) {
+  /**
+   * Splits a command that is given as one quoted string into its arguments, by the rules of {@link
+   * #escaped}.
+   */
+  public static List<String> arguments(ConfigToken command, DiagnosticCollector diagnostics) {
+    List<ConfigToken> tokens = new ArrayList<>(4);
+    if (!split(command.text(), -1, command.line(), tokens)) {
       diagnostics.error(
           command.at(),
           "unmatched-quote",
@@ -104,24 +119,29 @@ public final class Tokenizer {
           "close the quote, or write the backslash twice");
       return List.of();
     }
-    List<String> arguments = new ArrayList<>(words.size());
-    for (Word word : words) {
-      arguments.add(word.text());
+    List<String> arguments = new ArrayList<>(tokens.size());
+    for (ConfigToken token : tokens) {
+      arguments.add(token.text());
     }
     return arguments;
   }
 
   /**
-   * The arguments of a command, which know whether they were quoted; empty when a quote stays open.
+   * Like {@link #arguments}, but returns tokens, which record whether they were quoted. An unclosed
+   * quote yields an empty list and no diagnostic.
    */
-  public static List<Word> argumentsOf(Word command) {
-    List<Word> words = new ArrayList<>(4);
-    return split(command.text(), -1, command.line(), words) ? words : List.of();
+  public static List<ConfigToken> argumentsOf(ConfigToken command) {
+    List<ConfigToken> tokens = new ArrayList<>(4);
+    return split(command.text(), -1, command.line(), tokens) ? tokens : List.of();
   }
 
-  /** Splits by the escaping rules; false when a quote or escape stays open. */
-  private static boolean split(String text, int base, TracedText line, List<Word> words) {
-    StringBuilder word = new StringBuilder();
+  /**
+   * Splits a text by the rules of {@link #escaped}. Returns false if a quote or an escape is
+   * unfinished. A negative {@code base} means that the text is not the line itself, so the tokens
+   * get no positions.
+   */
+  private static boolean split(String text, int base, TracedText line, List<ConfigToken> tokens) {
+    StringBuilder token = new StringBuilder();
     int i = 0;
     while (true) {
       while (i < text.length() && TracedText.isBlank(text.charAt(i))) {
@@ -133,7 +153,7 @@ public final class Tokenizer {
       int start = i;
       boolean quoted = false;
       char quote = 0;
-      word.setLength(0);
+      token.setLength(0);
       while (i < text.length()) {
         char c = text.charAt(i);
         if (quote == 0 && TracedText.isBlank(c)) {
@@ -143,7 +163,7 @@ public final class Tokenizer {
           if (i + 1 >= text.length()) {
             return false;
           }
-          i = escape(text, i + 1, word);
+          i = escape(text, i + 1, token);
         } else if (quote == 0 && (c == '"' || c == '\'')) {
           quote = c;
           quoted = true;
@@ -152,22 +172,25 @@ public final class Tokenizer {
           quote = 0;
           i++;
         } else {
-          word.append(c);
+          token.append(c);
           i++;
         }
       }
       if (quote != 0) {
         return false;
       }
-      words.add(
+      tokens.add(
           base < 0
-              ? new Word(word.toString(), line, 0, 0, quoted)
-              : new Word(word.toString(), line, start, i, quoted));
+              ? new ConfigToken(token.toString(), line, 0, 0, quoted)
+              : new ConfigToken(token.toString(), line, start, i, quoted));
     }
   }
 
-  /** Appends what the escape at {@code i} (behind the backslash) means; the index behind it. */
-  private static int escape(String text, int i, StringBuilder word) {
+  /**
+   * Decodes the escape sequence that begins at {@code i}, after the backslash, and appends it.
+   * Returns the index after the sequence.
+   */
+  private static int escape(String text, int i, StringBuilder token) {
     char c = text.charAt(i);
     if (c == 'x' && i + 1 < text.length() && Character.digit(text.charAt(i + 1), 16) >= 0) {
       int value = 0;
@@ -176,11 +199,11 @@ public final class Tokenizer {
         value = value * 16 + Character.digit(text.charAt(end), 16);
         end++;
       }
-      word.append((char) value);
+      token.append((char) value);
       return end;
     }
     if (c == 'c' && i + 1 < text.length()) {
-      word.append((char) (text.charAt(i + 1) & 0x1f));
+      token.append((char) (text.charAt(i + 1) & 0x1f));
       return i + 2;
     }
     if (c >= '0' && c <= '7') {
@@ -193,10 +216,10 @@ public final class Tokenizer {
         value = value * 8 + (text.charAt(end) - '0');
         end++;
       }
-      word.append((char) (value & 0xff));
+      token.append((char) (value & 0xff));
       return end;
     }
-    word.append(
+    token.append(
         switch (c) {
           case 'a' -> '\u0007';
           case 'b' -> '\b';

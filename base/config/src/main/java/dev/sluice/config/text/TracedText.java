@@ -5,32 +5,39 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A text whose every character knows where it was written. Nearly always one run that stands in a
- * file as it is; then its place is three numbers. Several runs after an expansion.
+ * An immutable string that can map each of its characters back to a file, line and column, so that
+ * diagnostics point at the source even after variable expansion.
+ *
+ * <p>Nearly always the text is one verbatim part of a line, and three numbers locate it. After an
+ * expansion it consists of several runs, each with its own {@link TextOrigin}.
  */
 public final class TracedText {
-  /** Null: {@link #kept}. */
+  /**
+   * The characters, or null in a copy made by {@link #compact}, which reads them from the source.
+   */
   private final @Nullable String text;
 
   private final int length;
 
-  /** The file of the only run; null: the runs below. */
-  private final @Nullable SourceText source;
+  /**
+   * The source file if the text is a single verbatim run, or null if {@link #runs} describes it.
+   */
+  private final @Nullable SourceFileCursor source;
 
   private final int lineStart;
   private final int line;
   private final int column;
   private final Runs runs;
 
-  /** Where each run begins in the text, and in a file. */
+  /** The start index of each run in the text, and the origin of each run. */
   private static final class Runs {
-    /** One, which the text's own numbers place. */
-    static final Runs ONE = new Runs(new int[] {0}, new Origin[0]);
+    /** The placeholder for a single run, which the text's own fields locate. */
+    static final Runs ONE = new Runs(new int[] {0}, new TextOrigin[0]);
 
     final int[] starts;
-    final Origin[] origins;
+    final TextOrigin[] origins;
 
-    Runs(int[] starts, Origin[] origins) {
+    Runs(int[] starts, TextOrigin[] origins) {
       this.starts = starts;
       this.origins = origins;
     }
@@ -45,7 +52,12 @@ public final class TracedText {
   }
 
   private TracedText(
-      @Nullable String text, int length, SourceText source, int lineStart, int line, int column) {
+      @Nullable String text,
+      int length,
+      SourceFileCursor source,
+      int lineStart,
+      int line,
+      int column) {
     this.text = text;
     this.length = length;
     this.source = source;
@@ -55,7 +67,7 @@ public final class TracedText {
     this.runs = Runs.ONE;
   }
 
-  private TracedText(String text, int[] starts, Origin[] origins) {
+  private TracedText(String text, int[] starts, TextOrigin[] origins) {
     this.text = text;
     this.length = text.length();
     this.source = null;
@@ -65,26 +77,26 @@ public final class TracedText {
     this.runs = new Runs(starts, origins);
   }
 
-  /** A text of one origin. */
-  static TracedText literal(String text, Origin origin) {
-    return new TracedText(text, new int[] {0}, new Origin[] {origin});
+  /** Returns a text that consists of one run with this origin. */
+  static TracedText literal(String text, TextOrigin origin) {
+    return new TracedText(text, new int[] {0}, new TextOrigin[] {origin});
   }
 
   /**
-   * A part of the line that the source is at, as it stands there.
+   * Returns a verbatim part of the source's current line.
    *
-   * @param from index in the line, from 0
+   * @param from the zero-based index of the part in the line
    */
-  static TracedText inLine(String text, SourceText source, int from) {
+  static TracedText inLine(String text, SourceFileCursor source, int from) {
     return new TracedText(
         text, text.length(), source, source.lineStart(), source.lineNumber(), from + 1);
   }
 
   /**
-   * This text without its characters, which are taken out of the file again when they are needed:
-   * for places that keep a hundred thousand until the end of the file.
+   * Returns a copy that drops its characters and reads them from the source when needed. This saves
+   * memory for callers that keep a hundred thousand lines until the end of the file.
    */
-  public TracedText kept() {
+  public TracedText compact() {
     return source == null ? this : new TracedText(null, length, source, lineStart, line, column);
   }
 
@@ -108,16 +120,16 @@ public final class TracedText {
     return text().charAt(i);
   }
 
-  /** The origin of a character; of the last run for the place behind the end. */
-  public Origin originAt(int index) {
+  /** Returns the origin of a character. An index past the end belongs to the last run. */
+  public TextOrigin originAt(int index) {
     if (source != null) {
-      return new Origin(source, source.lineAt(lineStart), line, column + index, 0, null);
+      return new TextOrigin(source, source.lineAt(lineStart), line, column + index, 0, null);
     }
     int run = runs.at(index);
     return runs.origins[run].advanced(index - runs.starts[run]);
   }
 
-  /** Whether it stands in a file as it is, without any expansion. */
+  /** Returns whether the text is copied from a file without any expansion. */
   boolean isVerbatim() {
     return source != null;
   }
@@ -137,7 +149,7 @@ public final class TracedText {
     int first = runs.at(from);
     int last = to > from ? runs.at(to - 1) : first;
     int[] newStarts = new int[last - first + 1];
-    Origin[] newOrigins = new Origin[newStarts.length];
+    TextOrigin[] newOrigins = new TextOrigin[newStarts.length];
     for (int i = first; i <= last; i++) {
       newStarts[i - first] = Math.max(0, runs.starts[i] - from);
       newOrigins[i - first] =
@@ -146,7 +158,7 @@ public final class TracedText {
     return new TracedText(cut(from, to), newStarts, newOrigins);
   }
 
-  /** The characters of a part; equal short ones are mostly the same object. */
+  /** Returns a substring as a plain string. Short strings are deduplicated through the pool. */
   String cut(int from, int to) {
     return source != null ? source.pool().text(text(), from, to) : text().substring(from, to);
   }
@@ -159,7 +171,7 @@ public final class TracedText {
     return stripped(0, length);
   }
 
-  /** A part, the blanks around it taken off. */
+  /** Returns a substring without its surrounding whitespace. */
   TracedText stripped(int first, int end) {
     String characters = text();
     int from = first;
@@ -182,10 +194,10 @@ public final class TracedText {
     return text();
   }
 
-  /** Puts runs together. */
+  /** Concatenates texts while keeping the origin of each run. */
   static final class Builder {
     private final StringBuilder text = new StringBuilder();
-    private final List<Origin> origins = new ArrayList<>();
+    private final List<TextOrigin> origins = new ArrayList<>();
     private int[] starts = new int[8];
 
     int length() {
@@ -207,17 +219,20 @@ public final class TracedText {
       return this;
     }
 
-    /** The characters of a definition, at the place where its name stood. */
-    Builder append(TracedText value, Origin use) {
+    /**
+     * Appends a variable's value. Its characters map to the place where the variable is used, and
+     * also remember their definition.
+     */
+    Builder append(TracedText value, TextOrigin use) {
       if (value.isEmpty()) {
         return this;
       }
       Runs runs = value.runs;
       for (int i = 0; i < runs.starts.length; i++) {
-        Origin inner = value.source != null ? value.originAt(0) : runs.origins[i];
-        Origin definition = inner.definition() != null ? inner.definition() : inner;
+        TextOrigin inner = value.source != null ? value.originAt(0) : runs.origins[i];
+        TextOrigin definition = inner.definition() != null ? inner.definition() : inner;
         run(
-            new Origin(
+            new TextOrigin(
                 use.source(), use.lineText(), use.line(), use.column(), use.length(), definition),
             text.length() + runs.starts[i]);
       }
@@ -225,7 +240,7 @@ public final class TracedText {
       return this;
     }
 
-    private void run(Origin origin, int start) {
+    private void run(TextOrigin origin, int start) {
       if (origins.size() == starts.length) {
         starts = java.util.Arrays.copyOf(starts, starts.length * 2);
       }
@@ -233,14 +248,14 @@ public final class TracedText {
       origins.add(origin);
     }
 
-    TracedText build(Origin whenEmpty) {
+    TracedText build(TextOrigin whenEmpty) {
       if (origins.isEmpty()) {
         return literal("", whenEmpty);
       }
       return new TracedText(
           text.toString(),
           java.util.Arrays.copyOf(starts, origins.size()),
-          origins.toArray(new Origin[0]));
+          origins.toArray(new TextOrigin[0]));
     }
   }
 }

@@ -134,7 +134,7 @@ class ConfigurationChangesTest {
   }
 
   @Test
-  void noPasswordIsTold() {
+  void noPasswordIsShown() {
     String pass = " authentication {\n auth_type PASS\n auth_pass geheim\n }\n}\nvirtual_server 10";
     String before = FILE.replaceFirst("(?s)}\nvirtual_server 10", pass);
     assertThat(ConfigurationChanges.between(read(before), read(before.replace("geheim", "secret"))))

@@ -2,7 +2,10 @@ package dev.sluice.linux.bpf;
 
 import org.jspecify.annotations.Nullable;
 
-/** BPF cannot be used here, or a program was refused; the message says why and what helps. */
+/**
+ * Thrown when BPF is unavailable on this host, or when the kernel rejects a program. The message
+ * gives the reason and a fix, and {@link #log} has the output of libbpf and the verifier.
+ */
 public final class BpfException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

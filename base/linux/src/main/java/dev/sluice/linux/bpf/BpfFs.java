@@ -3,11 +3,11 @@ package dev.sluice.linux.bpf;
 import static dev.sluice.linux.Sys.address;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
-import dev.sluice.linux.Accounts;
 import dev.sluice.linux.CFunction;
 import dev.sluice.linux.Errno;
 import dev.sluice.linux.Sys;
 import dev.sluice.linux.SyscallException;
+import dev.sluice.linux.UnixAccounts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.foreign.Arena;
@@ -31,13 +31,17 @@ import java.util.concurrent.Future;
 import java.util.stream.Stream;
 
 /**
- * The file system in which maps and links outlive the process that made them.
+ * Pins BPF maps, programs and links in the BPF file system (bpffs). Pinned objects outlive the
+ * process that created them, so the data plane keeps forwarding while the daemon restarts.
  *
- * <p>It is {@code /sys/fs/bpf} where that is a bpffs. Under {@code ip netns exec}, {@code /sys} is
- * another mount that dies with the process, so the calls here run on one thread of their own, which
- * then joins the mount namespace of process 1, or where that is not permitted that of the nearest
- * ancestor with another one than ours. Where there is no bpffs on {@code /sys/fs/bpf} one is
- * mounted, as systemd does.
+ * <p>The file system is {@code /sys/fs/bpf}. Under {@code ip netns exec}, however, {@code /sys} is
+ * a private mount that disappears with the process. If {@code /sys/fs/bpf} is not a bpffs, this
+ * class therefore joins the mount namespace of process 1 or, if that is not permitted, that of the
+ * nearest ancestor process whose namespace differs. If there is still no bpffs, it mounts one, as
+ * systemd does.
+ *
+ * <p>Joining a mount namespace changes the whole thread, so all operations run on a dedicated
+ * thread, {@code sluice-bpffs}, while the caller waits.
  */
 public final class BpfFs implements AutoCloseable {
   /** The usual path of bpffs. */
@@ -54,8 +58,11 @@ public final class BpfFs implements AutoCloseable {
   private static final CFunction OPEN = Sys.bind("open");
   private static final CFunction MOUNT = Sys.bind("mount");
 
-  /** The namespace that was joined first, kept open: the ancestor that led to it may end. */
-  private static int outer = -1;
+  /**
+   * The descriptor of the outer mount namespace, or -1. It stays open, because the ancestor through
+   * which it was found may exit.
+   */
+  private static int outerNamespaceFd = -1;
 
   private final ExecutorService thread;
 
@@ -64,9 +71,9 @@ public final class BpfFs implements AutoCloseable {
   }
 
   /**
-   * Finds a bpffs that lives on, or mounts one.
+   * Finds a bpffs that outlives this process, or mounts one.
    *
-   * @throws BpfException when there is none and none can be mounted
+   * @throws BpfException if there is none and none can be mounted
    */
   public static BpfFs open() {
     ExecutorService thread =
@@ -75,7 +82,7 @@ public final class BpfFs implements AutoCloseable {
     BpfFs fs = new BpfFs(thread);
     try {
       fs.call(() -> {
-        settle();
+        findOrMount();
         return true;
       });
     } catch (RuntimeException e) {
@@ -85,7 +92,7 @@ public final class BpfFs implements AutoCloseable {
     return fs;
   }
 
-  private static void settle() {
+  private static void findOrMount() {
     if (isBpfFs(ROOT)) {
       return;
     }
@@ -119,7 +126,7 @@ public final class BpfFs implements AutoCloseable {
   }
 
   private static synchronized void joinOuter(Arena arena, Sys.CallState state) {
-    if (outer < 0) {
+    if (outerNamespaceFd < 0) {
       Path namespace = outerNamespace().orElse(null);
       if (namespace == null) {
         return;
@@ -127,32 +134,36 @@ public final class BpfFs implements AutoCloseable {
       int fd =
           OPEN.call(state, address(arena.allocateFrom(namespace.toString())), O_RDONLY_CLOEXEC);
       state.orThrow(fd, "open", "open the mount namespace " + namespace);
-      outer = fd;
+      outerNamespaceFd = fd;
     }
     int result = UNSHARE.call(state, CLONE_FS);
     state.orThrow(result, "unshare", "unshare the file system root of the bpffs thread");
-    result = SETNS.call(state, outer, CLONE_NEWNS);
+    result = SETNS.call(state, outerNamespaceFd, CLONE_NEWNS);
     state.orThrow(result, "setns", "enter the mount namespace outside of this one");
   }
 
-  /** The mount namespace that lives on when ours does not; empty: ours is it, as far as we see. */
+  /**
+   * Returns a mount namespace that outlives this process's own. Returns empty if this process is
+   * already in it, or if no other one is visible.
+   */
   private static Optional<Path> outerNamespace() {
-    Optional<String> own = namespace(Path.of("/proc/thread-self/ns/mnt"));
+    Optional<String> current = namespace(Path.of("/proc/thread-self/ns/mnt"));
     Path init = Path.of("/proc/1/ns/mnt");
     Optional<String> inits = namespace(init);
     if (inits.isPresent()) {
-      return inits.equals(own) ? Optional.empty() : Optional.of(init);
+      return inits.equals(current) ? Optional.empty() : Optional.of(init);
     }
-    // Process 1 has capabilities that we have not, so its namespace is closed to us. The namespace
-    // of the process that called ip netns exec is as good: nearest first.
+    // Process 1 has capabilities that this process lacks, so its namespace cannot be read. The
+    // namespace of the process that ran "ip netns exec" serves as well. Try the nearest ancestor
+    // first.
     Optional<ProcessHandle> ancestor = ProcessHandle.current().parent();
     while (ancestor.isPresent() && ancestor.get().pid() > 1) {
       Path candidate = Path.of("/proc", Long.toString(ancestor.get().pid()), "ns/mnt");
-      Optional<String> its = namespace(candidate);
-      if (its.isEmpty()) {
+      Optional<String> ancestorNamespace = namespace(candidate);
+      if (ancestorNamespace.isEmpty()) {
         break;
       }
-      if (!its.equals(own)) {
+      if (!ancestorNamespace.equals(current)) {
         return Optional.of(candidate);
       }
       ancestor = ancestor.get().parent();
@@ -170,22 +181,25 @@ public final class BpfFs implements AutoCloseable {
 
   private static boolean isBpfFs(Path path) {
     try (Arena arena = Arena.ofConfined()) {
-      MemorySegment answer = arena.allocate(256, 8);
+      MemorySegment statfs = arena.allocate(256, 8);
       Sys.CallState state = Sys.CallState.in(arena);
       int result =
-          STATFS.call(state, address(arena.allocateFrom(path.toString())), address(answer));
-      return result == 0 && answer.get(JAVA_LONG, 0) == BPF_FS_MAGIC;
+          STATFS.call(state, address(arena.allocateFrom(path.toString())), address(statfs));
+      return result == 0 && statfs.get(JAVA_LONG, 0) == BPF_FS_MAGIC;
     }
   }
 
-  /** An interrupt waits: what was asked for is soon done, and nobody could undo it later. */
+  /**
+   * Runs a task on the bpffs thread and waits for it. An interrupt is deferred until the task ends,
+   * because tasks are short and nobody could undo an abandoned one.
+   */
   private <T> T call(Callable<T> task) {
-    Future<T> answer = thread.submit(task);
+    Future<T> future = thread.submit(task);
     boolean interrupted = false;
     try {
       while (true) {
         try {
-          return answer.get();
+          return future.get();
         } catch (InterruptedException e) {
           interrupted = true;
         }
@@ -205,10 +219,10 @@ public final class BpfFs implements AutoCloseable {
   }
 
   /**
-   * Makes a directory that only we see, and those above it.
+   * Creates a directory and its parents, accessible only to this process's user.
    *
-   * @throws BpfException when one of them is another user's, who could put his maps in place of
-   *     ours
+   * @throws BpfException if another user owns or may write to one of the directories, and so could
+   *     replace the pinned maps
    */
   public void makeDirectories(Path directory) {
     call(() -> {
@@ -216,20 +230,20 @@ public final class BpfFs implements AutoCloseable {
           directory,
           PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
       for (Path p = directory; p != null && !p.equals(ROOT); p = p.getParent()) {
-        requireOurs(p);
+        requirePrivateDirectory(p);
       }
       return true;
     });
   }
 
-  private static void requireOurs(Path directory) throws IOException {
+  private static void requirePrivateDirectory(Path directory) throws IOException {
     var facts =
         Files.readAttributes(directory, PosixFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
-    boolean ours =
-        Integer.valueOf(Accounts.effectiveUid())
+    boolean ownedByThisUser =
+        Integer.valueOf(UnixAccounts.effectiveUid())
             .equals(Files.getAttribute(directory, "unix:uid", LinkOption.NOFOLLOW_LINKS));
     if (!facts.isDirectory()
-        || !ours
+        || !ownedByThisUser
         || facts.permissions().contains(PosixFilePermission.GROUP_WRITE)
         || facts.permissions().contains(PosixFilePermission.OTHERS_WRITE)) {
       throw new BpfException(
@@ -243,7 +257,7 @@ public final class BpfFs implements AutoCloseable {
     }
   }
 
-  /** The names in a directory, sorted; none when it does not exist. */
+  /** Returns the sorted names in a directory, or an empty list if the directory does not exist. */
   public List<String> list(Path directory) {
     return call(() -> {
       try (Stream<Path> entries = Files.list(directory)) {
@@ -258,37 +272,40 @@ public final class BpfFs implements AutoCloseable {
   public void pin(int fd, Path at) {
     call(() -> {
       try (Arena arena = Arena.ofConfined()) {
-        Bpf.Call call = Bpf.call();
+        BpfSyscall.Call call = BpfSyscall.call();
         call.putAddress(0, arena.allocateFrom(at.toString())).putInt(8, fd);
-        return call.bpf(Bpf.OBJ_PIN, "pin " + at);
+        return call.bpf(BpfSyscall.OBJ_PIN, "pin " + at);
       }
     });
   }
 
-  /** A new descriptor of what is pinned there; empty when nothing is. */
+  /**
+   * Opens the object that is pinned at a path and returns a new descriptor, or empty if nothing is
+   * pinned there.
+   */
   public OptionalInt get(Path at) {
     return call(() -> {
       try (Arena arena = Arena.ofConfined()) {
-        Bpf.Call call = Bpf.call();
+        BpfSyscall.Call call = BpfSyscall.call();
         call.putAddress(0, arena.allocateFrom(at.toString()));
-        int fd = call.bpf(Bpf.OBJ_GET);
+        int fd = call.bpf(BpfSyscall.OBJ_GET);
         if (fd == -Errno.ENOENT) {
           return OptionalInt.empty();
         }
         if (fd < 0) {
-          throw Bpf.failure(-fd, "open the pin " + at);
+          throw BpfSyscall.failure(-fd, "open the pin " + at);
         }
         return OptionalInt.of(fd);
       }
     });
   }
 
-  /** Removes a pin; false when there was none. */
+  /** Removes a pin. Returns false if there was none. */
   public boolean unpin(Path at) {
     return call(() -> Files.deleteIfExists(at));
   }
 
-  /** Removes a directory when it is empty; false when it is not, or is not there. */
+  /** Removes a directory. Returns false if the directory is not empty or does not exist. */
   public boolean removeDirectory(Path directory) {
     return call(() -> {
       try {
@@ -299,7 +316,7 @@ public final class BpfFs implements AutoCloseable {
     });
   }
 
-  /** Ends the thread; pins stay. */
+  /** Stops the bpffs thread. Pinned objects remain. */
   @Override
   public void close() {
     thread.shutdown();

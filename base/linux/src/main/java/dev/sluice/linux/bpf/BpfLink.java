@@ -6,8 +6,9 @@ import dev.sluice.linux.UnsupportedKernelException;
 import java.lang.foreign.MemorySegment;
 
 /**
- * A program attached to a device. It stays attached as long as this descriptor or a pin of it
- * exists.
+ * A BPF link: the kernel object that attaches a program to a network device, at the XDP hook or at
+ * tcx. The program stays attached as long as a descriptor or a pin ({@link BpfFs}) of the link
+ * exists, and {@link #update} replaces it atomically. This object owns its descriptor.
  */
 public final class BpfLink implements AutoCloseable {
   private static final int ATTACH_XDP = 37;
@@ -24,7 +25,7 @@ public final class BpfLink implements AutoCloseable {
   public enum Mode {
     /** The program runs in the driver. */
     NATIVE(4),
-    /** The program runs behind the driver, on a socket buffer. */
+    /** The program runs in the network stack after the driver, on a socket buffer. */
     GENERIC(2);
 
     private final int flag;
@@ -35,13 +36,13 @@ public final class BpfLink implements AutoCloseable {
   }
 
   /**
-   * What the kernel says of it.
+   * The kernel's description of a link.
    *
-   * @param ifindex 0: the device is gone
+   * @param ifindex the index of the device, or 0 if the device has been removed
    */
   public record LinkInfo(Kind kind, int id, int programId, int ifindex) {}
 
-  /** The kinds of link that we make. */
+  /** The type of a link. sluice creates only XDP and tcx links. */
   public enum Kind {
     XDP,
     TCX,
@@ -49,27 +50,28 @@ public final class BpfLink implements AutoCloseable {
   }
 
   /**
-   * Attaches as XDP.
+   * Attaches a program to the XDP hook of a device.
    *
-   * @throws dev.sluice.linux.SyscallException EBUSY, EEXIST: another program is there; what a
-   *     driver refuses has various numbers, EOPNOTSUPP, EINVAL and ERANGE among them
+   * @throws dev.sluice.linux.SyscallException with EBUSY or EEXIST if another program is attached;
+   *     if the driver refuses, the errno varies and may be EOPNOTSUPP, EINVAL or ERANGE
    */
   public static BpfLink attachXdp(BpfProgram program, int ifindex, Mode mode) {
-    Bpf.Call call = Bpf.call();
+    BpfSyscall.Call call = BpfSyscall.call();
     call.putInt(0, program.fd()).putInt(4, ifindex).putInt(8, ATTACH_XDP).putInt(12, mode.flag);
-    return new BpfLink(call.bpf(Bpf.LINK_CREATE, "attach XDP to the device with index " + ifindex));
+    return new BpfLink(
+        call.bpf(BpfSyscall.LINK_CREATE, "attach XDP to the device with index " + ifindex));
   }
 
   /**
-   * Attaches to tcx ingress, behind the programs that are there.
+   * Attaches a program at the end of a device's tcx ingress chain.
    *
-   * @throws UnsupportedKernelException below Linux 6.6
+   * @throws UnsupportedKernelException before Linux 6.6
    */
   public static BpfLink attachTcxIngress(BpfProgram program, int ifindex) {
-    return new Tcx(ifindex, false).attach(program, Tcx.Place.LAST);
+    return new TcxChain(ifindex, false).attach(program, TcxChain.Position.LAST);
   }
 
-  /** Takes over a descriptor, as from a pin. */
+  /** Takes ownership of a link's descriptor, such as one that was opened from a pin. */
   public static BpfLink adopt(int fd) {
     return new BpfLink(fd);
   }
@@ -79,9 +81,9 @@ public final class BpfLink implements AutoCloseable {
     return fd;
   }
 
-  /** The kernel's description, now. */
+  /** Reads the link's current description from the kernel. */
   public LinkInfo info() {
-    MemorySegment i = Bpf.info(fd, "read the description of a BPF link");
+    MemorySegment i = BpfSyscall.info(fd, "read the description of a BPF link");
     Kind kind =
         switch (i.get(JAVA_INT, 0)) {
           case LINK_TYPE_XDP -> Kind.XDP;
@@ -91,23 +93,29 @@ public final class BpfLink implements AutoCloseable {
     return new LinkInfo(kind, i.get(JAVA_INT, 4), i.get(JAVA_INT, 8), i.get(JAVA_INT, 16));
   }
 
-  /** Exchanges the program; each packet meets the old one or the new one. */
+  /**
+   * Replaces the link's program atomically, so that every packet runs through either the old or the
+   * new program.
+   */
   public void update(BpfProgram program) {
-    Bpf.Call call = Bpf.call();
+    BpfSyscall.Call call = BpfSyscall.call();
     call.putInt(0, fd).putInt(4, program.fd());
-    call.bpf(Bpf.LINK_UPDATE, "replace the program of a BPF link");
+    call.bpf(BpfSyscall.LINK_UPDATE, "replace the program of a BPF link");
   }
 
-  /** Takes the program off the device now, even if others hold the link. */
+  /**
+   * Detaches the program from the device immediately, even if other descriptors or pins of the link
+   * exist.
+   */
   public void detach() {
-    Bpf.Call call = Bpf.call();
+    BpfSyscall.Call call = BpfSyscall.call();
     call.putInt(0, fd);
-    call.bpf(Bpf.LINK_DETACH, "detach a BPF link");
+    call.bpf(BpfSyscall.LINK_DETACH, "detach a BPF link");
   }
 
-  /** Closes the descriptor; a pin keeps it attached. */
+  /** Closes the descriptor. The program stays attached if the link is pinned. */
   @Override
   public void close() {
-    Bpf.close(fd);
+    BpfSyscall.close(fd);
   }
 }

@@ -10,13 +10,18 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 
-/** A map in the kernel, by a descriptor that this object owns. */
+/**
+ * A handle to a BPF map in the kernel, through which the daemon shares tables and counters with the
+ * data plane's programs. Elements are accessed with bpf(2), or directly in memory after {@link
+ * #mmap}. This object owns its file descriptor and its mappings, and may be used from several
+ * threads.
+ */
 public final class BpfMap implements AutoCloseable {
   /** Map flag: the values can be mapped into memory. */
   public static final int MMAPABLE = 1 << 10;
 
-  /** The longest name of a map. */
-  public static final int NAME_AT_MOST = 15;
+  /** The maximum length of a map's name. */
+  public static final int MAX_NAME_LENGTH = 15;
 
   private final int fd;
   private final MapInfo info;
@@ -27,18 +32,21 @@ public final class BpfMap implements AutoCloseable {
     this.info = info;
   }
 
-  /** The shape of a map by the kernel; equal shapes can stand for each other. */
+  /**
+   * The kernel's description of a map. Maps with the same type, sizes and flags are
+   * interchangeable.
+   */
   public record MapInfo(
       int type, int id, int keySize, int valueSize, int maxEntries, int flags, String name) {}
 
   /**
    * A new map.
    *
-   * @param name at most {@link #NAME_AT_MOST} characters
+   * @param name at most {@link #MAX_NAME_LENGTH} characters
    */
   public static BpfMap create(
-      MapType type, String name, int keySize, int valueSize, int maxEntries, int flags) {
-    Bpf.Call call = Bpf.call();
+      BpfMapType type, String name, int keySize, int valueSize, int maxEntries, int flags) {
+    BpfSyscall.Call call = BpfSyscall.call();
     call.putInt(0, type.number())
         .putInt(4, keySize)
         .putInt(8, valueSize)
@@ -46,14 +54,17 @@ public final class BpfMap implements AutoCloseable {
         .putInt(16, flags);
     byte[] bytes = name.getBytes(StandardCharsets.US_ASCII);
     MemorySegment.copy(
-        MemorySegment.ofArray(bytes), 0, call.attr, 28, Math.min(bytes.length, NAME_AT_MOST));
-    return adopt(call.bpf(Bpf.MAP_CREATE, "create the BPF map " + name));
+        MemorySegment.ofArray(bytes), 0, call.attr, 28, Math.min(bytes.length, MAX_NAME_LENGTH));
+    return adopt(call.bpf(BpfSyscall.MAP_CREATE, "create the BPF map " + name));
   }
 
-  /** Takes over a descriptor; closes it when it is not a map's. */
+  /**
+   * Takes ownership of a map's descriptor. The descriptor is closed if its description cannot be
+   * read.
+   */
   public static BpfMap adopt(int fd) {
     try {
-      MemorySegment i = Bpf.info(fd, "read the description of a BPF map");
+      MemorySegment i = BpfSyscall.info(fd, "read the description of a BPF map");
       return new BpfMap(
           fd,
           new MapInfo(
@@ -63,9 +74,9 @@ public final class BpfMap implements AutoCloseable {
               i.get(JAVA_INT, 12),
               i.get(JAVA_INT, 16),
               i.get(JAVA_INT, 20),
-              Bpf.fixedString(i, 24, 16)));
+              BpfSyscall.fixedString(i, 24, 16)));
     } catch (RuntimeException e) {
-      Bpf.close(fd);
+      BpfSyscall.close(fd);
       throw e;
     }
   }
@@ -80,31 +91,32 @@ public final class BpfMap implements AutoCloseable {
     return info;
   }
 
-  /** Bytes from one value of a mapped array to the next. */
+  /** Returns the distance in bytes between two values of a memory-mapped array. */
   public long stride() {
     return (info.valueSize + 7L) & ~7L;
   }
 
   /**
-   * The values of an array made with {@link #MMAPABLE}: what Java writes, programs see, and the
-   * reverse. Readable and writable until {@link #close}.
+   * Maps the values of an array that was created with {@link #MMAPABLE} into memory. Java and the
+   * BPF programs see each other's writes. The memory is valid until {@link #close}.
    */
   public MemorySegment mmap() {
     return MemoryMapping.of(fd, stride() * info.maxEntries, arena, "the BPF map " + info.name);
   }
 
-  /** The reading end of a ring buffer, until {@link #close}. */
-  public RingBuffer ring() {
-    return new RingBuffer(fd, info.maxEntries, arena, "the BPF map " + info.name);
+  /** Returns a reader for this ring buffer map, which is valid until {@link #close}. */
+  public BpfRingBufferReader ring() {
+    return new BpfRingBufferReader(fd, info.maxEntries, arena, "the BPF map " + info.name);
   }
 
   /**
-   * The value of an array's element.
+   * Reads an element of an array.
    *
-   * @param value room for {@code valueSize} bytes, of a per-CPU array {@link #perCpuBytes}
+   * @param value a buffer of {@code valueSize} bytes, or of {@link #perCpuBytes} for a per-CPU
+   *     array
    */
   public void lookup(int index, MemorySegment value) {
-    Bpf.Call call = Bpf.call();
+    BpfSyscall.Call call = BpfSyscall.call();
     call.key.set(JAVA_INT, 0, index);
     if (!lookup(call, value)) {
       throw new SyscallException(
@@ -112,82 +124,88 @@ public final class BpfMap implements AutoCloseable {
     }
   }
 
-  /** The value of a key; false when it is not there. */
+  /** Reads the value of a key. Returns false if the key is absent. */
   public boolean lookup(MemorySegment key, MemorySegment value) {
-    Bpf.Call call = Bpf.call();
+    BpfSyscall.Call call = BpfSyscall.call();
     call.putInt(0, fd).putAddress(8, key).putAddress(16, value);
-    return answered(call.bpf(Bpf.MAP_LOOKUP));
+    return foundOrThrow(call.bpf(BpfSyscall.MAP_LOOKUP));
   }
 
-  private boolean lookup(Bpf.Call call, MemorySegment value) {
+  private boolean lookup(BpfSyscall.Call call, MemorySegment value) {
     call.putInt(0, fd).putAddress(8, call.key).putAddress(16, value);
-    return answered(call.bpf(Bpf.MAP_LOOKUP));
+    return foundOrThrow(call.bpf(BpfSyscall.MAP_LOOKUP));
   }
 
-  private boolean answered(int result) {
+  private boolean foundOrThrow(int result) {
     if (result == -Errno.ENOENT) {
       return false;
     }
     if (result < 0) {
-      throw Bpf.failure(-result, "read the BPF map " + info.name);
+      throw BpfSyscall.failure(-result, "read the BPF map " + info.name);
     }
     return true;
   }
 
-  /** Sets an array's element; of a per-CPU array on every CPU. */
+  /** Writes an element of an array. For a per-CPU array, this writes the values of all CPUs. */
   public void update(int index, MemorySegment value) {
-    Bpf.Call call = Bpf.call();
+    BpfSyscall.Call call = BpfSyscall.call();
     call.key.set(JAVA_INT, 0, index);
     call.putInt(0, fd).putAddress(8, call.key).putAddress(16, value);
-    call.bpf(Bpf.MAP_UPDATE, "write element " + index + " of the BPF map " + info.name);
+    call.bpf(BpfSyscall.MAP_UPDATE, "write element " + index + " of the BPF map " + info.name);
   }
 
   /** Sets the value of a key. */
   public void update(MemorySegment key, MemorySegment value) {
-    Bpf.Call call = Bpf.call();
+    BpfSyscall.Call call = BpfSyscall.call();
     call.putInt(0, fd).putAddress(8, key).putAddress(16, value);
-    call.bpf(Bpf.MAP_UPDATE, "write the BPF map " + info.name);
+    call.bpf(BpfSyscall.MAP_UPDATE, "write the BPF map " + info.name);
   }
 
-  /** Takes a key out; false when it is not there. */
+  /** Deletes a key. Returns false if the key is absent. */
   public boolean delete(MemorySegment key) {
-    Bpf.Call call = Bpf.call();
+    BpfSyscall.Call call = BpfSyscall.call();
     call.putInt(0, fd).putAddress(8, key);
-    return answered(call.bpf(Bpf.MAP_DELETE));
-  }
-
-  /** Copies one of the keys that are there, of a hash or a trie; false when it is empty. */
-  public boolean anyKey(MemorySegment key) {
-    Bpf.Call call = Bpf.call();
-    call.putInt(0, fd).putAddress(16, key);
-    return answered(call.bpf(Bpf.MAP_GET_NEXT_KEY));
-  }
-
-  /** Replaces a key by the next one, in an order of the kernel's; false: it was the last. */
-  public boolean nextKey(MemorySegment key) {
-    Bpf.Call call = Bpf.call();
-    call.putInt(0, fd).putAddress(8, key).putAddress(16, key);
-    return answered(call.bpf(Bpf.MAP_GET_NEXT_KEY));
+    return foundOrThrow(call.bpf(BpfSyscall.MAP_DELETE));
   }
 
   /**
-   * Many values at once, from the first on.
+   * Copies an arbitrary key of a hash map or trie into {@code key}. Returns false if the map is
+   * empty.
+   */
+  public boolean anyKey(MemorySegment key) {
+    BpfSyscall.Call call = BpfSyscall.call();
+    call.putInt(0, fd).putAddress(16, key);
+    return foundOrThrow(call.bpf(BpfSyscall.MAP_GET_NEXT_KEY));
+  }
+
+  /**
+   * Overwrites {@code key} with the next key in the kernel's iteration order. Returns false if
+   * there is no next key.
+   */
+  public boolean nextKey(MemorySegment key) {
+    BpfSyscall.Call call = BpfSyscall.call();
+    call.putInt(0, fd).putAddress(8, key).putAddress(16, key);
+    return foundOrThrow(call.bpf(BpfSyscall.MAP_GET_NEXT_KEY));
+  }
+
+  /**
+   * Reads up to {@code limit} elements with one system call, starting at the first element.
    *
-   * @param keys room for {@code limit} keys
-   * @param values room for {@code limit} values
-   * @return how many were read
+   * @param keys a buffer for {@code limit} keys
+   * @param values a buffer for {@code limit} values
+   * @return the number of elements read
    */
   public int lookupBatch(MemorySegment keys, MemorySegment values, int limit) {
-    Bpf.Call call = Bpf.call();
+    BpfSyscall.Call call = BpfSyscall.call();
     call.putLong(0, 0)
         .putAddress(8, call.key)
         .putAddress(16, keys)
         .putAddress(24, values)
         .putInt(32, limit)
         .putInt(36, fd);
-    int result = call.bpf(Bpf.MAP_LOOKUP_BATCH);
+    int result = call.bpf(BpfSyscall.MAP_LOOKUP_BATCH);
     if (result < 0 && result != -Errno.ENOENT) {
-      throw Bpf.failure(-result, "read the BPF map " + info.name);
+      throw BpfSyscall.failure(-result, "read the BPF map " + info.name);
     }
     return call.getInt(32);
   }
@@ -198,9 +216,9 @@ public final class BpfMap implements AutoCloseable {
   }
 
   /**
-   * The sum over all CPUs of the 64-bit words of a per-CPU array's element.
+   * Reads an element of a per-CPU array, and sums each of its 64-bit words over all CPUs.
    *
-   * @param buffer {@link #perCpuBytes}, aligned to 8
+   * @param buffer scratch memory of {@link #perCpuBytes} bytes, aligned to 8
    */
   public long[] sumPerCpu(int index, MemorySegment buffer) {
     lookup(index, buffer);
@@ -214,15 +232,15 @@ public final class BpfMap implements AutoCloseable {
     return sums;
   }
 
-  /** Another object for the same map. */
+  /** Returns a second handle to the same map, which must be closed separately. */
   public BpfMap duplicate() {
-    return new BpfMap(Bpf.duplicate(fd), info);
+    return new BpfMap(BpfSyscall.duplicate(fd), info);
   }
 
   /** Unmaps the memory and closes the descriptor; a pin or a program keeps the map alive. */
   @Override
   public void close() {
     arena.close();
-    Bpf.close(fd);
+    BpfSyscall.close(fd);
   }
 }

@@ -8,7 +8,7 @@ import static java.lang.foreign.ValueLayout.JAVA_SHORT_UNALIGNED;
 
 import dev.sluice.linux.Errno;
 import dev.sluice.linux.SyscallException;
-import dev.sluice.linux.Tally;
+import dev.sluice.linux.TestCostCounter;
 import dev.sluice.linux.bpf.ElfVariables.Variable;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -20,7 +20,12 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The maps and programs of a loaded object; it owns their descriptors. */
+/**
+ * A compiled BPF object file after it has been loaded into the kernel: its maps and programs, by
+ * name. {@link BpfLoadSpec#load} creates it on the calling thread. Loading goes through libbpf,
+ * whose own object is closed right afterward; this class keeps duplicates of the file descriptors,
+ * and owns them.
+ */
 public final class BpfObject implements AutoCloseable {
   private static final int OPEN_OPTS_BYTES = 80;
 
@@ -34,9 +39,9 @@ public final class BpfObject implements AutoCloseable {
     this.programs = programs;
   }
 
-  static BpfObject load(BpfSpec spec) {
-    LibBpf.listen();
-    String words = "";
+  static BpfObject load(BpfLoadSpec spec) {
+    LibBpf.startLogCapture();
+    String log = "";
     @Nullable MemorySegment object = null;
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment options = arena.allocate(OPEN_OPTS_BYTES, 8);
@@ -45,27 +50,27 @@ public final class BpfObject implements AutoCloseable {
       object = LibBpf.open(spec.patchedElf(arena), options);
       if (object == null) {
         int errno = LibBpf.errno();
-        words = LibBpf.words();
-        throw refused(spec, "open", errno, words);
+        log = LibBpf.endLogCapture();
+        throw loadFailure(spec, "open", errno, log);
       }
       prepare(spec, object);
       int result = LibBpf.load(object);
-      words = LibBpf.words();
+      log = LibBpf.endLogCapture();
       if (result < 0) {
-        throw refused(spec, "load", -result, words);
+        throw loadFailure(spec, "load", -result, log);
       }
       var loaded = new BpfObject(spec.name(), maps(object), programs(spec, object));
-      Tally.PROGRAM.add(loaded.programs.size());
+      TestCostCounter.PROGRAM.add(loaded.programs.size());
       return loaded;
     } finally {
-      String _ = LibBpf.words();
+      String _ = LibBpf.endLogCapture();
       if (object != null) {
         LibBpf.close(object);
       }
     }
   }
 
-  private static void prepare(BpfSpec spec, MemorySegment object) {
+  private static void prepare(BpfLoadSpec spec, MemorySegment object) {
     Map<String, MemorySegment> byName = new LinkedHashMap<>();
     for (MemorySegment m : mapHandles(object)) {
       byName.put(LibBpf.mapName(m), m);
@@ -88,15 +93,15 @@ public final class BpfObject implements AutoCloseable {
           }
         });
     if (!spec.programs().isEmpty()) {
-      choose(spec, object);
+      selectPrograms(spec, object);
     }
   }
 
-  private static void choose(BpfSpec spec, MemorySegment object) {
+  private static void selectPrograms(BpfLoadSpec spec, MemorySegment object) {
     Set<String> missing = new HashSet<>(spec.programs());
     for (MemorySegment p : programHandles(object)) {
       if (!missing.remove(LibBpf.programName(p))) {
-        int result = LibBpf.leaveOut(p);
+        int result = LibBpf.disableAutoload(p);
         if (result < 0) {
           throw new SyscallException("libbpf", -result, "choose programs of " + spec.name());
         }
@@ -107,7 +112,7 @@ public final class BpfObject implements AutoCloseable {
     }
   }
 
-  private static MemorySegment get(BpfSpec spec, Map<String, MemorySegment> maps, String name) {
+  private static MemorySegment get(BpfLoadSpec spec, Map<String, MemorySegment> maps, String name) {
     MemorySegment map = maps.get(name);
     if (map == null) {
       throw new IllegalArgumentException(spec.name() + " has no map " + name);
@@ -115,16 +120,16 @@ public final class BpfObject implements AutoCloseable {
     return map;
   }
 
-  private static void check(BpfSpec spec, String map, int result) {
+  private static void check(BpfLoadSpec spec, String map, int result) {
     if (result < 0) {
       throw new SyscallException(
           "libbpf", -result, "prepare the map " + map + " of " + spec.name());
     }
   }
 
-  private static BpfException refused(BpfSpec spec, String step, int errno, String words) {
+  private static BpfException loadFailure(BpfLoadSpec spec, String step, int errno, String log) {
     String what = "cannot " + step + " the BPF object " + spec.name() + ": ";
-    boolean verified = errno == Errno.EACCES || words.contains("END PROG LOAD LOG");
+    boolean verified = errno == Errno.EACCES || log.contains("END PROG LOAD LOG");
     String why =
         switch (verified ? Errno.EACCES : errno) {
           case Errno.EPERM ->
@@ -134,11 +139,11 @@ public final class BpfObject implements AutoCloseable {
           default -> Errno.name(errno) + " (" + Errno.text(errno) + ")";
         };
     return new BpfException(
-        what + why + lastLines(words), words, new SyscallException("bpf", errno, step));
+        what + why + lastLines(log), log, new SyscallException("bpf", errno, step));
   }
 
-  private static String lastLines(String words) {
-    List<String> lines = words.lines().filter(l -> !l.isBlank()).toList();
+  private static String lastLines(String log) {
+    List<String> lines = log.lines().filter(l -> !l.isBlank()).toList();
     if (lines.isEmpty()) {
       return "";
     }
@@ -159,7 +164,7 @@ public final class BpfObject implements AutoCloseable {
   private static Map<String, BpfMap> maps(MemorySegment object) {
     Map<String, BpfMap> maps = new LinkedHashMap<>();
     for (MemorySegment m : mapHandles(object)) {
-      maps.put(LibBpf.mapName(m), BpfMap.adopt(Bpf.duplicate(LibBpf.mapFd(m))));
+      maps.put(LibBpf.mapName(m), BpfMap.adopt(BpfSyscall.duplicate(LibBpf.mapFd(m))));
     }
     return maps;
   }
@@ -174,18 +179,21 @@ public final class BpfObject implements AutoCloseable {
     return handles;
   }
 
-  private static Map<String, BpfProgram> programs(BpfSpec spec, MemorySegment object) {
+  private static Map<String, BpfProgram> programs(BpfLoadSpec spec, MemorySegment object) {
     Map<String, BpfProgram> programs = new LinkedHashMap<>();
     for (MemorySegment p : programHandles(object)) {
       String program = LibBpf.programName(p);
       if (spec.programs().isEmpty() || spec.programs().contains(program)) {
-        programs.put(program, BpfProgram.adopt(Bpf.duplicate(LibBpf.programFd(p))));
+        programs.put(program, BpfProgram.adopt(BpfSyscall.duplicate(LibBpf.programFd(p))));
       }
     }
     return programs;
   }
 
-  /** The maps by name; those of global variables by section: {@code .rodata}. */
+  /**
+   * Returns the maps by name. A map that holds global variables has its section's name, such as
+   * {@code .rodata}.
+   */
   public Map<String, BpfMap> maps() {
     return Map.copyOf(maps);
   }

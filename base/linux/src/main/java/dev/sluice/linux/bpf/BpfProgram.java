@@ -3,11 +3,15 @@ package dev.sluice.linux.bpf;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
 import dev.sluice.linux.Errno;
-import dev.sluice.linux.netlink.RouteNetlink;
+import dev.sluice.linux.netlink.RtnetlinkClient;
 import java.lang.foreign.MemorySegment;
 import org.jspecify.annotations.Nullable;
 
-/** A loaded program, by a descriptor that this object owns. */
+/**
+ * A handle to a BPF program that is loaded in the kernel. It can be attached to a device ({@link
+ * BpfLink}, {@link TcxChain}, {@link ClsactFilter}) or run on a single packet with {@link
+ * #testRun}. This object owns its file descriptor, and may be used from several threads.
+ */
 public final class BpfProgram implements AutoCloseable {
   private final int fd;
   private final ProgramInfo info;
@@ -18,12 +22,14 @@ public final class BpfProgram implements AutoCloseable {
   }
 
   /**
-   * What the kernel says of it.
+   * The kernel's description of a program.
    *
-   * @param type number in {@code enum bpf_prog_type}: 3 tc, 6 XDP
-   * @param xlatedInstructions instructions after the verifier's rewriting
-   * @param verifiedInstructions steps the verifier took; 0 before Linux 5.16
-   * @param jitedBytes machine code; 0 without permission to see it
+   * @param type the value of {@code enum bpf_prog_type}: 3 is tc and 6 is XDP
+   * @param xlatedInstructions the number of instructions after the verifier has rewritten the
+   *     program
+   * @param verifiedInstructions the number of instructions that the verifier processed, or 0 before
+   *     Linux 5.16
+   * @param jitedBytes the size of the machine code, or 0 if this process may not see it
    */
   public record ProgramInfo(
       int type,
@@ -33,29 +39,35 @@ public final class BpfProgram implements AutoCloseable {
       int verifiedInstructions,
       int jitedBytes) {}
 
-  /** Takes over a descriptor; closes it when it is not a program's. */
+  /**
+   * Takes ownership of a program's descriptor. The descriptor is closed if its description cannot
+   * be read.
+   */
   public static BpfProgram adopt(int fd) {
     try {
-      MemorySegment i = Bpf.info(fd, "read the description of a BPF program");
+      MemorySegment i = BpfSyscall.info(fd, "read the description of a BPF program");
       return new BpfProgram(
           fd,
           new ProgramInfo(
               i.get(JAVA_INT, 0),
               i.get(JAVA_INT, 4),
-              Bpf.fixedString(i, 64, 16),
+              BpfSyscall.fixedString(i, 64, 16),
               i.get(JAVA_INT, 20) / 8,
               i.get(JAVA_INT, 216),
               i.get(JAVA_INT, 16)));
     } catch (RuntimeException e) {
-      Bpf.close(fd);
+      BpfSyscall.close(fd);
       throw e;
     }
   }
 
-  /** The XDP program that is attached to a device, ours or another's; null: none. */
+  /**
+   * Returns the XDP program that is attached to a device, whether it is sluice's or not. Returns
+   * null if there is none, or if it cannot be opened.
+   */
   public static @Nullable ProgramInfo onXdpOf(int ifindex) {
     int id;
-    try (RouteNetlink netlink = RouteNetlink.open()) {
+    try (RtnetlinkClient netlink = RtnetlinkClient.open()) {
       id = netlink.xdpProgram(ifindex);
     }
     if (id == 0) {
@@ -66,9 +78,12 @@ public final class BpfProgram implements AutoCloseable {
     }
   }
 
-  /** The program with this id; null: it is gone, or we lack CAP_SYS_ADMIN. */
+  /**
+   * Opens the program with this ID. Returns null if the program no longer exists, or if this
+   * process lacks CAP_SYS_ADMIN.
+   */
   public static @Nullable BpfProgram byId(int id) {
-    int fd = Bpf.call().putInt(0, id).bpf(Bpf.PROG_GET_FD_BY_ID);
+    int fd = BpfSyscall.call().putInt(0, id).bpf(BpfSyscall.PROG_GET_FD_BY_ID);
     return fd < 0 ? null : adopt(fd);
   }
 
@@ -83,25 +98,26 @@ public final class BpfProgram implements AutoCloseable {
   }
 
   /**
-   * An answer of the kernel's test-run.
+   * The result of BPF_PROG_TEST_RUN.
    *
    * @param returned the program's return value
-   * @param outBytes bytes of the packet after the last repetition, also when the room was smaller
-   * @param nanos mean time of one repetition
+   * @param outBytes the packet's length after the last repetition, even if the output buffer was
+   *     smaller
+   * @param nanos the mean duration of one repetition
    */
   public record TestRun(int returned, int outBytes, int nanos) {}
 
   /**
    * Runs the program on a packet without sending anything.
    *
-   * @param in the frame, at least 14 bytes
-   * @param out room for the frame afterwards; may be {@link MemorySegment#NULL}
-   * @param context {@code struct xdp_md} or {@code struct __sk_buff}; {@link MemorySegment#NULL}:
-   *     none
-   * @param repeat the packet is not reset between repetitions
+   * @param in the frame, of at least 14 bytes
+   * @param out a buffer for the resulting frame, or {@link MemorySegment#NULL}
+   * @param context a {@code struct xdp_md} or {@code struct __sk_buff}, or {@link
+   *     MemorySegment#NULL} for none
+   * @param repeat the number of runs; the packet is not reset between them
    */
   public TestRun testRun(MemorySegment in, MemorySegment out, MemorySegment context, int repeat) {
-    Bpf.Call call = Bpf.call();
+    BpfSyscall.Call call = BpfSyscall.call();
     call.putInt(0, fd)
         .putInt(8, (int) in.byteSize())
         .putInt(12, (int) out.byteSize())
@@ -112,22 +128,22 @@ public final class BpfProgram implements AutoCloseable {
         .putAddress(48, context);
     int result;
     do {
-      result = call.bpf(Bpf.PROG_TEST_RUN);
+      result = call.bpf(BpfSyscall.PROG_TEST_RUN);
     } while (result == -Errno.EINTR);
     if (result < 0 && result != -Errno.ENOSPC) {
-      throw Bpf.failure(-result, "test-run the BPF program " + info.name);
+      throw BpfSyscall.failure(-result, "test-run the BPF program " + info.name);
     }
     return new TestRun(call.getInt(4), call.getInt(12), call.getInt(36));
   }
 
-  /** Another object for the same program. */
+  /** Returns a second handle to the same program, which must be closed separately. */
   public BpfProgram duplicate() {
-    return new BpfProgram(Bpf.duplicate(fd), info);
+    return new BpfProgram(BpfSyscall.duplicate(fd), info);
   }
 
   /** Closes the descriptor; a link or a pin keeps the program alive. */
   @Override
   public void close() {
-    Bpf.close(fd);
+    BpfSyscall.close(fd);
   }
 }

@@ -9,19 +9,28 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** The global variables of a compiled object, a little-endian 64-bit ELF: symbols, and sections. */
+/**
+ * Reads the global variables from the symbol table of a compiled BPF object (a little-endian 64-bit
+ * ELF file), and patches the file before libbpf loads it. {@link BpfLoadSpec} uses it to resize
+ * {@code .bss} sections, and to write load-time constants directly into instructions (see {@link
+ * #PLACEHOLDER_PREFIX}).
+ */
 final class ElfVariables {
   private static final int SHT_SYMTAB = 2;
   private static final int SHT_PROGBITS = 1;
   private static final int SHT_NOBITS = 8;
   private static final int SHF_EXECINSTR = 4;
 
-  /** The upper half of a number that stands for a constant which is known at loading. */
-  static final int MARK = 0x5eed;
+  /**
+   * The upper 16 bits of a placeholder such as 0x5eed0001. The C code uses placeholders as
+   * immediate operands for constants that are known only at load time, and {@link #patchConstants}
+   * replaces them.
+   */
+  static final int PLACEHOLDER_PREFIX = 0x5eed;
 
   /**
-   * BPF's {@code r1 = 42} and {@code w1 = 42} but for these bits; the number is the last four
-   * bytes.
+   * The opcode of {@code w1 = 42}. With {@link #ALU64_CLASS_BITS} set it is {@code r1 = 42}. The
+   * immediate operand is in the last four bytes of the instruction.
    */
   private static final int LOAD_IMMEDIATE = 0xb4;
 
@@ -29,7 +38,7 @@ final class ElfVariables {
   private static final int MULTIPLY_IMMEDIATE = 0x24;
 
   /** The bits that turn {@code w1 = 42} into {@code r1 = 42}. */
-  private static final int ALL_BITS = 0x03;
+  private static final int ALU64_CLASS_BITS = 0x03;
 
   private static final int STT_OBJECT = 1;
   private static final int SECTION_HEADER_BYTES = 64;
@@ -37,7 +46,7 @@ final class ElfVariables {
 
   private ElfVariables() {}
 
-  /** The place of a variable. */
+  /** The location and size of a variable in its section. */
   record Variable(String section, int offset, int size) {}
 
   /**
@@ -85,10 +94,10 @@ final class ElfVariables {
   }
 
   /**
-   * Gives a section without contents (a {@code .bss}) another size, in place.
+   * Changes the size of a {@code .bss} section in place.
    *
-   * @param section its name, or as much of it as a map's name holds
-   * @throws IllegalArgumentException when there is no such section
+   * @param section the section's name, which may be truncated to the length of a map's name
+   * @throws IllegalArgumentException if there is no such section
    */
   static void resize(ByteBuffer elf, String section, long bytes) {
     for (int at : sections(elf)) {
@@ -100,16 +109,19 @@ final class ElfVariables {
     throw new IllegalArgumentException("no section without contents: " + section);
   }
 
-  /** Has instructions load these values instead of their variables' marks, if any; in place. */
-  static void bake(ByteBuffer elf, Map<Variable, Long> values) {
-    Map<Integer, Long> byMark = new HashMap<>();
+  /**
+   * Replaces placeholders in the instructions with the given values, in place. A variable's
+   * placeholder is its compiled initial value; variables without a placeholder have no effect here.
+   */
+  static void patchConstants(ByteBuffer elf, Map<Variable, Long> values) {
+    Map<Integer, Long> byPlaceholder = new HashMap<>();
     for (int at : sections(elf)) {
       if (elf.getInt(at + 4) == SHT_PROGBITS) {
         String section = sectionName(elf, at);
         int start = Math.toIntExact(elf.getLong(at + 24));
         values.forEach((variable, value) -> {
           if (variable.size == 4 && variable.section.equals(section)) {
-            byMark.put(elf.getInt(start + variable.offset), value);
+            byPlaceholder.put(elf.getInt(start + variable.offset), value);
           }
         });
       }
@@ -118,19 +130,23 @@ final class ElfVariables {
       if ((elf.getLong(at + 8) & SHF_EXECINSTR) != 0) {
         int start = Math.toIntExact(elf.getLong(at + 24));
         int bytes = Math.toIntExact(elf.getLong(at + 32));
-        bakeCode(elf.slice(start, bytes).order(elf.order()).asIntBuffer(), byMark);
+        patchInstructions(elf.slice(start, bytes).order(elf.order()).asIntBuffer(), byPlaceholder);
       }
     }
   }
 
-  /** In an array: a start waits for this loop, which is over before it would be compiled. */
-  private static void bakeCode(IntBuffer code, Map<Integer, Long> byMark) {
+  /**
+   * Patches one code section. It scans a plain array, because startup waits for this loop, and the
+   * loop ends before the JIT would compile it.
+   */
+  private static void patchInstructions(IntBuffer code, Map<Integer, Long> byPlaceholder) {
     int[] words = new int[code.limit()];
     code.get(0, words);
-    // An instruction is two words: the operation in the lowest byte, and the number.
+    // An instruction is two 32-bit words. The first has the opcode in its lowest byte, and the
+    // second is the immediate operand.
     for (int i = 1; i < words.length; i += 2) {
-      if (words[i] >>> 16 == MARK && takesConstant(words[i - 1] & 0xff)) {
-        Long value = byMark.get(words[i]);
+      if (words[i] >>> 16 == PLACEHOLDER_PREFIX && takesConstant(words[i - 1] & 0xff)) {
+        Long value = byPlaceholder.get(words[i]);
         if (value != null) {
           code.put(i, value.intValue());
         }
@@ -139,13 +155,13 @@ final class ElfVariables {
   }
 
   private static boolean takesConstant(int code) {
-    return switch (code & ~ALL_BITS) {
+    return switch (code & ~ALU64_CLASS_BITS) {
       case LOAD_IMMEDIATE, AND_IMMEDIATE, MULTIPLY_IMMEDIATE -> true;
       default -> false;
     };
   }
 
-  /** The offset of the section headers. */
+  /** Returns the file offset of each section header. */
   private static int[] sections(ByteBuffer elf) {
     int first = Math.toIntExact(elf.getLong(40));
     int[] headers = new int[elf.getShort(60)];
@@ -160,7 +176,7 @@ final class ElfVariables {
   }
 
   private static boolean matches(String section, String map) {
-    return map.length() == BpfMap.NAME_AT_MOST ? section.startsWith(map) : section.equals(map);
+    return map.length() == BpfMap.MAX_NAME_LENGTH ? section.startsWith(map) : section.equals(map);
   }
 
   private static int header(int sections, int index) {

@@ -8,7 +8,11 @@ import dev.sluice.linux.Sys;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 
-/** The kernel's tick, which BPF programs read for half a nanosecond. */
+/**
+ * Determines the frequency of the kernel's timer tick (HZ). The data plane's BPF programs measure
+ * time in ticks (jiffies), because reading that counter costs only half a nanosecond, so the daemon
+ * needs the frequency to convert times.
+ */
 public final class Jiffies {
   private static final int CLOCK_MONOTONIC_COARSE = 6;
   private static final CFunction CLOCK_GETRES = Sys.bind("clock_getres");
@@ -16,7 +20,8 @@ public final class Jiffies {
   private Jiffies() {}
 
   /**
-   * How many there are in a second (the kernel's HZ): the resolution of the coarse clock is one.
+   * Returns the number of jiffies per second. The resolution of CLOCK_MONOTONIC_COARSE is exactly
+   * one jiffy.
    */
   public static int perSecond() {
     try (Arena arena = Arena.ofConfined()) {

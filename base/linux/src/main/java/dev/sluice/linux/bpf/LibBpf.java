@@ -19,8 +19,13 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code libbpf.so.1}: the functions that loading needs, and its log. Packages bring it beside the
- * virtual machine's own libraries; else it is the distribution's.
+ * Bindings for the functions of {@code libbpf.so.1} that {@link BpfObject} needs to load an object
+ * file. sluice's packages ship the library next to the JVM's own libraries; otherwise the
+ * distribution's copy is used.
+ *
+ * <p>This class also receives libbpf's log. Messages go to sluice's log, unless the calling thread
+ * captures them between {@link #startLogCapture} and {@link #endLogCapture} for an error message.
+ * All state is per thread.
  */
 final class LibBpf {
   private static final System.Logger LOG = System.getLogger("dev.sluice.linux.bpf");
@@ -57,7 +62,7 @@ final class LibBpf {
     final Arena arena = Arena.ofAuto();
     final Sys.CallState state = Sys.CallState.in(arena);
     final MemorySegment size = arena.allocate(JAVA_LONG);
-    @Nullable StringBuilder words;
+    @Nullable StringBuilder capturedLog;
   }
 
   private static SymbolLookup library() {
@@ -97,12 +102,15 @@ final class LibBpf {
     long _ = SET_PRINT.pointer(CONTEXT.get().state, address(stub));
   }
 
-  /** libbpf's log: an exception here would end the JVM. */
+  /**
+   * Receives one log message from libbpf. It must not throw, because an exception in an upcall ends
+   * the JVM. {@link #installPrint} finds this method by its name.
+   */
   @SuppressWarnings("unused") // called from C
   private static int print(int level, MemorySegment format, MemorySegment arguments) {
     try {
       if (level > 1 && !LOG.isLoggable(System.Logger.Level.DEBUG)) {
-        return 0; // thousands of lines with each object
+        return 0; // Skip debug output, which is thousands of lines per object.
       }
       Context context = CONTEXT.get();
       try (Arena arena = Arena.ofConfined()) {
@@ -111,9 +119,9 @@ final class LibBpf {
             VSNPRINTF.call(
                 context.state, address(line), LINE_BYTES, address(format), address(arguments));
         String text = line.getString(0);
-        StringBuilder words = context.words;
-        if (words != null && level <= 1) {
-          words.append(text);
+        StringBuilder captured = context.capturedLog;
+        if (captured != null && level <= 1) {
+          captured.append(text);
         } else {
           LOG.log(
               level == 0 ? System.Logger.Level.WARNING : System.Logger.Level.DEBUG,
@@ -126,19 +134,25 @@ final class LibBpf {
     return 0;
   }
 
-  /** Collects libbpf's words until {@link #words}. */
-  static void listen() {
-    CONTEXT.get().words = new StringBuilder();
+  /**
+   * Starts to capture libbpf's warnings and informational messages on this thread, until {@link
+   * #endLogCapture} returns them.
+   */
+  static void startLogCapture() {
+    CONTEXT.get().capturedLog = new StringBuilder();
   }
 
-  static String words() {
+  static String endLogCapture() {
     Context context = CONTEXT.get();
-    StringBuilder words = context.words;
-    context.words = null;
-    return words == null ? "" : words.toString();
+    StringBuilder captured = context.capturedLog;
+    context.capturedLog = null;
+    return captured == null ? "" : captured.toString();
   }
 
-  /** Null when it failed; then {@link #errno}. */
+  /**
+   * Opens an object file in memory. Returns null on failure, and {@link #errno} then has the
+   * reason.
+   */
   static @Nullable MemorySegment open(MemorySegment elf, MemorySegment options) {
     return orNull(
         OPEN_MEM.pointer(CONTEXT.get().state, address(elf), elf.byteSize(), address(options)));
@@ -148,7 +162,7 @@ final class LibBpf {
     return CONTEXT.get().state.errno();
   }
 
-  /** 0 or {@code -errno}. */
+  /** Loads an opened object into the kernel. Returns 0 or {@code -errno}. */
   static int load(MemorySegment object) {
     return LOAD.call(CONTEXT.get().state, address(object));
   }
@@ -157,12 +171,15 @@ final class LibBpf {
     int _ = CLOSE.call(CONTEXT.get().state, address(object));
   }
 
-  /** The map after {@code previous} (NULL: the first), or null. */
+  /** Returns the map after {@code previous}, or null at the end. Pass NULL to get the first map. */
   static @Nullable MemorySegment nextMap(MemorySegment object, MemorySegment previous) {
     return next(true, object, previous);
   }
 
-  /** The program after {@code previous} (NULL: the first), or null. */
+  /**
+   * Returns the program after {@code previous}, or null at the end. Pass NULL to get the first
+   * program.
+   */
   static @Nullable MemorySegment nextProgram(MemorySegment object, MemorySegment previous) {
     return next(false, object, previous);
   }
@@ -181,7 +198,10 @@ final class LibBpf {
     return MemorySegment.ofAddress(pointer).reinterpret(256).getString(0);
   }
 
-  /** The map's name; of a section with global variables the section's: {@code .rodata}. */
+  /**
+   * Returns the map's name. For global variables this is the section's name, such as {@code
+   * .rodata}.
+   */
   static String mapName(MemorySegment map) {
     String text = string(MAP_NAME.pointer(CONTEXT.get().state, address(map)));
     return text.substring(Math.max(0, text.indexOf('.')));
@@ -199,8 +219,8 @@ final class LibBpf {
     return PROGRAM_FD.call(CONTEXT.get().state, address(program));
   }
 
-  /** Keeps a program from being loaded with its object; before loading only. */
-  static int leaveOut(MemorySegment program) {
+  /** Excludes a program from loading. Call it before the object is loaded. */
+  static int disableAutoload(MemorySegment program) {
     return PROGRAM_SET_AUTOLOAD.call(CONTEXT.get().state, address(program), 0);
   }
 
@@ -212,7 +232,10 @@ final class LibBpf {
     return MAP_REUSE_FD.call(CONTEXT.get().state, address(map), fd);
   }
 
-  /** The initial contents of a section that becomes a map; before loading only. */
+  /**
+   * Returns the writable initial contents of a section that becomes a map. Call it before the
+   * object is loaded.
+   */
   static MemorySegment initialValue(MemorySegment map) {
     Context context = CONTEXT.get();
     long value = MAP_INITIAL_VALUE.pointer(context.state, address(map), address(context.size));

@@ -4,7 +4,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** The processors that can run BPF programs now, whatever this process is confined to. */
+/**
+ * Reads from sysfs which CPUs are online, regardless of this process's CPU affinity or cgroup. BPF
+ * programs can run on any of them, so the data plane sizes its per-CPU data by this number.
+ */
 public final class OnlineCpus {
   private OnlineCpus() {}
 

@@ -6,8 +6,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * The number of processors that there may ever be, as the kernel counts them for per-CPU maps.
- * libbpf would say so, too, but taking over a plane needs nothing else of it.
+ * The number of possible CPUs, including offline ones, which is how many values each element of a
+ * per-CPU map has. It is read from sysfs rather than from libbpf, so that a restarted daemon can
+ * adopt a running data plane without loading that library.
  */
 final class PossibleCpus {
   static final int COUNT = read();

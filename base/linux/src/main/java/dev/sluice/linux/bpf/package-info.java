@@ -1,10 +1,15 @@
 /**
- * libbpf and bpf(2): objects, maps, programs, links, pins, test-run.
+ * Loads, attaches and pins BPF programs and maps for the eBPF data plane.
  *
- * <p>Loading goes through {@code libbpf.so.1} (relocations, BTF); everything after that is bpf(2).
- * Objects own file descriptors; the code that makes one closes it. Every class but {@link
- * dev.sluice.linux.bpf.BpfSpec} may be used from several threads; network devices are named by
- * their index in the network namespace of the calling thread.
+ * <p>A {@link dev.sluice.linux.bpf.BpfLoadSpec} describes a compiled object file. Loading it goes
+ * through {@code libbpf.so.1}, which handles relocations and BTF, and yields maps and programs.
+ * Everything after that uses bpf(2) directly, except for attaching to clsact. {@link
+ * dev.sluice.linux.bpf.BpfFs} pins objects, so that they outlive the daemon.
+ *
+ * <p>Objects own file descriptors, and the code that creates an object closes it. Objects may be
+ * used from several threads, but only one thread at a time may drain a {@link
+ * dev.sluice.linux.bpf.BpfRingBufferReader}. Network devices are identified by their index in the
+ * calling thread's network namespace.
  */
 @NullMarked
 package dev.sluice.linux.bpf;

@@ -18,10 +18,13 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.StructLayout;
 
 /**
- * epoll(7): readiness of file descriptors, each known to its owner by a token. Level-triggered. The
- * wait is epoll_pwait2(2), whose time-out is in nanoseconds, so that a turn of a loop needs no
- * timerfd and no second system call. Before Linux 5.11 ppoll(2), which is as precise, waits for the
- * epoll descriptor, and a second call reads what is ready.
+ * A thin wrapper of epoll(7), on which {@link EventLoop} is built. It reports level-triggered
+ * readiness of file descriptors, each identified by a token that the caller chooses. One thread at
+ * a time may use it.
+ *
+ * <p>It waits with epoll_pwait2(2), whose timeout is in nanoseconds, so that a loop iteration needs
+ * neither a timerfd nor a second system call. Before Linux 5.11 it waits for the epoll descriptor
+ * with ppoll(2), which is equally precise, and then fetches the events with a second call.
  */
 public final class Epoll implements AutoCloseable {
   public static final int IN = 0x1;
@@ -35,8 +38,8 @@ public final class Epoll implements AutoCloseable {
   private static final int EPOLL_CLOEXEC = 0x80000;
 
   /**
-   * This number holds on every architecture; called by syscall(2), as glibc has a function only
-   * since 2.35.
+   * The system call number of epoll_pwait2, which is the same on every architecture. It is called
+   * through syscall(2), because glibc has a wrapper only since 2.35.
    */
   private static final long SYS_EPOLL_PWAIT2 = 441;
 
@@ -77,31 +80,33 @@ public final class Epoll implements AutoCloseable {
   private final Sys.CallState errno = Sys.CallState.in(arena);
   private final int batch;
   private final MemorySegment ready;
-  private final MemorySegment one = arena.allocate(EVENT);
+  private final MemorySegment controlEvent = arena.allocate(EVENT);
   private final MemorySegment timeout = arena.allocate(TIMESPEC);
-  private final MemorySegment itself = arena.allocate(POLLFD);
+  private final MemorySegment pollFd = arena.allocate(POLLFD);
   private final int fd;
-  private final boolean inOneCall;
+  private final boolean usePwait2;
 
   /**
-   * @param batch how many ready descriptors one wait can report
+   * Creates an epoll instance.
+   *
+   * @param batch the maximum number of ready descriptors that one wait reports
    */
   public Epoll(int batch) {
     this(batch, true);
   }
 
   /**
-   * For tests.
+   * Creates an instance whose way of waiting a test can choose.
    *
-   * @param inOneCall false: waits as on a kernel without epoll_pwait2
+   * @param usePwait2 false to wait as on a kernel without epoll_pwait2
    */
-  Epoll(int batch, boolean inOneCall) {
+  Epoll(int batch, boolean usePwait2) {
     this.batch = batch;
     ready = arena.allocate(EVENT, batch);
     fd = create();
-    itself.set(JAVA_INT, 0, fd);
-    itself.set(JAVA_SHORT, 4, (short) IN);
-    this.inOneCall = inOneCall && !Errno.unknownCall(-pwait2(address(timeout)));
+    pollFd.set(JAVA_INT, 0, fd);
+    pollFd.set(JAVA_SHORT, 4, (short) IN);
+    this.usePwait2 = usePwait2 && !Errno.isUnsupportedSyscall(-pwait2(address(timeout)));
   }
 
   private int create() {
@@ -117,7 +122,10 @@ public final class Epoll implements AutoCloseable {
     long _ = errno.orThrow(control(CTL_MOD, target, events, token), "epoll_ctl", watching(target));
   }
 
-  /** Forgets a descriptor; one that was closed before is forgotten already. */
+  /**
+   * Stops watching a descriptor. Errors are ignored, because the kernel has already removed a
+   * descriptor that was closed.
+   */
   void remove(int target) {
     int _ = control(CTL_DEL, target, 0, 0);
   }
@@ -127,14 +135,15 @@ public final class Epoll implements AutoCloseable {
   }
 
   private int control(int operation, int target, int events, long token) {
-    one.set(JAVA_INT, 0, events);
-    one.set(JAVA_LONG_UNALIGNED, DATA, token);
-    return CTL.call(errno, fd, operation, target, address(one));
+    controlEvent.set(JAVA_INT, 0, events);
+    controlEvent.set(JAVA_LONG_UNALIGNED, DATA, token);
+    return CTL.call(errno, fd, operation, target, address(controlEvent));
   }
 
   /**
-   * Waits at most so long, for ever when negative. Answers how many of {@link #events} and {@link
-   * #token} are valid (0 also when a signal came), or {@code -errno}.
+   * Waits for events for up to {@code nanos}, or indefinitely if that is negative. Returns the
+   * number of ready descriptors, which {@link #events} and {@link #token} describe, or {@code
+   * -errno}. Returns 0 if a signal interrupted the wait.
    */
   public int await(long nanos) {
     long limit = 0;
@@ -143,21 +152,21 @@ public final class Epoll implements AutoCloseable {
       timeout.set(JAVA_LONG, 8, nanos % 1_000_000_000L);
       limit = address(timeout);
     }
-    int result = inOneCall ? pwait2(limit) : poll(nanos, limit);
+    int result = usePwait2 ? pwait2(limit) : poll(nanos, limit);
     return result == -Errno.EINTR ? 0 : result;
   }
 
   private int pwait2(long limit) {
     int n = PWAIT2.call(errno, SYS_EPOLL_PWAIT2, fd, address(ready), batch, limit, 0, 8);
-    return (int) errno.or(n);
+    return (int) errno.orNegativeErrno(n);
   }
 
   private int poll(long nanos, long limit) {
-    int n = nanos == 0 ? 1 : PPOLL.call(errno, address(itself), 1, limit, 0);
+    int n = nanos == 0 ? 1 : PPOLL.call(errno, address(pollFd), 1, limit, 0);
     if (n > 0) {
       n = WAIT.call(errno, fd, address(ready), batch, 0);
     }
-    return (int) errno.or(n);
+    return (int) errno.orNegativeErrno(n);
   }
 
   int events(int index) {

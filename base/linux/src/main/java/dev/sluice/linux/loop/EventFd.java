@@ -7,16 +7,16 @@ import dev.sluice.linux.Fd;
 import dev.sluice.linux.Sys;
 import dev.sluice.linux.ThreadBuffers;
 
-/** eventfd(2): a bell that any thread can ring and a loop can hear. */
+/** An eventfd(2) with which any thread can wake an {@link EventLoop} that is waiting in epoll. */
 final class EventFd implements AutoCloseable {
   private static final CFunction EVENTFD = Sys.bind("eventfd");
-  private static final CFunction RING = Sys.bind("eventfd_write");
-  private static final CFunction SILENCE = Sys.bind("eventfd_read");
+  private static final CFunction EVENTFD_WRITE = Sys.bind("eventfd_write");
+  private static final CFunction EVENTFD_READ = Sys.bind("eventfd_read");
 
   private final int fd;
 
   EventFd() {
-    Sys.CallState errno = ThreadBuffers.mine().errno;
+    Sys.CallState errno = ThreadBuffers.current().errno;
     int made = EVENTFD.call(errno, 0, Fd.O_NONBLOCK | Fd.O_CLOEXEC);
     fd = (int) errno.orThrow(made, "eventfd", "open an event loop");
   }
@@ -26,14 +26,14 @@ final class EventFd implements AutoCloseable {
   }
 
   /** Makes the descriptor readable. */
-  void ring() {
-    int _ = RING.call(ThreadBuffers.mine().errno, fd, 1);
+  void signal() {
+    int _ = EVENTFD_WRITE.call(ThreadBuffers.current().errno, fd, 1);
   }
 
-  /** Makes it unreadable again. */
-  void silence() {
-    ThreadBuffers scratch = ThreadBuffers.mine();
-    int _ = SILENCE.call(scratch.errno, fd, address(scratch.option));
+  /** Resets the counter, so that the descriptor is no longer readable. */
+  void clear() {
+    ThreadBuffers scratch = ThreadBuffers.current();
+    int _ = EVENTFD_READ.call(scratch.errno, fd, address(scratch.option));
   }
 
   @Override

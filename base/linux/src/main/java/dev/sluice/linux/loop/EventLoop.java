@@ -1,6 +1,6 @@
 package dev.sluice.linux.loop;
 
-import dev.sluice.linux.thread.Supervisor;
+import dev.sluice.linux.thread.ThreadSupervisor;
 import java.util.Arrays;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
@@ -9,20 +9,21 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One thread that waits for file descriptors, deadlines and messages: epoll(7), a heap of timers,
- * and a mailbox with an eventfd.
+ * A single-threaded event loop for file descriptors, timers and tasks from other threads. It
+ * consists of epoll(7), a timer heap, and a task queue with an eventfd. Drivers such as VRRP, BFD
+ * and the health checks each run one on their own thread.
  *
- * <p><b>A turn</b>: it waits; reads the clock; calls the handler of every ready descriptor; runs
- * the timers that have expired; runs the tasks of the mailbox. So a packet that already waits in a
- * socket is seen before a timer that is late: a loop that was held up does not take its own delay
- * for its neighbour's death.
+ * <p><b>One iteration</b> waits, reads the clock, calls the handler of every ready descriptor, runs
+ * the expired timers, and then runs the queued tasks. A packet that is already in a socket is
+ * therefore handled before an overdue timer, so a loop that was stalled does not mistake its own
+ * delay for the failure of a peer.
  *
- * <p><b>Threads</b>: the thread in {@link #run} owns the loop; only it touches timers and watches
- * (before {@code run}, the thread that opened the loop). {@link #execute} and {@link #stop} are for
- * everyone. An idle loop allocates nothing.
+ * <p><b>Threads.</b> The thread in {@link #run} owns the loop, and only that thread may use timers
+ * and watches. Before {@code run}, the thread that opened the loop may use them. Any thread may
+ * call {@link #execute} and {@link #stop}. An idle loop allocates nothing.
  *
- * <p><b>Faults</b>: whatever a handler, a timer or a task throws is logged and counted ({@link
- * #failures}); the loop goes on.
+ * <p><b>Failures.</b> If a handler, timer or task throws, the exception is logged and counted
+ * ({@link #failures}), and the loop continues.
  */
 public final class EventLoop implements AutoCloseable {
   /** Interest in, or readiness for, reading. */
@@ -31,49 +32,68 @@ public final class EventLoop implements AutoCloseable {
   /** Interest in, or readiness for, writing. */
   public static final int WRITE = Epoll.OUT;
 
-  /** Readiness only: the descriptor has an error to report. Comes with what was asked for. */
+  /**
+   * Reported when the descriptor has a pending error. It is never requested, and is delivered
+   * together with the requested events.
+   */
   public static final int ERROR = Epoll.ERR;
 
-  /** Readiness only: the other side is gone. Comes with what was asked for. */
+  /**
+   * Reported when the other end has closed. It is never requested, and is delivered together with
+   * the requested events.
+   */
   public static final int HANGUP = Epoll.HUP;
 
-  /** Limit of the back-off after failed turns: the other handlers wait meanwhile. */
+  /**
+   * The limit of the backoff after iterations that failed. All other handlers wait during the
+   * backoff.
+   */
   private static final int MAX_BACKOFF_MILLIS = 100;
 
   /**
-   * Descriptors handled in one turn. With few of them a loop that has much to do looks at its
-   * timers often: at ten thousand checks a second they ran late by 9 ms at p99 instead of 74 with
-   * 256.
+   * The maximum number of descriptors handled in one iteration. A small batch lets a busy loop
+   * check its timers often: at ten thousand health checks a second, timers ran 9 ms late at p99,
+   * compared with 74 ms for a batch of 256.
    */
   private static final int BATCH = 64;
 
-  /** Tasks run in one turn: a task that executes itself again must not starve the sockets. */
-  private static final int TASKS_PER_TURN = 256;
+  /**
+   * The maximum number of tasks in one iteration, so that a task that resubmits itself cannot
+   * starve the sockets.
+   */
+  private static final int MAX_TASKS_PER_ITERATION = 256;
 
   /** Called when a descriptor is ready, in the loop's thread. */
   @FunctionalInterface
   public interface FdHandler {
     /**
-     * The descriptor is ready.
+     * Handles the readiness of the descriptor.
      *
-     * @param events some of {@link #READ}, {@link #WRITE}, {@link #ERROR}, {@link #HANGUP}; with an
-     *     error or a hang-up all that was asked for is set too, so that reading or writing shows it
+     * @param events a mask of {@link #READ}, {@link #WRITE}, {@link #ERROR} and {@link #HANGUP}; on
+     *     an error or hang-up all requested events are set too, so that the next read or write
+     *     reveals the problem
      */
     void ready(int events);
   }
 
   private final String name;
   private final Epoll epoll;
-  private final EventFd bell = new EventFd();
+  private final EventFd wakeup = new EventFd();
   private final TimerHeap timers = new TimerHeap();
-  private final ConcurrentLinkedQueue<Runnable> mailbox = new ConcurrentLinkedQueue<>();
+  private final ConcurrentLinkedQueue<Runnable> taskQueue = new ConcurrentLinkedQueue<>();
 
-  /** True from before the mailbox is looked at to the end of the wait: a sender must ring then. */
+  /**
+   * True from just before the task queue is checked until the wait ends. A thread that submits a
+   * task during that time must wake the loop.
+   */
   private final AtomicBoolean asleep = new AtomicBoolean();
 
   private @Nullable Watch[] watches = new Watch[16];
 
-  /** No slot below it is free. */
+  /**
+   * The index at which the search for a free slot in {@code watches} starts. All lower slots are in
+   * use.
+   */
   private int freeSlot;
 
   private int generations;
@@ -83,40 +103,42 @@ public final class EventLoop implements AutoCloseable {
   private volatile long failures;
   private boolean closed;
 
-  /** Null: it turns as often as there is something to do. */
-  private @Nullable LoopRateLimiter pace;
+  /** Limits how often the loop iterates, or null if there is no limit. */
+  private @Nullable LoopRateLimiter rateLimit;
 
   private EventLoop(String name, Epoll epoll) {
     this.name = name;
     this.epoll = epoll;
-    Watch _ = watch(bell.fd(), READ, _ -> bell.silence());
+    Watch _ = watch(wakeup.fd(), READ, _ -> wakeup.clear());
   }
 
   /**
-   * A loop that nobody runs yet.
+   * Creates a loop that is not running yet.
    *
-   * @param name for messages: "vrrp"
+   * @param name the loop's name in messages, such as "vrrp"
    */
   public static EventLoop open(String name) {
     return new EventLoop(name, new Epoll(BATCH));
   }
 
-  /** One for tests; see {@link Epoll#Epoll(int, boolean)}. */
-  static EventLoop open(String name, boolean inOneCall) {
-    return new EventLoop(name, new Epoll(BATCH, inOneCall));
+  /** Creates a loop for tests; see {@link Epoll#Epoll(int, boolean)}. */
+  static EventLoop open(String name, boolean usePwait2) {
+    return new EventLoop(name, new Epoll(BATCH, usePwait2));
   }
 
   /**
-   * Lets it turn no more than once an interval when it is kept busy, after a burst of turns without
-   * rest. What arrives in the rest is taken together, which costs less than one by one; timers and
-   * tasks are late by up to an interval then.
+   * Limits a busy loop to one iteration per interval, after a burst of iterations without delay.
+   * Events that arrive during the delay are handled together, which costs less than handling them
+   * one by one. Timers and tasks may then be late by up to one interval.
    */
-  public void pace(int burst, long intervalNanos) {
-    mine();
-    pace = new LoopRateLimiter(burst, intervalNanos, System.nanoTime());
+  public void rateLimit(int burst, long intervalNanos) {
+    checkOwnerThread();
+    rateLimit = new LoopRateLimiter(burst, intervalNanos, System.nanoTime());
   }
 
-  /** Turns until {@link #stop}; the calling thread owns the loop meanwhile. */
+  /**
+   * Runs the loop until {@link #stop} is called. The calling thread owns the loop during that time.
+   */
   public void run() {
     if (owner != null) {
       throw new IllegalStateException("loop " + name + " is run by " + owner);
@@ -126,45 +148,52 @@ public final class EventLoop implements AutoCloseable {
       int backoffMillis = 0;
       while (!stopped) {
         long before = failures;
-        turn();
-        // A handler that throws before it reads is called again at once. A paced loop rests anyway.
+        runIteration();
+        // A handler that throws before it reads would be called again at once, so back off. A
+        // rate-limited loop sleeps anyway.
         backoffMillis =
-            failures == before || pace != null
+            failures == before || rateLimit != null
                 ? 0
                 : Math.min(backoffMillis + 1, MAX_BACKOFF_MILLIS);
-        rest(TimeUnit.MILLISECONDS.toNanos(backoffMillis));
+        park(TimeUnit.MILLISECONDS.toNanos(backoffMillis));
       }
     } finally {
       owner = null;
     }
   }
 
-  /** As {@link #run}, and again with back-off if the loop itself fails. */
+  /** Runs the loop like {@link #run}, and restarts it with a backoff if the loop itself fails. */
   public void runSupervised() {
-    Supervisor.run(() -> stopped, this::run);
+    ThreadSupervisor.run(() -> stopped, this::run);
   }
 
-  /** Makes {@link #run} return after the present turn, or at once when it has not begun. */
+  /**
+   * Makes {@link #run} return after the current iteration, or immediately if it has not started
+   * yet.
+   */
   public void stop() {
     stopped = true;
     wake();
   }
 
-  /** Runs a task soon, in the loop's thread; tasks of one sender keep their order. */
+  /**
+   * Queues a task for the loop's thread. Tasks from the same thread run in the order of submission.
+   */
   public void execute(Runnable task) {
-    mailbox.add(task);
+    taskQueue.add(task);
     wake();
   }
 
   private void wake() {
     if (asleep.compareAndSet(true, false)) {
-      bell.ring();
+      wakeup.signal();
     }
   }
 
   /**
-   * CLOCK_MONOTONIC, the scale of {@link System#nanoTime}. In the loop's thread it is the time at
-   * which the present turn began, elsewhere the time of the call.
+   * Returns the time on CLOCK_MONOTONIC, the scale of {@link System#nanoTime}. On the loop's thread
+   * this is the time at which the current iteration began, and on other threads the time of the
+   * call.
    */
   public long nowNanos() {
     return Thread.currentThread() == owner ? now : System.nanoTime();
@@ -181,13 +210,13 @@ public final class EventLoop implements AutoCloseable {
   }
 
   /**
-   * Watches a descriptor, level-triggered: the handler is called in every turn in which it is
-   * ready.
+   * Watches a descriptor, level-triggered: the handler is called in every iteration in which the
+   * descriptor is ready.
    *
-   * @param interest {@link #READ}, {@link #WRITE}, both, or 0 for not yet
+   * @param interest {@link #READ}, {@link #WRITE}, both, or 0 for no events yet
    */
   public Watch watch(int fd, int interest, FdHandler handler) {
-    mine();
+    checkOwnerThread();
     int slot = freeSlot;
     while (slot < watches.length && watches[slot] != null) {
       slot++;
@@ -207,30 +236,32 @@ public final class EventLoop implements AutoCloseable {
     return failures;
   }
 
-  private void turn() {
+  private void runIteration() {
     int ready = epoll.await(sleepNanos());
     asleep.set(false);
     now = System.nanoTime();
     for (int i = 0; i < ready; i++) {
       dispatch(epoll.token(i), epoll.events(i));
     }
-    expire();
+    runExpiredTimers();
     runTasks();
-    if (pace != null) {
-      rest(pace.restNanos(now));
+    if (rateLimit != null) {
+      park(rateLimit.delayNanos(now));
     }
   }
 
-  private static void rest(long nanos) {
+  private static void park(long nanos) {
     if (nanos > 0) {
       LockSupport.parkNanos(nanos);
     }
   }
 
-  /** The time to wait; negative: for ever. */
+  /**
+   * Marks the loop as asleep and returns how long it may wait. A negative result means no timeout.
+   */
   private long sleepNanos() {
     asleep.set(true);
-    if (stopped || !mailbox.isEmpty()) {
+    if (stopped || !taskQueue.isEmpty()) {
       return 0;
     }
     TimerHeap.Entry next = timers.first();
@@ -243,8 +274,8 @@ public final class EventLoop implements AutoCloseable {
     if (watch == null || watch.generation != (int) (token >>> 32) || watch.interest == 0) {
       return;
     }
-    int trouble = events & (ERROR | HANGUP);
-    int ready = trouble != 0 ? watch.interest | trouble : events & watch.interest;
+    int errorEvents = events & (ERROR | HANGUP);
+    int ready = errorEvents != 0 ? watch.interest | errorEvents : events & watch.interest;
     if (ready == 0) {
       return;
     }
@@ -255,10 +286,11 @@ public final class EventLoop implements AutoCloseable {
     }
   }
 
-  private void expire() {
+  private void runExpiredTimers() {
     long mark = timers.mark();
     TimerHeap.Entry next = timers.first();
-    // What a timer arms in this turn waits for the next one, however early its deadline.
+    // A timer that another timer arms in this iteration waits for the next one, however early its
+    // deadline.
     while (next instanceof Timer timer
         && timer.dueNanos() - now <= 0
         && !timers.armedSince(timer, mark)) {
@@ -273,8 +305,8 @@ public final class EventLoop implements AutoCloseable {
   }
 
   private void runTasks() {
-    for (int i = 0; i < TASKS_PER_TURN; i++) {
-      Runnable task = mailbox.poll();
+    for (int i = 0; i < MAX_TASKS_PER_ITERATION; i++) {
+      Runnable task = taskQueue.poll();
       if (task == null) {
         return;
       }
@@ -289,10 +321,10 @@ public final class EventLoop implements AutoCloseable {
   @SuppressWarnings("NonAtomicVolatileUpdate") // only the owner writes
   private void failed(String what, Throwable t) {
     failures++;
-    Supervisor.failed("loop " + name + ": a " + what, t);
+    ThreadSupervisor.failed("loop " + name + ": a " + what, t);
   }
 
-  private void mine() {
+  private void checkOwnerThread() {
     Thread running = owner;
     if (running != null && running != Thread.currentThread()) {
       throw new IllegalStateException(
@@ -300,18 +332,18 @@ public final class EventLoop implements AutoCloseable {
     }
   }
 
-  /** Releases the descriptors of the loop; nobody may be running it. */
+  /** Closes the loop's descriptors. The loop must not be running. */
   @Override
   public void close() {
-    mine();
+    checkOwnerThread();
     if (!closed) {
       closed = true;
       epoll.close();
-      bell.close();
+      wakeup.close();
     }
   }
 
-  /** Runs a task at a given time. Armed once, it expires once. */
+  /** A one-shot timer that runs a task on the loop's thread. It can be armed again. */
   public final class Timer extends TimerHeap.Entry {
     private final Runnable onExpiry;
 
@@ -319,24 +351,27 @@ public final class EventLoop implements AutoCloseable {
       this.onExpiry = onExpiry;
     }
 
-    /** Arms it, or moves its deadline; a deadline in the past expires in the next turn. */
+    /**
+     * Arms the timer, or changes its deadline. A deadline in the past expires in the next
+     * iteration.
+     */
     public void at(long deadlineNanos) {
-      mine();
+      checkOwnerThread();
       timers.arm(this, deadlineNanos);
     }
 
-    /** Arms it so long after {@link #nowNanos}. */
+    /** Arms the timer to expire this many nanoseconds after {@link #nowNanos}. */
     public void after(long nanos) {
       at(nowNanos() + nanos);
     }
 
-    /** Disarms it; also one that has expired in this turn but has not run yet. */
+    /** Disarms the timer, even if it has expired in this iteration but has not run yet. */
     public void cancel() {
-      mine();
+      checkOwnerThread();
       timers.cancel(this);
     }
 
-    /** Whether it will expire. */
+    /** Returns whether the timer is armed. */
     public boolean armed() {
       return queued();
     }
@@ -363,9 +398,9 @@ public final class EventLoop implements AutoCloseable {
       this.handler = handler;
     }
 
-    /** Changes what is waited for; 0 also stops reports of errors and hang-ups. */
+    /** Sets the events to wait for. A mask of 0 also stops reports of errors and hang-ups. */
     public void interest(int wanted) {
-      mine();
+      checkOwnerThread();
       if (wanted == interest || closed) {
         return;
       }
@@ -381,8 +416,9 @@ public final class EventLoop implements AutoCloseable {
     }
 
     /**
-     * Forgets a descriptor that is closed right after: the kernel then forgets it by itself, which
-     * saves a system call. Nobody else may have a duplicate of it.
+     * Closes the watch for a descriptor that the caller closes right afterward. This saves a system
+     * call, because the kernel removes a closed descriptor from epoll by itself. The descriptor
+     * must have no duplicates.
      */
     public void closeWithDescriptor() {
       if (!closed) {
@@ -393,7 +429,7 @@ public final class EventLoop implements AutoCloseable {
       }
     }
 
-    /** Forgets the descriptor without closing it. Close the watch before the descriptor. */
+    /** Stops watching the descriptor without closing it. Close the watch before the descriptor. */
     @Override
     public void close() {
       if (!closed) {

@@ -27,22 +27,25 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes of files by inotify(7), by their names: it is the folder that is watched, so that a file
- * may be written in place, replaced by a rename as editors do, removed, and created later, its
- * folder too. A symbolic link also counts as changed when another link in its folder is replaced
- * (as Kubernetes publishes its files).
+ * Reports changes of files with inotify(7), for tracked files and file-based health checks.
  *
- * <p>Non-blocking: watch {@link #fd} and {@link #drain}. It looks at the file system in {@link
- * #add} and {@link #drain}: not for a thread that must not wait. Used from one thread at a time.
+ * <p>It watches each file's directory rather than the file. A file may therefore be written in
+ * place, replaced by a rename as editors do, removed, or created later, even together with its
+ * directory. A symbolic link also counts as changed when another link in its directory is replaced,
+ * which is how Kubernetes publishes files.
+ *
+ * <p>Register {@link #fd} with an event loop, and call {@link #drain} when it is readable. The
+ * descriptor is non-blocking, but {@link #add} and {@link #drain} access the file system, so they
+ * are not for a thread that must never block. One thread at a time may use it.
  */
 public final class FileWatch implements AutoCloseable {
   /** The kind of a change. */
   public enum Kind {
-    /** There is new content: read it. */
+    /** The file has new content. */
     CHANGED,
-    /** The name is gone. */
+    /** The file was deleted or renamed. */
     REMOVED,
-    /** Changes were lost: read this file again. */
+    /** The inotify queue overflowed, so the file may have changed and must be read again. */
     UNKNOWN
   }
 
@@ -67,8 +70,8 @@ public final class FileWatch implements AutoCloseable {
           | IN_MOVE_SELF
           | IN_ONLYDIR;
 
-  /** {@code struct inotify_event}: wd, mask, cookie, len, then the name. */
-  private static final int EVENT = 16;
+  /** The size of {@code struct inotify_event} before the name: wd, mask, cookie and len. */
+  private static final int EVENT_HEADER_BYTES = 16;
 
   private static final int BUFFER = 16 * 1024;
 
@@ -76,7 +79,10 @@ public final class FileWatch implements AutoCloseable {
   private static final CFunction ADD = Sys.bind("inotify_add_watch");
   private static final CFunction REMOVE = Sys.bind("inotify_rm_watch");
 
-  /** A watched folder, and the files that wait for something in it. */
+  /**
+   * A watched directory, and the watched files that are in it or whose missing parent directories
+   * would appear in it.
+   */
   private record Folder(Path path, Set<Path> files) {}
 
   private final Arena arena = Arena.ofShared();
@@ -90,14 +96,14 @@ public final class FileWatch implements AutoCloseable {
     this.fd = fd;
   }
 
-  /** Watches nothing yet. */
+  /** Creates an instance that watches no files yet. */
   public static FileWatch open() {
     return new FileWatch(init());
   }
 
-  /** A descriptor of inotify that watches nothing. */
+  /** Creates a non-blocking inotify instance and returns its descriptor. */
   static int init() {
-    Sys.CallState errno = ThreadBuffers.mine().errno;
+    Sys.CallState errno = ThreadBuffers.current().errno;
     int fd = INIT.call(errno, Fd.O_NONBLOCK | Fd.O_CLOEXEC);
     return (int) errno.orThrow(fd, "inotify_init1", "watch files");
   }
@@ -118,7 +124,7 @@ public final class FileWatch implements AutoCloseable {
     }
   }
 
-  /** Forgets a file. */
+  /** Stops watching a file. */
   public void remove(Path file) {
     Path absolute = file.toAbsolutePath().normalize();
     if (files.remove(absolute)) {
@@ -138,7 +144,7 @@ public final class FileWatch implements AutoCloseable {
       int wd = watch(fd, folder, MASK);
       if (wd >= 0) {
         folders.computeIfAbsent(wd, _ -> new Folder(folder, new HashSet<>())).files().add(file);
-        // What was created between looking and watching is found by looking again.
+        // Loop once more, to find a directory that was created between the check and the watch.
         armed = folder;
       } else if (wd != -Errno.ENOENT && wd != -Errno.ENOTDIR) {
         throw new SyscallException("inotify_add_watch", -wd, "watch " + file + " for changes");
@@ -154,13 +160,15 @@ public final class FileWatch implements AutoCloseable {
     return folder == null ? Path.of("/") : folder;
   }
 
-  /** Watches a file or folder for these events; its number there, or {@code -errno}. */
+  /**
+   * Adds an inotify watch for a file or directory. Returns the watch descriptor, or {@code -errno}.
+   */
   static int watch(int fd, Path folder, int mask) {
-    Sys.CallState errno = ThreadBuffers.mine().errno;
+    Sys.CallState errno = ThreadBuffers.current().errno;
     try (var confined = Arena.ofConfined()) {
       MemorySegment name = confined.allocateFrom(folder.toString());
       int wd = ADD.call(errno, fd, address(name), mask);
-      return (int) errno.or(wd);
+      return (int) errno.orNegativeErrno(wd);
     }
   }
 
@@ -174,7 +182,7 @@ public final class FileWatch implements AutoCloseable {
   }
 
   private void unwatch(int wd) {
-    int _ = REMOVE.call(ThreadBuffers.mine().errno, fd, wd);
+    int _ = REMOVE.call(ThreadBuffers.current().errno, fd, wd);
   }
 
   /** Reports every waiting change in order; a file may be reported several times. */
@@ -188,21 +196,21 @@ public final class FileWatch implements AutoCloseable {
         return;
       }
       int at = 0;
-      while (at + EVENT <= n) {
+      while (at + EVENT_HEADER_BYTES <= n) {
         int length = in.get(JAVA_INT_UNALIGNED, at + 12L);
-        event(
+        handleEvent(
             in.get(JAVA_INT_UNALIGNED, at),
             in.get(JAVA_INT_UNALIGNED, at + 4L),
             name(at, length),
             to);
-        at += EVENT + length;
+        at += EVENT_HEADER_BYTES + length;
       }
     }
   }
 
   private String name(int at, int length) {
     byte[] bytes = new byte[length];
-    MemorySegment.copy(in, JAVA_BYTE, at + (long) EVENT, bytes, 0, length);
+    MemorySegment.copy(in, JAVA_BYTE, at + (long) EVENT_HEADER_BYTES, bytes, 0, length);
     int end = 0;
     while (end < length && bytes[end] != 0) {
       end++;
@@ -210,7 +218,7 @@ public final class FileWatch implements AutoCloseable {
     return new String(bytes, 0, end, StandardCharsets.UTF_8);
   }
 
-  private void event(int wd, int mask, String name, Consumer<Change> to) {
+  private void handleEvent(int wd, int mask, String name, Consumer<Change> to) {
     if ((mask & IN_Q_OVERFLOW) != 0) {
       for (Path file : List.copyOf(files)) {
         arm(file);
@@ -223,7 +231,7 @@ public final class FileWatch implements AutoCloseable {
       return;
     }
     if ((mask & (IN_IGNORED | IN_MOVE_SELF)) != 0) {
-      lost(wd, folder, (mask & IN_MOVE_SELF) != 0, to);
+      onDirectoryLost(wd, folder, (mask & IN_MOVE_SELF) != 0, to);
       return;
     }
     Path changed = folder.path().resolve(name);
@@ -248,27 +256,34 @@ public final class FileWatch implements AutoCloseable {
     }
   }
 
-  /** The change that an event means for a file of this very name; null: none yet. */
+  /**
+   * Returns the change that an event about the file itself stands for, or null if there is nothing
+   * to report yet.
+   */
   private static @Nullable Kind kind(Path file, int mask) {
     if ((mask & (IN_MOVED_FROM | IN_DELETE)) != 0) {
       return Kind.REMOVED;
     }
-    // A file that was just created is still empty: its writer will close it. A link is complete.
-    boolean complete = (mask & (IN_CLOSE_WRITE | IN_MOVED_TO)) != 0 || linked(file);
+    // A newly created file is still empty, so wait until its writer closes it. A new link is
+    // complete at once.
+    boolean complete = (mask & (IN_CLOSE_WRITE | IN_MOVED_TO)) != 0 || isLink(file);
     return complete ? Kind.CHANGED : null;
   }
 
-  private static boolean linked(Path file) {
+  private static boolean isLink(Path file) {
     try {
       return Files.isSymbolicLink(file)
           || (int) Files.getAttribute(file, "unix:nlink", LinkOption.NOFOLLOW_LINKS) > 1;
     } catch (IOException e) {
-      return false; // gone again: its removal is reported
+      return false; // The file is gone again, and a later event reports that.
     }
   }
 
-  /** The folder was removed, unmounted or renamed. */
-  private void lost(int wd, Folder folder, boolean renamed, Consumer<Change> to) {
+  /**
+   * Handles a watched directory that was removed, unmounted or renamed, by watching its files
+   * again.
+   */
+  private void onDirectoryLost(int wd, Folder folder, boolean renamed, Consumer<Change> to) {
     folders.remove(wd);
     if (renamed) {
       unwatch(wd);

@@ -1,12 +1,13 @@
 package dev.sluice.linux.loop;
 
 /**
- * Limits how often a loop turns: at once after a quiet time, and once an interval in a storm, so
- * that everything that arrives meanwhile is taken in one turn. An interrupt of a network card is
- * mitigated in the same way. The price is that in a storm something waits up to an interval longer.
+ * Limits how often an {@link EventLoop} iterates, much like interrupt coalescing in a network card.
+ * After a quiet period the loop runs immediately. Under a flood it runs once per interval and
+ * handles everything that has arrived in one iteration, at the cost of up to one interval of
+ * latency. Only the loop's thread uses it.
  *
- * <p>It is the generic cell rate algorithm (ITU-T I.371): a turn is due at {@code next}, and may be
- * early by as much as the burst allows.
+ * <p>It implements the generic cell rate algorithm (ITU-T I.371): the next iteration is scheduled
+ * for {@code next}, and may start earlier by as much as the burst allows.
  */
 final class LoopRateLimiter {
   private final long intervalNanos;
@@ -14,11 +15,11 @@ final class LoopRateLimiter {
   private long next;
 
   /**
-   * A pace that has seen no turn yet.
+   * Creates a limiter whose whole burst is available.
    *
-   * @param burst turns in a row that need not wait
-   * @param intervalNanos between further ones
-   * @param now on the clock of {@link #restNanos}
+   * @param burst the number of consecutive iterations that need not wait
+   * @param intervalNanos the time between further iterations
+   * @param now the current time, on the clock that {@link #delayNanos} uses
    */
   LoopRateLimiter(int burst, long intervalNanos, long now) {
     this.intervalNanos = intervalNanos;
@@ -26,8 +27,11 @@ final class LoopRateLimiter {
     this.next = now;
   }
 
-  /** A turn begins now: how long to rest before the one after it; 0 for not at all. */
-  long restNanos(long now) {
+  /**
+   * Records an iteration that began at {@code now}, and returns how long to sleep before the next
+   * one, which may be 0.
+   */
+  long delayNanos(long now) {
     next = (next - now > 0 ? next : now) + intervalNanos;
     return Math.max(0, next - burstNanos - now);
   }

@@ -3,7 +3,6 @@ package dev.sluice.linux.loop;
 import static dev.sluice.linux.Sys.address;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 
-import dev.sluice.linux.Accounts;
 import dev.sluice.linux.CFunction;
 import dev.sluice.linux.Capabilities;
 import dev.sluice.linux.Capability;
@@ -12,6 +11,7 @@ import dev.sluice.linux.Fd;
 import dev.sluice.linux.Sys;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.ThreadBuffers;
+import dev.sluice.linux.UnixAccounts;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -23,17 +23,18 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * A named pipe (fifo(7)) that we write to. It is held open for reading, too, so that it needs no
- * reader to be opened, and keeps what is written until one comes. Writing never waits. One thread's
- * at a time.
+ * The writing end of a named pipe (fifo(7)), through which the daemon sends notifications to other
+ * programs, as with keepalived's {@code notify_fifo}. The pipe is opened for reading too, so
+ * opening it needs no reader, and written data stays in it until a reader arrives. Writes never
+ * block. One thread at a time may use it.
  */
 public final class NamedPipe implements AutoCloseable {
-  /** PIPE_BUF: up to this many bytes go whole or not at all. */
-  public static final int MOST = 4096;
+  /** PIPE_BUF: a write of up to this many bytes is atomic. */
+  public static final int MAX_WRITE_BYTES = 4096;
 
   private static final int O_RDWR = 2;
 
-  /** One of the few flags that AArch64 numbers in its own way. */
+  /** O_NOFOLLOW is one of the few flags whose value differs on AArch64. */
   private static final int O_NOFOLLOW =
       System.getProperty("os.arch").equals("aarch64") ? 0x8000 : 0x20000;
 
@@ -43,7 +44,7 @@ public final class NamedPipe implements AutoCloseable {
   private static final CFunction MKFIFO = Sys.bind("mkfifo");
 
   private final Arena arena = Arena.ofShared();
-  private final MemorySegment buffer = arena.allocate(MOST);
+  private final MemorySegment buffer = arena.allocate(MAX_WRITE_BYTES);
   private final Path path;
   private final boolean created;
   private final int fd;
@@ -56,13 +57,15 @@ public final class NamedPipe implements AutoCloseable {
   }
 
   /**
-   * Opens the pipe, and makes it where there is none. One that exists must be its owner's or ours,
-   * as keepalived demands: another user could read along.
+   * Opens the pipe, and creates it if it does not exist. As in keepalived, an existing pipe must
+   * belong to the given owner or to this process's user, because another user could read the
+   * notifications.
    *
-   * @param permissions of one that is made
-   * @param uid its owner, when we may say so; -1: ourselves
-   * @param gid its group; -1: our own
-   * @throws IOException something else is there, or it cannot be made
+   * @param permissions the permissions of a newly created pipe
+   * @param uid the owner, which is set on a new pipe if this process has CAP_CHOWN, or -1 for this
+   *     process's user
+   * @param gid the group of a new pipe, or -1 for this process's group
+   * @throws IOException if something else has this path, or the pipe cannot be created
    */
   public static NamedPipe open(Path path, Set<PosixFilePermission> permissions, int uid, int gid)
       throws IOException {
@@ -80,13 +83,13 @@ public final class NamedPipe implements AutoCloseable {
       throw new IOException(e.getMessage(), e);
     }
     try {
-      // Not by its name, which may stand for another file by now.
+      // Check the open descriptor, because the path may refer to another file by now.
       Path opened = Path.of("/proc/self/fd/" + fd);
       if (!isPipe(opened)) {
         throw new IOException(path + " was replaced while it was opened: reload to try again");
       }
       Object owner = Files.getAttribute(opened, "unix:uid");
-      if (!owner.equals(uid) && !owner.equals(Accounts.effectiveUid())) {
+      if (!owner.equals(uid) && !owner.equals(UnixAccounts.effectiveUid())) {
         throw new IOException(
             path
                 + " exists and belongs to "
@@ -96,8 +99,8 @@ public final class NamedPipe implements AutoCloseable {
       if (created) {
         Path _ = Files.setPosixFilePermissions(opened, permissions);
         if (Capabilities.has(Capability.CHOWN)) {
-          own(opened, "unix:uid", uid);
-          own(opened, "unix:gid", gid);
+          setOwnerAttribute(opened, "unix:uid", uid);
+          setOwnerAttribute(opened, "unix:gid", gid);
         }
       }
     } catch (IOException | RuntimeException e) {
@@ -108,7 +111,7 @@ public final class NamedPipe implements AutoCloseable {
   }
 
   private static boolean make(Path path) throws IOException {
-    Sys.CallState errno = ThreadBuffers.mine().errno;
+    Sys.CallState errno = ThreadBuffers.current().errno;
     try (Arena arena = Arena.ofConfined()) {
       int result = MKFIFO.call(errno, address(arena.allocateFrom(path.toString())), 0600);
       if (result < 0 && errno.errno() == Errno.EEXIST) {
@@ -121,9 +124,9 @@ public final class NamedPipe implements AutoCloseable {
     }
   }
 
-  private static void own(Path path, String attribute, int number) throws IOException {
-    if (number >= 0) {
-      Path _ = Files.setAttribute(path, attribute, number);
+  private static void setOwnerAttribute(Path path, String attribute, int id) throws IOException {
+    if (id >= 0) {
+      Path _ = Files.setAttribute(path, attribute, id);
     }
   }
 
@@ -133,12 +136,12 @@ public final class NamedPipe implements AutoCloseable {
   }
 
   /**
-   * Writes these bytes whole, or nothing.
+   * Writes all of the bytes atomically, or none of them.
    *
-   * @return false: the pipe is full
+   * @return false if nothing was written because the pipe is full
    */
   public boolean write(byte[] bytes) throws IOException {
-    if (bytes.length > MOST) {
+    if (bytes.length > MAX_WRITE_BYTES) {
       throw new IllegalArgumentException(
           bytes.length + " bytes are too many for one atomic write to a pipe");
     }
@@ -153,7 +156,7 @@ public final class NamedPipe implements AutoCloseable {
     return true;
   }
 
-  /** Whether {@link #open} has made it. */
+  /** Returns whether {@link #open} created the pipe. */
   public boolean created() {
     return created;
   }
@@ -163,7 +166,7 @@ public final class NamedPipe implements AutoCloseable {
     return path;
   }
 
-  /** Closes our end; what was not read is lost with it unless a reader has it open. */
+  /** Closes the pipe. Unread data is lost unless a reader has the pipe open. */
   @Override
   public void close() {
     if (!closed) {

@@ -14,11 +14,14 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 
 /**
- * signalfd(2): signals as numbers to be read. It gets only what <em>every</em> thread of the
- * process blocks; a JVM's threads block what the process was started with, but for those signals
- * that HotSpot handles. So the launcher blocks and ignores them before the JVM starts, or {@link
- * SignalRestart} does it afterwards: HotSpot leaves an ignored signal alone, and the kernel keeps a
- * blocked one although it is ignored.
+ * Receives signals such as SIGHUP and SIGTERM by reading them from a signalfd(2), instead of
+ * through a signal handler. One thread of the daemon blocks in {@link #take}.
+ *
+ * <p>A signalfd gets only those signals that <em>every</em> thread of the process blocks. The JVM's
+ * threads inherit the signal mask with which the process started, except for the signals that
+ * HotSpot handles itself. The launcher therefore both blocks and ignores the signals before the JVM
+ * starts; otherwise {@link SignalRestart} arranges that later. HotSpot leaves an ignored signal
+ * alone, and the kernel still queues an ignored signal while it is blocked.
  */
 public final class SignalFd implements AutoCloseable {
   public static final int HUP = 1;
@@ -30,7 +33,7 @@ public final class SignalFd implements AutoCloseable {
   /** The first real-time signal that the C library leaves to programs. */
   public static final int RTMIN = 34;
 
-  /** The last one. */
+  /** The last real-time signal. */
   public static final int RTMAX = 64;
 
   private static final int SIG_BLOCK = 0;
@@ -43,7 +46,10 @@ public final class SignalFd implements AutoCloseable {
 
   private static final CFunction SIGNALFD = Sys.bind("signalfd");
 
-  /** On Linux the calling thread's; its twin pthread_sigmask lay in another library until 2020. */
+  /**
+   * On Linux, sigprocmask changes only the calling thread's mask. The equivalent pthread_sigmask
+   * was in a separate library until 2020.
+   */
   private static final CFunction SIGMASK = Sys.bind("sigprocmask");
 
   private static final CFunction SIGNAL = Sys.bind("signal");
@@ -58,44 +64,46 @@ public final class SignalFd implements AutoCloseable {
   }
 
   /**
-   * Reads these signals from now on. Their disposition becomes the default again, so that processes
-   * we start do not inherit that they are ignored.
+   * Opens a signalfd for these signals. It resets their disposition to the default, so that child
+   * processes do not inherit ignored signals.
    *
-   * @param signals numbers that {@link #blocked} holds true for
+   * @param signals signal numbers for which {@link #blocked} returns true
    */
   public static SignalFd open(int... signals) {
-    Sys.CallState errno = ThreadBuffers.mine().errno;
+    Sys.CallState errno = ThreadBuffers.current().errno;
     try (var arena = Arena.ofConfined()) {
       MemorySegment set = arena.allocate(SIGSET_BYTES, 8);
       for (int signal : signals) {
         add(set, signal);
-        long _ = handler(signal, SIG_DFL);
+        long _ = setHandler(signal, SIG_DFL);
       }
       int made = SIGNALFD.call(errno, -1, address(set), CLOEXEC);
       return new SignalFd((int) errno.orThrow(made, "signalfd", "read signals"));
     }
   }
 
-  /** Whether the calling thread blocks a signal; its threads inherit that. */
+  /**
+   * Returns whether the calling thread blocks a signal. Threads that it starts inherit its mask.
+   */
   public static boolean blocked(int signal) {
     try (var arena = Arena.ofConfined()) {
       MemorySegment set = arena.allocate(SIGSET_BYTES, 8);
-      int _ = SIGMASK.call(ThreadBuffers.mine().errno, SIG_BLOCK, 0, address(set));
+      int _ = SIGMASK.call(ThreadBuffers.current().errno, SIG_BLOCK, 0, address(set));
       return (set.get(JAVA_BYTE, (signal - 1) / 8) >> (signal - 1) % 8 & 1) == 1;
     }
   }
 
   /**
-   * Blocks signals in the calling thread and ignores them, for what execve(2) makes of it: HotSpot
-   * installs no handler for a signal that it finds ignored.
+   * Blocks signals in the calling thread and ignores them, in preparation for execve(2). HotSpot
+   * installs no handler for a signal that is ignored when it starts.
    *
-   * @return who handled them before, for {@link #unblock}
+   * @return the previous handlers, for {@link #unblock}
    */
   static long[] block(int... signals) {
     mask(SIG_BLOCK, signals);
     long[] before = new long[signals.length];
     for (int i = 0; i < signals.length; i++) {
-      before[i] = handler(signals[i], SIG_IGN);
+      before[i] = setHandler(signals[i], SIG_IGN);
     }
     return before;
   }
@@ -103,7 +111,7 @@ public final class SignalFd implements AutoCloseable {
   /** Undoes {@link #block}. */
   static void unblock(long[] before, int... signals) {
     for (int i = 0; i < signals.length; i++) {
-      long _ = handler(signals[i], before[i]);
+      long _ = setHandler(signals[i], before[i]);
     }
     mask(SIG_UNBLOCK, signals);
   }
@@ -114,12 +122,12 @@ public final class SignalFd implements AutoCloseable {
       for (int signal : signals) {
         add(set, signal);
       }
-      int _ = SIGMASK.call(ThreadBuffers.mine().errno, how, address(set), 0);
+      int _ = SIGMASK.call(ThreadBuffers.current().errno, how, address(set), 0);
     }
   }
 
-  private static long handler(int signal, long next) {
-    return SIGNAL.pointer(ThreadBuffers.mine().errno, signal, next);
+  private static long setHandler(int signal, long next) {
+    return SIGNAL.pointer(ThreadBuffers.current().errno, signal, next);
   }
 
   private static void add(MemorySegment set, int signal) {
@@ -127,7 +135,7 @@ public final class SignalFd implements AutoCloseable {
     set.set(JAVA_BYTE, at, (byte) (set.get(JAVA_BYTE, at) | 1 << (signal - 1) % 8));
   }
 
-  /** Waits for the next signal and answers its number. One thread at a time. */
+  /** Waits for the next signal and returns its number. Only one thread at a time may call this. */
   public int take() {
     while (true) {
       int n = Fd.read(errno, fd, info, SIGINFO_BYTES);
@@ -140,7 +148,7 @@ public final class SignalFd implements AutoCloseable {
     }
   }
 
-  /** Nobody may be in {@link #take} any more. */
+  /** Closes the descriptor. No thread may still be waiting in {@link #take}. */
   @Override
   public void close() {
     Fd.close(fd);

@@ -15,19 +15,23 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Restarts this JVM as {@link SignalFd} needs it: with signals blocked and HotSpot kept from them.
- * How a JVM was started cannot be changed while it runs, as its threads exist already. So execve(2)
- * replaces it by itself: same process, same words, same files open.
+ * Re-executes the JVM with signals blocked and ignored, as {@link SignalFd} requires, if the
+ * launcher has not set that up. A running JVM cannot be changed in this way, because its threads
+ * already exist. execve(2) therefore replaces it with a new JVM that has the same PID, arguments
+ * and open files. The daemon does this early in its start.
  */
 public final class SignalRestart {
-  /** Set in the process that was restarted: if that did not help, a second time will not. */
-  private static final String DONE = "SLUICE_SHIELDED";
+  /**
+   * The environment variable that marks a restarted process. It prevents a second restart, which
+   * would not help either.
+   */
+  private static final String RESTARTED_VARIABLE = "SLUICE_SHIELDED";
 
   /**
-   * HotSpot suspends its threads with this signal instead of SIGUSR2: 16, which nothing uses. See
-   * {@code _JAVA_SR_SIGNUM} in HotSpot's signals_posix.cpp.
+   * The environment variable that selects the signal with which HotSpot suspends its threads (see
+   * HotSpot's signals_posix.cpp). It is set to the unused signal 16, which frees SIGUSR2.
    */
-  private static final String SUSPEND = "_JAVA_SR_SIGNUM";
+  private static final String SUSPEND_SIGNAL_VARIABLE = "_JAVA_SR_SIGNUM";
 
   private static final String UNUSED_SIGNAL = "16";
 
@@ -37,53 +41,57 @@ public final class SignalRestart {
   private SignalRestart() {}
 
   /**
-   * Replaces this process by a new start of itself, in which {@link SignalFd#blocked} holds for
-   * these signals. Call it before anything is open that the new one would have to know of.
+   * Re-executes this process with these signals blocked and ignored. Call it before opening
+   * anything that the new JVM would have to know about.
    *
-   * <p>Returns when that is of no use: it has been done already, or the system refuses.
+   * <p>The method returns only if the process has been re-executed already, or if the attempt
+   * fails.
    */
   public static void restartProcess(int... signals) {
     String self = Long.toString(ProcessHandle.current().pid());
-    if (self.equals(System.getenv(DONE))) {
+    if (self.equals(System.getenv(RESTARTED_VARIABLE))) {
       return;
     }
     try (var arena = Arena.ofConfined()) {
       String program = Files.readSymbolicLink(Path.of("/proc/self/exe")).toString();
-      MemorySegment words = words(arena, Files.readAllBytes(Path.of("/proc/self/cmdline")));
-      set(arena, DONE, self);
-      set(arena, SUSPEND, UNUSED_SIGNAL);
+      MemorySegment argv = buildArgv(arena, Files.readAllBytes(Path.of("/proc/self/cmdline")));
+      set(arena, RESTARTED_VARIABLE, self);
+      set(arena, SUSPEND_SIGNAL_VARIABLE, UNUSED_SIGNAL);
       MemorySegment path = arena.allocateFrom(program, StandardCharsets.UTF_8);
       long[] before = SignalFd.block(signals);
-      int _ = EXECV.call(ThreadBuffers.mine().errno, address(path), address(words));
+      int _ = EXECV.call(ThreadBuffers.current().errno, address(path), address(argv));
       SignalFd.unblock(before, signals);
     } catch (IOException e) {
-      // Without /proc we cannot know how we were started.
+      // Without /proc the command line is unknown, so the process continues as it is.
     }
   }
 
-  /** The words that the kernel keeps, each ended by a NUL, as execv(3) wants them. */
-  private static MemorySegment words(Arena arena, byte[] text) {
+  /**
+   * Builds the {@code argv} array for execv(3) from the NUL-terminated arguments in
+   * /proc/self/cmdline.
+   */
+  private static MemorySegment buildArgv(Arena arena, byte[] text) {
     MemorySegment bytes = arena.allocateFrom(JAVA_BYTE, text);
     int count = 0;
     for (byte b : text) {
       count += b == 0 ? 1 : 0;
     }
-    MemorySegment words = arena.allocate(ADDRESS, count + 1L);
-    int word = 0;
+    MemorySegment argv = arena.allocate(ADDRESS, count + 1L);
+    int index = 0;
     int start = 0;
     for (int i = 0; i < text.length; i++) {
       if (text[i] == 0) {
-        words.setAtIndex(ADDRESS, word++, bytes.asSlice(start));
+        argv.setAtIndex(ADDRESS, index++, bytes.asSlice(start));
         start = i + 1;
       }
     }
-    return words;
+    return argv;
   }
 
   private static void set(Arena arena, String name, String value) {
     int _ =
         SETENV.call(
-            ThreadBuffers.mine().errno,
+            ThreadBuffers.current().errno,
             address(arena.allocateFrom(name)),
             address(arena.allocateFrom(value)),
             1);

@@ -4,19 +4,20 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A binary heap of deadlines in which each entry knows its place, so that arming, moving and
- * cancelling are O(log n) and allocate nothing. Entries with equal deadlines come out in the order
- * they were armed. Deadlines compare by difference, as {@link System#nanoTime} asks.
+ * The timer queue of an {@link EventLoop}: a binary min-heap of deadlines. Each entry stores its
+ * own index, so arming, moving and canceling take O(log n) and allocate nothing. Entries with equal
+ * deadlines expire in the order in which they were armed. Deadlines are compared by their
+ * difference, as {@link System#nanoTime} requires. Only the loop's thread uses it.
  */
 final class TimerHeap {
   /** An entry of the heap. */
   abstract static class Entry {
     private long deadlineNanos;
-    private long order;
-    private int place = -1;
+    private long sequence;
+    private int heapIndex = -1;
 
     final boolean queued() {
-      return place >= 0;
+      return heapIndex >= 0;
     }
 
     final long dueNanos() {
@@ -25,15 +26,15 @@ final class TimerHeap {
 
     private boolean before(Entry other) {
       long difference = deadlineNanos - other.deadlineNanos;
-      return difference < 0 || (difference == 0 && order < other.order);
+      return difference < 0 || (difference == 0 && sequence < other.sequence);
     }
   }
 
   private Entry[] heap = new Entry[16];
   private int size;
-  private long orders;
+  private long nextSequence;
 
-  /** The next to expire, or null. */
+  /** Returns the entry that expires first, or null if the heap is empty. */
   @Nullable Entry first() {
     return size == 0 ? null : heap[0];
   }
@@ -42,41 +43,44 @@ final class TimerHeap {
     return size;
   }
 
-  /** How many entries were armed so far: an entry armed from now on answers {@code armedSince}. */
+  /**
+   * Returns a marker for the current moment. {@link #armedSince} is true for every entry that is
+   * armed after it.
+   */
   long mark() {
-    return orders;
+    return nextSequence;
   }
 
   /** Whether it was armed after the mark was taken. */
   boolean armedSince(Entry entry, long mark) {
-    return entry.order >= mark;
+    return entry.sequence >= mark;
   }
 
-  /** Adds an entry, or moves it when it is in. */
+  /** Inserts an entry, or changes its deadline if it is already in the heap. */
   void arm(Entry entry, long deadlineNanos) {
     entry.deadlineNanos = deadlineNanos;
-    entry.order = orders++;
-    if (entry.place < 0) {
+    entry.sequence = nextSequence++;
+    if (entry.heapIndex < 0) {
       if (size == heap.length) {
         heap = Arrays.copyOf(heap, size * 2);
       }
-      entry.place = size++;
+      entry.heapIndex = size++;
     }
-    settle(entry);
+    sift(entry);
   }
 
-  /** Takes an entry out; one that is not in stays out. */
+  /** Removes an entry. Does nothing if the entry is not in the heap. */
   void cancel(Entry entry) {
-    int hole = entry.place;
+    int hole = entry.heapIndex;
     if (hole < 0) {
       return;
     }
-    entry.place = -1;
+    entry.heapIndex = -1;
     Entry last = heap[--size];
     clear(size);
     if (hole != size) {
-      last.place = hole;
-      settle(last);
+      last.heapIndex = hole;
+      sift(last);
     }
   }
 
@@ -85,9 +89,9 @@ final class TimerHeap {
     heap[index] = null;
   }
 
-  /** Moves an entry from its place to where it belongs. */
-  private void settle(Entry entry) {
-    int at = entry.place;
+  /** Sifts an entry up or down until the heap is ordered again. */
+  private void sift(Entry entry) {
+    int at = entry.heapIndex;
     while (at > 0 && entry.before(heap[(at - 1) >>> 1])) {
       at = put(heap[(at - 1) >>> 1], at, (at - 1) >>> 1);
     }
@@ -97,12 +101,12 @@ final class TimerHeap {
       at = put(heap[child], at, child);
     }
     heap[at] = entry;
-    entry.place = at;
+    entry.heapIndex = at;
   }
 
   private int put(Entry moved, int to, int from) {
     heap[to] = moved;
-    moved.place = to;
+    moved.heapIndex = to;
     return from;
   }
 

@@ -10,16 +10,19 @@ import dev.sluice.linux.CFunction;
 import dev.sluice.linux.Fd;
 import dev.sluice.linux.Sys;
 import dev.sluice.linux.ThreadBuffers;
-import dev.sluice.linux.socket.Sockets;
+import dev.sluice.linux.socket.SocketSyscalls;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
 /**
- * Asks a device's driver for its carrier: some drivers never report a change to the kernel, and so
- * netlink says nothing (netdevice(7), linux/ethtool.h, linux/mii.h). In the namespace of the thread
- * that opened it. For one thread.
+ * Polls a network device's driver for its link state with ioctl(2) (netdevice(7), linux/ethtool.h,
+ * linux/mii.h). Some drivers never report a carrier change to the kernel, so netlink sends no
+ * notification. VRRP uses this class for {@code linkbeat_use_polling}.
+ *
+ * <p>A probe works in the network namespace of the thread that opened it. Only one thread may use
+ * it.
  */
 public final class CarrierProbe implements AutoCloseable {
   private static final int AF_INET = 2;
@@ -34,29 +37,34 @@ public final class CarrierProbe implements AutoCloseable {
   private static final int MII_LINK = 0x4;
 
   /** {@code struct ifreq}: the name, then a union. */
-  private static final int IFREQ = 40;
+  private static final int IFREQ_BYTES = 40;
 
-  private static final int UNION = 16;
+  private static final int IFREQ_UNION_OFFSET = 16;
 
   private static final CFunction IOCTL = Sys.bind("ioctl");
 
   private final Arena arena = Arena.ofShared();
-  private final MemorySegment request = arena.allocate(IFREQ, 8);
+  private final MemorySegment request = arena.allocate(IFREQ_BYTES, 8);
   private final MemorySegment value = arena.allocate(8, 8);
   private final int fd;
 
-  /** The way to ask. */
-  public enum Way {
-    /** The driver, by ethtool's "link detected". */
+  /**
+   * The interface through which the link state is read. The constants' names match the values in
+   * the configuration.
+   */
+  public enum PollMethod {
+    /** Asks the driver for ethtool's "link detected". */
     ETHTOOL,
-    /** The transceiver's status register. */
+    /** Reads the transceiver's status register. */
     MII,
-    /** The kernel's IFF_RUNNING. */
+    /** Reads the kernel's IFF_RUNNING flag. */
     IOCTL
   }
 
   private CarrierProbe() {
-    fd = Sockets.open(AF_INET, Sockets.SOCK_DGRAM, 0, "open a socket to poll the link state");
+    fd =
+        SocketSyscalls.open(
+            AF_INET, SocketSyscalls.SOCK_DGRAM, 0, "open a socket to poll the link state");
   }
 
   /** A probe of the calling thread's namespace. */
@@ -64,22 +72,28 @@ public final class CarrierProbe implements AutoCloseable {
     return new CarrierProbe();
   }
 
-  /** Whether the device has a carrier; empty: it does not exist, or cannot be asked this way. */
-  public Optional<Boolean> carrier(String device, Way way) {
+  /**
+   * Returns whether the device has a carrier, or empty if the device does not exist or does not
+   * support the method.
+   */
+  public Optional<Boolean> carrier(String device, PollMethod method) {
     if (!select(device)) {
       return Optional.empty();
     }
-    return switch (way) {
+    return switch (method) {
       case ETHTOOL -> ethtool(ETHTOOL_GLINK).map(link -> link != 0);
       case MII -> mii();
       case IOCTL ->
-          ask(SIOCGIFFLAGS)
-              ? Optional.of((request.get(JAVA_SHORT, UNION) & Link.IFF_RUNNING) != 0)
+          ioctl(SIOCGIFFLAGS)
+              ? Optional.of((request.get(JAVA_SHORT, IFREQ_UNION_OFFSET) & Link.IFF_RUNNING) != 0)
               : Optional.empty();
     };
   }
 
-  /** Whether the device has ethtool's {@code rxvlan} on; true if it cannot be asked. */
+  /**
+   * Returns whether the device strips VLAN tags on receive (ethtool's {@code rxvlan}). Returns true
+   * if that cannot be determined.
+   */
   boolean stripsTags(String device) {
     return !select(device)
         || ethtool(ETHTOOL_GFLAGS).map(flags -> (flags & ETH_FLAG_RXVLAN) != 0).orElse(true);
@@ -87,7 +101,7 @@ public final class CarrierProbe implements AutoCloseable {
 
   private boolean select(String device) {
     byte[] name = device.getBytes(StandardCharsets.UTF_8);
-    if (name.length >= UNION) {
+    if (name.length >= IFREQ_UNION_OFFSET) {
       return false;
     }
     request.fill((byte) 0);
@@ -98,26 +112,27 @@ public final class CarrierProbe implements AutoCloseable {
   private Optional<Integer> ethtool(int command) {
     value.set(JAVA_INT, 0, command);
     value.set(JAVA_INT, 4, 0);
-    request.set(ADDRESS, UNION, value);
-    return ask(SIOCETHTOOL) ? Optional.of(value.get(JAVA_INT, 4)) : Optional.empty();
+    request.set(ADDRESS, IFREQ_UNION_OFFSET, value);
+    return ioctl(SIOCETHTOOL) ? Optional.of(value.get(JAVA_INT, 4)) : Optional.empty();
   }
 
   private Optional<Boolean> mii() {
-    if (!ask(SIOCGMIIPHY)) {
+    if (!ioctl(SIOCGMIIPHY)) {
       return Optional.empty();
     }
-    // The bit stays 0 after a loss until it was read: the second answer is the present one.
+    // The link bit latches at 0 after a link loss until it is read, so only the second read gives
+    // the current state.
     for (int i = 0; i < 2; i++) {
-      request.set(JAVA_SHORT, UNION + 2, MII_STATUS);
-      if (!ask(SIOCGMIIREG)) {
+      request.set(JAVA_SHORT, IFREQ_UNION_OFFSET + 2, MII_STATUS);
+      if (!ioctl(SIOCGMIIREG)) {
         return Optional.empty();
       }
     }
-    return Optional.of((request.get(JAVA_SHORT, UNION + 6) & MII_LINK) != 0);
+    return Optional.of((request.get(JAVA_SHORT, IFREQ_UNION_OFFSET + 6) & MII_LINK) != 0);
   }
 
-  private boolean ask(long what) {
-    int result = IOCTL.call(ThreadBuffers.mine().errno, fd, what, address(request));
+  private boolean ioctl(long what) {
+    int result = IOCTL.call(ThreadBuffers.current().errno, fd, what, address(request));
     return result >= 0;
   }
 

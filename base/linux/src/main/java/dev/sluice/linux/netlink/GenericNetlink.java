@@ -5,9 +5,12 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * A socket for one family of generic netlink (linux/genetlink.h), in the namespace of the thread
- * that opened it. It belongs to one thread at a time. Readers of answers stand before the first
- * attribute.
+ * A client for one family of generic netlink (linux/genetlink.h). The IPVS data plane uses it to
+ * configure the kernel's IPVS. Each response is passed to its consumer as a {@link NetlinkReader}
+ * that is positioned before the first attribute.
+ *
+ * <p>The socket works in the network namespace of the thread that opened it. One thread at a time
+ * may use it.
  */
 public final class GenericNetlink implements AutoCloseable {
   /** Bytes of struct genlmsghdr. */
@@ -36,22 +39,23 @@ public final class GenericNetlink implements AutoCloseable {
   }
 
   /**
-   * Looks the family up, for which the kernel loads its module.
+   * Opens a client for the family with this name. The lookup makes the kernel load the family's
+   * module.
    *
-   * @throws SyscallException ENOENT: this kernel has no such family
+   * @throws SyscallException with ENOENT if the kernel has no such family
    */
   public static GenericNetlink open(String name) {
     NetlinkSocket socket = NetlinkSocket.open(NETLINK_GENERIC);
     try {
       int[] id = {0};
       new GenericNetlink(socket, GENL_ID_CTRL)
-          .ask(
+          .query(
               new Request(
                   CTRL_CMD_GETFAMILY, out -> out.attributeString(CTRL_ATTR_FAMILY_NAME, name)),
-              answer -> {
-                while (answer.nextAttribute()) {
-                  if (answer.attributeType() == CTRL_ATTR_FAMILY_ID) {
-                    id[0] = answer.attributeU16();
+              response -> {
+                while (response.nextAttribute()) {
+                  if (response.attributeType() == CTRL_ATTR_FAMILY_ID) {
+                    id[0] = response.attributeU16();
                   }
                 }
               },
@@ -64,32 +68,33 @@ public final class GenericNetlink implements AutoCloseable {
   }
 
   /**
-   * Asks for one thing.
+   * Sends a request that has a single response, and passes that response to the consumer.
    *
-   * @throws SyscallException the kernel's refusal
+   * @throws SyscallException if the kernel rejects the request
    */
-  public void ask(Request request, Consumer<NetlinkReader> answer, String attempt) {
+  public void query(Request request, Consumer<NetlinkReader> response, String attempt) {
     request.write(socket.request(family, 0));
-    NetlinkSocket.Refusal refusal = socket.ask(atAttributes(answer), attempt);
+    NetlinkSocket.KernelError refusal = socket.query(atAttributes(response), attempt);
     if (refusal != null) {
       throw refusal.exception(attempt);
     }
   }
 
   /**
-   * Asks for a list.
+   * Sends a dump request, and passes each message of the response to {@code each}.
    *
-   * @param start called before each attempt: forget what came so far
-   * @throws SyscallException the kernel's refusal
+   * @param start runs before each attempt and must discard earlier results, because an interrupted
+   *     dump is repeated
+   * @throws SyscallException if the kernel rejects the request
    */
   public void dump(Request request, Runnable start, Consumer<NetlinkReader> each, String attempt) {
     socket.dump(family, request::write, start, atAttributes(each), attempt);
   }
 
   /**
-   * Sends requests in few system calls; a refusal does not stop those behind it.
+   * Sends requests in a few system calls. A rejected request does not stop the later ones.
    *
-   * @return the positive errno of each, or 0
+   * @return for each request, its positive errno, or 0 on success
    */
   public int[] send(List<Request> requests, String attempt) {
     int[] errnos = new int[requests.size()];
@@ -97,7 +102,8 @@ public final class GenericNetlink implements AutoCloseable {
     socket.exchange(
         requests.stream()
             .map(r ->
-                new RouteBatch.Entry(family, Rtnetlink.NLM_F_ACK, r::write, attempt, List.of()))
+                new RtnetlinkBatch.Entry(
+                    family, RtnetlinkConstants.NLM_F_ACK, r::write, attempt, List.of()))
             .toList(),
         outcome -> {
           SyscallException failure = outcome.failure();

@@ -7,21 +7,28 @@ import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An address on an interface.
+ * An IP address on a network interface, as {@code ip address} shows it. {@link RtnetlinkClient}
+ * returns these records and takes them to add or delete an address.
  *
- * @param ifindex the interface's number
- * @param address our own address (of a point-to-point link too)
- * @param prefixLength 0 to 32 or 128
- * @param label IPv4 only: the interface's name, or that with ":" and a suffix; null for the name
- * @param broadcast IPv4 only, null for none
- * @param scope RT_SCOPE_…: {@link #SCOPE_GLOBAL}, {@link #SCOPE_SITE}, {@link #SCOPE_LINK}, {@link
- *     #SCOPE_HOST}
- * @param flags IFA_F_…, some of {@link #NODAD}, {@link #NOPREFIXROUTE}, {@link #TENTATIVE} …
- * @param protocol who added it (IFA_PROTO, Linux 5.18): 18 is keepalived, 112 sluice; 0 unknown
- * @param peer the address at the other end, to which the prefix length then belongs; null: none
- * @param preferredSeconds how long it is preferred as a source; {@link #FOREVER}, 0: deprecated
- * @param validSeconds after so long the kernel takes it away by itself; {@link #FOREVER}, never 0
- * @param metric of the route to its network (IFA_RT_PRIORITY); 0: the default
+ * @param ifindex the index of the interface
+ * @param address the local address, also on a point-to-point link
+ * @param prefixLength 0 to 32 for IPv4, or 0 to 128 for IPv6
+ * @param label for IPv4, the interface's name with an optional ":" and suffix, or null for the
+ *     plain name
+ * @param broadcast for IPv4, the broadcast address, or null if there is none
+ * @param scope the RT_SCOPE value: {@link #SCOPE_GLOBAL}, {@link #SCOPE_SITE}, {@link #SCOPE_LINK}
+ *     or {@link #SCOPE_HOST}
+ * @param flags the IFA_F flags, such as {@link #NODAD}, {@link #NOPREFIXROUTE} and {@link
+ *     #TENTATIVE}
+ * @param protocol who added the address (IFA_PROTO, Linux 5.18): 18 is keepalived, 112 is sluice,
+ *     and 0 is unknown
+ * @param peer the address of the other end, to which the prefix length then applies, or null
+ * @param preferredSeconds how long the address is preferred as a source, or {@link #FOREVER}; 0
+ *     means deprecated
+ * @param validSeconds the time after which the kernel removes the address, or {@link #FOREVER};
+ *     never 0
+ * @param metric the metric of the route to the address's subnet (IFA_RT_PRIORITY), or 0 for the
+ *     default
  */
 public record InterfaceAddress(
     int ifindex,
@@ -36,7 +43,7 @@ public record InterfaceAddress(
     long preferredSeconds,
     long validSeconds,
     int metric) {
-  /** A lifetime without end. */
+  /** The lifetime of an address that never expires. */
   public static final long FOREVER = 0xffff_ffffL;
 
   public static final int SCOPE_GLOBAL = 0;
@@ -53,7 +60,7 @@ public record InterfaceAddress(
   /** IPv6: usable while duplicate address detection runs (RFC 4429). */
   public static final int OPTIMISTIC = 0x04;
 
-  /** IPv6: duplicate address detection found another holder. */
+  /** IPv6: duplicate address detection found that another host has the address. */
   public static final int DAD_FAILED = 0x08;
 
   /** IPv6: not preferred as a source for new connections. */
@@ -62,7 +69,7 @@ public record InterfaceAddress(
   /** IPv6: duplicate address detection is still running. */
   public static final int TENTATIVE = 0x40;
 
-  /** Has no end of life. */
+  /** The address never expires. */
   public static final int PERMANENT = 0x80;
 
   /** IPv6: the home address of a mobile node (RFC 6275). */
@@ -77,13 +84,13 @@ public record InterfaceAddress(
   /** The kernel adds no route for its subnet. */
   public static final int NOPREFIXROUTE = 0x200;
 
-  /** The number under which keepalived's addresses are known to {@code ip address}. */
+  /** The IFA_PROTO value that marks keepalived's addresses. */
   public static final int PROTOCOL_KEEPALIVED = 18;
 
-  /** The number under which sluice's addresses are known: VRRP's IP protocol. */
+  /** The IFA_PROTO value that marks sluice's addresses. It equals VRRP's IP protocol number. */
   public static final int PROTOCOL_SLUICE = 112;
 
-  /** IPV4 or IPv6 with a prefix that fits. */
+  /** Checks that the prefix length fits the address family. */
   public InterfaceAddress {
     if (prefixLength < 0 || prefixLength > Addresses.width(address)) {
       throw new IllegalArgumentException(
@@ -91,7 +98,7 @@ public record InterfaceAddress(
     }
   }
 
-  /** An address without end of life and without a peer. */
+  /** Creates an address that never expires and has no peer. */
   public InterfaceAddress(
       int ifindex,
       InetAddress address,
@@ -151,8 +158,9 @@ public record InterfaceAddress(
   }
 
   /**
-   * A virtual address as keepalived adds it: global scope (host scope for loopback's 127/8 is the
-   * caller's business), marked with protocol 18, and for IPv6 usable at once.
+   * Creates a VIP as keepalived adds it: with protocol 18, with global scope unless it is IPv6
+   * link-local, and for IPv6 without duplicate address detection. The caller must handle the host
+   * scope of 127.0.0.0/8.
    */
   public static InterfaceAddress virtual(int ifindex, InetAddress address, int prefixLength) {
     boolean v6 = address instanceof Inet6Address;
@@ -162,13 +170,13 @@ public record InterfaceAddress(
   }
 
   /** Whether both are the same address of the same interface, whatever their options. */
-  public boolean samePlace(InterfaceAddress other) {
+  public boolean sameAddressAndInterface(InterfaceAddress other) {
     return ifindex == other.ifindex
         && prefixLength == other.prefixLength
         && address.equals(other.address);
   }
 
-  /** Whether both are in one subnet, which they name alike. */
+  /** Returns whether both addresses are in the same subnet and have the same prefix length. */
   public boolean sameSubnet(InterfaceAddress other) {
     return prefixLength == other.prefixLength && covers(other.address);
   }
@@ -194,19 +202,21 @@ public record InterfaceAddress(
   }
 
   /**
-   * Whether packets can leave from it and come to it: of IPv6 not before duplicate address
-   * detection has passed, and never when that has failed.
+   * Returns whether the address can send and receive. An IPv6 address cannot while duplicate
+   * address detection runs, unless it is optimistic, or after the detection has failed.
    */
   public boolean usable() {
     return (flags & DAD_FAILED) == 0 && ((flags & TENTATIVE) == 0 || (flags & OPTIMISTIC) != 0);
   }
 
-  /** Whether VRRP added it, so that another machine may have it next; before Linux 5.18: false. */
+  /**
+   * Returns whether keepalived or sluice added this address, so that it may move to another host.
+   * Always false before Linux 5.18.
+   */
   public boolean movable() {
     return protocol == PROTOCOL_KEEPALIVED || protocol == PROTOCOL_SLUICE;
   }
 
-  /** Whether it is of IPv4. */
   public boolean ipv4() {
     return address instanceof Inet4Address;
   }

@@ -4,20 +4,23 @@ import dev.sluice.linux.MacAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A network interface as the kernel reports it; made by its {@link Builder}.
+ * A network interface as rtnetlink reports it and {@code ip link} shows it. Instances are created
+ * with a {@link Builder}.
  *
- * @param index its number in its namespace
- * @param kind "veth", "macvlan", "bridge"; null for a physical device and for lo
- * @param mac null when its address is not one of six bytes (tunnels, InfiniBand)
- * @param flags IFF_… of netdevice(7)
- * @param mtu bytes of the largest packet
- * @param masterIndex the bridge, bond or VRF it belongs to; 0 for none
- * @param lowerIndex the device under a macvlan, VLAN or tunnel, the peer of a veth in the same
- *     namespace; 0 for none
- * @param arpType ARPHRD_…: 1 Ethernet, 772 loopback
- * @param operationalState of RFC 2863: 6 up, 2 down, 0 unknown (which counts as up)
- * @param vrfTable of a VRF: the routing table of its members; 0: it is none
- * @param vlan null: it is no VLAN device
+ * @param index the interface index in its network namespace
+ * @param kind the device type, such as "veth", "macvlan" or "bridge", or null for a physical device
+ *     and for lo
+ * @param mac the hardware address, or null if it does not have six bytes (tunnels, InfiniBand)
+ * @param flags the IFF flags of netdevice(7)
+ * @param mtu the size of the largest packet, in bytes
+ * @param masterIndex the bridge, bond or VRF that the interface belongs to, or 0
+ * @param lowerIndex the parent device of a macvlan, VLAN or tunnel, or the peer of a veth in the
+ *     same namespace, or 0
+ * @param arpType the ARPHRD hardware type: 1 is Ethernet, 772 is loopback
+ * @param operationalState the state of RFC 2863: 6 is up, 2 is down, and 0 is unknown, which counts
+ *     as up
+ * @param vrfTable the routing table of a VRF device, or 0 for any other device
+ * @param vlan the settings of a VLAN device, or null for any other device
  */
 public record Link(
     int index,
@@ -35,23 +38,24 @@ public record Link(
   /**
    * The settings of a VLAN device.
    *
-   * @param reordersHeader {@code reorder_hdr}: its frames arrive without the tag
+   * @param reordersHeader whether {@code reorder_hdr} is on, so that frames arrive without the VLAN
+   *     tag
    */
   public record Vlan(int id, boolean reordersHeader) {}
 
-  /** Set up by the administrator. */
+  /** The interface is administratively up. */
   public static final int IFF_UP = 0x1;
 
   /** The loopback. */
   public static final int IFF_LOOPBACK = 0x8;
 
-  /** Operational: has a carrier. */
+  /** The interface is operational, which means that it has a carrier. */
   public static final int IFF_RUNNING = 0x40;
 
-  /** Has no ARP. */
+  /** The interface does not use ARP. */
   public static final int IFF_NOARP = 0x80;
 
-  /** Can send to many. */
+  /** The interface supports multicast. */
   public static final int IFF_MULTICAST = 0x1000;
 
   /** ARPHRD_ETHER. */
@@ -82,7 +86,10 @@ public record Link(
     return (flags & IFF_NOARP) == 0;
   }
 
-  /** Begins a link with this number: an Ethernet device that is down, unless the rest says more. */
+  /**
+   * Returns a builder for the link with this index. By default the link is an Ethernet device that
+   * is down.
+   */
   public static Builder of(int index) {
     return new Builder(index);
   }
@@ -172,7 +179,6 @@ public record Link(
       return this;
     }
 
-    /** The link. */
     public Link build() {
       return new Link(
           index,

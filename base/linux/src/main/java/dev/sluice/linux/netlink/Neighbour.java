@@ -5,11 +5,12 @@ import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A neighbour entry of the kernel: a host on a link (ARP, neighbour discovery).
+ * An entry of the kernel's neighbor table, which ARP and IPv6 neighbor discovery fill. It maps the
+ * IP address of a host on a link to its MAC address.
  *
- * @param ifindex the interface's number
- * @param mac null while unknown
- * @param state NUD_…, one of the constants
+ * @param ifindex the index of the interface
+ * @param mac the MAC address, or null while it is unknown
+ * @param state the NUD state, which is one of the constants of this record
  */
 public record Neighbour(int ifindex, InetAddress address, @Nullable MacAddress mac, int state) {
   public static final int INCOMPLETE = 0x01;

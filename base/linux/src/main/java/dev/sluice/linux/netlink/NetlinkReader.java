@@ -10,17 +10,26 @@ import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 
 /**
- * A cursor over the messages of one datagram, and within a message over its attributes. A message
- * or attribute that does not fit into what was received ends the walk.
+ * A reusable cursor that parses a netlink datagram in place. {@link #next} moves to the next
+ * message. Within a message, {@link #attributes} and {@link #nextAttribute} iterate over the
+ * attributes, and {@link #enter} and {@link #leave} descend into nested ones. A message or
+ * attribute that extends beyond the received bytes ends the iteration. A reader belongs to the
+ * thread that reads the socket.
  */
 public final class NetlinkReader {
-  public static final int HEADER = (int) Rtnetlink.NLMSGHDR.byteSize();
-  private static final int ATTRIBUTE = (int) Rtnetlink.RTATTR.byteSize();
-  private static final long TYPE = Rtnetlink.NLMSGHDR.byteOffset(groupElement("nlmsg_type"));
-  private static final long FLAGS = Rtnetlink.NLMSGHDR.byteOffset(groupElement("nlmsg_flags"));
-  private static final long SEQUENCE = Rtnetlink.NLMSGHDR.byteOffset(groupElement("nlmsg_seq"));
+  public static final int HEADER = (int) RtnetlinkConstants.NLMSGHDR.byteSize();
+  private static final int ATTRIBUTE = (int) RtnetlinkConstants.RTATTR.byteSize();
+  private static final long TYPE =
+      RtnetlinkConstants.NLMSGHDR.byteOffset(groupElement("nlmsg_type"));
+  private static final long FLAGS =
+      RtnetlinkConstants.NLMSGHDR.byteOffset(groupElement("nlmsg_flags"));
+  private static final long SEQUENCE =
+      RtnetlinkConstants.NLMSGHDR.byteOffset(groupElement("nlmsg_seq"));
 
-  /** NLA_F_NESTED and NLA_F_NET_BYTEORDER lie above the type. */
+  /**
+   * Masks out the flags NLA_F_NESTED and NLA_F_NET_BYTEORDER, which share a field with the
+   * attribute type.
+   */
   private static final int TYPE_MASK = 0x3fff;
 
   private MemorySegment data = MemorySegment.NULL;
@@ -36,7 +45,7 @@ public final class NetlinkReader {
   /** A reader at the end of an empty datagram. */
   public NetlinkReader() {}
 
-  /** Starts over with a datagram. */
+  /** Resets the reader to the start of a datagram. */
   public NetlinkReader over(MemorySegment datagram, int length) {
     data = datagram;
     received = length;
@@ -73,7 +82,7 @@ public final class NetlinkReader {
     return data.get(JAVA_INT_UNALIGNED, message + SEQUENCE);
   }
 
-  /** Bytes after the header. */
+  /** Returns the number of bytes after the current message's header. */
   int payload() {
     return messageEnd - message - HEADER;
   }
@@ -91,7 +100,7 @@ public final class NetlinkReader {
     return data.get(JAVA_INT_UNALIGNED, message + HEADER + offset);
   }
 
-  /** Starts the walk over the attributes after a fixed header of so many bytes. */
+  /** Starts to iterate over the attributes that follow a fixed header of this many bytes. */
   public void attributes(long fixedHeader) {
     nextAttribute = message + HEADER + align((int) fixedHeader);
     attributesEnd = messageEnd;
@@ -121,7 +130,7 @@ public final class NetlinkReader {
     return attributeEnd - attribute - ATTRIBUTE;
   }
 
-  /** The first four bytes of the value; 0 when it is shorter. */
+  /** Returns the first four bytes of the attribute's value, or 0 if the value is shorter. */
   public int attributeU32() {
     return attributeU32(0);
   }
@@ -132,14 +141,14 @@ public final class NetlinkReader {
         : data.get(JAVA_INT_UNALIGNED, attribute + ATTRIBUTE + (long) offset);
   }
 
-  /** The first two bytes of the value; 0 when it is shorter. */
+  /** Returns the first two bytes of the attribute's value, or 0 if the value is shorter. */
   public int attributeU16() {
     return attributeLength() < 2
         ? 0
         : data.get(JAVA_SHORT_UNALIGNED, attribute + (long) ATTRIBUTE) & 0xffff;
   }
 
-  /** The first eight bytes of the value; 0 when it is shorter. */
+  /** Returns the first eight bytes of the attribute's value, or 0 if the value is shorter. */
   public long attributeU64() {
     return attributeLength() < 8 ? 0 : data.get(JAVA_LONG_UNALIGNED, attribute + (long) ATTRIBUTE);
   }
@@ -172,46 +181,49 @@ public final class NetlinkReader {
   }
 
   /**
-   * Walks the attributes inside the present one, after a fixed part of so many bytes; the walk goes
-   * on after the present one when {@link #leave} is given what this answers.
+   * Starts to iterate over the attributes that are nested in the current one, after a fixed header
+   * of {@code fixedPart} bytes. Returns a token; pass it to {@link #leave} to continue after the
+   * current attribute.
    */
   public long enter(int fixedPart) {
-    long outside = (long) nextAttribute << 32 | attributesEnd;
+    long outerPosition = (long) nextAttribute << 32 | attributesEnd;
     nextAttribute = attribute + ATTRIBUTE + fixedPart;
     attributesEnd = attributeEnd;
-    return outside;
+    return outerPosition;
   }
 
-  /** A position of a walk. */
-  record Place(int attribute, int attributeEnd, int nextAttribute, int attributesEnd) {}
+  /** A saved position in the iteration over attributes. */
+  record Position(int attribute, int attributeEnd, int nextAttribute, int attributesEnd) {}
 
-  /** The present position, for {@link #back}. */
-  Place place() {
-    return new Place(attribute, attributeEnd, nextAttribute, attributesEnd);
+  /** The present position, for {@link #restore}. */
+  Position position() {
+    return new Position(attribute, attributeEnd, nextAttribute, attributesEnd);
   }
 
-  /** Walks the attributes in a part of the present one's value. */
+  /** Starts to iterate over the attributes in a byte range of the current attribute's value. */
   void enterPart(int from, int to) {
     int value = attribute + ATTRIBUTE;
     attributesEnd = Math.min(attributeEnd, value + to);
     nextAttribute = value + from;
   }
 
-  void back(Place place) {
-    attribute = place.attribute;
-    attributeEnd = place.attributeEnd;
-    nextAttribute = place.nextAttribute;
-    attributesEnd = place.attributesEnd;
+  void restore(Position position) {
+    attribute = position.attribute;
+    attributeEnd = position.attributeEnd;
+    nextAttribute = position.nextAttribute;
+    attributesEnd = position.attributesEnd;
   }
 
-  /** Ends the walk inside an attribute after so many bytes of its value. */
+  /**
+   * Limits the nested iteration to the first {@code bytes} bytes of the current attribute's value.
+   */
   void enterUpTo(int bytes) {
     attributesEnd = Math.min(attributesEnd, attribute + ATTRIBUTE + bytes);
   }
 
-  public void leave(long outside) {
-    nextAttribute = (int) (outside >>> 32);
-    attributesEnd = (int) outside;
+  public void leave(long outerPosition) {
+    nextAttribute = (int) (outerPosition >>> 32);
+    attributesEnd = (int) outerPosition;
   }
 
   private static int align(int length) {

@@ -9,7 +9,7 @@ import dev.sluice.linux.Sockaddr;
 import dev.sluice.linux.Sys;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.ThreadBuffers;
-import dev.sluice.linux.socket.Sockets;
+import dev.sluice.linux.socket.SocketSyscalls;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
@@ -18,9 +18,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A netlink(7) socket: requests that the kernel acknowledges or answers, and dumps. It belongs to
- * one thread at a time. The kernel answers while we send, so a request never waits long; a time-out
- * guards against what cannot be.
+ * A blocking netlink(7) socket for requests to the kernel: single requests, batches, dumps, and
+ * nfnetlink transactions. It matches responses to requests by sequence number. The typed clients,
+ * such as {@link RtnetlinkClient} and {@link GenericNetlink}, are built on it.
+ *
+ * <p>The kernel processes a request during the send call, so the response is normally there at
+ * once, and the receive timeout is only a safeguard. One thread at a time may use a socket.
  */
 public final class NetlinkSocket implements AutoCloseable {
   private static final int SOL_NETLINK = 270;
@@ -32,12 +35,12 @@ public final class NetlinkSocket implements AutoCloseable {
 
   private static final int TRANSACTION_BUFFER = 192 * 1024;
   private static final int BATCH_MESSAGES = 100;
-  private static final int LONGEST_REQUEST = 4096;
+  private static final int MAX_REQUEST_BYTES = 4096;
 
   /** Bytes of struct nfgenmsg. */
   private static final int NFGENMSG = 4;
 
-  /** A dump that changed under the kernel's hands is asked again so many times. */
+  /** How many times a dump is attempted if the table changes while the kernel dumps it. */
   private static final int DUMP_ATTEMPTS = 20;
 
   private final Arena arena = Arena.ofShared();
@@ -52,18 +55,21 @@ public final class NetlinkSocket implements AutoCloseable {
 
   private NetlinkSocket(int protocol) {
     fd =
-        Sockets.open(
-            Sockaddr.AF_NETLINK, Sockets.SOCK_RAW, protocol, "open a netlink socket " + protocol);
-    int length = Sockaddr.netlink(ThreadBuffers.mine().address, 0);
-    Sockets.check(Sockets.bind(fd, length), "bind", "bind a netlink socket");
-    // All three may be unknown to an old kernel, which costs us words and nothing else.
-    int _ = Sockets.intOption(fd, SOL_NETLINK, NETLINK_CAP_ACK, 1);
-    int _ = Sockets.intOption(fd, SOL_NETLINK, NETLINK_EXT_ACK, 1);
-    int _ = Sockets.intOption(fd, SOL_NETLINK, NETLINK_GET_STRICT_CHK, 1);
-    MemorySegment option = ThreadBuffers.mine().option;
+        SocketSyscalls.open(
+            Sockaddr.AF_NETLINK,
+            SocketSyscalls.SOCK_RAW,
+            protocol,
+            "open a netlink socket " + protocol);
+    int length = Sockaddr.netlink(ThreadBuffers.current().address, 0);
+    SocketSyscalls.check(SocketSyscalls.bind(fd, length), "bind", "bind a netlink socket");
+    // An old kernel may reject these three options. Only the detailed error messages are lost then.
+    int _ = SocketSyscalls.intOption(fd, SOL_NETLINK, NETLINK_CAP_ACK, 1);
+    int _ = SocketSyscalls.intOption(fd, SOL_NETLINK, NETLINK_EXT_ACK, 1);
+    int _ = SocketSyscalls.intOption(fd, SOL_NETLINK, NETLINK_GET_STRICT_CHK, 1);
+    MemorySegment option = ThreadBuffers.current().option;
     option.set(JAVA_LONG, 0, TIMEOUT_SECONDS);
     option.set(JAVA_LONG, 8, 0);
-    int _ = Sockets.option(fd, Sockets.SOL_SOCKET, Sockets.SO_RCVTIMEO, 16);
+    int _ = SocketSyscalls.option(fd, SocketSyscalls.SOL_SOCKET, SocketSyscalls.SO_RCVTIMEO, 16);
   }
 
   /** A socket of a netlink family (0 is NETLINK_ROUTE) in the calling thread's namespace. */
@@ -71,18 +77,19 @@ public final class NetlinkSocket implements AutoCloseable {
     return new NetlinkSocket(protocol);
   }
 
-  /** Starts a request; write its body, then call {@link #acknowledge} or {@link #dump}. */
+  /** Starts a request; write its body, then call {@link #sendAndAwaitAck} or {@link #dump}. */
   NetlinkWriter request(int type, int flags) {
-    return writer.begin(type, flags | Rtnetlink.NLM_F_REQUEST, ++sequence);
+    return writer.begin(type, flags | RtnetlinkConstants.NLM_F_REQUEST, ++sequence);
   }
 
   /**
-   * Sends the request and reads up to its acknowledgement.
+   * Sends the request and reads responses until its acknowledgment arrives.
    *
-   * @param answers gets each message before it, may be null
-   * @return null for success, else what the kernel refused
+   * @param responses receives each message that precedes the acknowledgment; may be null
+   * @return null on success, or the kernel's error
    */
-  @Nullable Refusal acknowledge(@Nullable Consumer<NetlinkReader> answers, String attempt) {
+  @Nullable KernelError sendAndAwaitAck(
+      @Nullable Consumer<NetlinkReader> responses, String attempt) {
     send(attempt);
     while (true) {
       receive(attempt);
@@ -90,32 +97,32 @@ public final class NetlinkSocket implements AutoCloseable {
         if (reader.sequence() != sequence) {
           continue;
         }
-        if (reader.type() == Rtnetlink.NLMSG_ERROR) {
-          return refusal();
+        if (reader.type() == RtnetlinkConstants.NLMSG_ERROR) {
+          return parseError();
         }
-        if (answers != null) {
-          answers.accept(reader);
+        if (responses != null) {
+          responses.accept(reader);
         }
       }
     }
   }
 
   /**
-   * Sends a request for one thing, made without NLM_F_ACK, and reads the answer.
+   * Sends a request that was built without NLM_F_ACK, and reads its single response.
    *
-   * @param answer gets it
-   * @return null for success, else what the kernel refused
+   * @param response receives the response
+   * @return null on success, or the kernel's error
    */
-  @Nullable Refusal ask(Consumer<NetlinkReader> answer, String attempt) {
+  @Nullable KernelError query(Consumer<NetlinkReader> response, String attempt) {
     send(attempt);
     while (true) {
       receive(attempt);
       while (reader.next()) {
         if (reader.sequence() == sequence) {
-          if (reader.type() == Rtnetlink.NLMSG_ERROR) {
-            return refusal();
+          if (reader.type() == RtnetlinkConstants.NLMSG_ERROR) {
+            return parseError();
           }
-          answer.accept(reader);
+          response.accept(reader);
           return null;
         }
       }
@@ -123,10 +130,11 @@ public final class NetlinkSocket implements AutoCloseable {
   }
 
   /**
-   * Sends many requests in few system calls and reports the outcome of each, in order. The kernel
-   * carries out all of a datagram before we read; so many acknowledgements fit in the socket.
+   * Sends many requests in a few system calls, and reports the outcome of each in order. The kernel
+   * processes a whole datagram before any acknowledgment is read, so a datagram holds only as many
+   * requests as the socket can queue acknowledgments for.
    */
-  void exchange(List<RouteBatch.Entry> entries, Consumer<RouteBatch.Outcome> to) {
+  void exchange(List<RtnetlinkBatch.Entry> entries, Consumer<RtnetlinkBatch.Outcome> to) {
     NetlinkWriter out = batch;
     if (out == null) {
       out = new NetlinkWriter(arena.allocate(BUFFER, 8));
@@ -138,9 +146,9 @@ public final class NetlinkSocket implements AutoCloseable {
       int end = done;
       while (end < entries.size()
           && end - done < BATCH_MESSAGES
-          && (end == done || out.length() < BUFFER - LONGEST_REQUEST)) {
-        RouteBatch.Entry entry = entries.get(end);
-        int flags = entry.flags() | Rtnetlink.NLM_F_REQUEST;
+          && (end == done || out.length() < BUFFER - MAX_REQUEST_BYTES)) {
+        RtnetlinkBatch.Entry entry = entries.get(end);
+        int flags = entry.flags() | RtnetlinkConstants.NLM_F_REQUEST;
         NetlinkWriter message =
             end == done
                 ? out.begin(entry.type(), flags, ++sequence)
@@ -150,50 +158,51 @@ public final class NetlinkSocket implements AutoCloseable {
       }
       String attempt = entries.get(done).attempt();
       send(out, attempt);
-      answers(entries.subList(done, end), first, attempt, to);
+      readAcknowledgments(entries.subList(done, end), first, attempt, to);
       done = end;
     }
   }
 
   /**
-   * Asks nfnetlink about one thing.
+   * Sends an nfnetlink request for one object, and returns one attribute of the response.
    *
    * @param body writes what follows the netlink header
-   * @return an attribute of the answer, without a byte where it has none; empty: no such thing
+   * @return the attribute's value, which has length 0 if the response lacks the attribute, or empty
+   *     if the object does not exist
    */
   public Optional<byte[]> find(
       int type, Consumer<NetlinkWriter> body, int attribute, String attempt) {
     byte[][] found = {new byte[0]};
     body.accept(request(type, 0));
-    Refusal refusal =
-        ask(
-            answer -> {
-              answer.attributes(NFGENMSG);
-              while (answer.nextAttribute()) {
-                if (answer.attributeType() == attribute) {
-                  found[0] = answer.attributeBytes();
+    KernelError kernelError =
+        query(
+            response -> {
+              response.attributes(NFGENMSG);
+              while (response.nextAttribute()) {
+                if (response.attributeType() == attribute) {
+                  found[0] = response.attributeBytes();
                 }
               }
             },
             attempt);
-    if (refusal == null) {
+    if (kernelError == null) {
       return Optional.of(found[0]);
     }
-    if (refusal.errno() == Errno.ENOENT) {
+    if (kernelError.errno() == Errno.ENOENT) {
       return Optional.empty();
     }
-    throw refusal.exception(attempt);
+    throw kernelError.exception(attempt);
   }
 
-  /** Messages of nfnetlink that take effect together or not at all. */
+  /** Starts a batch of nfnetlink messages that take effect together or not at all. */
   public Transaction transaction() {
     return new Transaction();
   }
 
-  /** See {@link #transaction}. */
+  /** A batch of nfnetlink messages that {@link #commit} sends in one datagram. */
   public final class Transaction {
-    private final Arena own = Arena.ofConfined();
-    private final MemorySegment buffer = own.allocate(TRANSACTION_BUFFER, 8);
+    private final Arena bufferArena = Arena.ofConfined();
+    private final MemorySegment buffer = bufferArena.allocate(TRANSACTION_BUFFER, 8);
     private final NetlinkWriter out = new NetlinkWriter(buffer);
     private final int first = sequence + 1;
     private int lastStart;
@@ -201,12 +210,12 @@ public final class NetlinkSocket implements AutoCloseable {
 
     private Transaction() {}
 
-    /** Starts a message; what follows its netlink header is the caller's. */
+    /** Starts a message. The caller writes what follows the netlink header. */
     public NetlinkWriter message(int type, int flags) {
       NetlinkWriter message =
           out.length() == 0
-              ? out.begin(type, flags | Rtnetlink.NLM_F_REQUEST, ++sequence)
-              : out.next(type, flags | Rtnetlink.NLM_F_REQUEST, ++sequence);
+              ? out.begin(type, flags | RtnetlinkConstants.NLM_F_REQUEST, ++sequence)
+              : out.next(type, flags | RtnetlinkConstants.NLM_F_REQUEST, ++sequence);
       lastStart = message.length() - NetlinkReader.HEADER;
       return message;
     }
@@ -215,24 +224,27 @@ public final class NetlinkSocket implements AutoCloseable {
     public Transaction acknowledgeLast() {
       long flags = lastStart + 6L;
       short value = buffer.get(JAVA_SHORT_UNALIGNED, flags);
-      buffer.set(JAVA_SHORT_UNALIGNED, flags, (short) (value | Rtnetlink.NLM_F_ACK));
+      buffer.set(JAVA_SHORT_UNALIGNED, flags, (short) (value | RtnetlinkConstants.NLM_F_ACK));
       acknowledged = sequence;
       return this;
     }
 
-    /** Sends all; null for success, else the first refusal, and nothing has changed. */
-    public @Nullable Refusal commit(String attempt) {
-      try (own) {
+    /**
+     * Sends all messages. Returns null on success. Otherwise it returns the first error, and
+     * nothing has changed in the kernel.
+     */
+    public @Nullable KernelError commit(String attempt) {
+      try (bufferArena) {
         send(out, attempt);
         while (true) {
           receive(attempt);
           while (reader.next()) {
-            if (reader.type() != Rtnetlink.NLMSG_ERROR || reader.sequence() < first) {
+            if (reader.type() != RtnetlinkConstants.NLMSG_ERROR || reader.sequence() < first) {
               continue;
             }
-            Refusal refusal = refusal();
-            if (refusal != null || reader.sequence() == acknowledged) {
-              return refusal;
+            KernelError kernelError = parseError();
+            if (kernelError != null || reader.sequence() == acknowledged) {
+              return kernelError;
             }
           }
         }
@@ -240,26 +252,31 @@ public final class NetlinkSocket implements AutoCloseable {
     }
   }
 
-  private void answers(
-      List<RouteBatch.Entry> entries, int first, String attempt, Consumer<RouteBatch.Outcome> to) {
-    int answered = 0;
-    while (answered < entries.size()) {
+  private void readAcknowledgments(
+      List<RtnetlinkBatch.Entry> entries,
+      int first,
+      String attempt,
+      Consumer<RtnetlinkBatch.Outcome> to) {
+    int ackCount = 0;
+    while (ackCount < entries.size()) {
       receive(attempt);
-      while (answered < entries.size() && reader.next()) {
-        if (reader.type() == Rtnetlink.NLMSG_ERROR && reader.sequence() == first + answered) {
-          to.accept(RouteBatch.outcome(entries.get(answered), refusal()));
-          answered++;
+      while (ackCount < entries.size() && reader.next()) {
+        if (reader.type() == RtnetlinkConstants.NLMSG_ERROR
+            && reader.sequence() == first + ackCount) {
+          to.accept(RtnetlinkBatch.outcome(entries.get(ackCount), parseError()));
+          ackCount++;
         }
       }
     }
   }
 
   /**
-   * Sends a dump request and reads all of the answer.
+   * Sends a dump request and reads the whole response. The dump is repeated if the table changed
+   * meanwhile.
    *
-   * @param type of the request
+   * @param type the message type of the request
    * @param body writes what follows the header
-   * @param start called before each attempt: forget what came so far
+   * @param start runs before each attempt, and must discard earlier results
    */
   void dump(
       int type,
@@ -269,9 +286,9 @@ public final class NetlinkSocket implements AutoCloseable {
       String attempt) {
     for (int i = 0; i < DUMP_ATTEMPTS; i++) {
       start.run();
-      body.accept(request(type, Rtnetlink.NLM_F_DUMP));
+      body.accept(request(type, RtnetlinkConstants.NLM_F_DUMP));
       send(attempt);
-      if (!interrupted(each, attempt)) {
+      if (!readDump(each, attempt)) {
         return;
       }
     }
@@ -279,8 +296,11 @@ public final class NetlinkSocket implements AutoCloseable {
         "netlink", Errno.EAGAIN, attempt, "the table changed during every attempt to read it");
   }
 
-  /** Reads a dump to its end; answers whether the table changed meanwhile. */
-  private boolean interrupted(Consumer<NetlinkReader> each, String attempt) {
+  /**
+   * Reads a dump to its end. Returns true if the table changed meanwhile, so that the dump is
+   * inconsistent.
+   */
+  private boolean readDump(Consumer<NetlinkReader> each, String attempt) {
     boolean interrupted = false;
     while (true) {
       receive(attempt);
@@ -288,19 +308,19 @@ public final class NetlinkSocket implements AutoCloseable {
         if (reader.sequence() != sequence) {
           continue;
         }
-        interrupted |= (reader.flags() & Rtnetlink.NLM_F_DUMP_INTR) != 0;
+        interrupted |= (reader.flags() & RtnetlinkConstants.NLM_F_DUMP_INTR) != 0;
         switch (reader.type()) {
-          case Rtnetlink.NLMSG_DONE -> {
+          case RtnetlinkConstants.NLMSG_DONE -> {
             int error = reader.payload() >= 4 ? reader.u32(0) : 0;
             if (error < 0) {
               throw new SyscallException("netlink", -error, attempt);
             }
             return interrupted;
           }
-          case Rtnetlink.NLMSG_ERROR -> {
-            Refusal refusal = refusal();
-            if (refusal != null) {
-              throw refusal.exception(attempt);
+          case RtnetlinkConstants.NLMSG_ERROR -> {
+            KernelError kernelError = parseError();
+            if (kernelError != null) {
+              throw kernelError.exception(attempt);
             }
           }
           default -> each.accept(reader);
@@ -315,21 +335,21 @@ public final class NetlinkSocket implements AutoCloseable {
 
   private void send(NetlinkWriter out, String attempt) {
     MemorySegment message = out.finish();
-    int length = Sockaddr.netlink(ThreadBuffers.mine().address, 0);
-    int sent = Sockets.sendTo(fd, message, message.byteSize(), length);
-    Sockets.check(sent, "sendto", attempt);
+    int length = Sockaddr.netlink(ThreadBuffers.current().address, 0);
+    int sent = SocketSyscalls.sendTo(fd, message, message.byteSize(), length);
+    SocketSyscalls.check(sent, "sendto", attempt);
   }
 
   private void receive(String attempt) {
     int n;
     do {
-      n = Sockets.receiveFrom(errno, fd, in, Sockets.MSG_TRUNC);
+      n = SocketSyscalls.receiveFrom(errno, fd, in, SocketSyscalls.MSG_TRUNC);
     } while (n == -Errno.EINTR
-        || (n >= 0 && Sockaddr.netlinkPort(ThreadBuffers.mine().address) != 0));
+        || (n >= 0 && Sockaddr.netlinkPort(ThreadBuffers.current().address) != 0));
     if (n == -Errno.EAGAIN) {
       throw new SyscallException("recvfrom", Errno.ETIMEDOUT, attempt, "the kernel did not answer");
     }
-    Sockets.check(n, "recvfrom", attempt);
+    SocketSyscalls.check(n, "recvfrom", attempt);
     if (n > BUFFER) {
       throw new SyscallException(
           "recvfrom", 90, attempt, "the kernel's answer has " + n + " bytes, we read " + BUFFER);
@@ -337,30 +357,34 @@ public final class NetlinkSocket implements AutoCloseable {
     NetlinkReader _ = reader.over(in, n);
   }
 
-  /** The refusal in an NLMSG_ERROR; null for an acknowledgement. */
-  private @Nullable Refusal refusal() {
-    return refusal(reader);
+  /** Parses the current NLMSG_ERROR message. Returns null if it is an acknowledgment. */
+  private @Nullable KernelError parseError() {
+    return parseError(reader);
   }
 
-  /** The refusal in the NLMSG_ERROR of any reader; null for an acknowledgement. */
-  static @Nullable Refusal refusal(NetlinkReader reader) {
+  /**
+   * Parses the NLMSG_ERROR message at a reader's position. Returns null if it is an acknowledgment.
+   */
+  static @Nullable KernelError parseError(NetlinkReader reader) {
     int error = reader.payload() >= 4 ? reader.u32(0) : -Errno.EPROTO;
     if (error == 0) {
       return null;
     }
-    String words = null;
-    if ((reader.flags() & Rtnetlink.NLM_F_ACK_TLVS) != 0
+    String message = null;
+    if ((reader.flags() & RtnetlinkConstants.NLM_F_ACK_TLVS) != 0
         && reader.payload() >= 4 + NetlinkReader.HEADER) {
       int request =
-          (reader.flags() & Rtnetlink.NLM_F_CAPPED) != 0 ? NetlinkReader.HEADER : reader.u32(4);
+          (reader.flags() & RtnetlinkConstants.NLM_F_CAPPED) != 0
+              ? NetlinkReader.HEADER
+              : reader.u32(4);
       reader.attributes(4L + request);
       while (reader.nextAttribute()) {
-        if (reader.attributeType() == Rtnetlink.NLMSGERR_ATTR_MSG) {
-          words = reader.attributeString();
+        if (reader.attributeType() == RtnetlinkConstants.NLMSGERR_ATTR_MSG) {
+          message = reader.attributeString();
         }
       }
     }
-    return new Refusal(-error, words);
+    return new KernelError(-error, message);
   }
 
   @Override
@@ -373,16 +397,16 @@ public final class NetlinkSocket implements AutoCloseable {
   }
 
   /**
-   * The kernel's no.
+   * An error with which the kernel rejected a request.
    *
-   * @param errno positive
-   * @param words the kernel's own explanation, null when it gave none
+   * @param errno the positive error number
+   * @param message the kernel's explanation (extended ACK), or null if it gave none
    */
-  public record Refusal(int errno, @Nullable String words) {
+  public record KernelError(int errno, @Nullable String message) {
     public SyscallException exception(String attempt) {
-      return words == null
+      return message == null
           ? new SyscallException("netlink", errno, attempt)
-          : new SyscallException("netlink", errno, attempt, words);
+          : new SyscallException("netlink", errno, attempt, message);
     }
   }
 }

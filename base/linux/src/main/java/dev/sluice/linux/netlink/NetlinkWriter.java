@@ -8,8 +8,10 @@ import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Writes one netlink message at a time into a buffer that is used again: the header, then fields in
- * the order of the C struct, then attributes. Fields do not align themselves; attributes do.
+ * Builds netlink messages in a reusable native buffer. The caller writes the header with {@link
+ * #begin}, then the fields in the order of the C struct, and then the attributes. Attributes are
+ * padded to four bytes automatically, but plain fields are not. A writer belongs to the thread that
+ * uses the socket.
  */
 public final class NetlinkWriter {
   private final MemorySegment buffer;
@@ -28,7 +30,7 @@ public final class NetlinkWriter {
     return next(type, flags, sequence);
   }
 
-  /** Starts a further message behind the one before. */
+  /** Finishes the current message, if any, and starts another one after it. */
   NetlinkWriter next(int type, int flags, int sequence) {
     if (length > 0) {
       MemorySegment _ = finish();
@@ -86,7 +88,7 @@ public final class NetlinkWriter {
     return u8(0).end(start);
   }
 
-  /** Bytes as they are. */
+  /** Appends raw bytes without padding. */
   NetlinkWriter bytes(byte[] value) {
     MemorySegment.copy(value, 0, buffer, JAVA_BYTE, length, value.length);
     length += value.length;
@@ -105,14 +107,17 @@ public final class NetlinkWriter {
     return start;
   }
 
-  /** Starts an attribute that what follows is inside of; answers what {@link #end} wants. */
+  /**
+   * Starts an attribute that contains everything written up to {@link #end}. Returns the offset to
+   * pass to {@link #end}.
+   */
   public int nest(int type) {
     int start = length;
     NetlinkWriter _ = u16(0).u16(type);
     return start;
   }
 
-  /** Ends the attribute that began there. */
+  /** Ends the attribute that began at this offset, by writing its length and padding. */
   public NetlinkWriter end(int start) {
     buffer.set(JAVA_SHORT_UNALIGNED, start, (short) (length - start));
     while ((length & 3) != 0) {
@@ -121,7 +126,7 @@ public final class NetlinkWriter {
     return this;
   }
 
-  /** The finished message, with those before it. */
+  /** Finishes the current message, and returns all messages in the buffer. */
   public MemorySegment finish() {
     buffer.set(JAVA_INT_UNALIGNED, message, length - message);
     return buffer.asSlice(0, length);

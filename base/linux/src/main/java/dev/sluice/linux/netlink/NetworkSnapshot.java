@@ -2,7 +2,7 @@ package dev.sluice.linux.netlink;
 
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.MacAddress;
-import dev.sluice.linux.netlink.RouteMonitor.Topic;
+import dev.sluice.linux.netlink.RtnetlinkMonitor.Topic;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -13,97 +13,103 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The kernel's links, addresses and neighbours as one reading found them, each as the event that
- * would report it. So a copy takes in what it lacks in the same way as news.
+ * A dump of the kernel's links, addresses and neighbors, for finding the notifications that a local
+ * copy has missed (see {@link KernelTableMirror}). Each object is stored as the {@link
+ * RtnetlinkEvent} that would report it. {@link #missed} therefore returns the differences as
+ * events, which the copy handles like real notifications. A snapshot is used once, by one thread.
  */
 public final class NetworkSnapshot {
-  /** So many differences are named, the others counted. */
-  private static final int MOST_NAMED = 3;
+  /** The number of differences that a message lists. The others are only counted. */
+  private static final int MAX_LISTED_CHANGES = 3;
 
   private static final int CARRIER = Link.IFF_UP | Link.IFF_RUNNING;
   private static final int LINK_FLAGS = CARRIER | Link.IFF_NOARP | Link.IFF_MULTICAST;
   private static final int ADDRESS_FLAGS =
       InterfaceAddress.TENTATIVE | InterfaceAddress.NOPREFIXROUTE | InterfaceAddress.HOME;
 
-  private final Map<Object, RouteEvent> found = new LinkedHashMap<>();
+  private final Map<Object, RtnetlinkEvent> found = new LinkedHashMap<>();
 
-  NetworkSnapshot(Iterable<RouteEvent> events) {
-    for (RouteEvent event : events) {
+  NetworkSnapshot(Iterable<RtnetlinkEvent> events) {
+    for (RtnetlinkEvent event : events) {
       found.put(event.subject(), event);
     }
   }
 
   /**
-   * Reads.
+   * Dumps the kernel's tables.
    *
-   * @param topics of which links, addresses and neighbours are read, the others are not
+   * @param topics selects among links, addresses and neighbors; other topics are ignored
    */
-  public static NetworkSnapshot of(RouteNetlink netlink, Set<Topic> topics) {
-    List<RouteEvent> events = new ArrayList<>();
+  public static NetworkSnapshot of(RtnetlinkClient netlink, Set<Topic> topics) {
+    List<RtnetlinkEvent> events = new ArrayList<>();
     if (topics.contains(Topic.LINKS)) {
-      netlink.links().forEach(link -> events.add(new RouteEvent.LinkChanged(link)));
+      netlink.links().forEach(link -> events.add(new RtnetlinkEvent.LinkChanged(link)));
     }
     if (topics.contains(Topic.ADDRESSES)) {
-      netlink.addresses().forEach(a -> events.add(new RouteEvent.AddressAdded(a)));
+      netlink.addresses().forEach(a -> events.add(new RtnetlinkEvent.AddressAdded(a)));
     }
     if (topics.contains(Topic.NEIGHBOURS)) {
-      netlink.neighbours().forEach(n -> events.add(new RouteEvent.NeighbourChanged(n)));
+      netlink.neighbours().forEach(n -> events.add(new RtnetlinkEvent.NeighbourChanged(n)));
     }
     return new NetworkSnapshot(events);
   }
 
   /**
-   * The news that a copy has not had: first what is, then what is gone. To be asked once.
+   * Returns the events that a copy has missed: first the new and changed objects, then the removed
+   * ones. This consumes the snapshot, so call it only once.
    *
-   * @param known all that the copy held when the reading began, as the events that would report it
+   * @param known the contents of the copy when the dump began, as the events that would report them
    */
-  public List<RouteEvent> missed(Iterable<RouteEvent> known) {
-    List<RouteEvent> missed = new ArrayList<>();
-    List<RouteEvent> gone = new ArrayList<>();
-    for (RouteEvent one : known) {
-      RouteEvent now = found.remove(one.subject());
-      if (now == null) {
-        gone.add(end(one));
-      } else if (!alike(one, now)) {
-        missed.add(now);
+  public List<RtnetlinkEvent> missed(Iterable<RtnetlinkEvent> known) {
+    List<RtnetlinkEvent> missed = new ArrayList<>();
+    List<RtnetlinkEvent> gone = new ArrayList<>();
+    for (RtnetlinkEvent previous : known) {
+      RtnetlinkEvent current = found.remove(previous.subject());
+      if (current == null) {
+        gone.add(removalOf(previous));
+      } else if (!isEquivalent(previous, current)) {
+        missed.add(current);
       }
     }
-    for (RouteEvent now : found.values()) {
-      // A neighbour without an address is as good as none.
-      if (!alike(end(now), now)) {
-        missed.add(now);
+    for (RtnetlinkEvent current : found.values()) {
+      // A neighbor without a usable MAC address is treated as absent.
+      if (!isEquivalent(removalOf(current), current)) {
+        missed.add(current);
       }
     }
     missed.addAll(gone.reversed());
     return missed;
   }
 
-  private static RouteEvent end(RouteEvent present) {
+  private static RtnetlinkEvent removalOf(RtnetlinkEvent present) {
     return switch (present) {
-      case RouteEvent.LinkChanged(Link link) -> new RouteEvent.LinkRemoved(link);
-      case RouteEvent.AddressAdded(InterfaceAddress a) -> new RouteEvent.AddressRemoved(a);
-      case RouteEvent.NeighbourChanged(Neighbour n) -> new RouteEvent.NeighbourRemoved(n);
+      case RtnetlinkEvent.LinkChanged(Link link) -> new RtnetlinkEvent.LinkRemoved(link);
+      case RtnetlinkEvent.AddressAdded(InterfaceAddress a) -> new RtnetlinkEvent.AddressRemoved(a);
+      case RtnetlinkEvent.NeighbourChanged(Neighbour n) -> new RtnetlinkEvent.NeighbourRemoved(n);
       default -> throw new IllegalArgumentException("not something that is: " + present);
     };
   }
 
-  /** Whether the difference means nothing, or comes without news: lifetimes, a neighbour's age. */
-  private static boolean alike(RouteEvent before, RouteEvent now) {
-    if (before instanceof RouteEvent.LinkChanged(Link a)
-        && now instanceof RouteEvent.LinkChanged(Link b)) {
+  /**
+   * Returns whether two events differ only in ways that do not matter or that cause no
+   * notification, such as address lifetimes or a neighbor's age.
+   */
+  private static boolean isEquivalent(RtnetlinkEvent before, RtnetlinkEvent current) {
+    if (before instanceof RtnetlinkEvent.LinkChanged(Link a)
+        && current instanceof RtnetlinkEvent.LinkChanged(Link b)) {
       return a.name().equals(b.name())
           && Objects.equals(a.mac(), b.mac())
           && a.mtu() == b.mtu()
           && a.masterIndex() == b.masterIndex()
           && (a.flags() & LINK_FLAGS) == (b.flags() & LINK_FLAGS);
     }
-    if (before instanceof RouteEvent.AddressAdded(InterfaceAddress a)
-        && now instanceof RouteEvent.AddressAdded(InterfaceAddress b)) {
+    if (before instanceof RtnetlinkEvent.AddressAdded(InterfaceAddress a)
+        && current instanceof RtnetlinkEvent.AddressAdded(InterfaceAddress b)) {
       return a.scope() == b.scope() && (a.flags() & ADDRESS_FLAGS) == (b.flags() & ADDRESS_FLAGS);
     }
-    if (now instanceof RouteEvent.NeighbourChanged(Neighbour b)) {
+    if (current instanceof RtnetlinkEvent.NeighbourChanged(Neighbour b)) {
       MacAddress mac =
-          before instanceof RouteEvent.NeighbourChanged(Neighbour a) ? usable(a) : null;
+          before instanceof RtnetlinkEvent.NeighbourChanged(Neighbour a) ? usable(a) : null;
       return Objects.equals(mac, usable(b));
     }
     return false;
@@ -114,13 +120,14 @@ public final class NetworkSnapshot {
   }
 
   /**
-   * A sentence for an operator: "eth0 is up; the kernel's notification was lost".
+   * Describes missed events for the operator, as in "eth0 is up; the kernel's notification was
+   * lost".
    *
-   * @param device names an interface by its number
+   * @param device maps an interface index to its name
    */
-  public static String words(List<RouteEvent> missed, IntFunction<String> device) {
+  public static String describe(List<RtnetlinkEvent> missed, IntFunction<String> device) {
     List<String> named =
-        missed.stream().limit(MOST_NAMED).map(event -> words(event, device)).toList();
+        missed.stream().limit(MAX_LISTED_CHANGES).map(event -> describe(event, device)).toList();
     int others = missed.size() - named.size();
     return String.join(", ", named)
         + (others > 0 ? " and " + others + " changes more" : "")
@@ -129,27 +136,27 @@ public final class NetworkSnapshot {
             : "; the kernel's notifications were lost");
   }
 
-  private static String words(RouteEvent event, IntFunction<String> device) {
+  private static String describe(RtnetlinkEvent event, IntFunction<String> device) {
     return switch (event) {
-      case RouteEvent.LinkChanged(Link link) ->
+      case RtnetlinkEvent.LinkChanged(Link link) ->
           link.name() + (link.running() ? " is up" : " is down");
-      case RouteEvent.LinkRemoved(Link link) -> link.name() + " is gone";
-      case RouteEvent.AddressAdded(InterfaceAddress a) ->
+      case RtnetlinkEvent.LinkRemoved(Link link) -> link.name() + " is gone";
+      case RtnetlinkEvent.AddressAdded(InterfaceAddress a) ->
           a.cidr() + " is on " + device.apply(a.ifindex());
-      case RouteEvent.AddressRemoved(InterfaceAddress a) ->
+      case RtnetlinkEvent.AddressRemoved(InterfaceAddress a) ->
           a.cidr() + " is gone from " + device.apply(a.ifindex());
-      case RouteEvent.NeighbourChanged(Neighbour n) ->
+      case RtnetlinkEvent.NeighbourChanged(Neighbour n) ->
           Addresses.text(n.address())
               + " on "
               + device.apply(n.ifindex())
               + (n.usable() ? " has the MAC address " + n.mac() : " does not answer");
-      case RouteEvent.NeighbourRemoved(Neighbour n) ->
+      case RtnetlinkEvent.NeighbourRemoved(Neighbour n) ->
           Addresses.text(n.address())
               + " was removed from the neighbour table of "
               + device.apply(n.ifindex());
-      case RouteEvent.RouteChanged _, RouteEvent.RouteRemoved _ -> "a route changed";
-      case RouteEvent.RuleChanged _, RouteEvent.RuleRemoved _ -> "a rule changed";
-      case RouteEvent.Overrun _ -> "kernel notifications were lost";
+      case RtnetlinkEvent.RouteChanged _, RtnetlinkEvent.RouteRemoved _ -> "a route changed";
+      case RtnetlinkEvent.RuleChanged _, RtnetlinkEvent.RuleRemoved _ -> "a rule changed";
+      case RtnetlinkEvent.Overrun _ -> "kernel notifications were lost";
     };
   }
 }

@@ -5,20 +5,21 @@ import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A route, or the kernel's answer to where a packet would go. Of a route with several next hops
- * this has the first.
+ * A simplified view of a kernel route, or the result of a route lookup. For a multipath route it
+ * has only the first next hop. {@link RouteRequest} is the complete form.
  *
- * @param table 254 main, 255 local
- * @param destination null for a default route
- * @param gateway null when the destination is on the link; may be IPv6 for an IPv4 destination
- * @param outInterface the interface's number; 0 when there is none (blackhole …)
- * @param preferredSource the address the kernel sends from, null when unknown
- * @param type RTN_…, one of the constants
- * @param protocol who added it, RTPROT_…
- * @param metric lower is preferred
- * @param ipv6 whether it is of IPv6, which a default route's destination does not show
- * @param mtu bytes of the largest packet that goes this way, as far as the route says; 0: the
- *     device's
+ * @param table the routing table: 254 is main, 255 is local
+ * @param destination the destination prefix, or null for a default route
+ * @param gateway the next hop, or null if the destination is on the link; it may be IPv6 for an
+ *     IPv4 destination
+ * @param outInterface the index of the outgoing interface, or 0 if there is none, as for a
+ *     blackhole route
+ * @param preferredSource the source address that the kernel uses, or null if unknown
+ * @param type the RTN type, which is one of the constants of this record
+ * @param protocol who added the route, as an RTPROT value
+ * @param metric the route's priority; lower is preferred
+ * @param ipv6 whether this is an IPv6 route, which a default route's destination does not show
+ * @param mtu the route's MTU in bytes, or 0 if the device's MTU applies
  */
 public record Route(
     int table,
@@ -33,7 +34,7 @@ public record Route(
     boolean ipv6,
     int tos,
     int mtu) {
-  /** A route whose destination shows its family. */
+  /** Creates a route whose address family is that of its destination. */
   public Route(
       int table,
       @Nullable InetAddress destination,
@@ -77,7 +78,7 @@ public record Route(
     return type == UNICAST && outInterface != 0;
   }
 
-  /** Whether its destination is this address, or a network with it. */
+  /** Returns whether the route's destination prefix contains this address. */
   public boolean covers(InetAddress address) {
     if (ipv6 != address instanceof Inet6Address) {
       return false;
@@ -93,7 +94,7 @@ public record Route(
     return true;
   }
 
-  /** Whether it leads to this machine itself. */
+  /** Returns whether the route delivers packets to this host. */
   public boolean local() {
     return type == LOCAL;
   }

@@ -5,12 +5,16 @@ import java.net.InetAddress;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A light-weight tunnel of a route (ip-route(8), {@code encap}). */
+/**
+ * The lightweight tunnel encapsulation of a route's next hop: MPLS, IP or ILA, as the {@code encap}
+ * option of ip-route(8) describes it. VRRP parses it from the configuration of a route.
+ */
 public sealed interface RouteEncapsulation {
   /**
-   * MPLS labels, outermost first, 20 bits each.
+   * MPLS encapsulation.
    *
-   * @param ttl 0: the system's
+   * @param labels the 20-bit labels, outermost first
+   * @param ttl the TTL, or 0 for the system's default
    */
   record Mpls(List<Integer> labels, int ttl) implements RouteEncapsulation {
     public Mpls {
@@ -19,11 +23,11 @@ public sealed interface RouteEncapsulation {
   }
 
   /**
-   * An IP or IPv6 tunnel device's parameters.
+   * The parameters for an IPv4 or IPv6 tunnel device.
    *
-   * @param id the tunnel's key; null: none
-   * @param ttl or hop limit, 0: the device's
-   * @param tos or traffic class
+   * @param id the tunnel key, or null if there is none
+   * @param ttl the TTL or hop limit, or 0 for the device's default
+   * @param tos the TOS or traffic class
    */
   record Ip(
       boolean ipv6,
@@ -38,51 +42,52 @@ public sealed interface RouteEncapsulation {
   record Ila(long locator) implements RouteEncapsulation {}
 
   /**
-   * Reads what stands behind {@code encap}: {@code mpls 100/200 [ttl N]}, {@code ip|ip6 [id N] [dst
-   * A] [src A] [ttl|hoplimit N] [tos|tc N]}, {@code ila 0:1:2:3}.
+   * Parses the text after {@code encap}, which is {@code mpls 100/200 [ttl N]}, {@code ip|ip6 [id
+   * N] [dst A] [src A] [ttl|hoplimit N] [tos|tc N]} or {@code ila 0:1:2:3}.
    *
-   * @throws IllegalArgumentException with words for the operator
+   * @throws IllegalArgumentException with a message for the operator if the text is invalid
    */
-  static RouteEncapsulation parse(String words) {
-    String[] w = words.strip().split("\\s+");
+  static RouteEncapsulation parse(String text) {
+    String[] tokens = text.strip().split("\\s+");
     try {
-      return switch (w[0]) {
-        case "mpls" -> mpls(w);
-        case "ip" -> ip(w, false);
-        case "ip6" -> ip(w, true);
-        case "ila" -> new Ila(locator(w[1]));
+      return switch (tokens[0]) {
+        case "mpls" -> mpls(tokens);
+        case "ip" -> ip(tokens, false);
+        case "ip6" -> ip(tokens, true);
+        case "ila" -> new Ila(locator(tokens[1]));
         default ->
             throw new IllegalArgumentException(
-                "encap " + w[0] + " is not known; mpls, ip, ip6 and ila are");
+                "encap " + tokens[0] + " is not known; mpls, ip, ip6 and ila are");
       };
     } catch (ArrayIndexOutOfBoundsException | NumberFormatException e) {
-      throw new IllegalArgumentException("encap " + words + " is not understood", e);
+      throw new IllegalArgumentException("encap " + text + " is not understood", e);
     }
   }
 
-  private static Mpls mpls(String[] w) {
-    List<Integer> labels = List.of(w[1].split("/", -1)).stream().map(Integer::decode).toList();
+  private static Mpls mpls(String[] tokens) {
+    List<Integer> labels = List.of(tokens[1].split("/", -1)).stream().map(Integer::decode).toList();
     if (labels.stream().anyMatch(l -> l < 0 || l > 0xfffff)) {
-      throw new IllegalArgumentException("an MPLS label is 0 to 1048575, not " + w[1]);
+      throw new IllegalArgumentException("an MPLS label is 0 to 1048575, not " + tokens[1]);
     }
-    return new Mpls(labels, w.length > 2 && w[2].equals("ttl") ? Integer.decode(w[3]) : 0);
+    return new Mpls(
+        labels, tokens.length > 2 && tokens[2].equals("ttl") ? Integer.decode(tokens[3]) : 0);
   }
 
-  private static Ip ip(String[] w, boolean ipv6) {
+  private static Ip ip(String[] tokens, boolean ipv6) {
     Long id = null;
     InetAddress destination = null;
     InetAddress source = null;
     int ttl = 0;
     int tos = 0;
-    for (int i = 1; i < w.length; i += 2) {
-      String value = w[i + 1];
-      switch (w[i]) {
+    for (int i = 1; i < tokens.length; i += 2) {
+      String value = tokens[i + 1];
+      switch (tokens[i]) {
         case "id" -> id = Long.decode(value);
         case "dst" -> destination = address(value, ipv6);
         case "src" -> source = address(value, ipv6);
         case "ttl", "hoplimit" -> ttl = Integer.decode(value);
         case "tos", "tc" -> tos = Integer.decode(value);
-        default -> throw new IllegalArgumentException("encap: unknown word " + w[i]);
+        default -> throw new IllegalArgumentException("encap: unknown word " + tokens[i]);
       }
     }
     return new Ip(ipv6, id, destination, source, ttl, tos);

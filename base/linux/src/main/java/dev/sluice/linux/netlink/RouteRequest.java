@@ -12,20 +12,22 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A route in full, as requests and dumps have it (rtnetlink(7), ip-route(8)).
+ * A route with all of its attributes, as rtnetlink(7) requests and dumps carry it (see
+ * ip-route(8)). VRRP builds these for the routes of its configuration, and compares them with the
+ * kernel's. {@link Route} is the simplified form for lookups.
  *
- * @param type RTN_…: constants of {@link Route}
- * @param table 254 main
- * @param protocol RTPROT_…; 18 is keepalived
- * @param scope RT_SCOPE_…; IPv6 knows 0 only
- * @param destination null: the default route
- * @param from IPv6 only: for packets of these senders; null: all
- * @param source the address to send from, null: the kernel's choice
- * @param metric 0: none given (IPv6 makes 1024 of it)
- * @param preference IPv6 router preference, null: medium
- * @param expiresSeconds IPv6 only; 0: never
- * @param ttlPropagate MPLS; null: the system's
- * @param hops empty for a blackhole and its like
+ * @param type the RTN type, which is one of the constants of {@link Route}
+ * @param table the routing table; 254 is main
+ * @param protocol who added the route, as an RTPROT value; 18 is keepalived
+ * @param scope the RT_SCOPE value, which is always 0 for IPv6
+ * @param destination the destination prefix, or null for the default route
+ * @param from for IPv6, the source prefix that packets must match, or null for any source
+ * @param source the preferred source address, or null to let the kernel choose
+ * @param metric the route's priority, or 0 if none is given, which IPv6 turns into 1024
+ * @param preference the IPv6 router preference, or null for medium
+ * @param expiresSeconds for IPv6, the route's lifetime, or 0 if it never expires
+ * @param ttlPropagate whether MPLS propagates the TTL, or null for the system's default
+ * @param hops the next hops, which are empty for a blackhole or similar route
  */
 public record RouteRequest(
     boolean ipv6,
@@ -50,7 +52,7 @@ public record RouteRequest(
     hops = List.copyOf(hops);
   }
 
-  /** The identity of a route: two of the same identity cannot both exist. */
+  /** The attributes by which the kernel decides whether two routes are the same route. */
   public record Identity(
       boolean ipv6,
       int table,
@@ -61,7 +63,10 @@ public record RouteRequest(
       int tos,
       long metric) {}
 
-  /** This route's; of IPv6 a missing metric is what the kernel makes of it. */
+  /**
+   * Returns this route's identity. An IPv6 route without a metric gets 1024, as it does in the
+   * kernel.
+   */
   public Identity identity() {
     return new Identity(
         ipv6,
@@ -95,7 +100,7 @@ public record RouteRequest(
     return text.append(" table ").append(table).toString();
   }
 
-  /** RFC 4191; the kernel's ICMPV6_ROUTER_PREF_…. */
+  /** The IPv6 router preference of RFC 4191, with the kernel's ICMPV6_ROUTER_PREF values. */
   public enum Preference {
     MEDIUM(0),
     HIGH(1),
@@ -117,14 +122,17 @@ public record RouteRequest(
   }
 
   /**
-   * One way to go.
+   * One next hop of a route.
    *
-   * @param gateway null: the destination is on the link; of IPv6 for an IPv4 route too
-   * @param ifindex 0: the kernel's choice by the gateway
-   * @param weight 1 to 256, of several hops
-   * @param onLink the gateway is on the link even if no address says so
-   * @param realms upper 16 bits the source's, lower the destination's; 0: none. IPv4 only
-   * @param encapsulation null: none
+   * @param gateway the gateway, or null if the destination is on the link; an IPv4 route may have
+   *     an IPv6 gateway
+   * @param ifindex the outgoing interface, or 0 to let the kernel derive it from the gateway
+   * @param weight the weight among several next hops, from 1 to 256
+   * @param onLink whether the gateway is taken to be on the link even if no local subnet contains
+   *     it
+   * @param realms for IPv4, the source realm in the upper 16 bits and the destination realm in the
+   *     lower, or 0
+   * @param encapsulation the lightweight tunnel, or null
    */
   public record Hop(
       @Nullable InetAddress gateway,
@@ -133,7 +141,7 @@ public record RouteRequest(
       boolean onLink,
       int realms,
       @Nullable RouteEncapsulation encapsulation) {
-    /** A plain one. */
+    /** Creates a next hop with weight 1 and no options. */
     public static Hop of(@Nullable InetAddress gateway, int ifindex) {
       return new Hop(gateway, ifindex, 1, false, 0, null);
     }
@@ -179,10 +187,11 @@ public record RouteRequest(
   }
 
   /**
-   * Metrics of a route.
+   * The RTAX metrics of a route.
    *
-   * @param locked those that the kernel must not learn better (path MTU discovery …)
-   * @param congestionControl null: the system's
+   * @param locked the metrics that the kernel must not update, for example through path MTU
+   *     discovery
+   * @param congestionControl the TCP congestion control algorithm, or null for the system's default
    */
   public record Metrics(
       Map<Metric, Integer> values,
@@ -202,17 +211,20 @@ public record RouteRequest(
     }
   }
 
-  /** A route to be described step by step; a unicast one of the main table by protocol 18. */
+  /**
+   * Returns a builder for a route to this prefix. The defaults are a unicast route, the main table
+   * and protocol 18.
+   */
   public static Builder to(InetAddress destination, int prefixLength) {
     return new Builder(destination instanceof Inet6Address, destination, prefixLength);
   }
 
-  /** A default route. */
+  /** Returns a builder for a default route. */
   public static Builder toDefault(boolean ipv6) {
     return new Builder(ipv6, null, 0);
   }
 
-  /** See {@link #to}. */
+  /** Collects the attributes of a route; {@link RouteRequest#to} lists the defaults. */
   public static final class Builder {
     private final boolean ipv6;
     private final @Nullable InetAddress destination;

@@ -20,7 +20,11 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Converts RTM_NEWROUTE, RTM_DELROUTE and {@link RouteRequest}. */
+/**
+ * Encodes a {@link RouteRequest} as the body of an RTM_NEWROUTE or RTM_DELROUTE message, and
+ * decodes the routes of a dump. Decoding skips the encapsulation of next hops and the remaining
+ * lifetime. {@link RtnetlinkBatch} and {@link RtnetlinkClient} call it.
+ */
 final class RouteRequestCodec {
   private static final int NLA_F_NESTED = 0x8000;
   private static final int RTNH_F_ONLINK = 4;
@@ -31,16 +35,18 @@ final class RouteRequestCodec {
   private static final int ENCAP_IP = 2;
   private static final int ENCAP_ILA = 3;
   private static final int ENCAP_IP6 = 4;
-  private static final long RTNH_FLAGS = Rtnetlink.RTNEXTHOP.byteOffset(groupElement("rtnh_flags"));
+  private static final long RTNH_FLAGS =
+      RtnetlinkConstants.RTNEXTHOP.byteOffset(groupElement("rtnh_flags"));
 
   private RouteRequestCodec() {}
 
   /**
    * Writes the body of a request.
    *
-   * @param whole false for a deletion: what chooses the route is enough
+   * @param withOptions false for a deletion, which needs only the attributes that identify the
+   *     route
    */
-  static void write(NetlinkWriter out, RouteRequest r, boolean whole) {
+  static void write(NetlinkWriter out, RouteRequest r, boolean withOptions) {
     Hop single = r.hops().size() == 1 ? r.hops().getFirst() : null;
     NetlinkWriter _ =
         out.u8(r.ipv6() ? Sockaddr.AF_INET6 : Sockaddr.AF_INET)
@@ -49,26 +55,26 @@ final class RouteRequestCodec {
             .u8(r.tos())
             .u8(r.table() >= 0 && r.table() < 256 ? r.table() : 0)
             .u8(r.protocol())
-            .u8(whole ? r.scope() : SCOPE_NOWHERE)
+            .u8(withOptions ? r.scope() : SCOPE_NOWHERE)
             .u8(r.type())
             .u32(single != null && single.onLink() ? RTNH_F_ONLINK : 0)
-            .attributeU32(Rtnetlink.RTA_TABLE, r.table());
-    address(out, Rtnetlink.RTA_DST, r.destination());
-    address(out, Rtnetlink.RTA_SRC, r.from());
-    address(out, Rtnetlink.RTA_PREFSRC, r.source());
+            .attributeU32(RtnetlinkConstants.RTA_TABLE, r.table());
+    address(out, RtnetlinkConstants.RTA_DST, r.destination());
+    address(out, RtnetlinkConstants.RTA_SRC, r.from());
+    address(out, RtnetlinkConstants.RTA_PREFSRC, r.source());
     if (r.metric() != 0) {
-      NetlinkWriter _ = out.attributeU32(Rtnetlink.RTA_PRIORITY, (int) r.metric());
+      NetlinkWriter _ = out.attributeU32(RtnetlinkConstants.RTA_PRIORITY, (int) r.metric());
     }
     if (single != null) {
       hop(out, r, single);
       if (single.ifindex() != 0) {
-        NetlinkWriter _ = out.attributeU32(Rtnetlink.RTA_OIF, single.ifindex());
+        NetlinkWriter _ = out.attributeU32(RtnetlinkConstants.RTA_OIF, single.ifindex());
       }
     } else if (!r.hops().isEmpty()) {
-      hops(out, r);
+      writeMultipath(out, r);
     }
-    if (whole) {
-      extras(out, r);
+    if (withOptions) {
+      writeOptions(out, r);
     }
   }
 
@@ -78,8 +84,8 @@ final class RouteRequestCodec {
     }
   }
 
-  private static void hops(NetlinkWriter out, RouteRequest r) {
-    int all = out.nest(Rtnetlink.RTA_MULTIPATH);
+  private static void writeMultipath(NetlinkWriter out, RouteRequest r) {
+    int all = out.nest(RtnetlinkConstants.RTA_MULTIPATH);
     for (Hop hop : r.hops()) {
       int start = out.nextHop(hop.onLink() ? RTNH_F_ONLINK : 0, hop.weight() - 1, hop.ifindex());
       hop(out, r, hop);
@@ -91,13 +97,13 @@ final class RouteRequestCodec {
   private static void hop(NetlinkWriter out, RouteRequest r, Hop hop) {
     InetAddress gateway = hop.gateway();
     if (gateway != null && gateway instanceof Inet4Address != r.ipv6()) {
-      address(out, Rtnetlink.RTA_GATEWAY, gateway);
+      address(out, RtnetlinkConstants.RTA_GATEWAY, gateway);
     } else if (gateway != null) {
-      int start = out.nest(Rtnetlink.RTA_VIA);
+      int start = out.nest(RtnetlinkConstants.RTA_VIA);
       NetlinkWriter _ = out.u16(Addresses.family(gateway)).bytes(gateway.getAddress()).end(start);
     }
     if (hop.realms() != 0) {
-      NetlinkWriter _ = out.attributeU32(Rtnetlink.RTA_FLOW, hop.realms());
+      NetlinkWriter _ = out.attributeU32(RtnetlinkConstants.RTA_FLOW, hop.realms());
     }
     if (hop.encapsulation() != null) {
       encapsulation(out, hop.encapsulation());
@@ -105,16 +111,18 @@ final class RouteRequestCodec {
   }
 
   private static void encapsulation(NetlinkWriter out, RouteEncapsulation encapsulation) {
-    int start = out.nest(Rtnetlink.RTA_ENCAP | NLA_F_NESTED);
+    int start = out.nest(RtnetlinkConstants.RTA_ENCAP | NLA_F_NESTED);
     int type =
         switch (encapsulation) {
           case RouteEncapsulation.Mpls mpls -> {
             ByteBuffer labels = ByteBuffer.allocate(4 * mpls.labels().size());
             for (int i = 0; i < mpls.labels().size(); i++) {
-              // RFC 3032: label 20 bits, class 3, bottom of stack 1, TTL 8
+              // An RFC 3032 stack entry has a 20-bit label, a 3-bit class, the bottom-of-stack bit
+              // and an 8-bit TTL.
               int bottom = i == mpls.labels().size() - 1 ? 1 << 8 : 0;
               ByteBuffer _ = labels.putInt(mpls.labels().get(i) << 12 | bottom);
             }
+            // Attribute 1 is MPLS_IPTUNNEL_DST, and 2 is MPLS_IPTUNNEL_TTL.
             NetlinkWriter _ = out.attribute(1, labels.array());
             if (mpls.ttl() != 0) {
               NetlinkWriter _ = out.attributeU8(2, mpls.ttl());
@@ -122,6 +130,8 @@ final class RouteRequestCodec {
             yield ENCAP_MPLS;
           }
           case RouteEncapsulation.Ip ip -> {
+            // Attributes 1 to 5 are LWTUNNEL_IP_ID, _DST, _SRC, _TTL and _TOS. IPv6 uses the same
+            // numbers.
             if (ip.id() != null) {
               NetlinkWriter _ = out.attribute(1, long64(ip.id()));
             }
@@ -136,11 +146,12 @@ final class RouteRequestCodec {
             yield ip.ipv6() ? ENCAP_IP6 : ENCAP_IP;
           }
           case RouteEncapsulation.Ila ila -> {
+            // Attribute 1 is ILA_ATTR_LOCATOR.
             NetlinkWriter _ = out.attribute(1, long64(ila.locator()));
             yield ENCAP_ILA;
           }
         };
-    NetlinkWriter _ = out.end(start).attribute(Rtnetlink.RTA_ENCAP_TYPE, u16(type));
+    NetlinkWriter _ = out.end(start).attribute(RtnetlinkConstants.RTA_ENCAP_TYPE, u16(type));
   }
 
   private static byte[] long64(long value) {
@@ -151,21 +162,22 @@ final class RouteRequestCodec {
     return ByteBuffer.allocate(2).order(ByteOrder.nativeOrder()).putShort((short) value).array();
   }
 
-  private static void extras(NetlinkWriter out, RouteRequest r) {
+  private static void writeOptions(NetlinkWriter out, RouteRequest r) {
     if (r.preference() != null) {
-      NetlinkWriter _ = out.attributeU8(Rtnetlink.RTA_PREF, r.preference().number);
+      NetlinkWriter _ = out.attributeU8(RtnetlinkConstants.RTA_PREF, r.preference().number);
     }
     if (r.expiresSeconds() != 0) {
-      NetlinkWriter _ = out.attributeU32(Rtnetlink.RTA_EXPIRES, (int) r.expiresSeconds());
+      NetlinkWriter _ = out.attributeU32(RtnetlinkConstants.RTA_EXPIRES, (int) r.expiresSeconds());
     }
     if (r.ttlPropagate() != null) {
-      NetlinkWriter _ = out.attributeU8(Rtnetlink.RTA_TTL_PROPAGATE, r.ttlPropagate() ? 1 : 0);
+      NetlinkWriter _ =
+          out.attributeU8(RtnetlinkConstants.RTA_TTL_PROPAGATE, r.ttlPropagate() ? 1 : 0);
     }
     Metrics metrics = r.metrics();
     if (metrics.empty()) {
       return;
     }
-    int start = out.nest(Rtnetlink.RTA_METRICS);
+    int start = out.nest(RtnetlinkConstants.RTA_METRICS);
     int lock = metrics.congestionControlLocked() ? 1 << RTAX_CC_ALGO : 0;
     for (Metric locked : metrics.locked()) {
       lock |= 1 << locked.number;
@@ -182,13 +194,18 @@ final class RouteRequestCodec {
     NetlinkWriter _ = out.end(start);
   }
 
-  /** The route of an RTM_NEWROUTE; null for the kernel's own copies and other families. */
+  /**
+   * Decodes an RTM_NEWROUTE. Returns null for cloned cache entries, and for families other than
+   * IPv4 and IPv6.
+   */
   static @Nullable RouteRequest read(NetlinkReader in) {
-    if (in.payload() < Rtnetlink.RTMSG.byteSize()
-        || RouteCodec.cloned(in)
+    if (in.payload() < RtnetlinkConstants.RTMSG.byteSize()
+        || RtnetlinkCodec.isCloned(in)
         || (in.u8(0) != Sockaddr.AF_INET && in.u8(0) != Sockaddr.AF_INET6)) {
       return null;
     }
+    // The offsets in struct rtmsg are: 0 family, 1 dst_len, 2 src_len, 3 tos, 4 table, 5 protocol,
+    // 6 scope, 7 type and 8 flags.
     boolean ipv6 = in.u8(0) == Sockaddr.AF_INET6;
     InetAddress destination = null;
     InetAddress from = null;
@@ -196,23 +213,23 @@ final class RouteRequestCodec {
     int table = in.u8(4);
     long metric = 0;
     Preference preference = null;
-    HopReading single = new HopReading();
+    HopBuilder single = new HopBuilder();
     single.onLink = (in.u32(8) & RTNH_F_ONLINK) != 0;
     List<Hop> several = new ArrayList<>();
     Metrics metrics = Metrics.NONE;
     Boolean ttlPropagate = null;
-    in.attributes(Rtnetlink.RTMSG.byteSize());
+    in.attributes(RtnetlinkConstants.RTMSG.byteSize());
     while (in.nextAttribute()) {
       switch (in.attributeType()) {
-        case Rtnetlink.RTA_DST -> destination = inet(in, 0);
-        case Rtnetlink.RTA_SRC -> from = inet(in, 0);
-        case Rtnetlink.RTA_PREFSRC -> source = inet(in, 0);
-        case Rtnetlink.RTA_TABLE -> table = in.attributeU32();
-        case Rtnetlink.RTA_PRIORITY -> metric = in.attributeU32() & 0xffff_ffffL;
-        case Rtnetlink.RTA_PREF -> preference = Preference.of(in.attributeU8(0));
-        case Rtnetlink.RTA_TTL_PROPAGATE -> ttlPropagate = in.attributeU8(0) != 0;
-        case Rtnetlink.RTA_METRICS -> metrics = metrics(in);
-        case Rtnetlink.RTA_MULTIPATH -> several.addAll(several(in));
+        case RtnetlinkConstants.RTA_DST -> destination = inet(in, 0);
+        case RtnetlinkConstants.RTA_SRC -> from = inet(in, 0);
+        case RtnetlinkConstants.RTA_PREFSRC -> source = inet(in, 0);
+        case RtnetlinkConstants.RTA_TABLE -> table = in.attributeU32();
+        case RtnetlinkConstants.RTA_PRIORITY -> metric = in.attributeU32() & 0xffff_ffffL;
+        case RtnetlinkConstants.RTA_PREF -> preference = Preference.of(in.attributeU8(0));
+        case RtnetlinkConstants.RTA_TTL_PROPAGATE -> ttlPropagate = in.attributeU8(0) != 0;
+        case RtnetlinkConstants.RTA_METRICS -> metrics = metrics(in);
+        case RtnetlinkConstants.RTA_MULTIPATH -> several.addAll(readMultipath(in));
         default -> single.attribute(in);
       }
     }
@@ -267,26 +284,29 @@ final class RouteRequestCodec {
     return new Metrics(values, locked, congestion, (lock & 1 << RTAX_CC_ALGO) != 0);
   }
 
-  /** The hops of an RTA_MULTIPATH, each a {@code struct rtnexthop} with attributes behind it. */
-  private static List<Hop> several(NetlinkReader in) {
+  /**
+   * Decodes the next hops of an RTA_MULTIPATH. Each is a {@code struct rtnexthop} followed by its
+   * attributes.
+   */
+  private static List<Hop> readMultipath(NetlinkReader in) {
     List<Hop> hops = new ArrayList<>();
-    int fixed = (int) Rtnetlink.RTNEXTHOP.byteSize();
+    int fixed = (int) RtnetlinkConstants.RTNEXTHOP.byteSize();
     int at = 0;
     while (at + fixed <= in.attributeLength()) {
       int length = in.attributeU32(at) & 0xffff;
       if (length < fixed) {
         break;
       }
-      HopReading hop = new HopReading();
+      HopBuilder hop = new HopBuilder();
       hop.onLink = (in.attributeU8(at + (int) RTNH_FLAGS) & RTNH_F_ONLINK) != 0;
       hop.weight = in.attributeU8(at + 3) + 1;
       hop.ifindex = in.attributeU32(at + 4);
-      NetlinkReader.Place place = in.place();
+      NetlinkReader.Position position = in.position();
       in.enterPart(at + fixed, at + length);
       while (in.nextAttribute()) {
         hop.attribute(in);
       }
-      in.back(place);
+      in.restore(position);
       hops.add(hop.hop());
       at += length + 3 & ~3;
     }
@@ -298,8 +318,8 @@ final class RouteRequestCodec {
     return length == 4 || length == 16 ? Addresses.of(in.attributeBytes(from)) : null;
   }
 
-  /** A hop while its attributes are read. */
-  private static final class HopReading {
+  /** Collects the attributes of one next hop during decoding. */
+  private static final class HopBuilder {
     private @Nullable InetAddress gateway;
     private int ifindex;
     private int weight = 1;
@@ -308,10 +328,10 @@ final class RouteRequestCodec {
 
     void attribute(NetlinkReader in) {
       switch (in.attributeType()) {
-        case Rtnetlink.RTA_GATEWAY -> gateway = inet(in, 0);
-        case Rtnetlink.RTA_VIA -> gateway = inet(in, 2);
-        case Rtnetlink.RTA_OIF -> ifindex = in.attributeU32();
-        case Rtnetlink.RTA_FLOW -> realms = in.attributeU32();
+        case RtnetlinkConstants.RTA_GATEWAY -> gateway = inet(in, 0);
+        case RtnetlinkConstants.RTA_VIA -> gateway = inet(in, 2);
+        case RtnetlinkConstants.RTA_OIF -> ifindex = in.attributeU32();
+        case RtnetlinkConstants.RTA_FLOW -> realms = in.attributeU32();
         default -> {}
       }
     }

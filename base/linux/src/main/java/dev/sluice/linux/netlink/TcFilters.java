@@ -5,15 +5,22 @@ import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The filters at the ingress of a device, as {@code tc filter show dev DEV ingress} lists them. */
+/**
+ * Lists the tc filters at the ingress of a device through rtnetlink, as {@code tc filter show dev
+ * DEV ingress} does. The data plane uses the list to find out which filters run before its own
+ * program. Each call opens a socket in the calling thread's network namespace.
+ */
 public final class TcFilters {
   private static final int NETLINK_ROUTE = 0;
   private static final int GETTFILTER = 46;
 
-  /** TC_H_MAKE(TC_H_CLSACT, TC_H_MIN_INGRESS); the older ingress qdisc answers to it, too. */
+  /**
+   * The parent handle TC_H_MAKE(TC_H_CLSACT, TC_H_MIN_INGRESS), which also selects the older
+   * ingress qdisc.
+   */
   private static final int INGRESS = 0xfffffff2;
 
-  /** struct tcmsg, and its fields. */
+  /** The size of struct tcmsg. The next two constants are offsets in it. */
   private static final int HEADER_BYTES = 20;
 
   private static final int HANDLE = 8;
@@ -27,14 +34,15 @@ public final class TcFilters {
   private TcFilters() {}
 
   /**
-   * A filter.
+   * A tc filter.
    *
-   * @param priority the lower one runs first
-   * @param name of a BPF filter; of any other its kind, such as {@code flower}
+   * @param priority the filter's priority; lower values run first
+   * @param name the program's name for a BPF filter, or else the filter's kind, such as {@code
+   *     flower}
    */
   public record Filter(int priority, String name) {}
 
-  /** Those that every packet meets (chain 0), in their order. */
+  /** Returns the filters of chain 0, which every packet passes, in the order in which they run. */
   public static List<Filter> ingress(int ifindex) {
     List<Filter> filters = new ArrayList<>();
     try (var socket = NetlinkSocket.open(NETLINK_ROUTE)) {
@@ -55,7 +63,7 @@ public final class TcFilters {
 
   private static @Nullable Filter filter(NetlinkReader in) {
     if (in.payload() < HEADER_BYTES || in.u32(HANDLE) == 0) {
-      return null; // each priority has a heading without a handle
+      return null; // The dump has a header entry without a handle for each priority.
     }
     int priority = in.u32(INFO) >>> 16;
     String name = "";

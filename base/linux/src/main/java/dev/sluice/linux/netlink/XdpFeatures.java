@@ -6,15 +6,17 @@ import java.nio.file.Path;
 import java.util.Set;
 
 /**
- * The XDP features of a device. The kernel says so since Linux 6.3, by its generic netlink family
- * {@code netdev}; before, everything is taken for possible but what we know of a few drivers.
+ * Describes whether a network device supports XDP redirects, which the data plane needs to know to
+ * choose between the XDP and tc hooks. Since Linux 6.3 the kernel reports this through the generic
+ * netlink family {@code netdev}. On older kernels support is assumed, except for a few drivers that
+ * are known to lack it.
  *
- * @param redirects a program on it can send frames out of other devices
- * @param takesFrames it sends frames that programs on other devices redirect; some drivers only
- *     while they have a program themselves
+ * @param redirects whether an XDP program on this device can redirect frames to other devices
+ * @param takesFrames whether this device can transmit frames that other devices redirect to it;
+ *     some drivers can do so only while they have an XDP program themselves
  */
 public record XdpFeatures(boolean redirects, boolean takesFrames) {
-  /** Drivers whose programs can pass, drop and send back, and nothing else. */
+  /** The drivers that support XDP_PASS, XDP_DROP and XDP_TX, but not XDP_REDIRECT. */
   private static final Set<String> WITHOUT_REDIRECT =
       Set.of("ixgbevf", "mlx4_core", "nfp", "nicvf");
 
@@ -27,10 +29,10 @@ public record XdpFeatures(boolean redirects, boolean takesFrames) {
   private static final int DEVICE_IFINDEX = 1;
   private static final int DEVICE_XDP_FEATURES = 3;
 
-  /** struct genlmsghdr: command, version, two bytes. */
+  /** The size of struct genlmsghdr, which has a command, a version and two reserved bytes. */
   private static final int HEADER = 4;
 
-  // NETDEV_XDP_ACT_…
+  // This and the next two constants are NETDEV_XDP_ACT bits.
   private static final int BASIC = 1;
   private static final int REDIRECT = 2;
   private static final int XMIT = 4;
@@ -46,13 +48,13 @@ public record XdpFeatures(boolean redirects, boolean takesFrames) {
     try (NetlinkSocket socket = NetlinkSocket.open(NETLINK_GENERIC)) {
       int[] family = new int[1];
       var _ = header(socket, CONTROL, GET_FAMILY).attributeString(FAMILY_NAME, "netdev");
-      var refusal = socket.acknowledge(in -> family[0] = value(in, FAMILY_ID), attempt);
+      var refusal = socket.sendAndAwaitAck(in -> family[0] = value(in, FAMILY_ID), attempt);
       if (refusal != null || family[0] == 0) {
         return ofDriver(device);
       }
       int[] features = new int[1];
       var _ = header(socket, family[0], GET_DEVICE).attributeU32(DEVICE_IFINDEX, ifindex);
-      refusal = socket.acknowledge(in -> features[0] = value(in, DEVICE_XDP_FEATURES), attempt);
+      refusal = socket.sendAndAwaitAck(in -> features[0] = value(in, DEVICE_XDP_FEATURES), attempt);
       return refusal == null ? ofBits(features[0]) : ofDriver(device);
     }
   }
@@ -70,7 +72,7 @@ public record XdpFeatures(boolean redirects, boolean takesFrames) {
       Path driver = Path.of("/sys/class/net", device, "device", "driver").toRealPath();
       able = redirects(String.valueOf(driver.getFileName()), KernelVersion.current());
     } catch (IOException _) {
-      // It has none, or is gone.
+      // The device has no driver, or no longer exists.
     }
     return new XdpFeatures(able, able);
   }
@@ -81,15 +83,19 @@ public record XdpFeatures(boolean redirects, boolean takesFrames) {
   }
 
   private static XdpFeatures ofBits(int bits) {
-    boolean without = (bits & BASIC) == 0; // then attaching fails, with a better reason
-    return new XdpFeatures(without || (bits & REDIRECT) != 0, (bits & XMIT) != 0);
+    // Without any XDP support, attaching fails later with a more useful error.
+    boolean unsupported = (bits & BASIC) == 0;
+    return new XdpFeatures(unsupported || (bits & REDIRECT) != 0, (bits & XMIT) != 0);
   }
 
   private static NetlinkWriter header(NetlinkSocket socket, int type, int command) {
-    return socket.request(type, Rtnetlink.NLM_F_ACK).u8(command).u8(1).u16(0);
+    return socket.request(type, RtnetlinkConstants.NLM_F_ACK).u8(command).u8(1).u16(0);
   }
 
-  /** An attribute of two bytes or more: its lower two, which hold all that we ask for. */
+  /**
+   * Returns the lower 16 bits of an attribute, or 0 if it is missing. Every value that this class
+   * reads fits in 16 bits.
+   */
   private static int value(NetlinkReader in, int attribute) {
     in.attributes(HEADER);
     while (in.nextAttribute()) {

@@ -3,30 +3,33 @@ package dev.sluice.linux.netlink;
 import java.net.InetAddress;
 
 /**
- * A policy of the kernel's IPsec for packets that leave ({@code ip xfrm policy}, direction out).
+ * One outbound IPsec policy of the kernel, as {@code ip xfrm policy} shows it for the direction
+ * {@code out}. {@link XfrmPolicyReader} reads these.
  *
- * @param source of the packets it is for, and {@code destination}
- * @param protocol theirs; 0: any
- * @param ports whether it is for some ports alone
- * @param demands whether these packets are encrypted or dropped; else they leave as they are
- * @param priority the lower one is asked first
+ * @param source the source prefix that the policy matches
+ * @param destination the destination prefix that the policy matches
+ * @param protocol the IP protocol that the policy matches, or 0 for any
+ * @param ports whether the policy matches only certain ports
+ * @param demands whether matching packets are encrypted or dropped, rather than sent unchanged
+ * @param priority the policy's priority; lower values are evaluated first
  */
 public record XfrmPolicy(
     Net source, Net destination, int protocol, boolean ports, boolean demands, int priority) {
 
-  /** Addresses that agree in their leading bits. */
+  /** An IP prefix with a length of {@code bits}. */
   public record Net(InetAddress address, int bits) {
-    /** Whether the address is one of them. */
-    public boolean holds(InetAddress other) {
-      return agree(address.getAddress(), other.getAddress(), bits);
+    /** Returns whether this prefix contains the address. */
+    public boolean contains(InetAddress other) {
+      return prefixMatches(address.getAddress(), other.getAddress(), bits);
     }
 
-    /** Whether an address is in both. */
+    /** Returns whether the two prefixes have an address in common. */
     public boolean overlaps(Net other) {
-      return agree(address.getAddress(), other.address.getAddress(), Math.min(bits, other.bits));
+      return prefixMatches(
+          address.getAddress(), other.address.getAddress(), Math.min(bits, other.bits));
     }
 
-    private static boolean agree(byte[] a, byte[] b, int bits) {
+    private static boolean prefixMatches(byte[] a, byte[] b, int bits) {
       if (a.length != b.length) {
         return false;
       }

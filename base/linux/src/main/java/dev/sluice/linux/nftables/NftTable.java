@@ -3,8 +3,10 @@ package dev.sluice.linux.nftables;
 import java.util.List;
 
 /**
- * A table of nftables, family inet, as {@link Nftables#replace} sets it up: sets of keys, and base
- * chains of type filter whose policy is accept.
+ * A declarative description of an nftables table of the family inet: named sets, and base chains of
+ * type filter with the policy accept. {@link NftablesClient#replace} installs it. sluice builds
+ * such tables for VRRP's {@code no_accept} and virtual MACs, and to close the unused ports of
+ * Kubernetes Services' addresses.
  */
 public record NftTable(String name, List<KeySet> sets, List<Chain> chains) {
   public NftTable {
@@ -12,11 +14,14 @@ public record NftTable(String name, List<KeySet> sets, List<Chain> chains) {
     chains = List.copyOf(chains);
   }
 
-  /** The type of a set's keys: their length in bytes, and nft(8)'s number for it. */
+  /**
+   * The type of a set's keys, with the key length in bytes and the number that nft(8) uses for the
+   * type.
+   */
   public enum KeyType {
     IPV4_ADDRESS(4, 7),
     IPV6_ADDRESS(16, 8),
-    /** Padded with NUL to 16 bytes. */
+    /** An interface name, padded with NUL to 16 bytes. */
     INTERFACE_NAME(16, 41);
 
     final int bytes;
@@ -48,9 +53,10 @@ public record NftTable(String name, List<KeySet> sets, List<Chain> chains) {
   }
 
   /**
-   * A chain.
+   * A base chain, which filters the packets at one hook.
    *
-   * @param priority lower is asked first; 0 is where people's own rules are
+   * @param priority the order among the chains of a hook; lower values run first, and ordinary
+   *     firewall rules use 0
    */
   public record Chain(String name, Hook hook, int priority, List<Rule> rules) {
     public Chain {
@@ -58,7 +64,10 @@ public record NftTable(String name, List<KeySet> sets, List<Chain> chains) {
     }
   }
 
-  /** A rule: its expressions are evaluated in order up to the first that does not match. */
+  /**
+   * A rule. Its expressions are evaluated in order, and the first one that does not match ends the
+   * rule.
+   */
   public record Rule(List<Expression> expressions) {
     public Rule {
       expressions = List.copyOf(expressions);
@@ -70,39 +79,47 @@ public record NftTable(String name, List<KeySet> sets, List<Chain> chains) {
     }
   }
 
-  /** A step of a rule; values go through one register. */
+  /**
+   * One step of a rule. An expression loads a value into the single register, tests the loaded
+   * value, or acts on the packet.
+   */
   public sealed interface Expression {
-    /** Loads the network family: 2 is IPv4, 10 IPv6. One byte. */
+    /** Loads the packet's address family as one byte: 2 for IPv4, or 10 for IPv6. */
     record Family() implements Expression {}
 
-    /** Loads the transport protocol. One byte. */
+    /** Loads the number of the transport protocol as one byte. */
     record TransportProtocol() implements Expression {}
 
-    /** Loads the name of the interface it leaves by. 16 bytes. */
+    /** Loads the name of the outgoing interface as 16 bytes. */
     record OutInterface() implements Expression {}
 
-    /** Loads bytes of the network header. */
+    /** Loads a range of bytes from the IP header. */
     record NetworkHeader(int offset, int length) implements Expression {}
 
-    /** Loads bytes of what follows it. */
+    /** Loads a range of bytes from the transport header, such as the TCP or UDP header. */
     record TransportHeader(int offset, int length) implements Expression {}
 
-    /** Matches when the bytes loaded are these; of one byte. */
+    /** Matches if the single byte that was loaded equals the value. */
     record EqualTo(int value) implements Expression {}
 
-    /** Matches a single byte in a range, both ends included. */
-    record Between(int least, int most) implements Expression {}
+    /**
+     * Matches if the single byte that was loaded is between {@code min} and {@code max}, inclusive.
+     */
+    record Between(int min, int max) implements Expression {}
 
-    /** Matches when a set of this table contains what was loaded. */
+    /** Matches if the loaded value is a key of the named set in this table. */
     record In(String set) implements Expression {}
 
-    /** Counts packets and bytes that come so far. */
+    /** Counts the packets and bytes that reach this point of the rule. */
     record Counter() implements Expression {}
 
-    /** Refuses the packet as a closed port does: by a TCP reset, else by ICMP. */
+    /**
+     * Rejects the packet as a closed port would: with a TCP reset if {@code reset} is true, and
+     * otherwise with ICMP "port unreachable".
+     */
     record Reject(boolean reset) implements Expression {}
 
-    /** Ends the rule and the chain. */
+    /** Drops or accepts the packet, which ends the rule and the chain. */
     enum Verdict implements Expression {
       DROP,
       ACCEPT

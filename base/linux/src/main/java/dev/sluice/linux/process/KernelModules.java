@@ -5,32 +5,40 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Loads modules that the kernel does not load on demand, as keepalived's modprobe does. */
+/**
+ * Runs modprobe for kernel modules that the kernel does not load on demand, as keepalived does. The
+ * IPVS data plane uses it for {@code ip_vs}. Thread-safe; the caller blocks until modprobe has
+ * finished.
+ */
 public final class KernelModules {
-  private static final Duration PATIENCE = Duration.ofSeconds(10);
+  private static final Duration MODPROBE_TIMEOUT = Duration.ofSeconds(10);
 
-  /** Callers retry each second, and in a container the answer never changes. */
-  private static final long PAUSE_NANOS = Duration.ofSeconds(10).toNanos();
+  /**
+   * The minimum time between two attempts for one module. Callers retry every second, and in a
+   * container the result never changes.
+   */
+  private static final long RETRY_INTERVAL_NANOS = Duration.ofSeconds(10).toNanos();
 
   private static final Map<String, Long> TRIED_NANOS = new HashMap<>();
 
   private KernelModules() {}
 
   /**
-   * Runs the program that {@code kernel.modprobe} names, and waits for it. Where that is missing or
-   * may not load modules, nothing happens: the caller asks the kernel again.
+   * Runs the program that {@code kernel.modprobe} names, and waits for it. A failure is ignored,
+   * because the caller finds out when it retries its request to the kernel.
    */
   public static synchronized void load(String module) {
     String modprobe = Sysctl.read("kernel.modprobe").orElse("");
     Long tried = TRIED_NANOS.get(module);
-    if (modprobe.isBlank() || (tried != null && System.nanoTime() - tried < PAUSE_NANOS)) {
+    if (modprobe.isBlank() || (tried != null && System.nanoTime() - tried < RETRY_INTERVAL_NANOS)) {
       return;
     }
-    // The daemon has given up CAP_SYS_MODULE. Only this thread's child gets it back.
+    // The daemon has dropped CAP_SYS_MODULE. A separate thread restores root's privileges only for
+    // its own child.
     Runnable asRoot =
         () -> {
           RootPrivileges.restore();
-          var _ = ProgramOutput.lines(PATIENCE, modprobe, "-q", "--", module);
+          var _ = HostToolRunner.lines(MODPROBE_TIMEOUT, modprobe, "-q", "--", module);
         };
     try {
       Thread.ofPlatform().name("sluice-modprobe").daemon().start(asRoot).join();

@@ -11,21 +11,26 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** Finds the process that holds a port, from /proc. Not for a thread that must not wait. */
+/**
+ * Finds the process that occupies a TCP or UDP port, so that a message about a port conflict can
+ * name it. It scans /proc on the calling thread, which is too slow for a thread that must not
+ * block.
+ */
 public final class PortOwner {
   private static final Pattern BLANKS = Pattern.compile("\\s+");
   private static final int LOCAL_ADDRESS = 1;
   private static final int STATE = 3;
   private static final int INODE = 9;
 
-  /** The state of a TCP socket that listens. */
+  /** The state column of a listening TCP socket in /proc/net/tcp. */
   private static final String LISTENS = "0A";
 
   private PortOwner() {}
 
   /**
-   * Another process that has a UDP port in the calling thread's network namespace: "bfdd (process
-   * 123)". Empty when there is none, or we may not see it.
+   * Describes another process that has bound a UDP port in the calling thread's network namespace,
+   * such as "bfdd (process 123)". Returns empty if there is none, or if this process may not
+   * inspect it.
    */
   public static Optional<String> ofUdp(int port) {
     return of("udp", "", port);
@@ -41,17 +46,20 @@ public final class PortOwner {
     for (String table : List.of(protocol, protocol + "6")) {
       sockets.addAll(sockets(Path.of("/proc/thread-self/net", table), state, port));
     }
-    long ours = ProcessHandle.current().pid();
+    long selfPid = ProcessHandle.current().pid();
     return sockets.isEmpty()
         ? Optional.empty()
-        : Processes.all().stream()
-            .filter(process -> process.pid() != ours && holds(process.pid(), sockets))
-            .map(process -> plain(process.name()) + " (process " + process.pid() + ")")
+        : ProcfsProcesses.all().stream()
+            .filter(process -> process.pid() != selfPid && hasSocket(process.pid(), sockets))
+            .map(process -> sanitize(process.name()) + " (process " + process.pid() + ")")
             .findFirst();
   }
 
-  /** Any user may name a process with what a terminal obeys. */
-  private static String plain(String name) {
+  /**
+   * Replaces control characters, because any user can put terminal escape sequences into a process
+   * name.
+   */
+  private static String sanitize(String name) {
     return name.replaceAll("\\p{C}", "?");
   }
 
@@ -66,12 +74,12 @@ public final class PortOwner {
           .filter(row -> state.isEmpty() || row[STATE].equals(state))
           .forEach(row -> found.add("socket:[" + row[INODE] + "]"));
     } catch (IOException _) {
-      // No such family here.
+      // The kernel lacks this address family.
     }
     return found;
   }
 
-  private static boolean holds(int pid, Set<String> sockets) {
+  private static boolean hasSocket(int pid, Set<String> sockets) {
     try (DirectoryStream<Path> files =
         Files.newDirectoryStream(Path.of("/proc", Integer.toString(pid), "fd"))) {
       for (Path file : files) {
@@ -80,7 +88,7 @@ public final class PortOwner {
         }
       }
     } catch (IOException | DirectoryIteratorException _) {
-      // It ended while we looked, or is none of our business.
+      // The process exited during the scan, or its descriptors may not be read.
     }
     return false;
   }

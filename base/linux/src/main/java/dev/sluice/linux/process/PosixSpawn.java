@@ -5,10 +5,10 @@ import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
-import dev.sluice.linux.ByteText;
 import dev.sluice.linux.CFunction;
 import dev.sluice.linux.Errno;
 import dev.sluice.linux.Fd;
+import dev.sluice.linux.LosslessUtf8;
 import dev.sluice.linux.Sys;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.ThreadBuffers;
@@ -20,8 +20,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * posix_spawn(3), pidfd_open(2) and waitid(2). The JDK's own processes will not do: they inherit
- * the signals we block, cost a thread each, and report death by a signal as an exit status.
+ * Low-level wrappers to start, watch and reap child processes: posix_spawn(3), pidfd_open(2) and
+ * waitid(2). {@link SubprocessSupervisor} runs scripts with them, on its own thread. The JDK's
+ * process API is unsuitable, because its children inherit the signals that the daemon blocks, each
+ * child costs a thread, and death by a signal is reported as an exit status.
  */
 final class PosixSpawn {
   private static final int O_WRONLY = 1;
@@ -29,8 +31,11 @@ final class PosixSpawn {
   private static final short SETSIGMASK = 0x08;
   private static final short SETSID = 0x80;
 
-  /** More than any C library's posix_spawnattr_t, posix_spawn_file_actions_t and sigset_t need. */
-  private static final long OPAQUE = 512;
+  /**
+   * A size that exceeds posix_spawnattr_t, posix_spawn_file_actions_t and sigset_t in every C
+   * library.
+   */
+  private static final long OPAQUE_STRUCT_BYTES = 512;
 
   private static final long SYS_PIDFD_OPEN = 434;
   private static final int P_PID = 1;
@@ -38,7 +43,7 @@ final class PosixSpawn {
   private static final int WEXITED = 4;
   private static final int WNOWAIT = 0x01000000;
 
-  /** {@code siginfo_t}: si_code, and of SIGCHLD's part si_pid and si_status. */
+  /** The size of {@code siginfo_t}. The offsets of si_code, si_pid and si_status follow. */
   private static final long SIGINFO_SIZE = 128;
 
   private static final long SI_CODE = 8;
@@ -52,7 +57,10 @@ final class PosixSpawn {
   private static final CFunction ADD_OPEN = Sys.bind("posix_spawn_file_actions_addopen");
   private static final CFunction ADD_DUP2 = Sys.bind("posix_spawn_file_actions_adddup2");
 
-  /** Since glibc 2.34; without it a child keeps what the JDK opened without close-on-exec. */
+  /**
+   * Available since glibc 2.34. Without it, a child inherits the descriptors that the JDK opened
+   * without close-on-exec.
+   */
   private static final @Nullable CFunction ADD_CLOSEFROM =
       Sys.bindIfPresent("posix_spawn_file_actions_addclosefrom_np");
 
@@ -70,34 +78,35 @@ final class PosixSpawn {
   private PosixSpawn() {}
 
   /**
-   * Starts a program in a session of its own, with no signal blocked or ignored, standard input
-   * /dev/null, and standard output and error a file that it opens.
+   * Starts a program in a new session, with no signal blocked or ignored, and with /dev/null as
+   * standard input.
    *
-   * @param command a path, or a name to be found in our own PATH, and arguments
-   * @param environment {@code NAME=value}
-   * @return its process number
+   * @param command the program and its arguments; a bare name is searched in the daemon's PATH
+   * @param environment entries of the form {@code NAME=value}
+   * @param output the file that the child opens as its standard output and error
+   * @return the child's PID
    */
   static int start(List<String> command, List<String> environment, String output) {
     return start(command, environment, "/dev/null", output, null);
   }
 
   /**
-   * The same with other files to read.
+   * Starts a program in a new session, with the given files as its standard input and output.
    *
-   * @param third the file of descriptor 3; null: none
+   * @param fd3Path a file that the child opens for reading as descriptor 3, or null for none
    */
   static int start(
       List<String> command,
       List<String> environment,
       String input,
       String output,
-      @Nullable String third) {
-    Sys.CallState errno = ThreadBuffers.mine().errno;
+      @Nullable String fd3Path) {
+    Sys.CallState errno = ThreadBuffers.current().errno;
     try (Arena arena = Arena.ofConfined()) {
-      MemorySegment actions = arena.allocate(OPAQUE, 16);
-      MemorySegment attributes = arena.allocate(OPAQUE, 16);
-      MemorySegment none = arena.allocate(OPAQUE, 16);
-      MemorySegment all = arena.allocate(OPAQUE, 16);
+      MemorySegment actions = arena.allocate(OPAQUE_STRUCT_BYTES, 16);
+      MemorySegment attributes = arena.allocate(OPAQUE_STRUCT_BYTES, 16);
+      MemorySegment none = arena.allocate(OPAQUE_STRUCT_BYTES, 16);
+      MemorySegment all = arena.allocate(OPAQUE_STRUCT_BYTES, 16);
       MemorySegment pid = arena.allocate(JAVA_INT);
       MemorySegment in = arena.allocateFrom(input);
       MemorySegment out = arena.allocateFrom(output);
@@ -107,13 +116,13 @@ final class PosixSpawn {
         failed |= ADD_OPEN.call(errno, address(actions), 0, address(in), Fd.O_RDONLY, 0);
         failed |= ADD_OPEN.call(errno, address(actions), 1, address(out), O_WRONLY, 0);
         failed |= ADD_DUP2.call(errno, address(actions), 1, 2);
-        if (third != null) {
+        if (fd3Path != null) {
           failed |=
               ADD_OPEN.call(
-                  errno, address(actions), 3, address(arena.allocateFrom(third)), Fd.O_RDONLY, 0);
+                  errno, address(actions), 3, address(arena.allocateFrom(fd3Path)), Fd.O_RDONLY, 0);
         }
         if (ADD_CLOSEFROM != null) {
-          failed |= ADD_CLOSEFROM.call(errno, address(actions), third == null ? 3 : 4);
+          failed |= ADD_CLOSEFROM.call(errno, address(actions), fd3Path == null ? 3 : 4);
         }
         failed |= SIGEMPTYSET.call(errno, address(none));
         failed |= SIGFILLSET.call(errno, address(all));
@@ -122,8 +131,9 @@ final class PosixSpawn {
         short flags = SETSID | SETSIGMASK | SETSIGDEF;
         failed |= ATTR_FLAGS.call(errno, address(attributes), flags);
         if (failed == 0) {
-          // The daemon's own nice value is not for scripts: a child has its starter's.
-          boolean ordinary = daemonNice != 0 && RealTime.nice(0, 0);
+          // A child inherits the nice value of the thread that starts it, and scripts must not get
+          // the daemon's. Reset it during the spawn.
+          boolean niceWasReset = daemonNice != 0 && ThreadScheduling.nice(0, 0);
           failed =
               SPAWN.call(
                   errno,
@@ -133,8 +143,8 @@ final class PosixSpawn {
                   address(attributes),
                   address(strings(command, arena)),
                   address(strings(environment, arena)));
-          if (ordinary) {
-            boolean _ = RealTime.nice(0, daemonNice);
+          if (niceWasReset) {
+            boolean _ = ThreadScheduling.nice(0, daemonNice);
           }
         }
         if (failed != 0) {
@@ -148,21 +158,22 @@ final class PosixSpawn {
     }
   }
 
-  private static MemorySegment text(String word, Arena arena) {
-    byte[] bytes = ByteText.bytes(word);
+  private static MemorySegment text(String value, Arena arena) {
+    byte[] bytes = LosslessUtf8.bytes(value);
     return arena.allocateFrom(JAVA_BYTE, Arrays.copyOf(bytes, bytes.length + 1));
   }
 
-  private static MemorySegment strings(List<String> words, Arena arena) {
-    MemorySegment array = arena.allocate(ADDRESS, words.size() + 1L);
-    for (int i = 0; i < words.size(); i++) {
-      array.setAtIndex(ADDRESS, i, text(words.get(i), arena));
+  private static MemorySegment strings(List<String> values, Arena arena) {
+    MemorySegment array = arena.allocate(ADDRESS, values.size() + 1L);
+    for (int i = 0; i < values.size(); i++) {
+      array.setAtIndex(ADDRESS, i, text(values.get(i), arena));
     }
     return array;
   }
 
   /**
-   * The nice value of this process's threads: the one that starts a child gets it back afterwards.
+   * The nice value of the daemon's threads, which the spawning thread restores after it has started
+   * a child.
    */
   private static volatile int daemonNice;
 
@@ -171,32 +182,35 @@ final class PosixSpawn {
   }
 
   /**
-   * A descriptor that is ready for reading when the process has ended.
+   * Returns a descriptor that becomes readable when the process exits.
    *
-   * @throws UnsupportedKernelException below Linux 5.3; of a child {@link #endOf} tells all the
-   *     same
+   * @throws UnsupportedKernelException before Linux 5.3; for a child process, {@link #exitFd} works
+   *     there too
    */
   static int pidfd(int pid) {
-    Sys.CallState errno = ThreadBuffers.mine().errno;
+    Sys.CallState errno = ThreadBuffers.current().errno;
     long fd = SYSCALL.call(errno, SYS_PIDFD_OPEN, pid, 0);
-    if (fd < 0 && Errno.unknownCall(errno.errno())) {
+    if (fd < 0 && Errno.isUnsupportedSyscall(errno.errno())) {
       throw new UnsupportedKernelException(
           "pidfd_open", "5.3", "the exit of a tracked process is noticed late");
     }
     return (int) errno.orThrow(fd, "pidfd_open", "watch process " + pid);
   }
 
-  /** A descriptor that is ready for reading when this child of ours has ended. */
-  static int endOf(int child) {
+  /** Returns a descriptor that becomes readable when a child of this process exits. */
+  static int exitFd(int child) {
     try {
       return pidfd(child);
     } catch (UnsupportedKernelException _) {
-      return endByThread(child);
+      return exitFdByThread(child);
     }
   }
 
-  /** The same without pidfd_open: a thread waits for the child, and then closes a pipe. */
-  static int endByThread(int child) {
+  /**
+   * Emulates a pidfd on kernels without pidfd_open. A thread waits for the child, and then closes
+   * the writing end of the returned pipe.
+   */
+  static int exitFdByThread(int child) {
     Fd.Pipe pipe = Fd.Open.pipe();
     Runnable waiting =
         () -> {
@@ -222,13 +236,13 @@ final class PosixSpawn {
   }
 
   /**
-   * How a child ended.
+   * Returns how a child process exited, without blocking.
    *
-   * @param reap whether its number may be given to another process from now on
-   * @return null: it runs
+   * @param reap whether to reap the child, after which the kernel may reuse its PID
+   * @return the exit status, or null if the child is still running
    */
   static Subprocess.@Nullable Exit exitOf(int pid, boolean reap) {
-    Sys.CallState errno = ThreadBuffers.mine().errno;
+    Sys.CallState errno = ThreadBuffers.current().errno;
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment info = arena.allocate(SIGINFO_SIZE, 8);
       int options = WEXITED | WNOHANG | (reap ? 0 : WNOWAIT);
@@ -244,8 +258,11 @@ final class PosixSpawn {
     }
   }
 
-  /** Sends a signal to a process, or (negative) to a group; one that is gone is no error. */
+  /**
+   * Sends a signal to a process, or to a process group if {@code pid} is negative. Errors are
+   * ignored, because the target may be gone.
+   */
   static void kill(int pid, int signal) {
-    int _ = KILL.call(ThreadBuffers.mine().errno, pid, signal);
+    int _ = KILL.call(ThreadBuffers.current().errno, pid, signal);
   }
 }

@@ -11,12 +11,14 @@ import java.util.Set;
 import java.util.function.IntConsumer;
 
 /**
- * Reports at once when processes end that others have started, by pidfd_open(2): also in a
- * container, where {@link ProcessEvents} is silent. The loop's thread's.
+ * Reports immediately when given processes exit, even if they are not children of this process. It
+ * registers a pidfd_open(2) descriptor for each with an event loop. Process tracking uses it
+ * because it also works in a container, where {@link ProcessEventMonitor} gets no events. Only the
+ * loop's thread may use it.
  */
 public final class ProcessExitWatch implements AutoCloseable {
-  /** The most processes that are watched: each takes a descriptor. */
-  private static final int MOST = 256;
+  /** The maximum number of watched processes, because each one takes a descriptor. */
+  private static final int MAX_PROCESSES = 256;
 
   private final EventLoop loop;
   private final IntConsumer ended;
@@ -30,9 +32,9 @@ public final class ProcessExitWatch implements AutoCloseable {
   }
 
   /**
-   * Watches nobody yet.
+   * Creates an instance that watches no process yet.
    *
-   * @param ended takes the pid of one that has ended, also if it is a zombie still
+   * @param ended receives the PID of a process that has exited, even if it is still a zombie
    */
   public ProcessExitWatch(EventLoop loop, IntConsumer ended) {
     this.loop = loop;
@@ -40,8 +42,8 @@ public final class ProcessExitWatch implements AutoCloseable {
   }
 
   /**
-   * Watches exactly these, but for those that cannot be watched: they have ended already, are too
-   * many, or the kernel does not offer it.
+   * Replaces the set of watched processes. A process is skipped if it has already exited, if the
+   * limit is reached, or if the kernel lacks pidfd_open.
    */
   public void watch(Set<Integer> pids) {
     for (int pid : List.copyOf(watched.keySet())) {
@@ -50,7 +52,7 @@ public final class ProcessExitWatch implements AutoCloseable {
       }
     }
     for (int pid : pids) {
-      if (watched.size() >= MOST) {
+      if (watched.size() >= MAX_PROCESSES) {
         return;
       }
       if (!watched.containsKey(pid)) {
@@ -64,7 +66,7 @@ public final class ProcessExitWatch implements AutoCloseable {
       int pidfd = PosixSpawn.pidfd(pid);
       watched.put(pid, new Watched(pidfd, loop.watch(pidfd, EventLoop.READ, _ -> end(pid))));
     } catch (SyscallException | UnsupportedKernelException _) {
-      // The owner looks at all processes from time to time, too.
+      // The caller also scans all processes periodically, and will notice the exit then.
     }
   }
 

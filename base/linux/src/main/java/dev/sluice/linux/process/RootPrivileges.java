@@ -10,14 +10,21 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 
 /**
- * The launcher starts a daemon of root with the capabilities that it needs, and with the secure bit
- * that keeps a program from getting all of them for being root's (capabilities(7), SECBIT_NOROOT).
- * What scripts may do is not the daemon's to decide: started by a thread that has undone it, those
- * of root may what root may, and those of others may become root by sudo(8).
+ * Gives scripts back the normal privileges of root that the daemon has dropped for itself.
+ *
+ * <p>The launcher starts a root daemon with only the capabilities that it needs, and with
+ * SECBIT_NOROOT (capabilities(7)), which keeps a program from gaining all capabilities just because
+ * it runs as root. Scripts must not inherit that restriction: root's scripts should be able to do
+ * whatever root can, and other users' scripts should be able to use sudo(8). A thread that starts
+ * programs, such as the {@link SubprocessSupervisor}'s, therefore calls {@link #restore} first,
+ * which affects only that thread.
  */
 final class RootPrivileges {
-  /** Set by the launcher together with the secure bit: one that an administrator set stays. */
-  private static final String TAKEN = "SLUICE_NOROOT";
+  /**
+   * The environment variable that the launcher sets together with the secure bit. Without it, an
+   * administrator has set the bit, and the bit stays.
+   */
+  private static final String NOROOT_VARIABLE = "SLUICE_NOROOT";
 
   private static final int PR_GET_SECUREBITS = 27;
   private static final int PR_SET_SECUREBITS = 28;
@@ -33,14 +40,18 @@ final class RootPrivileges {
 
   private RootPrivileges() {}
 
-  /** Programs that the calling thread starts get what they would get from any process of root. */
+  /**
+   * Clears SECBIT_NOROOT and the ambient and inheritable capabilities of the calling thread.
+   * Programs that it starts then get the privileges that any root process would give them.
+   */
   static void restore() {
-    if (System.getenv(TAKEN) == null) {
+    if (System.getenv(NOROOT_VARIABLE) == null) {
       return;
     }
     CFunction prctl = Sys.bind("prctl");
-    Sys.CallState errno = ThreadBuffers.mine().errno;
-    // None of these fails where the launcher could do the reverse: both take CAP_SETPCAP.
+    Sys.CallState errno = ThreadBuffers.current().errno;
+    // The results are ignored. These calls need CAP_SETPCAP, as the launcher's opposite calls did,
+    // so they do not fail.
     int bits = prctl.call(errno, PR_GET_SECUREBITS);
     int _ = prctl.call(errno, PR_SET_SECUREBITS, bits & ~SECBIT_NOROOT);
     int _ = prctl.call(errno, PR_CAP_AMBIENT, PR_CAP_AMBIENT_CLEAR_ALL, 0, 0, 0);

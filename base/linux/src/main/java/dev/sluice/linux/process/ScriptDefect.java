@@ -14,11 +14,13 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why a program that exists and is executable cannot run. For a missing interpreter execve(2) says
- * "No such file or directory", as if the program itself were missing.
+ * Explains why a script or program cannot run although it exists and is executable: its interpreter
+ * or dynamic loader is missing, or it has Windows line endings. For a missing interpreter execve(2)
+ * reports "No such file or directory", as if the script itself were missing. {@link #find} is used
+ * when a configuration is checked, and after a script has failed.
  *
- * @param cause a sentence that names the file
- * @param remedy a command or an instruction
+ * @param cause a sentence that names the file and the defect
+ * @param remedy a command or an instruction that fixes the defect
  */
 public record ScriptDefect(String cause, String remedy) {
   /** Enough for the first line of a script, and for the program headers of an ELF file. */
@@ -27,17 +29,20 @@ public record ScriptDefect(String cause, String remedy) {
   private static final String ELF64_LITTLE_ENDIAN = "\177ELF\2\1";
   private static final int PT_INTERP = 3;
 
-  /** Interpreters that take a carriage return behind an option for a part of it. */
+  /**
+   * Matches the interpreters that treat a carriage return after an option as part of that option.
+   */
   private static final Pattern FAILS_ON_CR = Pattern.compile(".*(?:sh|python[\\d.]*)");
 
   /**
-   * Reads the beginning of a program; empty: nothing is wrong with it, or it cannot be read.
+   * Inspects the beginning of a program's file. Returns empty if no defect is found, or if the file
+   * cannot be read.
    *
-   * @param program a path, or a name in the search path
-   * @param searchPath the program's PATH; null: the default
+   * @param program a path, or a name to find in the search path
+   * @param searchPath the program's PATH, or null for the default
    */
   public static Optional<ScriptDefect> find(String program, @Nullable String searchPath) {
-    String path = searchPath == null ? Spawner.DEFAULT_PATH : searchPath;
+    String path = searchPath == null ? SubprocessSupervisor.DEFAULT_PATH : searchPath;
     Path file = locate(program, path);
     if (file == null) {
       return Optional.empty();
@@ -63,15 +68,16 @@ public record ScriptDefect(String cause, String remedy) {
   private static Optional<ScriptDefect> ofFirstLine(Path file, String line, String path) {
     boolean carriageReturn = line.endsWith("\r");
     if (!line.startsWith("#!")) {
-      return Optional.empty(); // execvp(3) gives such a file to /bin/sh, which speaks for itself
+      // execvp(3) passes such a file to /bin/sh, which reports its own errors.
+      return Optional.empty();
     }
-    // The kernel splits the line once: all behind the interpreter is one argument.
-    String[] words = line.substring(2).strip().split("[ \t]+", 2);
-    String interpreter = words[0];
+    // The kernel splits the line only once, so everything after the interpreter is one argument.
+    String[] tokens = line.substring(2).strip().split("[ \t]+", 2);
+    String interpreter = tokens[0];
     if (interpreter.isEmpty()) {
       return Optional.empty();
     }
-    String argument = words.length == 2 ? words[1] : "";
+    String argument = tokens.length == 2 ? tokens[1] : "";
     boolean viaEnv =
         interpreter.endsWith("/env") && !argument.isEmpty() && argument.charAt(0) != '-';
     // Some interpreters, such as perl, ignore a carriage return behind an option.
@@ -100,7 +106,9 @@ public record ScriptDefect(String cause, String remedy) {
         file + " needs the interpreter '" + shown + "', which does not exist", remedy);
   }
 
-  /** The dynamic loader that an ELF file names (elf(5)); empty: none within these bytes. */
+  /**
+   * Returns the dynamic loader that an ELF file names (elf(5)), or empty if these bytes name none.
+   */
   private static Optional<String> elfInterpreter(byte[] head) {
     ByteBuffer elf = ByteBuffer.wrap(head).order(ByteOrder.LITTLE_ENDIAN);
     try {

@@ -5,15 +5,16 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The environment of scripts: as with keepalived that of this process, so that a line {@code
- * Environment=} of the service reaches them, without what is meant for this process alone.
+ * Provides the environment variables that scripts inherit. As with keepalived, scripts get the
+ * daemon's environment, so that an {@code Environment=} line of the systemd unit reaches them.
+ * Variables that are meant only for the daemon, such as {@code NOTIFY_SOCKET}, are removed.
  */
 public final class ScriptEnvironment {
   /**
-   * The launcher's variables, the service manager's (systemd.exec(5)), and those that change how
-   * programs are loaded and shells read words.
+   * The variables that scripts do not inherit: those of sluice's launcher, those of systemd
+   * (systemd.exec(5)), and those that affect dynamic linking or a shell's word splitting.
    */
-  private static final Set<String> OURS =
+  private static final Set<String> EXCLUDED_VARIABLES =
       Set.of(
           "SLUICE_NOROOT",
           "SLUICE_JAVA_OPTS",
@@ -41,7 +42,7 @@ public final class ScriptEnvironment {
 
   static Map<String, String> of(Map<String, String> environment) {
     return environment.entrySet().stream()
-        .filter(e -> !OURS.contains(e.getKey()))
+        .filter(e -> !EXCLUDED_VARIABLES.contains(e.getKey()))
         .collect(Collectors.toUnmodifiableMap(Map.Entry::getKey, Map.Entry::getValue));
   }
 }

@@ -18,19 +18,30 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * A process that has a socket open, and what /proc says about it (proc(5)). Reading the descriptors
- * of another user's process takes CAP_SYS_PTRACE. Not for a thread that must not wait.
+ * A process that has a given socket open, with methods that read its current state from /proc
+ * (proc(5)). The health check of a local program uses it to distinguish a frozen program from one
+ * that is only at its connection limit.
  *
- * @param descriptor its entry in /proc/PID/fd
- * @param target what that entry links to
+ * <p>Reading the descriptors of another user's process requires CAP_SYS_PTRACE. The methods may
+ * block, so they are not for a thread with deadlines.
+ *
+ * @param parent the PID of the parent process
+ * @param descriptor the socket's entry in /proc/PID/fd
+ * @param target the link target of that entry, such as {@code socket:[12345]}
  */
 public record SocketOwner(int pid, int parent, Path descriptor, String target) {
   private static final Path PROC = Path.of("/proc");
 
-  /** Listeners and epoll instances are opened early, and a proxy may have a million descriptors. */
+  /**
+   * Only this many descriptors of a process are scanned. Listeners and epoll instances are opened
+   * early, and a proxy may have a million descriptors.
+   */
   private static final int MAX_DESCRIPTORS = 4096;
 
-  /** Where a thread sleeps in a frozen cgroup of version 2. Its state does not show that. */
+  /**
+   * The kernel functions (wchan) in which a thread of a frozen version 2 cgroup sleeps. The
+   * thread's state does not show that it is frozen.
+   */
   private static final Set<String> FREEZER_FUNCTIONS = Set.of("do_freezer_trap", "get_signal");
 
   private static final Pattern EPOLL_ENTRY =
@@ -40,14 +51,17 @@ public record SocketOwner(int pid, int parent, Path descriptor, String target) {
   private static final long EPOLLET = 1L << 31;
 
   /**
-   * What the threads of a process have done.
+   * The CPU activity of a process, over all of its threads.
    *
-   * @param contextSwitches how often they have left a CPU
-   * @param runnable whether one is on a CPU, or waits for one
+   * @param contextSwitches the total number of context switches
+   * @param runnable whether any thread is running or waiting for a CPU
    */
   public record Activity(long contextSwitches, boolean runnable) {}
 
-  /** The processes that have one of these sockets open, as far as we may see them. */
+  /**
+   * Returns the processes that have a socket with one of these inodes open, among those that this
+   * process may inspect.
+   */
   public static List<SocketOwner> of(Set<Long> inodes) {
     Set<String> targets =
         inodes.stream().map(inode -> "socket:[" + inode + "]").collect(Collectors.toSet());
@@ -66,7 +80,7 @@ public record SocketOwner(int pid, int parent, Path descriptor, String target) {
     return owners;
   }
 
-  /** The name of its command; empty if it has ended. */
+  /** Returns the process name, or an empty string if the process has exited. */
   public String name() {
     return read(folder().resolve("comm")).strip();
   }
@@ -77,8 +91,8 @@ public record SocketOwner(int pid, int parent, Path descriptor, String target) {
   }
 
   /**
-   * Whether a signal, a debugger or the cgroup freezer has stopped it. Version 1 of the freezer
-   * looks like a wait for a disk, so such a wait counts, too.
+   * Returns whether a signal, a debugger or the cgroup freezer has stopped the process. State D
+   * (disk wait) counts too, because the version 1 freezer shows that state.
    */
   public boolean isStopped() {
     String state = status(folder()).getOrDefault("State", "");
@@ -88,7 +102,7 @@ public record SocketOwner(int pid, int parent, Path descriptor, String target) {
         || FREEZER_FUNCTIONS.contains(read(folder().resolve("wchan")).strip());
   }
 
-  /** The sum over its threads; empty if the process has ended. */
+  /** Returns the activity of all threads, or empty if the process has exited. */
   public Optional<Activity> activity() {
     List<Path> threads = numberedEntries(folder().resolve("task"), Integer.MAX_VALUE);
     long switches = 0;
@@ -103,8 +117,9 @@ public record SocketOwner(int pid, int parent, Path descriptor, String target) {
   }
 
   /**
-   * Whether it has asked epoll(7) to wake it for as long as one of these sockets is readable. An
-   * edge-triggered entry does not count, because programs keep those while they do not read.
+   * Returns whether the process has a level-triggered epoll(7) registration for reading one of
+   * these sockets. Edge-triggered registrations do not count, because programs keep them even while
+   * they do not read.
    */
   public boolean polls(Set<Long> inodes) {
     return numberedEntries(folder().resolve("fd"), MAX_DESCRIPTORS).stream()
@@ -143,7 +158,8 @@ public record SocketOwner(int pid, int parent, Path descriptor, String target) {
     return fields;
   }
 
-  // A process may end at any moment, so these three return nothing instead of failing.
+  // Lists the numerically named entries of a /proc directory. A process may exit at any moment, so
+  // this method and the next two return an empty result instead of failing.
 
   private static List<Path> numberedEntries(Path folder, int limit) {
     List<Path> entries = new ArrayList<>();

@@ -10,47 +10,51 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A running script: in a session and process group of its own, optionally as another user, never
- * through a shell.
+ * A handle to a script that the daemon has started, such as a check, track or notify script. The
+ * script runs in its own session and process group, optionally as another user, and its command is
+ * never interpreted by a shell.
  *
- * <p>It starts by way of setpriv(1) of util-linux, with no signal blocked or ignored and no
- * descriptor of ours. Standard input is /dev/null. One that is asked something dies with this
- * process; its standard output and error are read, and their end is kept for messages. One that is
- * {@link Spec#independent()} lives on. Every method may be called from any thread and returns at
- * once.
+ * <p>It is started through setpriv(1) of util-linux, with no signal blocked or ignored, none of the
+ * daemon's descriptors, and /dev/null as standard input. Normally a script is killed when the
+ * daemon dies, and the tail of its standard output and error is kept for messages. A script that is
+ * {@link Spec#independent()} outlives the daemon instead.
+ *
+ * <p>Any thread may call any method, and none of them blocks. The work is done on the {@link
+ * SubprocessSupervisor}'s thread.
  */
 public final class Subprocess {
-  /** Bytes of output that are kept. */
-  public static final int OUTPUT_KEPT = 4096;
+  /** The number of bytes at the end of the output that are kept. */
+  public static final int MAX_OUTPUT_BYTES = 4096;
 
   static final int SIGKILL = 9;
   static final int SIGTERM = 15;
 
   private final Spec spec;
-  private final Spawner spawner;
+  private final SubprocessSupervisor spawner;
   private final CompletableFuture<Exit> exit = new CompletableFuture<>();
-  private final byte[] tail = new byte[OUTPUT_KEPT];
-  private int kept;
-  private boolean cut;
+  private final byte[] tail = new byte[MAX_OUTPUT_BYTES];
+  private int tailLength;
+  private boolean truncated;
   private volatile @Nullable ScriptDefect defect;
   private final CompletableFuture<Long> begun = new CompletableFuture<>();
 
-  private Subprocess(Spec spec, Spawner spawner) {
+  private Subprocess(Spec spec, SubprocessSupervisor spawner) {
     this.spec = spec;
     this.spawner = spawner;
   }
 
   /**
-   * What to run.
+   * Describes what to run, and as whom.
    *
-   * @param command program (a path, or a name to be found in PATH) and arguments
-   * @param user who runs it, null for who we are; without CAP_SETUID and CAP_SETGID nothing is
-   *     started for anybody else
-   * @param group null for the user's own group
-   * @param environment all of the environment; a PATH is added when it has none
-   * @param supplementaryGroups whether it gets all of the user's groups, or the one group only
-   * @param independent whether it goes on when this process ends. Then its output is /dev/null: a
-   *     pipe that lost its reader would end it, or what it has left in the background
+   * @param command the program, as a path or a name to find in PATH, and its arguments
+   * @param user the user to run as, or null for the daemon's user; another user requires CAP_SETUID
+   *     and CAP_SETGID
+   * @param group the group to run as, or null for the user's primary group
+   * @param environment the complete environment; a default PATH is added if it has none
+   * @param supplementaryGroups whether the process gets all of the user's groups, rather than only
+   *     one
+   * @param independent whether the process outlives the daemon. Its output then goes to /dev/null,
+   *     because a pipe without a reader would kill the process or its background jobs.
    */
   public record Spec(
       List<String> command,
@@ -59,7 +63,7 @@ public final class Subprocess {
       Map<String, String> environment,
       boolean supplementaryGroups,
       boolean independent) {
-    /** A process with the one group only, which dies with us. */
+    /** Describes a process that has no supplementary groups and is killed when the daemon exits. */
     public Spec(
         List<String> command,
         @Nullable String user,
@@ -82,96 +86,113 @@ public final class Subprocess {
       }
     }
 
-    /** A process that runs as we do, with nothing but PATH in its environment. */
+    /** Describes a process that runs as the daemon's user, with only PATH in its environment. */
     public static Spec of(String... command) {
       return new Spec(List.of(command), null, null, Map.of());
     }
   }
 
-  /** The end of a process. */
+  /** How a process ended. */
   public sealed interface Exit {
 
-    /** The end in a log line: "exit status 3", "killed by signal 9". */
-    String words();
+    /** Returns a text for the log, such as "exit status 3" or "killed by signal 9". */
+    String description();
 
     /**
-     * The process ended by itself.
+     * The process exited by itself.
      *
-     * @param status 0..255; 127: there is no such program, 126: it cannot be executed
+     * @param status from 0 to 255; 127 means that the program does not exist, and 126 that it
+     *     cannot be executed
      */
     record Exited(int status) implements Exit {
       @Override
-      public String words() {
+      public String description() {
         return "exit status " + status;
       }
     }
 
-    /** A signal ended it. */
+    /** A signal killed the process. */
     record Signalled(int signal) implements Exit {
       @Override
-      public String words() {
+      public String description() {
         return "killed by signal " + signal;
       }
     }
   }
 
-  /** Starts it. What cannot be started ends with 127 or 126, or {@link #exit} fails. */
+  /**
+   * Starts a process asynchronously. If it cannot be started, it exits with 127 or 126, or the
+   * future from {@link #exit} fails.
+   */
   public static Subprocess start(Spec spec) {
-    return start(spec, Spawner.shared());
+    return start(spec, SubprocessSupervisor.shared());
   }
 
-  static Subprocess start(Spec spec, Spawner spawner) {
+  static Subprocess start(Spec spec, SubprocessSupervisor spawner) {
     Subprocess process = new Subprocess(spec, spawner);
     spawner.start(process);
     return process;
   }
 
   /**
-   * How it ended. Status 127: there is no such program, 126: it cannot be executed; {@link #output}
-   * says why. Fails with an {@link IOException} when setpriv cannot be started, or the user does
-   * not exist or is none that we may become; its cause is a {@link SyscallException} when this
-   * machine has run out of something. Dependent actions run in the thread that starts processes:
-   * keep them short.
+   * Returns a future for the way the process ends. Status 127 means that the program does not
+   * exist, and 126 that it cannot be executed; {@link #output} then has the reason.
+   *
+   * <p>The future fails with an {@link IOException} if setpriv cannot be started, or if the user
+   * does not exist or cannot be switched to. The cause is a {@link SyscallException} if the host
+   * has run out of a resource. Dependent actions run on the {@link SubprocessSupervisor}'s thread,
+   * so keep them short.
    */
   public CompletableFuture<Exit> exit() {
     return exit;
   }
 
   /**
-   * SIGTERM to its whole process group, unless it has ended. After this {@link #kill} still reaches
-   * what is left of the group when the process itself has gone, for some seconds.
+   * Sends SIGTERM to the process group, unless the process has exited. For some seconds after the
+   * process then exits, {@link #kill} can still reach the rest of its group.
    */
   public void terminate() {
     spawner.signal(this, SIGTERM);
   }
 
-  /** SIGKILL to its whole process group, unless it ended of its own accord. */
+  /** Sends SIGKILL to the process group, unless the process has exited without being signaled. */
   public void kill() {
     spawner.signal(this, SIGKILL);
   }
 
-  /** The process number, which is also that of its group; 0 until it has started. */
+  /**
+   * Returns the PID, which is also the process group ID, or 0 if the process has not started yet.
+   */
   public long pid() {
     return begun.getNow(0L);
   }
 
-  /** The process number, as soon as it has started; never for one that cannot be started. */
+  /**
+   * Returns a future that completes with the PID once the process has started. It never completes
+   * if the start fails.
+   */
   public CompletableFuture<Long> begun() {
     return begun;
   }
 
-  /** The last {@link #OUTPUT_KEPT} bytes of what it has written so far; "…" stands for the rest. */
+  /**
+   * Returns the last {@link #MAX_OUTPUT_BYTES} bytes of the output so far. A leading "…" marks
+   * truncated output.
+   */
   public synchronized String output() {
-    return (cut ? "…" : "") + new String(tail, 0, kept, StandardCharsets.UTF_8);
+    return (truncated ? "…" : "") + new String(tail, 0, tailLength, StandardCharsets.UTF_8);
   }
 
-  /** Why the program could not run as it is written; known when {@link #exit} has completed. */
+  /**
+   * Returns the defect, such as a missing interpreter, that kept the program from running. It is
+   * known once {@link #exit} has completed.
+   */
   public Optional<ScriptDefect> defect() {
     return Optional.ofNullable(defect);
   }
 
   void ended(Exit how) {
-    // 2 is a shell's status for a bad option or word, as a carriage return makes one.
+    // A shell exits with 2 for a bad option or a syntax error, which a carriage return can cause.
     if (how instanceof Exit.Exited(int status) && (status == 2 || status == 126 || status == 127)) {
       defect =
           ScriptDefect.find(spec.command().getFirst(), spec.environment().get("PATH")).orElse(null);
@@ -183,24 +204,24 @@ public final class Subprocess {
     return spec;
   }
 
-  void started(long number) {
-    boolean _ = begun.complete(number);
+  void started(long pid) {
+    boolean _ = begun.complete(pid);
   }
 
-  synchronized void wrote(byte[] bytes) {
-    if (bytes.length >= OUTPUT_KEPT) {
-      cut |= kept > 0 || bytes.length > OUTPUT_KEPT;
-      System.arraycopy(bytes, bytes.length - OUTPUT_KEPT, tail, 0, OUTPUT_KEPT);
-      kept = OUTPUT_KEPT;
+  synchronized void appendOutput(byte[] bytes) {
+    if (bytes.length >= MAX_OUTPUT_BYTES) {
+      truncated |= tailLength > 0 || bytes.length > MAX_OUTPUT_BYTES;
+      System.arraycopy(bytes, bytes.length - MAX_OUTPUT_BYTES, tail, 0, MAX_OUTPUT_BYTES);
+      tailLength = MAX_OUTPUT_BYTES;
       return;
     }
-    int overflow = kept + bytes.length - OUTPUT_KEPT;
+    int overflow = tailLength + bytes.length - MAX_OUTPUT_BYTES;
     if (overflow > 0) {
-      cut = true;
-      System.arraycopy(tail, overflow, tail, 0, kept - overflow);
-      kept -= overflow;
+      truncated = true;
+      System.arraycopy(tail, overflow, tail, 0, tailLength - overflow);
+      tailLength -= overflow;
     }
-    System.arraycopy(bytes, 0, tail, kept, bytes.length);
-    kept += bytes.length;
+    System.arraycopy(bytes, 0, tail, tailLength, bytes.length);
+    tailLength += bytes.length;
   }
 }

@@ -7,31 +7,35 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The operator's mode mask, for scripts and for the files that are made for other programs. The
- * process keeps its own mask, so that none can open or close its keys, sockets and stored state.
+ * Holds the umask from the configuration, which applies to scripts and to files that sluice creates
+ * for other programs, such as dumps. The process's own umask is not changed, so the setting cannot
+ * alter the permissions of sluice's keys, sockets and stored state. The daemon sets it at start and
+ * on each reload. Thread-safe.
  */
 public final class Umask {
   private static volatile @Nullable Integer mask;
 
   private Umask() {}
 
-  /** Sets it from now on; null: there is none. */
+  /** Sets the umask. Null means that none is configured. */
   public static void set(@Nullable Integer bits) {
     mask = bits;
   }
 
   /**
-   * The permissions of a new file.
+   * Returns the permissions for a new file.
    *
-   * @param most what the mask takes from, as {@code rw-r--r--}
-   * @param usual those without a mask
+   * @param basePermissions the permissions from which the umask is subtracted, such as {@code
+   *     rw-r--r--}
+   * @param defaultPermissions the permissions to use if no umask is configured
    */
-  public static Set<PosixFilePermission> permissions(String most, String usual) {
+  public static Set<PosixFilePermission> permissions(
+      String basePermissions, String defaultPermissions) {
     Integer bits = mask;
     if (bits == null) {
-      return PosixFilePermissions.fromString(usual);
+      return PosixFilePermissions.fromString(defaultPermissions);
     }
-    char[] left = most.toCharArray();
+    char[] left = basePermissions.toCharArray();
     for (int i = 0; i < left.length; i++) {
       if ((bits & (1 << (left.length - 1 - i))) != 0) {
         left[i] = '-';
@@ -40,7 +44,10 @@ public final class Umask {
     return PosixFilePermissions.fromString(new String(left));
   }
 
-  /** The words that run a command with the mask, which posix_spawn(3) cannot set. */
+  /**
+   * Returns a command prefix that applies the umask through a shell, because posix_spawn(3) cannot
+   * set it. The list is empty if no umask is configured.
+   */
   static List<String> launcher() {
     Integer bits = mask;
     return bits == null

@@ -13,13 +13,14 @@ import java.lang.foreign.StructLayout;
 import java.nio.ByteBuffer;
 
 /**
- * Room for the datagrams of one recvmmsg(2), without their senders or control messages. The
- * contents are valid until the next call. Used from one thread at a time.
+ * Preallocated buffers with which {@link UdpSocket} receives many datagrams in one recvmmsg(2)
+ * call, without their senders or control messages. Connection sync uses it to receive sync
+ * datagrams. The contents are valid until the next receive. One thread at a time may use it.
  */
 public final class DatagramBatch {
   public static final StructLayout MMSGHDR =
       structLayout(
-              MessageHeader.MSGHDR.withName("msg_hdr"),
+              NativeMsghdr.MSGHDR.withName("msg_hdr"),
               JAVA_INT.withName("msg_len"),
               paddingLayout(4))
           .withName("mmsghdr");
@@ -34,18 +35,18 @@ public final class DatagramBatch {
    * Creates a batch that lives as long as the arena.
    *
    * @param capacity the number of datagrams
-   * @param bytes the room for each; longer ones are cut
+   * @param bytes the buffer size for each datagram; longer datagrams are truncated
    */
   public DatagramBatch(Arena arena, int capacity, int bytes) {
     headers = arena.allocate(MMSGHDR, capacity);
     datagrams = new ByteBuffer[capacity];
     for (int i = 0; i < capacity; i++) {
       MemorySegment data = arena.allocate(bytes, Long.BYTES);
-      MemorySegment vector = arena.allocate(MessageHeader.IOVEC);
+      MemorySegment vector = arena.allocate(NativeMsghdr.IOVEC);
       vector.set(ADDRESS, 0, data);
       vector.set(JAVA_LONG, ADDRESS.byteSize(), bytes);
-      headers.set(ADDRESS, i * HEADER_BYTES + MessageHeader.IOV, vector);
-      headers.set(JAVA_LONG, i * HEADER_BYTES + MessageHeader.IOV_LENGTH, 1);
+      headers.set(ADDRESS, i * HEADER_BYTES + NativeMsghdr.IOV, vector);
+      headers.set(JAVA_LONG, i * HEADER_BYTES + NativeMsghdr.IOV_LENGTH, 1);
       datagrams[i] = data.asByteBuffer();
     }
   }
@@ -61,6 +62,6 @@ public final class DatagramBatch {
   }
 
   int receive(int fd) {
-    return Sockets.receiveMessages(fd, headers, datagrams.length);
+    return SocketSyscalls.receiveMessages(fd, headers, datagrams.length);
   }
 }

@@ -13,9 +13,12 @@ import java.lang.foreign.MemorySegment;
 import java.util.List;
 
 /**
- * Packets of one IP protocol as they arrive at any device of this machine, before its firewall,
- * also those for other machines (packet(7)). While one is open the kernel looks at every packet
- * that arrives: for moments only. Non-blocking. Needs CAP_NET_RAW. Used from one thread at a time.
+ * A packet socket (packet(7)) that captures the incoming packets of one IP protocol on all devices,
+ * as tcpdump would. It sees packets before the firewall, including those addressed to other hosts.
+ * The split-brain diagnosis uses it to find VRRP adverts that arrive but are then dropped.
+ *
+ * <p>While such a socket is open, the kernel runs its filter on every incoming packet, so keep it
+ * open only briefly. It is non-blocking and requires CAP_NET_RAW. One thread at a time may use it.
  */
 public final class IncomingPacketSocket implements AutoCloseable {
   private static final int IPV4 = 0x0800;
@@ -30,7 +33,7 @@ public final class IncomingPacketSocket implements AutoCloseable {
   private static final int LOAD_BYTE = 0x30;
   private static final int JUMP_EQUAL = 0x15;
   private static final int RETURN = 0x06;
-  private static final int ALL = 0xffff;
+  private static final int ACCEPT_WHOLE_PACKET = 0xffff;
 
   /** SKF_NET_OFF: offsets count from the IP header. */
   private static final int IP_HEADER = -0x100000;
@@ -49,31 +52,33 @@ public final class IncomingPacketSocket implements AutoCloseable {
   }
 
   /**
-   * Begins to listen.
+   * Opens a socket and starts to capture.
    *
-   * @param protocol of IPv6 only where it follows the first header
+   * @param protocol the IP protocol; an IPv6 packet matches only if it has no extension headers
+   *     before that protocol
    */
   public static IncomingPacketSocket open(RawIpSocket.Family family, int protocol) {
     boolean v4 = family == RawIpSocket.Family.IPV4;
     var socket =
         new IncomingPacketSocket(
-            Sockets.open(
+            SocketSyscalls.open(
                 Sockaddr.AF_PACKET,
-                Sockets.SOCK_DGRAM | Sockets.SOCK_NONBLOCK,
+                SocketSyscalls.SOCK_DGRAM | SocketSyscalls.SOCK_NONBLOCK,
                 0,
                 "open a packet socket (needs CAP_NET_RAW)"));
     try {
-      // Before it is bound: else it begins with packets of other protocols.
+      // Attach the filter before binding, or packets of other protocols would be queued first.
       SocketFilter.attach(
           socket.fd,
           List.of(
               new Instruction(LOAD_BYTE, 0, 0, IP_HEADER + (v4 ? PROTOCOL4 : PROTOCOL6)),
               new Instruction(JUMP_EQUAL, 1, 0, protocol),
               new Instruction(RETURN, 0, 0, 0),
-              new Instruction(RETURN, 0, 0, ALL)),
+              new Instruction(RETURN, 0, 0, ACCEPT_WHOLE_PACKET)),
           "packet socket");
-      int length = Sockaddr.packet(ThreadBuffers.mine().address, 0, v4 ? IPV4 : IPV6);
-      Sockets.check(Sockets.bind(socket.fd, length), "bind", "listen to what arrives");
+      int length = Sockaddr.packet(ThreadBuffers.current().address, 0, v4 ? IPV4 : IPV6);
+      SocketSyscalls.check(
+          SocketSyscalls.bind(socket.fd, length), "bind", "listen to what arrives");
       return socket;
     } catch (SyscallException e) {
       socket.close();
@@ -82,26 +87,26 @@ public final class IncomingPacketSocket implements AutoCloseable {
   }
 
   /**
-   * Has a device take frames to this Ethernet group, too, which nobody else may have asked for; one
-   * that cannot is left as it is.
+   * Makes a device receive the frames of an Ethernet multicast group, which no other socket may
+   * have joined. A failure is ignored.
    */
   public void join(int device, byte[] group) {
-    MemorySegment value = ThreadBuffers.mine().option;
+    MemorySegment value = ThreadBuffers.current().option;
     value.set(JAVA_INT, 0, device);
     value.set(JAVA_SHORT, 4, (short) 0); // PACKET_MR_MULTICAST
     value.set(JAVA_SHORT, 6, (short) group.length);
     MemorySegment.copy(group, 0, value, JAVA_BYTE, 8, group.length);
-    int _ = Sockets.option(fd, SOL_PACKET, PACKET_ADD_MEMBERSHIP, MEMBERSHIP_BYTES);
+    int _ = SocketSyscalls.option(fd, SOL_PACKET, PACKET_ADD_MEMBERSHIP, MEMBERSHIP_BYTES);
   }
 
-  /** A packet from its IP header on: its length, or {@code -errno}. */
+  /** Receives a packet, starting at its IP header. Returns its length, or {@code -errno}. */
   public int receive(MemorySegment into) {
-    int length = Sockets.receiveFrom(fd, into, Sockets.MSG_DONTWAIT);
-    ifindex = ThreadBuffers.mine().address.get(JAVA_INT, IFINDEX);
+    int length = SocketSyscalls.receiveFrom(fd, into, SocketSyscalls.MSG_DONTWAIT);
+    ifindex = ThreadBuffers.current().address.get(JAVA_INT, IFINDEX);
     return length;
   }
 
-  /** The device that the packet received last came by. */
+  /** Returns the index of the device on which the last packet arrived. */
   public int ifindex() {
     return ifindex;
   }

@@ -7,19 +7,20 @@ import static java.lang.foreign.ValueLayout.JAVA_LONG_UNALIGNED;
 import static java.nio.ByteOrder.BIG_ENDIAN;
 
 import dev.sluice.linux.Addresses;
-import dev.sluice.linux.Clock;
+import dev.sluice.linux.KernelClocks;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.net.InetAddress;
 
 /**
- * Where {@link RawIpSocket} and {@link UdpSocket} put a packet and what the kernel knows of it.
- * Used again for every packet: its values are valid until the next one. Used from one thread at a
- * time; only {@link #source()} and {@link #destination()} allocate.
+ * A reusable receive buffer, into which {@link RawIpSocket} and {@link UdpSocket} put one packet
+ * and its metadata: addresses, interface, TTL and the kernel's receive timestamp. The values are
+ * valid until the next packet is received. Only {@link #source()} and {@link #destination()}
+ * allocate. One thread at a time may use it.
  *
- * <p>Addresses come as two halves, network order in a long: of IPv6 the upper and lower 64 bits, of
- * IPv4 0 and the 32 bits.
+ * <p>An address is also available as two longs in network byte order. For IPv6 these are the upper
+ * and lower 64 bits. For IPv4 the upper one is 0, and the lower one has the 32 bits.
  */
 public final class PacketBuffer {
   private static final ValueLayout.OfInt NET_INT = JAVA_INT_UNALIGNED.withOrder(BIG_ENDIAN);
@@ -30,16 +31,18 @@ public final class PacketBuffer {
   public static final int IPV6_TCLASS = 67;
   public static final int IP_PKTINFO = 8;
 
-  private static final long STAMP = MessageHeader.kind(Sockets.SOL_SOCKET, Sockets.SO_TIMESTAMPNS);
-  private static final long DROPS = MessageHeader.kind(Sockets.SOL_SOCKET, Sockets.SO_RXQ_OVFL);
-  private static final long INFO4 = MessageHeader.kind(RawIpSocket.SOL_IP, IP_PKTINFO);
-  private static final long HOPS4 = MessageHeader.kind(RawIpSocket.SOL_IP, RawIpSocket.IP_TTL);
-  private static final long INFO6 = MessageHeader.kind(RawIpSocket.SOL_IPV6, IPV6_PKTINFO);
-  private static final long HOPS6 = MessageHeader.kind(RawIpSocket.SOL_IPV6, IPV6_HOPLIMIT);
-  private static final long CLASS6 = MessageHeader.kind(RawIpSocket.SOL_IPV6, IPV6_TCLASS);
+  private static final long TIMESTAMP =
+      NativeMsghdr.kind(SocketSyscalls.SOL_SOCKET, SocketSyscalls.SO_TIMESTAMPNS);
+  private static final long DROPS =
+      NativeMsghdr.kind(SocketSyscalls.SOL_SOCKET, SocketSyscalls.SO_RXQ_OVFL);
+  private static final long INFO4 = NativeMsghdr.kind(RawIpSocket.SOL_IP, IP_PKTINFO);
+  private static final long HOPS4 = NativeMsghdr.kind(RawIpSocket.SOL_IP, RawIpSocket.IP_TTL);
+  private static final long INFO6 = NativeMsghdr.kind(RawIpSocket.SOL_IPV6, IPV6_PKTINFO);
+  private static final long HOPS6 = NativeMsghdr.kind(RawIpSocket.SOL_IPV6, IPV6_HOPLIMIT);
+  private static final long CLASS6 = NativeMsghdr.kind(RawIpSocket.SOL_IPV6, IPV6_TCLASS);
   private static final int CONTROL_BYTES = 256;
 
-  private final MessageHeader message;
+  private final NativeMsghdr message;
   private final MemorySegment data;
   private final int capacity;
 
@@ -56,20 +59,20 @@ public final class PacketBuffer {
   private long destinationLow;
 
   /**
-   * A buffer that lives as long as the arena.
+   * Creates a buffer that lives as long as the arena.
    *
-   * @param bytes of the largest packet; longer ones are cut
+   * @param bytes the maximum packet size; longer packets are truncated
    */
   public PacketBuffer(Arena arena, int bytes) {
-    message = new MessageHeader(arena, CONTROL_BYTES);
+    message = new NativeMsghdr(arena, CONTROL_BYTES);
     data = arena.allocate(bytes, 8);
     capacity = bytes;
     message.data(data, bytes);
   }
 
   /**
-   * The packet from its first byte: of a datagram what UDP carries; else of IPv4 the IP header, of
-   * IPv6 what follows the headers.
+   * Returns the received bytes. They begin with the payload for a UDP socket, with the IP header
+   * for a raw IPv4 socket, and after the IP headers for a raw IPv6 socket.
    */
   public MemorySegment data() {
     return data;
@@ -82,10 +85,10 @@ public final class PacketBuffer {
 
   /** Whether the packet was longer than the buffer. */
   public boolean truncated() {
-    return (message.flags() & Sockets.MSG_TRUNC) != 0;
+    return (message.flags() & SocketSyscalls.MSG_TRUNC) != 0;
   }
 
-  /** Whether it came by IPv4. */
+  /** Returns whether the packet is IPv4. */
   public boolean ipv4() {
     return ipv4;
   }
@@ -100,24 +103,29 @@ public final class PacketBuffer {
     return trafficClass;
   }
 
-  /** The interface it came in by (a VMAC's own number when it came to the VMAC); 0: unknown. */
+  /**
+   * Returns the index of the receiving interface, or 0 if it is unknown. For a packet to a virtual
+   * MAC, this is the index of the VMAC device.
+   */
   public int ifindex() {
     return ifindex;
   }
 
   /**
-   * When the kernel received it, on the scale of {@link System#nanoTime}. The kernel stamps by
-   * CLOCK_REALTIME (SO_TIMESTAMPNS); the age at the moment of reading is taken from that clock and
-   * subtracted from the monotonic one. A clock that was set in between cannot make the packet
-   * younger than the reading, nor older than the last time at which the socket was found empty.
+   * Returns when the kernel received the packet, on the scale of {@link System#nanoTime}.
+   *
+   * <p>The kernel's timestamp (SO_TIMESTAMPNS) uses CLOCK_REALTIME, so the packet's age is computed
+   * on that clock and subtracted from the monotonic time. In case the clock was set in between, the
+   * result is clamped: it is never later than the read, and never earlier than the last time at
+   * which the socket was found empty.
    */
   public long receivedNanos() {
     return receivedNanos;
   }
 
   /**
-   * {@link RawIpSocket#dropped()} when this packet was queued (SO_RXQ_OVFL): what was lost before
-   * it.
+   * Returns the value that {@link RawIpSocket#dropped()} had when this packet was queued
+   * (SO_RXQ_OVFL), which counts the packets lost before it.
    */
   public int dropped() {
     return dropped;
@@ -139,12 +147,15 @@ public final class PacketBuffer {
     return destinationLow;
   }
 
-  /** The sender; an object each call. */
+  /** Returns the source address. Each call allocates. */
   public InetAddress source() {
     return address(sourceHigh, sourceLow);
   }
 
-  /** The destination: a group, or an address of ours; an object each call. */
+  /**
+   * Returns the destination address, which is a multicast group or a local address. Each call
+   * allocates.
+   */
   public InetAddress destination() {
     return address(destinationHigh, destinationLow);
   }
@@ -153,11 +164,16 @@ public final class PacketBuffer {
     return ipv4 ? Addresses.ofBits((int) low) : Addresses.ofHalves(high, low);
   }
 
-  /** Receives one packet, or {@code -errno}; {@code headed}: it begins with the IPv4 header. */
-  int receive(int fd, boolean v4, boolean headed, long notBeforeNanos) {
+  /**
+   * Receives one packet and its metadata. Returns its length, or {@code -errno}.
+   *
+   * @param hasIpHeader whether the data begins with the IPv4 header
+   * @param notBeforeNanos the earliest time at which the packet can have arrived
+   */
+  int receive(int fd, boolean v4, boolean hasIpHeader, long notBeforeNanos) {
     message.nameLength((int) message.name.byteSize());
     message.controlLength(CONTROL_BYTES);
-    int n = Sockets.receiveMessage(fd, message.header, Sockets.MSG_DONTWAIT);
+    int n = SocketSyscalls.receiveMessage(fd, message.header, SocketSyscalls.MSG_DONTWAIT);
     if (n < 0) {
       return n;
     }
@@ -174,7 +190,7 @@ public final class PacketBuffer {
     if (v4) {
       sourceHigh = 0;
       sourceLow = message.name.get(NET_INT, 4) & 0xffff_ffffL;
-      if (headed && length >= 20) {
+      if (hasIpHeader && length >= 20) {
         trafficClass = data.get(JAVA_BYTE, 1) & 0xff;
         hopLimit = data.get(JAVA_BYTE, 8) & 0xff;
         destinationLow = data.get(NET_INT, 16) & 0xffff_ffffL;
@@ -185,17 +201,19 @@ public final class PacketBuffer {
     }
     long at = 0;
     for (long size = message.controlLengthAt(at); size > 0; size = message.controlLengthAt(at)) {
-      control(at + MessageHeader.CONTROL_HEADER, message.kindAt(at), now, notBeforeNanos);
-      at = MessageHeader.align(at + size);
+      control(at + NativeMsghdr.CONTROL_HEADER, message.kindAt(at), now, notBeforeNanos);
+      at = NativeMsghdr.align(at + size);
     }
     return length;
   }
 
   private void control(long at, long kind, long now, long notBeforeNanos) {
     MemorySegment in = message.control;
-    if (kind == STAMP) {
-      long stamp = in.get(JAVA_LONG, at) * 1_000_000_000L + in.get(JAVA_LONG, at + 8);
-      long age = Math.clamp(Clock.realTimeNanos() - stamp, 0, Math.max(0, now - notBeforeNanos));
+    if (kind == TIMESTAMP) {
+      long timestampNanos = in.get(JAVA_LONG, at) * 1_000_000_000L + in.get(JAVA_LONG, at + 8);
+      long age =
+          Math.clamp(
+              KernelClocks.realTimeNanos() - timestampNanos, 0, Math.max(0, now - notBeforeNanos));
       receivedNanos = now - age;
     } else if (kind == DROPS) {
       dropped = in.get(JAVA_INT_UNALIGNED, at);

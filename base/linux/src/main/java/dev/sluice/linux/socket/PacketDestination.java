@@ -12,26 +12,28 @@ import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The destination, source and interface of packets that are sent, laid out once so that sending
- * allocates nothing. Lives as long as its arena; used from one thread at a time.
+ * The destination address, source address, interface and hop limit for packets that a {@link
+ * RawIpSocket} or {@link UdpSocket} sends. They are encoded once as a native {@code msghdr}, so
+ * that sending allocates nothing. An instance is valid as long as its arena, and one thread at a
+ * time may use it.
  */
 public final class PacketDestination {
-  final MessageHeader message;
+  final NativeMsghdr message;
 
   /**
-   * A target.
+   * Creates a destination without a port, for a raw socket.
    *
-   * @param from our source address; null: the kernel's choice. Without effect where the packet
-   *     brings its own IPv4 header
-   * @param ifindex the interface it leaves by; 0: the socket's, or by the routing table
-   * @param hopLimit 0 to 255, as TTL too; -1: what the socket is set to
+   * @param from the source address, or null to let the kernel choose; it is ignored if the packet
+   *     includes its own IPv4 header
+   * @param ifindex the outgoing interface, or 0 to use the socket's interface or the routing table
+   * @param hopLimit the TTL or hop limit from 0 to 255, or -1 to use the socket's setting
    */
   public PacketDestination(
       Arena arena, InetAddress to, @Nullable InetAddress from, int ifindex, int hopLimit) {
     this(arena, to, 0, from, ifindex, hopLimit);
   }
 
-  /** A target with a UDP port. */
+  /** Creates a destination with a UDP port. */
   public PacketDestination(
       Arena arena,
       InetAddress to,
@@ -43,7 +45,7 @@ public final class PacketDestination {
       throw new IllegalArgumentException(
           Addresses.text(from) + " and " + Addresses.text(to) + " are of different families");
     }
-    message = new MessageHeader(arena, 128);
+    message = new NativeMsghdr(arena, 128);
     boolean v4 = to instanceof Inet4Address;
     MemorySegment control = message.control;
     message.nameLength(
@@ -57,10 +59,11 @@ public final class PacketDestination {
           v4
               ? message.beginControl(end, RawIpSocket.SOL_IP, PacketBuffer.IP_PKTINFO, 12)
               : message.beginControl(end, RawIpSocket.SOL_IPV6, PacketBuffer.IPV6_PKTINFO, 20);
-      // in_pktinfo: interface, source, destination; in6_pktinfo: source, interface
+      // struct in_pktinfo has the interface and then the source, while in6_pktinfo has the source
+      // first.
       MemorySegment.copy(source, 0, control, JAVA_BYTE, v4 ? at + 4 : at, source.length);
       control.set(JAVA_INT_UNALIGNED, v4 ? at : at + 16, ifindex);
-      end = MessageHeader.align(at + (v4 ? 12 : 20));
+      end = NativeMsghdr.align(at + (v4 ? 12 : 20));
     }
     if (hopLimit >= 0) {
       long at =
@@ -68,7 +71,7 @@ public final class PacketDestination {
               ? message.beginControl(end, RawIpSocket.SOL_IP, RawIpSocket.IP_TTL, 4)
               : message.beginControl(end, RawIpSocket.SOL_IPV6, PacketBuffer.IPV6_HOPLIMIT, 4);
       control.set(JAVA_INT_UNALIGNED, at, hopLimit);
-      end = MessageHeader.align(at + 4);
+      end = NativeMsghdr.align(at + 4);
     }
     message.controlLength(end);
   }

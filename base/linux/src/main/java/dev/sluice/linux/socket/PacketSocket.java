@@ -8,8 +8,10 @@ import dev.sluice.linux.loop.EventLoop;
 import java.lang.foreign.MemorySegment;
 
 /**
- * A packet socket (packet(7)): whole Ethernet frames, out of any interface, and, when opened for an
- * EtherType, in from one. Non-blocking. Needs CAP_NET_RAW. Used from one thread at a time.
+ * A packet socket (packet(7)) for complete Ethernet frames, such as gratuitous ARP and diagnostic
+ * probes. It can send on any interface. If it was opened with {@link #listen}, it also receives the
+ * frames of one EtherType on one interface. It is non-blocking and requires CAP_NET_RAW. One thread
+ * at a time may use it.
  */
 public final class PacketSocket implements AutoCloseable {
   /** Every EtherType. */
@@ -22,12 +24,12 @@ public final class PacketSocket implements AutoCloseable {
     this.fd = fd;
   }
 
-  /** A socket that only sends: the kernel queues no frame for it. */
+  /** Opens a send-only socket, for which the kernel queues no frames. */
   public static PacketSocket open() {
     return new PacketSocket(
-        Sockets.open(
+        SocketSyscalls.open(
             Sockaddr.AF_PACKET,
-            Sockets.SOCK_RAW | Sockets.SOCK_NONBLOCK,
+            SocketSyscalls.SOCK_RAW | SocketSyscalls.SOCK_NONBLOCK,
             0,
             "open a packet socket (needs CAP_NET_RAW)"));
   }
@@ -35,8 +37,8 @@ public final class PacketSocket implements AutoCloseable {
   /** A socket that also receives the frames of an EtherType ({@link #ALL} for all) on a device. */
   public static PacketSocket listen(int ifindex, int etherType) {
     PacketSocket socket = open();
-    int length = Sockaddr.packet(ThreadBuffers.mine().address, ifindex, etherType);
-    int result = Sockets.bind(socket.fd, length);
+    int length = Sockaddr.packet(ThreadBuffers.current().address, ifindex, etherType);
+    int result = SocketSyscalls.bind(socket.fd, length);
     if (result < 0) {
       socket.close();
       throw new SyscallException("bind", -result, "listen to frames on interface " + ifindex);
@@ -49,20 +51,23 @@ public final class PacketSocket implements AutoCloseable {
     return fd;
   }
 
-  /** Bytes of frames that may wait, beyond net.core.rmem_max where CAP_NET_ADMIN allows it. */
+  /**
+   * Sets the size of the receive buffer in bytes. With CAP_NET_ADMIN it may exceed
+   * net.core.rmem_max.
+   */
   public void forceReceiveBuffer(int bytes) {
-    Sockets.receiveBuffer(fd, bytes, true);
+    SocketSyscalls.receiveBuffer(fd, bytes, true);
   }
 
-  /** Sends a frame with its Ethernet header: its length, or {@code -errno}. */
+  /** Sends a frame that includes its Ethernet header. Returns its length, or {@code -errno}. */
   public int send(int ifindex, MemorySegment frame, int length) {
-    int addressLength = Sockaddr.packet(ThreadBuffers.mine().address, ifindex, 0);
-    return Sockets.sendTo(fd, frame, length, addressLength);
+    int addressLength = Sockaddr.packet(ThreadBuffers.current().address, ifindex, 0);
+    return SocketSyscalls.sendTo(fd, frame, length, addressLength);
   }
 
-  /** Receives a frame with its Ethernet header: its length, or {@code -errno}. */
+  /** Receives a frame, including its Ethernet header. Returns its length, or {@code -errno}. */
   public int receive(MemorySegment into) {
-    return Sockets.receive(fd, into, Sockets.MSG_DONTWAIT);
+    return SocketSyscalls.receive(fd, into, SocketSyscalls.MSG_DONTWAIT);
   }
 
   @Override

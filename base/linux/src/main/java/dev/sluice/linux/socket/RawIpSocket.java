@@ -21,14 +21,18 @@ import java.net.Inet4Address;
 import java.net.InetAddress;
 
 /**
- * A raw socket (raw(7), RFC 3542) of IPv4 or IPv6: one IP protocol. What is received begins with
- * the IPv4 header, or with what follows the IPv6 headers. Non-blocking. Needs CAP_NET_RAW. Used
- * from one thread at a time.
+ * A raw IPv4 or IPv6 socket (raw(7), RFC 3542) for one IP protocol, such as VRRP. A received IPv4
+ * packet begins with its IP header, while a received IPv6 packet begins after the IP headers. The
+ * socket is non-blocking and requires CAP_NET_RAW. One thread at a time may use it.
  *
- * <p>Protocol 255 (IPPROTO_RAW) gives a socket that only sends, with {@link #setHeaderIncluded} on.
+ * <p>Protocol 255 (IPPROTO_RAW) gives a send-only socket on which {@link #setHeaderIncluded} is
+ * enabled.
  */
 public final class RawIpSocket implements AutoCloseable {
-  /** Protocol of a socket that only sends, any protocol, with the caller's own IP header. */
+  /**
+   * IPPROTO_RAW, which gives a send-only socket for packets of any protocol that include their own
+   * IP header.
+   */
   public static final int SEND_ONLY = 255;
 
   /** The Internet protocol of a socket. */
@@ -36,7 +40,7 @@ public final class RawIpSocket implements AutoCloseable {
     IPV4,
     IPV6;
 
-    /** An address's. */
+    /** Returns the family of an address. */
     public static Family of(InetAddress address) {
       return address instanceof Inet4Address ? IPV4 : IPV6;
     }
@@ -78,10 +82,12 @@ public final class RawIpSocket implements AutoCloseable {
   private final int fd;
   private final String what;
   private final boolean v4;
-  private final Multicast multicast;
+  private final MulticastOptions multicast;
 
-  /** The time at which the socket was last seen empty: no waiting packet came before. */
-  private long emptyNanos = System.nanoTime();
+  /**
+   * The time at which the socket was last found empty. No queued packet can have arrived earlier.
+   */
+  private long lastEmptyNanos = System.nanoTime();
 
   private boolean closed;
 
@@ -89,30 +95,30 @@ public final class RawIpSocket implements AutoCloseable {
     this.fd = fd;
     this.v4 = v4;
     this.what = what;
-    this.multicast = new Multicast(fd, v4, what);
+    this.multicast = new MulticastOptions(fd, v4, what);
   }
 
-  /** An IPv4 socket for an IP protocol (112 is VRRP), bound to nothing. */
+  /** Opens an unbound IPv4 socket for an IP protocol, such as 112 for VRRP. */
   public static RawIpSocket open(int ipProtocol) {
     return open(Family.IPV4, ipProtocol);
   }
 
   /**
-   * A socket for an IP protocol, bound to nothing. Of IPv6 the kernel neither computes nor verifies
-   * a checksum unless {@link #setChecksumOffset} says where it lies.
+   * Opens an unbound socket for an IP protocol. For IPv6, the kernel neither computes nor verifies
+   * a checksum until {@link #setChecksumOffset} is called.
    */
   public static RawIpSocket open(Family family, int ipProtocol) {
     boolean v4 = family == Family.IPV4;
     String what = (v4 ? "raw socket" : "raw IPv6 socket") + " of IP protocol " + ipProtocol;
     int fd =
-        Sockets.open(
+        SocketSyscalls.open(
             v4 ? Sockaddr.AF_INET : Sockaddr.AF_INET6,
-            Sockets.SOCK_RAW | Sockets.SOCK_NONBLOCK,
+            SocketSyscalls.SOCK_RAW | SocketSyscalls.SOCK_NONBLOCK,
             ipProtocol,
             "open a " + what + " (needs CAP_NET_RAW)");
     RawIpSocket socket = new RawIpSocket(fd, v4, what);
     try {
-      socket.askForMetadata();
+      socket.enableMetadata();
     } catch (SyscallException e) {
       socket.close();
       throw e;
@@ -120,10 +126,19 @@ public final class RawIpSocket implements AutoCloseable {
     return socket;
   }
 
-  private void askForMetadata() {
-    Sockets.set(
-        fd, Sockets.SOL_SOCKET, Sockets.SO_TIMESTAMPNS, 1, "set SO_TIMESTAMPNS of a " + what);
-    Sockets.set(fd, Sockets.SOL_SOCKET, Sockets.SO_RXQ_OVFL, 1, "set SO_RXQ_OVFL of a " + what);
+  private void enableMetadata() {
+    SocketSyscalls.set(
+        fd,
+        SocketSyscalls.SOL_SOCKET,
+        SocketSyscalls.SO_TIMESTAMPNS,
+        1,
+        "set SO_TIMESTAMPNS of a " + what);
+    SocketSyscalls.set(
+        fd,
+        SocketSyscalls.SOL_SOCKET,
+        SocketSyscalls.SO_RXQ_OVFL,
+        1,
+        "set SO_RXQ_OVFL of a " + what);
     if (v4) {
       set(PacketBuffer.IP_PKTINFO, 1, "IP_PKTINFO");
     } else {
@@ -140,49 +155,64 @@ public final class RawIpSocket implements AutoCloseable {
 
   /** Sends and receives on this interface only. */
   public void bindDevice(String device) {
-    Sockets.check(
-        Sockets.bindDevice(fd, device), "setsockopt", "bind a " + what + " to interface " + device);
+    SocketSyscalls.check(
+        SocketSyscalls.bindDevice(fd, device),
+        "setsockopt",
+        "bind a " + what + " to interface " + device);
   }
 
   /**
-   * Receives only what is sent to this address or group, and sends from it (from a group not). A
-   * link-local IPv6 address needs {@link #bindDevice} before.
+   * Binds the socket, so that it receives only packets for this address or multicast group. A
+   * unicast address also becomes the source of sent packets. For a link-local IPv6 address, call
+   * {@link #bindDevice} first.
    */
   public void bind(InetAddress address) {
-    int length = Sockaddr.internet(ThreadBuffers.mine().address, address, 0);
-    Sockets.check(
-        Sockets.bind(fd, length), "bind", "bind a " + what + " to " + Addresses.text(address));
+    int length = Sockaddr.internet(ThreadBuffers.current().address, address, 0);
+    SocketSyscalls.check(
+        SocketSyscalls.bind(fd, length),
+        "bind",
+        "bind a " + what + " to " + Addresses.text(address));
   }
 
-  /** Joins a group on an interface. EADDRINUSE: this socket has joined it there before. */
+  /**
+   * Joins a multicast group on an interface. Fails with EADDRINUSE if this socket has already
+   * joined it there.
+   */
   public void joinMulticast(InetAddress group, int ifindex) {
     multicast.membership(true, group, ifindex);
   }
 
-  /** Leaves a group. EADDRNOTAVAIL: this socket has not joined it there. */
+  /**
+   * Leaves a multicast group. Fails with EADDRNOTAVAIL if this socket has not joined it on that
+   * interface.
+   */
   public void leaveMulticast(InetAddress group, int ifindex) {
     multicast.membership(false, group, ifindex);
   }
 
-  /** The interface that multicast packets leave by. */
+  /** Sets the outgoing interface for multicast packets. */
   public void setMulticastInterface(int ifindex) {
     multicast.device(ifindex);
   }
 
-  /** Whether this machine hears the multicast packets that this socket sends. */
+  /** Sets whether multicast packets from this socket are looped back to this host. */
   public void setMulticastLoop(boolean on) {
     multicast.loop(on);
   }
 
   /**
-   * Whether it hears groups that other sockets of the machine have joined; the kernel's default,
-   * which for IPv6 stays before Linux 4.20: bind it to a group and a device then.
+   * Sets whether this socket also receives groups that only other sockets of the host have joined,
+   * which is the kernel's default. Before Linux 4.20 this cannot be disabled for IPv6; bind the
+   * socket to a group and a device instead.
    */
   public void setMulticastAll(boolean on) {
     multicast.all(on);
   }
 
-  /** TTL or hop limit of unicast packets, 1 to 255; -1 for the system's (64). */
+  /**
+   * Sets the TTL or hop limit of unicast packets, from 1 to 255, or -1 for the system's default
+   * (64).
+   */
   public void setTtl(int ttl) {
     if (v4) {
       set(IP_TTL, ttl, "IP_TTL");
@@ -206,66 +236,79 @@ public final class RawIpSocket implements AutoCloseable {
   }
 
   /**
-   * IPv6 only: where in the message the 16-bit checksum lies. The kernel then fills it in what is
-   * sent and drops unseen what does not verify (RFC 3542 section 3.1).
+   * Sets the offset of the 16-bit checksum in the messages of an IPv6 socket. The kernel then
+   * computes the checksum on send, and silently drops received packets with a wrong one (RFC 3542
+   * section 3.1).
    *
-   * @param offset even; -1: no checksum of the kernel's, as a new socket has it
+   * @param offset an even offset, or -1 to disable the kernel's checksum, which is the default
    */
   public void setChecksumOffset(int offset) {
     set6(IPV6_CHECKSUM, offset, "IPV6_CHECKSUM");
   }
 
-  /** The packets' place in the queueing discipline, 0 to 6 (7 with CAP_NET_ADMIN). */
+  /**
+   * Sets SO_PRIORITY, which selects the packets' band in the qdisc, from 0 to 6 (7 with
+   * CAP_NET_ADMIN).
+   */
   public void setPriority(int priority) {
-    Sockets.set(
+    SocketSyscalls.set(
         fd,
-        Sockets.SOL_SOCKET,
-        Sockets.SO_PRIORITY,
+        SocketSyscalls.SOL_SOCKET,
+        SocketSyscalls.SO_PRIORITY,
         priority,
         "set SO_PRIORITY of a " + what + " to " + priority);
   }
 
-  /** Bytes of packets that may wait; the kernel doubles it and caps it at net.core.rmem_max. */
+  /**
+   * Sets the size of the receive buffer in bytes. The kernel caps it at net.core.rmem_max, and
+   * doubles it.
+   */
   public void setReceiveBuffer(int bytes) {
-    Sockets.set(
+    SocketSyscalls.set(
         fd,
-        Sockets.SOL_SOCKET,
-        Sockets.SO_RCVBUF,
+        SocketSyscalls.SOL_SOCKET,
+        SocketSyscalls.SO_RCVBUF,
         bytes,
         "set SO_RCVBUF of a " + what + " to " + bytes);
   }
 
-  /** Bytes of packets that may wait, beyond net.core.rmem_max where CAP_NET_ADMIN allows it. */
+  /**
+   * Sets the size of the receive buffer in bytes. With CAP_NET_ADMIN it may exceed
+   * net.core.rmem_max.
+   */
   public void forceReceiveBuffer(int bytes) {
-    Sockets.receiveBuffer(fd, bytes, true);
+    SocketSyscalls.receiveBuffer(fd, bytes, true);
   }
 
   /**
-   * Packets that the kernel has dropped until now because the receive buffer was full (of IPv6 also
-   * those with a wrong checksum), as 32 bits that begin again at 0; {@link PacketBuffer#dropped()}
-   * is what it was when a packet came. Of use is only whether both differ. Always 0 before Linux
-   * 4.12.
+   * Returns how many packets the kernel has dropped so far because the receive buffer was full, and
+   * for IPv6 also because of a wrong checksum. The counter has 32 bits and wraps. {@link
+   * PacketBuffer#dropped()} is its value when a packet was queued, and only whether the two differ
+   * is meaningful. Always 0 before Linux 4.12.
    */
   public int dropped() {
-    return Sockets.drops(fd);
+    return SocketSyscalls.drops(fd);
   }
 
-  /** Receives only what passes; what waits already is not looked at. */
-  public void accept(SocketFilter filter) {
+  /**
+   * Attaches a filter, so that only matching packets are received. Packets that are already queued
+   * are not filtered.
+   */
+  public void attachFilter(SocketFilter filter) {
     filter.attach(fd, v4, what);
   }
 
-  /** Whether {@link #bind} takes an address that the machine does not have (yet). */
+  /** Sets whether {@link #bind} accepts an address that the host does not have yet. */
   public void setFreebind(boolean on) {
     set(IP_FREEBIND, "IP_FREEBIND", IPV6_FREEBIND, "IPV6_FREEBIND", on);
   }
 
-  /** Whether the socket may also send from an address that the machine does not have. */
+  /** Sets whether the socket may send from an address that the host does not have. */
   public void setTransparent(boolean on) {
     set(IP_TRANSPARENT, "IP_TRANSPARENT", IPV6_TRANSPARENT, "IPV6_TRANSPARENT", on);
   }
 
-  /** Whether what is sent begins with the caller's own IP header. */
+  /** Sets whether the caller includes the IP header in the packets that it sends. */
   public void setHeaderIncluded(boolean on) {
     set(IP_HDRINCL, "IP_HDRINCL", IPV6_HDRINCL, "IPV6_HDRINCL", on);
   }
@@ -279,55 +322,57 @@ public final class RawIpSocket implements AutoCloseable {
   }
 
   private void set(int option, int value, String name) {
-    Sockets.set(fd, SOL_IP, option, value, "set " + name + " of a " + what + " to " + value);
+    SocketSyscalls.set(fd, SOL_IP, option, value, "set " + name + " of a " + what + " to " + value);
   }
 
   private void set6(int option, int value, String name) {
-    Sockets.set(fd, SOL_IPV6, option, value, "set " + name + " of a " + what + " to " + value);
+    SocketSyscalls.set(
+        fd, SOL_IPV6, option, value, "set " + name + " of a " + what + " to " + value);
   }
 
   /**
-   * One packet with all that is known of it: its length (no more than fits), or {@code -errno};
-   * {@code -EAGAIN} when none waits. Allocates nothing.
+   * Receives one packet with its metadata, without allocating. Returns the number of bytes stored,
+   * or {@code -errno}, which is {@code -EAGAIN} if no packet is waiting.
    */
   public int receive(PacketBuffer into) {
-    int n = into.receive(fd, v4, v4, emptyNanos);
+    int n = into.receive(fd, v4, v4, lastEmptyNanos);
     if (n == -Errno.EAGAIN) {
-      emptyNanos = System.nanoTime();
+      lastEmptyNanos = System.nanoTime();
     }
     return n;
   }
 
   /**
-   * Sends the first bytes of a segment: their number, or {@code -errno}. Allocates nothing. The
-   * segment must be native memory.
+   * Sends the first {@code length} bytes of a native memory segment, without allocating. Returns
+   * the number of bytes sent, or {@code -errno}.
    */
   public int send(MemorySegment packet, int length, PacketDestination target) {
     target.message.data(packet, length);
-    return Sockets.sendMessage(fd, target.message.header);
+    return SocketSyscalls.sendMessage(fd, target.message.header);
   }
 
   /**
-   * One packet: its length with the IPv4 header (no more than fits), or {@code -errno}; {@code
-   * -EAGAIN} when none waits.
+   * Receives one packet without metadata; an IPv4 packet includes its IP header. Returns the number
+   * of bytes stored, or {@code -errno}, which is {@code -EAGAIN} if no packet is waiting.
    */
   public int receive(MemorySegment into) {
-    return Sockets.receive(fd, into, Sockets.MSG_DONTWAIT);
+    return SocketSyscalls.receive(fd, into, SocketSyscalls.MSG_DONTWAIT);
   }
 
   /**
-   * Sends the first bytes of a segment: their number, or {@code -errno}. A link-local destination
-   * needs its scope, or a socket that is bound to a device.
+   * Sends the first {@code length} bytes of a memory segment, and returns the number of bytes sent
+   * or {@code -errno}. A link-local destination needs a scope, unless the socket is bound to a
+   * device.
    */
   public int send(MemorySegment packet, int length, InetAddress to) {
-    int addressLength = Sockaddr.internet(ThreadBuffers.mine().address, to, 0);
-    return Sockets.sendTo(fd, packet, length, addressLength);
+    int addressLength = Sockaddr.internet(ThreadBuffers.current().address, to, 0);
+    return SocketSyscalls.sendTo(fd, packet, length, addressLength);
   }
 
-  /** Sends the first bytes of a segment to an IPv4 destination as 32 bits; allocates nothing. */
+  /** Sends a packet to an IPv4 address that is given as its 32 bits, without allocating. */
   public int send(MemorySegment packet, int length, int to) {
-    int addressLength = Sockaddr.ipv4(ThreadBuffers.mine().address, to, 0);
-    return Sockets.sendTo(fd, packet, length, addressLength);
+    int addressLength = Sockaddr.ipv4(ThreadBuffers.current().address, to, 0);
+    return SocketSyscalls.sendTo(fd, packet, length, addressLength);
   }
 
   @Override

@@ -13,14 +13,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Lets the kernel pass on to a raw socket only what its owner wants, as a program of classic BPF
- * (the kernel's Documentation/networking/filter.rst): all of its conditions must hold. Offsets
- * count from the start of what follows the IP headers.
+ * Builds a classic BPF program (the kernel's Documentation/networking/filter.rst) with which the
+ * kernel drops unwanted packets before they reach a {@link RawIpSocket}. Each method adds one
+ * condition, and a packet must meet all conditions. Offsets are relative to the first byte after
+ * the IP headers. The builder is not thread-safe.
  */
 public final class SocketFilter {
   private static final int SO_ATTACH_FILTER = 26;
 
-  /** {@code struct sock_filter} and {@code struct sock_fprog}. */
+  /**
+   * The size of {@code struct sock_filter}. The next constant is the size of {@code struct
+   * sock_fprog}.
+   */
   private static final int INSTRUCTION_BYTES = 8;
 
   private static final int PROGRAM_BYTES = 16;
@@ -35,7 +39,7 @@ public final class SocketFilter {
   private static final int JUMP_GREATER = 0x25;
   private static final int JUMP_NOT_LESS = 0x35;
   private static final int RETURN = 0x06;
-  private static final int ALL = 0xffff;
+  private static final int ACCEPT_WHOLE_PACKET = 0xffff;
 
   private final List<Instruction> conditions = new ArrayList<>();
 
@@ -45,21 +49,27 @@ public final class SocketFilter {
   /** A filter that passes everything. */
   public SocketFilter() {}
 
-  /** The 16 bits there, in network order, are these. */
+  /** Requires the 16 bits at the offset, in network byte order, to equal the value. */
   public SocketFilter half(int offset, int value) {
     return condition(LOAD_HALF, offset, 0xffff, value);
   }
 
-  /** The 16 bits there, in network order, are one of these. */
-  public SocketFilter within(int offset, int least, int most) {
+  /**
+   * Requires the 16 bits at the offset, in network byte order, to be between {@code min} and {@code
+   * max}, inclusive.
+   */
+  public SocketFilter within(int offset, int min, int max) {
     conditions.add(new Instruction(LOAD_HALF, 0, 0, offset));
-    conditions.add(new Instruction(JUMP_NOT_LESS, 0, 1, least));
-    conditions.add(new Instruction(JUMP_GREATER, 0, 1, most));
+    conditions.add(new Instruction(JUMP_NOT_LESS, 0, 1, min));
+    conditions.add(new Instruction(JUMP_GREATER, 0, 1, max));
     conditions.add(new Instruction(RETURN, 0, 0, 0));
     return this;
   }
 
-  /** The 32 bits at any of these offsets, in network order, are any of these values. */
+  /**
+   * Requires the 32 bits at one of these offsets, in network byte order, to equal one of these
+   * values.
+   */
   public SocketFilter anyWord(List<Integer> offsets, List<Integer> values) {
     int end = conditions.size() + offsets.size() * (1 + values.size());
     for (int offset : offsets) {
@@ -72,7 +82,7 @@ public final class SocketFilter {
     return this;
   }
 
-  /** These bits of the byte there are so. */
+  /** Requires the byte at the offset, after masking, to equal the value. */
   public SocketFilter bits(int offset, int mask, int value) {
     return condition(LOAD_BYTE, offset, mask, value);
   }
@@ -85,16 +95,19 @@ public final class SocketFilter {
     return this;
   }
 
-  /** Gives it to a socket; {@code v4}: what that receives begins with the IPv4 header. */
+  /**
+   * Attaches this filter to a socket. {@code v4} means that packets begin with an IPv4 header,
+   * which the program then skips.
+   */
   void attach(int fd, boolean v4, String what) {
     List<Instruction> program = new ArrayList<>(conditions);
     program.addFirst(
         v4 ? new Instruction(LOAD_HEADER_LENGTH, 0, 0, 0) : new Instruction(LOAD_X, 0, 0, 0));
-    program.add(new Instruction(RETURN, 0, 0, ALL));
+    program.add(new Instruction(RETURN, 0, 0, ACCEPT_WHOLE_PACKET));
     attach(fd, program, what);
   }
 
-  /** Gives a program to a socket. */
+  /** Attaches a complete classic BPF program to a socket. */
   static void attach(int fd, List<Instruction> program, String what) {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment code = arena.allocate((long) program.size() * INSTRUCTION_BYTES, 8);
@@ -106,11 +119,11 @@ public final class SocketFilter {
         code.set(JAVA_BYTE, at + 3, (byte) one.whenFalse());
         code.set(JAVA_INT, at + 4, one.operand());
       }
-      MemorySegment value = ThreadBuffers.mine().option;
+      MemorySegment value = ThreadBuffers.current().option;
       value.set(JAVA_SHORT, 0, (short) program.size());
       value.set(JAVA_LONG, 8, address(code));
-      Sockets.check(
-          Sockets.option(fd, Sockets.SOL_SOCKET, SO_ATTACH_FILTER, PROGRAM_BYTES),
+      SocketSyscalls.check(
+          SocketSyscalls.option(fd, SocketSyscalls.SOL_SOCKET, SO_ATTACH_FILTER, PROGRAM_BYTES),
           "setsockopt",
           "filter what a " + what + " receives");
     }

@@ -7,26 +7,33 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports our state to the service manager (sd_notify(3)). A manager that does not listen is no
- * fault: nothing here throws.
+ * Reports the daemon's state to systemd with the sd_notify(3) protocol: readiness, reloads,
+ * stopping, watchdog pings and a status line. Sending never blocks or throws, because a service
+ * manager that does not listen is not an error. Any thread may send.
  */
 public final class SystemdNotify implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger(SystemdNotify.class.getName());
 
-  private final UnixDatagram socket;
+  private final UnixDatagramSender socket;
   private final String name;
 
   private SystemdNotify(String name) {
     this.name = name;
-    socket = new UnixDatagram(name);
+    socket = new UnixDatagramSender(name);
   }
 
-  /** The manager of the environment variable NOTIFY_SOCKET; empty without one. */
+  /**
+   * Returns a notifier for the socket that NOTIFY_SOCKET names, or empty if the variable names
+   * none.
+   */
   public static Optional<SystemdNotify> fromEnvironment() {
     return at(System.getenv("NOTIFY_SOCKET"));
   }
 
-  /** The manager at a path, or at an abstract name with a leading {@code @}. */
+  /**
+   * Returns a notifier for a socket path, or for an abstract name with a leading {@code @}. Returns
+   * empty for any other name.
+   */
   public static Optional<SystemdNotify> at(@Nullable String socketName) {
     if (socketName == null || !(socketName.startsWith("/") || socketName.startsWith("@"))) {
       return Optional.empty();
@@ -34,32 +41,32 @@ public final class SystemdNotify implements AutoCloseable {
     return Optional.of(new SystemdNotify(socketName));
   }
 
-  /** Started, or reloaded. */
+  /** Reports that startup or a reload has finished. */
   public void ready() {
     send("READY=1");
   }
 
-  /** Begins to reload; {@link #ready} ends it. */
+  /** Reports that a reload has begun. Call {@link #ready} when it has finished. */
   public void reloading() {
     send("RELOADING=1\nMONOTONIC_USEC=" + System.nanoTime() / 1000);
   }
 
-  /** Says that we are alive, for the manager's watchdog. */
-  public void alive() {
+  /** Resets systemd's watchdog timer. */
+  public void pingWatchdog() {
     send("WATCHDOG=1");
   }
 
-  /** Begins to stop. */
+  /** Reports that the daemon has begun to stop. */
   public void stopping() {
     send("STOPPING=1");
   }
 
-  /** The start or stop that is under way may take so much longer from now on. */
-  public void extend(Duration time) {
+  /** Asks systemd to allow this much more time, from now, for the start or stop in progress. */
+  public void extendTimeout(Duration time) {
     send("EXTEND_TIMEOUT_USEC=" + time.toNanos() / 1000);
   }
 
-  /** A line for {@code systemctl status}. */
+  /** Sets the status line that {@code systemctl status} shows. */
   public void status(String line) {
     send("STATUS=" + line.replace('\n', ' '));
   }

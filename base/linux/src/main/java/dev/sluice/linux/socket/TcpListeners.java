@@ -9,16 +9,23 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 
-/** The listening TCP sockets in the network namespace of the calling thread. */
+/**
+ * A snapshot of the listening TCP sockets in the calling thread's network namespace, parsed from
+ * /proc/net/tcp and tcp6. Health checks of local programs and diagnostics use it to see whether
+ * anything listens on an address and port, and whether connections are waiting to be accepted.
+ */
 public final class TcpListeners {
   private static final String LISTEN = "0A";
 
-  /** Their lines of /proc/net/tcp and tcp6, in words. */
+  /** The columns of each listener's line in /proc/net/tcp and tcp6. */
   private final List<String[]> sockets = new ArrayList<>();
 
   private TcpListeners() {}
 
-  /** Reads them. The kernel lists them first, so a million connections cost nothing. */
+  /**
+   * Reads the current listeners. The kernel lists listeners first and reading stops after them, so
+   * the number of connections does not matter.
+   */
   public static TcpListeners read() throws IOException {
     var all = new TcpListeners();
     for (String table : List.of("tcp", "tcp6")) {
@@ -49,11 +56,11 @@ public final class TcpListeners {
   private void add(BufferedReader table) throws IOException {
     String _ = table.readLine();
     for (String line = table.readLine(); line != null; line = table.readLine()) {
-      String[] words = line.strip().split("\\s+", 6);
-      if (words.length < 5 || !words[3].equals(LISTEN)) {
+      String[] columns = line.strip().split("\\s+", 6);
+      if (columns.length < 5 || !columns[3].equals(LISTEN)) {
         return;
       }
-      sockets.add(words);
+      sockets.add(columns);
     }
   }
 
@@ -62,27 +69,30 @@ public final class TcpListeners {
     return !at(address, port).isEmpty();
   }
 
-  /** Whether connections wait that such a program has not accepted. */
+  /**
+   * Returns whether a listener on this address and port has connections that are waiting to be
+   * accepted.
+   */
   public boolean hasBacklog(InetAddress address, int port) {
-    return at(address, port).stream().anyMatch(words -> !words[4].endsWith(":00000000"));
+    return at(address, port).stream().anyMatch(columns -> !columns[4].endsWith(":00000000"));
   }
 
   private List<String[]> at(InetAddress address, int port) {
     HexFormat hex = HexFormat.of().withUpperCase();
     String end = ":" + hex.toHexDigits((short) port);
     // The kernel writes each four bytes as one number in this machine's byte order.
-    var own = new StringBuilder();
+    var hexAddress = new StringBuilder();
     byte[] bytes = address.getAddress();
     for (int i = 0; i < bytes.length; i++) {
-      hex.toHexDigits(own, bytes[i - i % 4 + 3 - i % 4]);
+      hex.toHexDigits(hexAddress, bytes[i - i % 4 + 3 - i % 4]);
     }
     List<String> fitting =
         List.of(
-            own + end,
-            "0".repeat(own.length()) + end,
-            // A socket of IPv6 may take IPv4, too.
+            hexAddress + end,
+            "0".repeat(hexAddress.length()) + end,
+            // An IPv6 socket may accept IPv4 connections too.
             "0".repeat(32) + end,
-            "0000000000000000FFFF0000" + own + end);
-    return sockets.stream().filter(words -> fitting.contains(words[1])).toList();
+            "0000000000000000FFFF0000" + hexAddress + end);
+    return sockets.stream().filter(columns -> fitting.contains(columns[1])).toList();
   }
 }

@@ -12,8 +12,9 @@ import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A UDP socket (udp(7)) that talks to many, and knows of each datagram when the kernel received it,
- * its TTL, its interface and its destination. Non-blocking; used from one thread at a time.
+ * An unconnected, non-blocking UDP socket (udp(7)), used by BFD and connection sync. Unlike the
+ * JDK's sockets, it reports the kernel's receive timestamp, the TTL, the interface and the
+ * destination address of each datagram (see {@link PacketBuffer}). One thread at a time may use it.
  */
 public final class UdpSocket implements AutoCloseable {
   private static final int SO_REUSEADDR = 2;
@@ -24,25 +25,30 @@ public final class UdpSocket implements AutoCloseable {
 
   private final int fd;
   private final boolean v4;
-  private final Multicast multicast;
+  private final MulticastOptions multicast;
 
-  /** When the socket was last seen empty: no waiting packet came before. */
-  private long emptyNanos = System.nanoTime();
+  /**
+   * The time at which the socket was last found empty. No queued packet can have arrived earlier.
+   */
+  private long lastEmptyNanos = System.nanoTime();
 
   private boolean closed;
 
   private UdpSocket(int fd, boolean v4) {
     this.fd = fd;
     this.v4 = v4;
-    this.multicast = new Multicast(fd, v4, "UDP socket");
+    this.multicast = new MulticastOptions(fd, v4, "UDP socket");
   }
 
-  /** A socket of one family, bound to nothing. */
+  /** Opens an unbound socket that reports the metadata of each datagram. */
   public static UdpSocket open(Family family) {
     return open(family, true);
   }
 
-  /** The same for {@link #receive(DatagramBatch)}: the kernel collects no metadata for it. */
+  /**
+   * Opens an unbound socket for {@link #receive(DatagramBatch)}, for which the kernel collects no
+   * metadata.
+   */
   public static UdpSocket openWithoutMetadata(Family family) {
     return open(family, false);
   }
@@ -50,9 +56,9 @@ public final class UdpSocket implements AutoCloseable {
   private static UdpSocket open(Family family, boolean metadata) {
     boolean v4 = family == Family.IPV4;
     int fd =
-        Sockets.open(
+        SocketSyscalls.open(
             v4 ? Sockaddr.AF_INET : Sockaddr.AF_INET6,
-            Sockets.SOCK_DGRAM | Sockets.SOCK_NONBLOCK,
+            SocketSyscalls.SOCK_DGRAM | SocketSyscalls.SOCK_NONBLOCK,
             0,
             "open a UDP socket");
     UdpSocket socket = new UdpSocket(fd, v4);
@@ -61,7 +67,7 @@ public final class UdpSocket implements AutoCloseable {
         socket.set(RawIpSocket.SOL_IPV6, IPV6_V6ONLY, 1, "IPV6_V6ONLY");
       }
       if (metadata) {
-        socket.askForMetadata();
+        socket.enableMetadata();
       }
     } catch (RuntimeException e) {
       socket.close();
@@ -70,9 +76,9 @@ public final class UdpSocket implements AutoCloseable {
     return socket;
   }
 
-  private void askForMetadata() {
-    set(Sockets.SOL_SOCKET, Sockets.SO_TIMESTAMPNS, 1, "SO_TIMESTAMPNS");
-    set(Sockets.SOL_SOCKET, Sockets.SO_RXQ_OVFL, 1, "SO_RXQ_OVFL");
+  private void enableMetadata() {
+    set(SocketSyscalls.SOL_SOCKET, SocketSyscalls.SO_TIMESTAMPNS, 1, "SO_TIMESTAMPNS");
+    set(SocketSyscalls.SOL_SOCKET, SocketSyscalls.SO_RXQ_OVFL, 1, "SO_RXQ_OVFL");
     if (v4) {
       set(RawIpSocket.SOL_IP, PacketBuffer.IP_PKTINFO, 1, "IP_PKTINFO");
       set(RawIpSocket.SOL_IP, IP_RECVTTL, 1, "IP_RECVTTL");
@@ -83,7 +89,7 @@ public final class UdpSocket implements AutoCloseable {
   }
 
   private void set(int level, int option, int value, String name) {
-    Sockets.set(fd, level, option, value, "set " + name + " of a UDP socket to " + value);
+    SocketSyscalls.set(fd, level, option, value, "set " + name + " of a UDP socket to " + value);
   }
 
   /** The descriptor, for {@link EventLoop#watch}. */
@@ -91,36 +97,39 @@ public final class UdpSocket implements AutoCloseable {
     return fd;
   }
 
-  /** Sends and receives by this interface only, or by those of this VRF. */
+  /** Restricts the socket to this interface, or to the interfaces of this VRF. */
   public void bindDevice(String device) {
-    Sockets.check(
-        Sockets.bindDevice(fd, device), "setsockopt", "bind a UDP socket to interface " + device);
+    SocketSyscalls.check(
+        SocketSyscalls.bindDevice(fd, device),
+        "setsockopt",
+        "bind a UDP socket to interface " + device);
   }
 
   /**
-   * Takes a port.
+   * Binds the socket to a port.
    *
-   * @param address ours; null: all of them
-   * @return 0, or {@code -errno}: EADDRINUSE where another socket has the port, EADDRNOTAVAIL where
-   *     we do not have the address
+   * @param address the local address, or null for all local addresses
+   * @return 0 or {@code -errno}: EADDRINUSE if another socket has the port, or EADDRNOTAVAIL if the
+   *     host lacks the address
    */
   public int bind(@Nullable InetAddress address, int port) {
-    InetAddress own = address == null ? Addresses.of(new byte[v4 ? 4 : 16]) : address;
-    return Sockets.bind(fd, Sockaddr.internet(ThreadBuffers.mine().address, own, port));
+    InetAddress localAddress = address == null ? Addresses.of(new byte[v4 ? 4 : 16]) : address;
+    return SocketSyscalls.bind(
+        fd, Sockaddr.internet(ThreadBuffers.current().address, localAddress, port));
   }
 
   /**
-   * Whether others that permit the same may have the port, too; as things stand when one of them
-   * binds it.
+   * Sets SO_REUSEADDR, which lets sockets share a port if all of them have it set. The kernel
+   * checks the option at the time when a socket binds.
    */
   public void setReuseAddress(boolean on) {
-    set(Sockets.SOL_SOCKET, SO_REUSEADDR, on ? 1 : 0, "SO_REUSEADDR");
+    set(SocketSyscalls.SOL_SOCKET, SO_REUSEADDR, on ? 1 : 0, "SO_REUSEADDR");
   }
 
   /**
-   * How multicast leaves: by which interface, and how far; this machine does not hear it.
+   * Sets the interface and the TTL for outgoing multicast, and disables its loopback to this host.
    *
-   * @param ttl or hop limit, 0 to 255
+   * @param ttl the TTL or hop limit, from 0 to 255
    */
   public void sendMulticastBy(int ifindex, int ttl) {
     multicast.device(ifindex);
@@ -146,26 +155,35 @@ public final class UdpSocket implements AutoCloseable {
     }
   }
 
-  /** The packets' place in the queueing discipline, 0 to 6 (7 with CAP_NET_ADMIN). */
+  /**
+   * Sets SO_PRIORITY, which selects the packets' band in the qdisc, from 0 to 6 (7 with
+   * CAP_NET_ADMIN).
+   */
   public void setPriority(int priority) {
-    set(Sockets.SOL_SOCKET, Sockets.SO_PRIORITY, priority, "SO_PRIORITY");
+    set(SocketSyscalls.SOL_SOCKET, SocketSyscalls.SO_PRIORITY, priority, "SO_PRIORITY");
   }
 
-  /** Bytes of datagrams that may wait, beyond net.core.rmem_max where CAP_NET_ADMIN allows it. */
+  /**
+   * Sets the size of the receive buffer in bytes. With CAP_NET_ADMIN it may exceed
+   * net.core.rmem_max.
+   */
   public void forceReceiveBuffer(int bytes) {
-    Sockets.receiveBuffer(fd, bytes, true);
+    SocketSyscalls.receiveBuffer(fd, bytes, true);
   }
 
-  /** Receives only what passes; what waits already is not looked at. */
-  public void accept(SourceFilter filter) {
+  /**
+   * Attaches a filter, so that only matching datagrams are received. Datagrams that are already
+   * queued are not filtered.
+   */
+  public void attachFilter(SenderAddressFilter filter) {
     filter.attach(fd, v4);
   }
 
-  /** Receives everything again. */
-  public void acceptAll() {
-    int result = Sockets.intOption(fd, Sockets.SOL_SOCKET, SO_DETACH_FILTER, 0);
+  /** Removes the filter, if there is one, so that all datagrams are received again. */
+  public void detachFilter() {
+    int result = SocketSyscalls.intOption(fd, SocketSyscalls.SOL_SOCKET, SO_DETACH_FILTER, 0);
     if (result != -Errno.ENOENT) {
-      Sockets.check(result, "setsockopt", "take the filter from a UDP socket");
+      SocketSyscalls.check(result, "setsockopt", "take the filter from a UDP socket");
     }
   }
 
@@ -174,33 +192,36 @@ public final class UdpSocket implements AutoCloseable {
    * filter drops count, too.
    */
   public int dropped() {
-    return Sockets.drops(fd);
+    return SocketSyscalls.drops(fd);
   }
 
   /**
-   * One datagram with all that is known of it: its length (no more than fits), or {@code -errno};
-   * {@code -EAGAIN} when none waits. Allocates nothing.
+   * Receives one datagram with its metadata, without allocating. Returns the number of bytes
+   * stored, or {@code -errno}, which is {@code -EAGAIN} if none is waiting.
    */
   public int receive(PacketBuffer into) {
-    int n = into.receive(fd, v4, false, emptyNanos);
+    int n = into.receive(fd, v4, false, lastEmptyNanos);
     if (n == -Errno.EAGAIN) {
-      emptyNanos = System.nanoTime();
+      lastEmptyNanos = System.nanoTime();
     }
     return n;
   }
 
-  /** The waiting datagrams that fit: their number, or {@code -errno}, such as {@code -EAGAIN}. */
+  /**
+   * Receives as many waiting datagrams as fit in the batch. Returns their number, or {@code
+   * -errno}, such as {@code -EAGAIN}.
+   */
   public int receive(DatagramBatch into) {
     return into.receive(fd);
   }
 
   /**
-   * Sends the first bytes of a segment: their number, or {@code -errno}. Allocates nothing. The
-   * segment must be native memory.
+   * Sends the first {@code length} bytes of a native memory segment, without allocating. Returns
+   * the number of bytes sent, or {@code -errno}.
    */
   public int send(MemorySegment packet, int length, PacketDestination target) {
     target.message.data(packet, length);
-    return Sockets.sendMessage(fd, target.message.header);
+    return SocketSyscalls.sendMessage(fd, target.message.header);
   }
 
   @Override

@@ -1,6 +1,6 @@
 package dev.sluice.linux.state;
 
-import dev.sluice.linux.Accounts;
+import dev.sluice.linux.UnixAccounts;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -20,12 +20,14 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes files atomically, also in folders that others may write to. Each is written under a new
- * name, and then renamed: a reader sees the old file or the new one, a link that a stranger left is
- * replaced and not followed, and a process that has the old file open does not read the new one.
+ * Replaces files atomically, and safely even in directories that other users may write to. The
+ * content is written under a temporary name, which is then renamed. A reader therefore sees either
+ * the old or the new file, a symbolic link that another user has planted is replaced instead of
+ * followed, and a process that has the old file open cannot read the new content.
  *
- * <p>The methods named {@code …Synced} also survive a power cut. They wait for the disk, so a
- * thread with deadlines uses a {@link StateFile} instead.
+ * <p>The methods whose names end in {@code Synced} also make the change survive a power failure.
+ * They block until the disk has confirmed the write, so a thread with deadlines uses a {@link
+ * StateFile} instead.
  */
 public final class AtomicFile {
   /** The write permissions of a folder's group and of others. */
@@ -33,34 +35,34 @@ public final class AtomicFile {
 
   private AtomicFile() {}
 
-  /** A step with the new file while it still has its temporary name. */
+  /** An action on the new file while it still has its temporary name. */
   @FunctionalInterface
-  public interface DraftStep {
-    /** Takes the step. */
-    void accept(Path draft) throws IOException;
+  public interface TempFileAction {
+    void accept(Path temporaryFile) throws IOException;
   }
 
   /**
-   * Writes to a path from a command line, as a shell's {@code >} does: into a device, a pipe, or
-   * the file that a link leads to. Where others may write to the folder, the link may be theirs:
-   * there the path gets a file of ours, as with {@link #write}.
+   * Writes to a path that the user gave on the command line. Like a shell's {@code >}, this writes
+   * into a device, a pipe, or the target of a symbolic link. If other users may write to the
+   * directory, they may have planted the link, so there the path is replaced by a new file, as with
+   * {@link #write}.
    */
   public static void writeTo(Path named, String text, String permissions) throws IOException {
-    if (onlyOursToFill(named.toAbsolutePath().getParent()) || isOurPipe(named)) {
+    if (isTrustedDirectory(named.toAbsolutePath().getParent()) || isOurPipe(named)) {
       Path _ = Files.writeString(named, text);
     } else {
       write(named, text, permissions);
     }
   }
 
-  /** Whether only root and ourselves can write to a folder. */
-  private static boolean onlyOursToFill(@Nullable Path folder) throws IOException {
+  /** Returns whether only root and this process's user can write to a directory. */
+  private static boolean isTrustedDirectory(@Nullable Path folder) throws IOException {
     if (folder == null) {
       return true;
     }
     Map<String, Object> facts = Files.readAttributes(folder, "unix:uid,mode");
     return facts.get("uid") instanceof Integer uid
-        && (uid == 0 || uid == Accounts.effectiveUid())
+        && (uid == 0 || uid == UnixAccounts.effectiveUid())
         && facts.get("mode") instanceof Integer mode
         && (mode & WRITABLE_BY_OTHERS) == 0;
   }
@@ -71,84 +73,95 @@ public final class AtomicFile {
     }
     var kind = Files.readAttributes(named, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
     Object owner = Files.getAttribute(named, "unix:uid", LinkOption.NOFOLLOW_LINKS);
-    return kind.isOther() && owner.equals(Accounts.effectiveUid());
+    return kind.isOther() && owner.equals(UnixAccounts.effectiveUid());
   }
 
   /**
-   * Writes a file, replacing an existing one; the new file is ours.
+   * Writes a file atomically, replacing an existing one. The new file belongs to this process's
+   * user.
    *
-   * @param permissions as {@code rw-r--r--}, less what the umask takes
+   * @param permissions such as {@code rw-r--r--}; the process's umask is subtracted
    */
   public static void write(Path file, String text, String permissions) throws IOException {
     write(file, text.getBytes(StandardCharsets.UTF_8), permissions);
   }
 
-  /** The same with bytes. */
+  /** Writes bytes to a file atomically, replacing an existing file. */
   public static void write(Path file, byte[] text, String permissions) throws IOException {
-    withDraft(file, text, permissions, draft -> rename(draft, file));
+    withTempFile(file, text, permissions, temporaryFile -> rename(temporaryFile, file));
   }
 
-  /** The same with exactly these permissions, whatever the umask of the process. */
+  /** Writes a file atomically with exactly these permissions, regardless of the process's umask. */
   public static void write(Path file, String text, Set<PosixFilePermission> permissions)
       throws IOException {
-    withDraft(
+    withTempFile(
         file,
         text.getBytes(StandardCharsets.UTF_8),
         "rw-------",
-        draft -> {
-          Files.getFileAttributeView(draft, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS)
+        temporaryFile -> {
+          Files.getFileAttributeView(
+                  temporaryFile, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS)
               .setPermissions(permissions);
-          rename(draft, file);
+          rename(temporaryFile, file);
         });
   }
 
-  /** As {@link #write}; the file and its folder are on the disk when it returns. */
+  /**
+   * Writes a file atomically, and returns only when the file and its directory entry are on the
+   * disk.
+   */
   public static void writeSynced(Path file, byte[] text, String permissions) throws IOException {
     writeSynced(file, text, permissions, _ -> {});
   }
 
   /**
-   * The same with other attributes.
+   * Writes and syncs a file, after letting the caller set further attributes.
    *
-   * @param prepare sets them, such as the owner
+   * @param prepare sets attributes of the temporary file, such as its owner
    */
-  public static void writeSynced(Path file, byte[] text, String permissions, DraftStep prepare)
+  public static void writeSynced(Path file, byte[] text, String permissions, TempFileAction prepare)
       throws IOException {
-    withDraft(
+    withTempFile(
         file,
         text,
         permissions,
-        draft -> {
-          prepare.accept(draft);
-          renameSynced(draft, file);
+        temporaryFile -> {
+          prepare.accept(temporaryFile);
+          renameSynced(temporaryFile, file);
         });
   }
 
   /**
-   * As {@link #writeSynced}, but replaces nothing.
+   * Creates a file like {@link #writeSynced}, but never replaces an existing one.
    *
-   * @throws java.nio.file.FileAlreadyExistsException there is a file of this name
+   * @throws java.nio.file.FileAlreadyExistsException if a file of this name exists
    */
   public static void createSynced(Path file, byte[] text, String permissions) throws IOException {
-    withDraft(
+    withTempFile(
         file,
         text,
         permissions,
-        draft -> {
-          sync(draft);
-          Path _ = Files.createLink(file, draft);
+        temporaryFile -> {
+          sync(temporaryFile);
+          Path _ = Files.createLink(file, temporaryFile);
         });
     syncFolderOf(file);
   }
 
-  /** Puts a file in the place of another in its folder; both are on the disk when it returns. */
+  /**
+   * Renames a file over another in the same directory, and returns only when the content and the
+   * new name are on the disk.
+   */
   public static void renameSynced(Path from, Path to) throws IOException {
     sync(from);
     rename(from, to);
     syncFolderOf(to);
   }
 
-  /** Deletes a file so that a power cut does not bring it back; false: there was none. */
+  /**
+   * Deletes a file so that a power failure cannot bring it back. Returns false if the file did not
+   * exist.
+   */
   public static boolean deleteSynced(Path file) throws IOException {
     boolean deleted = Files.deleteIfExists(file);
     if (deleted) {
@@ -157,7 +170,7 @@ public final class AtomicFile {
     return deleted;
   }
 
-  /** Creates the folders above a file that are missing, and syncs their names. */
+  /** Creates the missing parent directories of a file, and syncs their directory entries. */
   public static void createFolderOf(Path file) throws IOException {
     Path folder = file.toAbsolutePath().getParent();
     if (folder != null && !Files.isDirectory(folder)) {
@@ -167,7 +180,9 @@ public final class AtomicFile {
     }
   }
 
-  /** Has the name of a file reach the disk, where its folder permits that. */
+  /**
+   * Syncs the directory of a file, so that the file's name reaches the disk. A failure is ignored.
+   */
   public static void syncFolderOf(Path file) {
     Path folder = file.toAbsolutePath().getParent();
     try {
@@ -175,8 +190,8 @@ public final class AtomicFile {
         sync(folder);
       }
     } catch (IOException _) {
-      // Some file systems cannot sync a folder, and the change is made: the caller must not undo
-      // it.
+      // Some file systems cannot sync a directory. The change has been made, so the caller must not
+      // see an error and undo it.
     }
   }
 
@@ -190,20 +205,23 @@ public final class AtomicFile {
     }
   }
 
-  /** Writes the text under a temporary name, which is gone afterwards. */
-  private static void withDraft(Path file, byte[] text, String permissions, DraftStep publish)
-      throws IOException {
+  /**
+   * Writes the bytes to a temporary file, passes that file to {@code publish}, and then deletes the
+   * temporary name.
+   */
+  private static void withTempFile(
+      Path file, byte[] text, String permissions, TempFileAction publish) throws IOException {
     Path target = file.toAbsolutePath();
     Path name = target.getFileName();
     if (name == null) {
       throw new IOException(file + " is a directory");
     }
     String unique = Long.toUnsignedString(ThreadLocalRandom.current().nextLong(), 36);
-    Path fresh = target.resolveSibling(name + "." + unique);
+    Path tempFile = target.resolveSibling(name + "." + unique);
     // CREATE_NEW fails if the name exists, even as a link.
     try (var channel =
         Files.newByteChannel(
-            fresh,
+            tempFile,
             Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(permissions)))) {
       try {
@@ -211,9 +229,9 @@ public final class AtomicFile {
         while (bytes.hasRemaining()) {
           int _ = channel.write(bytes);
         }
-        publish.accept(fresh);
+        publish.accept(tempFile);
       } finally {
-        Files.deleteIfExists(fresh);
+        Files.deleteIfExists(tempFile);
       }
     }
   }

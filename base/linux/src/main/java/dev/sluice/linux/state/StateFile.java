@@ -24,104 +24,130 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A small file that a successor of this daemon reads, replaced as a whole.
+ * A small file in which the daemon saves state for its next start, such as runtime overrides. Each
+ * save replaces the whole file atomically.
  *
- * <p>Another thread writes it: a disk that does not answer, as during a snapshot, must not keep the
- * core thread from the results of checks. {@link #await} waits for the file, and {@link #tick}
- * tries again what the disk refused.
+ * <p>Writes run on a background thread, because a stalled disk, as during a snapshot, must not keep
+ * the daemon's core thread from processing health check results. The owner calls {@link #save} with
+ * the new text, and several queued saves are merged into one write. {@link #await} waits for the
+ * write, and the owner calls {@link #tick} periodically to retry a failed one.
  */
 public final class StateFile {
   private static final System.Logger LOG = System.getLogger(StateFile.class.getName());
 
-  /** Time after which the writing thread ends; most daemons never need one. */
+  /** The idle time after which the writing thread ends. Most daemons never need that thread. */
   private static final long IDLE_SECONDS = 10;
 
-  private static final int BEGINNING_BYTES = 256;
+  private static final int PREFIX_BYTES = 256;
 
   private final Path path;
-  private final String content;
+  private final String description;
   private final String loss;
   private final String permissions;
   private final Executor disk;
-  private final Checksum checksum;
+  private final StateFileChecksum checksum;
 
-  /** Whether it has to survive a power cut. */
+  /** Whether writes are synced, so that the file survives a power failure. */
   private final boolean synced;
 
-  /** Makes a text that is newer than the last write; queued writes share one text and one sync. */
+  /**
+   * Supplies the newest text that has not been written yet, or is null. Queued writes thus share
+   * one text and one sync.
+   */
   private final AtomicReference<@Nullable Supplier<@Nullable String>> pending =
       new AtomicReference<>();
 
-  /** How the file begins; null: it lies in a directory of the daemon's own. */
-  private final @Nullable Pattern beginning;
+  /**
+   * The pattern that the beginning of an existing file must match before the file is overwritten.
+   * Null for a file in one of the daemon's own directories.
+   */
+  private final @Nullable Pattern expectedPrefix;
 
-  /** The wanted text of the file; null: there should be none. */
-  private volatile @Nullable String wanted;
+  /** The text that the file should contain, or null if the file should not exist. */
+  private volatile @Nullable String desiredText;
 
-  /** Why the file does not have this text; null: it does. */
-  private volatile @Nullable String refusal;
+  /** Why the last write failed, or null if it succeeded. */
+  private volatile @Nullable String writeError;
 
-  /** The last writing. */
-  private volatile CompletableFuture<Void> writing = CompletableFuture.completedFuture(null);
+  /** Completes when the most recently scheduled write has finished. */
+  private volatile CompletableFuture<Void> lastWrite = CompletableFuture.completedFuture(null);
 
   /**
-   * A file of the runtime directory, which a boot empties; nothing is written yet.
+   * Creates a handle for a file in the runtime directory, which a reboot empties. Nothing is
+   * written yet.
    *
-   * @param content in a few words for the log, in the plural: "rules made by hand"
-   * @param permissions as {@code rw-r--r--}
-   * @param disk runs the write operations, one after the other
+   * @param description a plural noun phrase that names the content in the log, such as "rules made
+   *     by hand"
+   * @param permissions such as {@code rw-r--r--}
+   * @param disk runs the write operations, one at a time
    */
   public static StateFile runtime(
-      Path path, String content, String permissions, Checksum checksum, Executor disk) {
-    return new StateFile(path, content, loss(content), null, permissions, checksum, false, disk);
-  }
-
-  /** As {@link #runtime}, for the state directory: each write is synced to the disk. */
-  public static StateFile persistent(
-      Path path, String content, String permissions, Checksum checksum, Executor disk) {
-    return new StateFile(path, content, loss(content), null, permissions, checksum, true, disk);
-  }
-
-  private static String loss(String content) {
-    return "changes of " + content + " would not survive a kill of this daemon";
+      Path path,
+      String description,
+      String permissions,
+      StateFileChecksum checksum,
+      Executor disk) {
+    return new StateFile(
+        path, description, loss(description), null, permissions, checksum, false, disk);
   }
 
   /**
-   * One that another program reads, at a path that the operator chose.
+   * Creates a handle like {@link #runtime}, but for the state directory, so each write is synced to
+   * the disk.
+   */
+  public static StateFile persistent(
+      Path path,
+      String description,
+      String permissions,
+      StateFileChecksum checksum,
+      Executor disk) {
+    return new StateFile(
+        path, description, loss(description), null, permissions, checksum, true, disk);
+  }
+
+  private static String loss(String description) {
+    return "changes of " + description + " would not survive a kill of this daemon";
+  }
+
+  /**
+   * Creates a file that another program reads, at a path that the operator has chosen.
    *
-   * @param loss what it means that it cannot be written, in a sentence
-   * @param beginning of each text; a file that begins otherwise is neither replaced nor removed
+   * @param loss a sentence that describes the consequence if the file cannot be written
+   * @param expectedPrefix matches the beginning of every text; an existing file that begins
+   *     differently is neither replaced nor removed
    */
   public StateFile(
       Path path,
-      String content,
+      String description,
       String loss,
-      @Nullable Pattern beginning,
+      @Nullable Pattern expectedPrefix,
       String permissions,
       Executor disk) {
-    this(path, content, loss, beginning, permissions, Checksum.NONE, false, disk);
+    this(path, description, loss, expectedPrefix, permissions, StateFileChecksum.NONE, false, disk);
   }
 
   private StateFile(
       Path path,
-      String content,
+      String description,
       String loss,
-      @Nullable Pattern beginning,
+      @Nullable Pattern expectedPrefix,
       String permissions,
-      Checksum checksum,
+      StateFileChecksum checksum,
       boolean synced,
       Executor disk) {
     this.checksum = checksum;
     this.synced = synced;
-    this.beginning = beginning;
+    this.expectedPrefix = expectedPrefix;
     this.loss = loss;
     this.path = path;
-    this.content = content;
+    this.description = description;
     this.permissions = permissions;
     this.disk = disk;
   }
 
-  /** A thread that writes such files, and ends when it has nothing to do. */
+  /**
+   * Returns a single-threaded executor for writing state files, whose thread ends when it is idle.
+   */
   public static Executor thread() {
     var thread =
         new ThreadPoolExecutor(
@@ -136,29 +162,29 @@ public final class StateFile {
   }
 
   /**
-   * Reads what a predecessor stored, on the calling thread. A file that is cut off or damaged is
-   * not used in part: it goes to {@link LostState}.
+   * Reads the state that the previous daemon stored, on the calling thread. A truncated or damaged
+   * file is not used at all, and is reported to {@link DamagedStateFiles}.
    *
-   * @param parser throws a {@link RuntimeException} for a text that is not whole
-   * @return empty: there is no file, or it is lost
+   * @param parser must throw a {@link RuntimeException} for an incomplete text
+   * @return the parsed state, or empty if the file is missing or damaged
    */
   public <T> Optional<T> load(Function<String, T> parser) {
-    return load(path, checksum, content + " are lost", parser);
+    return load(path, checksum, description + " are lost", parser);
   }
 
   /**
-   * The same for a file that its owner writes with {@link AtomicFile}.
+   * Reads and verifies a state file that its owner writes directly with {@link AtomicFile}.
    *
-   * @param loss as for {@link LostState#setAside}
+   * @param loss the consequence of a damaged file, as for {@link DamagedStateFiles#setAside}
    */
   public static <T> Optional<T> load(
-      Path path, Checksum checksum, String loss, Function<String, T> parser) {
+      Path path, StateFileChecksum checksum, String loss, Function<String, T> parser) {
     if (!Files.exists(path, LinkOption.NOFOLLOW_LINKS)) {
       return Optional.empty();
     }
     String cause = "its content is not valid";
     try {
-      FileError.demandRegular(path);
+      FileError.requireRegularFile(path);
       String stored = Files.readString(path);
       try {
         stored = checksum.verify(stored);
@@ -168,64 +194,69 @@ public final class StateFile {
       }
       return Optional.of(parser.apply(stored));
     } catch (CharacterCodingException | RuntimeException _) {
-      // A parser's message may quote the file, and the status is shown to more people than that.
-      LostState.setAside(path, loss, cause);
+      // Do not report the parser's message. It may quote the file, and more users may see the
+      // status than may read the file.
+      DamagedStateFiles.setAside(path, loss, cause);
     } catch (IOException e) {
-      LostState.setAside(path, loss, FileError.reason(e));
+      DamagedStateFiles.setAside(path, loss, FileError.reason(e));
     }
     return Optional.empty();
   }
 
-  /** Where it lies. */
   public Path path() {
     return path;
   }
 
-  /** Whether the disk has answered to the last text. */
+  /** Returns whether the last write has finished, successfully or not. */
   public boolean isWritten() {
-    return writing.isDone();
+    return lastWrite.isDone();
   }
 
-  /** Why a successor would not find the last text; null: it would, or it is being written. */
-  public @Nullable String refusal() {
-    return refusal;
+  /** Returns why the last write failed, or null if it succeeded or is still in progress. */
+  public @Nullable String writeError() {
+    return writeError;
   }
 
   /**
-   * Has the file written.
+   * Schedules a write of the file.
    *
-   * @param text null: there should be none
+   * @param text the new content, or null to delete the file
    */
-  public void keep(@Nullable String text) {
-    keepResultOf(() -> text);
+  public void save(@Nullable String text) {
+    saveResultOf(() -> text);
   }
 
-  /** As {@link #keep}, for a long text: the writing thread makes it. */
-  public void keepResultOf(Supplier<@Nullable String> text) {
+  /**
+   * Schedules a write like {@link #save}, but builds the text on the writing thread. Use it for
+   * long texts.
+   */
+  public void saveResultOf(Supplier<@Nullable String> text) {
     pending.set(text);
-    writing = CompletableFuture.runAsync(this::writeIfPending, disk);
+    lastWrite = CompletableFuture.runAsync(this::writeIfPending, disk);
   }
 
   private void writeIfPending() {
     Supplier<@Nullable String> text = pending.getAndSet(null);
     if (text != null) {
-      wanted = text.get();
+      desiredText = text.get();
       write();
     }
   }
 
-  /** Tries again after a failure, as a full disk may have room by now. */
+  /** Retries a failed write, because a full disk may have space again. */
   public void tick() {
-    if (refusal != null && writing.isDone()) {
-      keep(wanted);
+    if (writeError != null && lastWrite.isDone()) {
+      save(desiredText);
     }
   }
 
-  /** As {@link #tick}; also writes the file again if somebody has removed it. */
+  /**
+   * Retries a failed write like {@link #tick}, and also rewrites the file if it has been deleted.
+   */
   public void restore() {
     tick();
-    if (wanted != null && writing.isDone()) {
-      writing = CompletableFuture.runAsync(this::writeIfGone, disk);
+    if (desiredText != null && lastWrite.isDone()) {
+      lastWrite = CompletableFuture.runAsync(this::writeIfGone, disk);
     }
   }
 
@@ -235,16 +266,19 @@ public final class StateFile {
     }
   }
 
-  /** Waits until the file is written, or the disk has refused it; at most this long. */
+  /**
+   * Waits up to this many milliseconds for the last write to succeed or fail, and logs a warning on
+   * a timeout.
+   */
   public void await(long millis) {
     try {
-      writing.get(millis, TimeUnit.MILLISECONDS);
+      lastWrite.get(millis, TimeUnit.MILLISECONDS);
     } catch (TimeoutException e) {
       LOG.log(
           System.Logger.Level.WARNING,
           "changes of {0} would not survive a kill of this daemon yet: the disk of {1} does not"
               + " answer; they are written as soon as it does",
-          content,
+          description,
           path);
     } catch (ExecutionException e) {
       throw new IllegalStateException(e.getCause());
@@ -254,13 +288,13 @@ public final class StateFile {
   }
 
   /**
-   * As {@link #await}, for a command that has changed something.
+   * Waits like {@link #await}, on behalf of a command that has changed the state.
    *
-   * @return a sentence for its operator; null: a successor would find the change
+   * @return a warning for the operator, or null if the change has been saved for the next start
    */
   public @Nullable String awaitOrExplain(long millis) {
     await(millis);
-    String why = isWritten() ? refusal : "the disk does not answer";
+    String why = isWritten() ? writeError : "the disk does not answer";
     return why == null
         ? null
         : "active, but lost with the next start of the daemon: cannot write "
@@ -270,38 +304,41 @@ public final class StateFile {
             + "; it is retried every second";
   }
 
-  /** For the status: an entry while the disk refuses the file, else none. */
+  /**
+   * Returns a warning for the daemon's status while the file cannot be written, and otherwise an
+   * empty map.
+   */
   public Map<Path, Diagnosis> warnings() {
-    String why = refusal;
+    String why = writeError;
     return why == null
         ? Map.of()
         : Map.of(path, Diagnosis.of(loss + ": cannot write " + path + ": " + why));
   }
 
-  private boolean isAnothers() throws IOException {
-    if (beginning == null || !Files.exists(path)) {
+  private boolean isForeignFile() throws IOException {
+    if (expectedPrefix == null || !Files.exists(path)) {
       return false;
     }
     if (!Files.isRegularFile(path)) {
       return true;
     }
     try (var in = Files.newInputStream(path)) {
-      String first = new String(in.readNBytes(BEGINNING_BYTES), StandardCharsets.ISO_8859_1);
-      return !first.isEmpty() && !beginning.matcher(first).lookingAt();
+      String first = new String(in.readNBytes(PREFIX_BYTES), StandardCharsets.ISO_8859_1);
+      return !first.isEmpty() && !expectedPrefix.matcher(first).lookingAt();
     }
   }
 
   private void write() {
-    String text = wanted;
+    String text = desiredText;
     try {
-      if (isAnothers()) {
+      if (isForeignFile()) {
         if (text == null) {
           return;
         }
         throw new IOException(
             "the file has other content, which would be overwritten; choose another path");
       }
-      LostState.beforeReplacing(path);
+      DamagedStateFiles.beforeReplacing(path);
       if (text == null) {
         boolean _ = synced ? AtomicFile.deleteSynced(path) : Files.deleteIfExists(path);
       } else if (synced) {
@@ -312,19 +349,19 @@ public final class StateFile {
         Files.createDirectories(path.getParent());
         AtomicFile.write(path, checksum.add(text), permissions);
       }
-      LostState.replaced(path);
-      if (refusal != null) {
-        refusal = null;
+      DamagedStateFiles.replaced(path);
+      if (writeError != null) {
+        writeError = null;
         LOG.log(
             System.Logger.Level.INFO,
             "{0} can be written again, and the {1} are saved",
             path,
-            content);
+            description);
       }
     } catch (IOException e) {
       String reason = FileError.reason(e);
-      if (!reason.equals(refusal)) {
-        refusal = reason;
+      if (!reason.equals(writeError)) {
+        writeError = reason;
         LOG.log(
             System.Logger.Level.WARNING,
             "{0}: cannot write {1}: {2}; it is retried every second",

@@ -3,9 +3,14 @@ package dev.sluice.linux.thread;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Failures of one thread, each less than a minute after the one before.
+ * A series of failures of one thread, each less than a minute after the one before. {@link
+ * ThreadSupervisor} uses it to compute the restart backoff, and to decide whether to report the
+ * thread as failing.
  *
- * @param died whether one of them ended the thread's work, rather than one of its tasks
+ * @param count the number of failures in the series
+ * @param died whether one of the failures ended the thread's work, rather than just one of its
+ *     tasks
+ * @param lastNanos the time of the last failure, on the scale of {@link System#nanoTime}
  */
 public record FailureStreak(long count, boolean died, long lastNanos) {
   /** No failure yet. */
@@ -14,23 +19,23 @@ public record FailureStreak(long count, boolean died, long lastNanos) {
   private static final long QUIET_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final long FIRST_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final long MAX_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(30);
-  private static final int REPEATED = 3;
+  private static final int REPEATED_THRESHOLD = 3;
 
-  /** The streak after another failure. */
+  /** Returns the streak after another failure. */
   public FailureStreak plus(boolean fatal, long nowNanos) {
     return isOver(nowNanos)
         ? new FailureStreak(1, fatal, nowNanos)
         : new FailureStreak(count + 1, died || fatal, nowNanos);
   }
 
-  /** The pause before the next attempt; it doubles with each failure. */
+  /** Returns the delay before the next attempt, which doubles with each failure. */
   public long backoffNanos() {
     return Math.min(MAX_BACKOFF_NANOS, FIRST_BACKOFF_NANOS << Math.clamp(count - 1, 0, 16));
   }
 
-  /** Whether the failures are more than a mishap. */
+  /** Returns whether the thread has failed often enough to be reported as a problem. */
   public boolean isRepeated() {
-    return count >= REPEATED;
+    return count >= REPEATED_THRESHOLD;
   }
 
   boolean isOver(long nowNanos) {

@@ -4,9 +4,13 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import org.jspecify.annotations.Nullable;
 
-/** A thread for tasks whose results nobody reads. A plain executor would hide their failures. */
+/**
+ * A single-threaded scheduled executor that reports the exceptions of its tasks to the {@link
+ * ThreadSupervisor}. A plain executor only stores an exception in the task's future, so the failure
+ * of a timer whose result nobody reads would go unnoticed.
+ */
 public final class SupervisedTimers extends ScheduledThreadPoolExecutor {
-  /** Creates it; the thread starts with the first task. */
+  /** Creates an executor whose thread has this name and starts with the first task. */
   public SupervisedTimers(String name) {
     super(1, Thread.ofPlatform().name(name).daemon().factory());
   }
@@ -14,7 +18,7 @@ public final class SupervisedTimers extends ScheduledThreadPoolExecutor {
   @Override
   protected void afterExecute(Runnable task, @Nullable Throwable thrown) {
     if (task instanceof Future<?> result && result.state() == Future.State.FAILED) {
-      Supervisor.failed("a timer", result.exceptionNow());
+      ThreadSupervisor.failed("a timer", result.exceptionNow());
     }
   }
 }

@@ -1,4 +1,8 @@
-/** Supervision of the threads of this process. */
+/**
+ * Keeps unexpected exceptions from silently stopping the daemon's threads. {@link
+ * dev.sluice.linux.thread.ThreadSupervisor} restarts failed work with backoff, or ends the process
+ * if a vital thread fails. It also records the failures for the daemon's status.
+ */
 @NullMarked
 package dev.sluice.linux.thread;
 

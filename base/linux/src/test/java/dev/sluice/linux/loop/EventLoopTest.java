@@ -54,7 +54,7 @@ class EventLoopTest {
   }
 
   @Test
-  void aTurnTellsDescriptorsThenTimersThenTasks() {
+  void anIterationRunsDescriptorsThenTimersThenTasks() {
     loop.execute(() -> {
       seen.add("task");
       loop.stop();
@@ -205,7 +205,7 @@ class EventLoopTest {
   }
 
   @Test
-  void aWatchClosedInTheSameTurnIsNotTold() {
+  void aWatchClosedInTheSameIterationIsNotCalled() {
     Fd.Pipe other = Fd.Open.pipe();
     EventLoop.Watch[] watches = new EventLoop.Watch[2];
     AtomicInteger reported = new AtomicInteger();
@@ -267,7 +267,7 @@ class EventLoopTest {
   }
 
   @Test
-  void moreWatchesThanOneBatchAreAllTold() {
+  void moreWatchesThanOneBatchAreAllCalled() {
     List<Fd.Pipe> pipes = new ArrayList<>();
     AtomicInteger reported = new AtomicInteger();
     for (int i = 0; i < 400; i++) {
@@ -303,7 +303,7 @@ class EventLoopTest {
 
   /** Once the compiler is done with it: so windows of turns are measured until one is clean. */
   @Test
-  void aQuietTurnAllocatesNothing() {
+  void anIdleIterationAllocatesNothing() {
     ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     long id = Thread.currentThread().threadId();
     int window = 2000;
@@ -333,7 +333,7 @@ class EventLoopTest {
 
   @Test
   void aPacedLoopTakesAStormInFewTurns() {
-    loop.pace(4, 2 * MILLISECOND);
+    loop.rateLimit(4, 2 * MILLISECOND);
     long begin = System.nanoTime();
     var turns = new AtomicInteger();
     // It is ready in every turn, as nobody reads it.

@@ -13,11 +13,11 @@ class LoopRateLimiterTest {
   @Test
   void aBurstNeedsNoRestAndAStormGetsOneTurnAnInterval() {
     long now = BEGIN;
-    assertThat(pace.restNanos(now)).isZero();
-    assertThat(pace.restNanos(now)).isZero();
-    assertThat(pace.restNanos(now)).isZero();
+    assertThat(pace.delayNanos(now)).isZero();
+    assertThat(pace.delayNanos(now)).isZero();
+    assertThat(pace.delayNanos(now)).isZero();
     for (int i = 0; i < 20; i++) {
-      assertThat(pace.restNanos(now)).isEqualTo(100);
+      assertThat(pace.delayNanos(now)).isEqualTo(100);
       now += 100;
     }
   }
@@ -25,19 +25,19 @@ class LoopRateLimiterTest {
   @Test
   void aQuietTimeGivesTheBurstBack() {
     for (int i = 0; i < 5; i++) {
-      long _ = pace.restNanos(BEGIN);
+      long _ = pace.delayNanos(BEGIN);
     }
-    assertThat(pace.restNanos(BEGIN)).isEqualTo(300);
-    assertThat(pace.restNanos(BEGIN + 1000)).isZero();
-    assertThat(pace.restNanos(BEGIN + 1000)).isZero();
-    assertThat(pace.restNanos(BEGIN + 1000)).isZero();
-    assertThat(pace.restNanos(BEGIN + 1000)).isEqualTo(100);
+    assertThat(pace.delayNanos(BEGIN)).isEqualTo(300);
+    assertThat(pace.delayNanos(BEGIN + 1000)).isZero();
+    assertThat(pace.delayNanos(BEGIN + 1000)).isZero();
+    assertThat(pace.delayNanos(BEGIN + 1000)).isZero();
+    assertThat(pace.delayNanos(BEGIN + 1000)).isEqualTo(100);
   }
 
   @Test
-  void whoTurnsSeldomNeverRests() {
+  void aSlowLoopIsNeverThrottled() {
     for (int i = 0; i < 50; i++) {
-      assertThat(pace.restNanos(BEGIN + i * 100L)).isZero();
+      assertThat(pace.delayNanos(BEGIN + i * 100L)).isZero();
     }
   }
 }

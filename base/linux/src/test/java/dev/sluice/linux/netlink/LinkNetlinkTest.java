@@ -10,7 +10,7 @@ import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.TwoNamespaces;
 import dev.sluice.linux.UnsupportedKernelException;
 import dev.sluice.linux.nftables.NftTable;
-import dev.sluice.linux.nftables.Nftables;
+import dev.sluice.linux.nftables.NftablesClient;
 import dev.sluice.linux.testing.TestNet;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
@@ -51,7 +51,7 @@ class LinkNetlinkTest {
     Void _ =
         pair.inLeft(() -> {
           try (LinkNetlink links = LinkNetlink.open();
-              RouteNetlink netlink = RouteNetlink.open()) {
+              RtnetlinkClient netlink = RtnetlinkClient.open()) {
             int lower = netlink.link("left").orElseThrow().index();
             Link made =
                 links.createMacvlan("vrrp.51", lower, VIRTUAL, LinkNetlink.MacvlanMode.PRIVATE, 7);
@@ -88,7 +88,7 @@ class LinkNetlinkTest {
     Void _ =
         pair.inLeft(() -> {
           try (LinkNetlink links = LinkNetlink.open();
-              RouteNetlink netlink = RouteNetlink.open()) {
+              RtnetlinkClient netlink = RtnetlinkClient.open()) {
             int lower = netlink.link("left").orElseThrow().index();
             Link made = links.createIpvlan("ipv.51", lower, LinkNetlink.IpvlanMode.BRIDGE, 0);
             assertThat(made.kind()).isEqualTo("ipvlan");
@@ -156,14 +156,14 @@ class LinkNetlinkTest {
                             new NftTable.Expression.In("links"),
                             NftTable.Expression.Verdict.DROP)))));
     assertThat(ping(pair.right, "10.77.0.1")).isTrue();
-    Nftables opened;
+    NftablesClient opened;
     try {
-      opened = pair.inLeft(Nftables::open);
+      opened = pair.inLeft(NftablesClient::open);
       opened.replace(table);
     } catch (UnsupportedKernelException e) {
       throw new TestAbortedException(e.getMessage(), e);
     }
-    try (Nftables nftables = opened) {
+    try (NftablesClient nftables = opened) {
       nftables.replace(table);
       assertThat(ping(pair.right, "10.77.0.1")).isFalse();
       Process nft =

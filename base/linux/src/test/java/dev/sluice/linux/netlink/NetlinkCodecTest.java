@@ -23,9 +23,10 @@ class NetlinkCodecTest {
   private final MemorySegment buffer = Arena.ofAuto().allocate(8192, 8);
   private final NetlinkWriter out = new NetlinkWriter(buffer);
 
-  private static List<RouteEvent> events(MemorySegment datagram) {
-    List<RouteEvent> events = new ArrayList<>();
-    RouteMonitor.report(new NetlinkReader().over(datagram, (int) datagram.byteSize()), events::add);
+  private static List<RtnetlinkEvent> events(MemorySegment datagram) {
+    List<RtnetlinkEvent> events = new ArrayList<>();
+    RtnetlinkMonitor.report(
+        new NetlinkReader().over(datagram, (int) datagram.byteSize()), events::add);
     return events;
   }
 
@@ -43,7 +44,8 @@ class NetlinkCodecTest {
 
   @Test
   void anIpv4AddressRequest() {
-    RouteCodec.writeAddress(out.begin(Rtnetlink.NEWADDR, 0x605, 7), vip("172.29.88.222", 32), true);
+    RtnetlinkCodec.writeAddress(
+        out.begin(RtnetlinkConstants.NEWADDR, 0x605, 7), vip("172.29.88.222", 32), true);
     assertThat(hex(out.finish()))
         .isEqualTo(
             "30000000"
@@ -69,7 +71,8 @@ class NetlinkCodecTest {
 
   @Test
   void anIpv6AddressIsUsableAtOnce() {
-    RouteCodec.writeAddress(out.begin(Rtnetlink.NEWADDR, 0x605, 7), vip("fe80::1", 64), true);
+    RtnetlinkCodec.writeAddress(
+        out.begin(RtnetlinkConstants.NEWADDR, 0x605, 7), vip("fe80::1", 64), true);
     String ip = "fe800000000000000000000000000001";
     assertThat(hex(out.finish()))
         .isEqualTo(
@@ -99,7 +102,8 @@ class NetlinkCodecTest {
 
   @Test
   void aDeletionNamesTheAddressOnly() {
-    RouteCodec.writeAddress(out.begin(Rtnetlink.DELADDR, 5, 1), vip("10.0.0.1", 24), false);
+    RtnetlinkCodec.writeAddress(
+        out.begin(RtnetlinkConstants.DELADDR, 5, 1), vip("10.0.0.1", 24), false);
     assertThat(out.finish().byteSize()).isEqualTo(16 + 8 + 8 + 8);
   }
 
@@ -115,25 +119,25 @@ class NetlinkCodecTest {
             InterfaceAddress.SCOPE_LINK,
             InterfaceAddress.NOPREFIXROUTE,
             18);
-    RouteCodec.writeAddress(out.begin(Rtnetlink.NEWADDR, 0, 1), sent, true);
-    assertThat(events(out.finish())).containsExactly(new RouteEvent.AddressAdded(sent));
+    RtnetlinkCodec.writeAddress(out.begin(RtnetlinkConstants.NEWADDR, 0, 1), sent, true);
+    assertThat(events(out.finish())).containsExactly(new RtnetlinkEvent.AddressAdded(sent));
   }
 
   @Test
   void aLinkWithItsKind() {
-    NetlinkWriter m = out.begin(Rtnetlink.NEWLINK, 0, 0);
+    NetlinkWriter m = out.begin(RtnetlinkConstants.NEWLINK, 0, 0);
     m.u8(0).u8(0).u16(1).u32(5).u32(0x11043).u32(0);
-    m.attributeString(Rtnetlink.IFLA_IFNAME, "vrrp.51");
-    m.attributeU32(Rtnetlink.IFLA_MTU, 1500);
-    m.attributeU8(Rtnetlink.IFLA_OPERSTATE, 6);
-    m.attributeU32(Rtnetlink.IFLA_LINK, 2);
-    int info = m.nest(Rtnetlink.IFLA_LINKINFO);
-    m.attributeString(Rtnetlink.IFLA_INFO_KIND, "macvlan");
+    m.attributeString(RtnetlinkConstants.IFLA_IFNAME, "vrrp.51");
+    m.attributeU32(RtnetlinkConstants.IFLA_MTU, 1500);
+    m.attributeU8(RtnetlinkConstants.IFLA_OPERSTATE, 6);
+    m.attributeU32(RtnetlinkConstants.IFLA_LINK, 2);
+    int info = m.nest(RtnetlinkConstants.IFLA_LINKINFO);
+    m.attributeString(RtnetlinkConstants.IFLA_INFO_KIND, "macvlan");
     m.end(info);
-    m.attribute(Rtnetlink.IFLA_ADDRESS, MacAddress.parse("00:00:5e:00:01:33").bytes());
+    m.attribute(RtnetlinkConstants.IFLA_ADDRESS, MacAddress.parse("00:00:5e:00:01:33").bytes());
     assertThat(events(m.finish()))
         .containsExactly(
-            new RouteEvent.LinkChanged(
+            new RtnetlinkEvent.LinkChanged(
                 Link.of(5)
                     .name("vrrp.51")
                     .kind("macvlan")
@@ -147,56 +151,56 @@ class NetlinkCodecTest {
 
   @Test
   void aVrfHasATable() {
-    NetlinkWriter m = out.begin(Rtnetlink.NEWLINK, 0, 0);
+    NetlinkWriter m = out.begin(RtnetlinkConstants.NEWLINK, 0, 0);
     m.u8(0).u8(0).u16(1).u32(5).u32(0x1).u32(0);
-    m.attributeString(Rtnetlink.IFLA_IFNAME, "red");
-    int info = m.nest(Rtnetlink.IFLA_LINKINFO);
-    m.attributeString(Rtnetlink.IFLA_INFO_KIND, "vrf");
-    int data = m.nest(Rtnetlink.IFLA_INFO_DATA);
-    m.attributeU32(Rtnetlink.IFLA_VRF_TABLE, 1077).end(data).end(info);
+    m.attributeString(RtnetlinkConstants.IFLA_IFNAME, "red");
+    int info = m.nest(RtnetlinkConstants.IFLA_LINKINFO);
+    m.attributeString(RtnetlinkConstants.IFLA_INFO_KIND, "vrf");
+    int data = m.nest(RtnetlinkConstants.IFLA_INFO_DATA);
+    m.attributeU32(RtnetlinkConstants.IFLA_VRF_TABLE, 1077).end(data).end(info);
     assertThat(events(m.finish()))
         .containsExactly(
-            new RouteEvent.LinkChanged(
+            new RtnetlinkEvent.LinkChanged(
                 Link.of(5).name("red").kind("vrf").flags(Link.IFF_UP).vrfTable(1077).build()));
   }
 
   @Test
   void theLowerDeviceOfAnotherNamespaceIsNone() {
-    NetlinkWriter m = out.begin(Rtnetlink.DELLINK, 0, 0);
+    NetlinkWriter m = out.begin(RtnetlinkConstants.DELLINK, 0, 0);
     m.u8(0).u8(0).u16(1).u32(5).u32(0).u32(0);
-    m.attributeString(Rtnetlink.IFLA_IFNAME, "veth0");
-    m.attributeU32(Rtnetlink.IFLA_LINK, 2);
-    m.attributeU32(Rtnetlink.IFLA_LINK_NETNSID, 0);
+    m.attributeString(RtnetlinkConstants.IFLA_IFNAME, "veth0");
+    m.attributeU32(RtnetlinkConstants.IFLA_LINK, 2);
+    m.attributeU32(RtnetlinkConstants.IFLA_LINK_NETNSID, 0);
     assertThat(events(m.finish()))
         .singleElement()
         .isInstanceOfSatisfying(
-            RouteEvent.LinkRemoved.class, e -> assertThat(e.link().lowerIndex()).isZero());
+            RtnetlinkEvent.LinkRemoved.class, e -> assertThat(e.link().lowerIndex()).isZero());
   }
 
   @Test
   void bridgePortsAndProxiesAreNotOurs() {
-    NetlinkWriter port = out.begin(Rtnetlink.NEWLINK, 0, 0);
+    NetlinkWriter port = out.begin(RtnetlinkConstants.NEWLINK, 0, 0);
     port.u8(7).u8(0).u16(1).u32(5).u32(0).u32(0);
     assertThat(events(port.finish())).isEmpty();
-    NetlinkWriter proxy = out.begin(Rtnetlink.NEWNEIGH, 0, 0);
-    proxy.u8(2).u8(0).u16(0).u32(5).u16(0x80).u8(Rtnetlink.NTF_PROXY).u8(0);
-    proxy.attribute(Rtnetlink.NDA_DST, new byte[] {10, 0, 0, 1});
+    NetlinkWriter proxy = out.begin(RtnetlinkConstants.NEWNEIGH, 0, 0);
+    proxy.u8(2).u8(0).u16(0).u32(5).u16(0x80).u8(RtnetlinkConstants.NTF_PROXY).u8(0);
+    proxy.attribute(RtnetlinkConstants.NDA_DST, new byte[] {10, 0, 0, 1});
     assertThat(events(proxy.finish())).isEmpty();
   }
 
   @Test
   void aNeighbour() {
-    NetlinkWriter m = out.begin(Rtnetlink.NEWNEIGH, 0, 0);
+    NetlinkWriter m = out.begin(RtnetlinkConstants.NEWNEIGH, 0, 0);
     m.u8(2).u8(0).u16(0).u32(5).u16(Neighbour.REACHABLE).u8(0).u8(1);
-    m.attribute(Rtnetlink.NDA_DST, new byte[] {10, 0, 0, 1});
-    m.attribute(Rtnetlink.NDA_LLADDR, new byte[] {2, 0, 0, 0, 0, 9});
+    m.attribute(RtnetlinkConstants.NDA_DST, new byte[] {10, 0, 0, 1});
+    m.attribute(RtnetlinkConstants.NDA_LLADDR, new byte[] {2, 0, 0, 0, 0, 9});
     Neighbour expected =
         new Neighbour(
             5,
             InetAddress.ofLiteral("10.0.0.1"),
             MacAddress.parse("02:00:00:00:00:09"),
             Neighbour.REACHABLE);
-    assertThat(events(m.finish())).containsExactly(new RouteEvent.NeighbourChanged(expected));
+    assertThat(events(m.finish())).containsExactly(new RtnetlinkEvent.NeighbourChanged(expected));
     assertThat(expected.usable()).isTrue();
     assertThat(new Neighbour(5, expected.address(), null, Neighbour.INCOMPLETE).usable()).isFalse();
     assertThat(new Neighbour(5, expected.address(), expected.mac(), Neighbour.FAILED).usable())
@@ -204,18 +208,26 @@ class NetlinkCodecTest {
   }
 
   @Test
-  void aRouteWithTwoNextHopsTellsTheFirst() {
-    NetlinkWriter m = out.begin(Rtnetlink.NEWROUTE, 0, 0);
+  void aRouteWithTwoNextHopsYieldsTheFirst() {
+    NetlinkWriter m = out.begin(RtnetlinkConstants.NEWROUTE, 0, 0);
     m.u8(2).u8(24).u8(0).u8(0).u8(254).u8(4).u8(0).u8(1).u32(0);
-    m.attribute(Rtnetlink.RTA_DST, new byte[] {10, 9, 0, 0});
-    int paths = m.nest(Rtnetlink.RTA_MULTIPATH);
-    m.u16(16).u8(0).u8(0).u32(3).attribute(Rtnetlink.RTA_GATEWAY, new byte[] {10, 0, 0, 1});
-    m.u16(16).u8(0).u8(0).u32(4).attribute(Rtnetlink.RTA_GATEWAY, new byte[] {10, 0, 0, 2});
+    m.attribute(RtnetlinkConstants.RTA_DST, new byte[] {10, 9, 0, 0});
+    int paths = m.nest(RtnetlinkConstants.RTA_MULTIPATH);
+    m.u16(16)
+        .u8(0)
+        .u8(0)
+        .u32(3)
+        .attribute(RtnetlinkConstants.RTA_GATEWAY, new byte[] {10, 0, 0, 1});
+    m.u16(16)
+        .u8(0)
+        .u8(0)
+        .u32(4)
+        .attribute(RtnetlinkConstants.RTA_GATEWAY, new byte[] {10, 0, 0, 2});
     m.end(paths);
-    m.attributeU32(Rtnetlink.RTA_PRIORITY, 100);
+    m.attributeU32(RtnetlinkConstants.RTA_PRIORITY, 100);
     assertThat(events(m.finish()))
         .containsExactly(
-            new RouteEvent.RouteChanged(
+            new RtnetlinkEvent.RouteChanged(
                 new Route(
                     254,
                     InetAddress.ofLiteral("10.9.0.0"),
@@ -230,16 +242,16 @@ class NetlinkCodecTest {
 
   @Test
   void anIpv4RouteByAnIpv6Gateway() {
-    NetlinkWriter m = out.begin(Rtnetlink.DELROUTE, 0, 0);
+    NetlinkWriter m = out.begin(RtnetlinkConstants.DELROUTE, 0, 0);
     m.u8(2).u8(0).u8(0).u8(0).u8(254).u8(4).u8(0).u8(1).u32(0);
     byte[] via = new byte[18];
     via[0] = 10;
     System.arraycopy(InetAddress.ofLiteral("fe80::1").getAddress(), 0, via, 2, 16);
-    m.attribute(Rtnetlink.RTA_VIA, via).attributeU32(Rtnetlink.RTA_OIF, 3);
+    m.attribute(RtnetlinkConstants.RTA_VIA, via).attributeU32(RtnetlinkConstants.RTA_OIF, 3);
     assertThat(events(m.finish()))
         .singleElement()
         .isInstanceOfSatisfying(
-            RouteEvent.RouteRemoved.class,
+            RtnetlinkEvent.RouteRemoved.class,
             e -> {
               assertThat(e.route().destination()).isNull();
               assertThat(e.route().gateway()).isEqualTo(InetAddress.ofLiteral("fe80::1"));
@@ -250,15 +262,18 @@ class NetlinkCodecTest {
   @Test
   void theKernelsOwnWordsAreRead() {
     NetlinkWriter m =
-        out.begin(Rtnetlink.NLMSG_ERROR, Rtnetlink.NLM_F_CAPPED | Rtnetlink.NLM_F_ACK_TLVS, 1);
+        out.begin(
+            RtnetlinkConstants.NLMSG_ERROR,
+            RtnetlinkConstants.NLM_F_CAPPED | RtnetlinkConstants.NLM_F_ACK_TLVS,
+            1);
     m.u32(-Errno.EINVAL).u32(48).u16(20).u16(5).u32(1).u32(0);
-    m.attributeString(Rtnetlink.NLMSGERR_ATTR_MSG, "ipv4: Invalid prefix length");
+    m.attributeString(RtnetlinkConstants.NLMSGERR_ATTR_MSG, "ipv4: Invalid prefix length");
     MemorySegment datagram = m.finish();
     NetlinkReader in = new NetlinkReader().over(datagram, (int) datagram.byteSize());
     assertThat(in.next()).isTrue();
-    NetlinkSocket.Refusal refusal = Objects.requireNonNull(NetlinkSocket.refusal(in));
+    NetlinkSocket.KernelError refusal = Objects.requireNonNull(NetlinkSocket.parseError(in));
     assertThat(refusal)
-        .isEqualTo(new NetlinkSocket.Refusal(Errno.EINVAL, "ipv4: Invalid prefix length"));
+        .isEqualTo(new NetlinkSocket.KernelError(Errno.EINVAL, "ipv4: Invalid prefix length"));
     assertThat(refusal.exception("add 10.0.0.1/99 to interface number 3"))
         .hasMessage(
             "add 10.0.0.1/99 to interface number 3: netlink failed with EINVAL (invalid argument):"
@@ -267,12 +282,12 @@ class NetlinkCodecTest {
 
   @Test
   void anAcknowledgementIsNoRefusal() {
-    NetlinkWriter m = out.begin(Rtnetlink.NLMSG_ERROR, Rtnetlink.NLM_F_CAPPED, 1);
+    NetlinkWriter m = out.begin(RtnetlinkConstants.NLMSG_ERROR, RtnetlinkConstants.NLM_F_CAPPED, 1);
     m.u32(0).u32(48).u16(20).u16(5).u32(1).u32(0);
     MemorySegment datagram = m.finish();
     NetlinkReader in = new NetlinkReader().over(datagram, (int) datagram.byteSize());
     assertThat(in.next()).isTrue();
-    assertThat(NetlinkSocket.refusal(in)).isNull();
+    assertThat(NetlinkSocket.parseError(in)).isNull();
   }
 
   @Test
@@ -282,7 +297,7 @@ class NetlinkCodecTest {
     NetlinkReader in = new NetlinkReader().over(bytes(one + one), 48);
     int count = 0;
     while (in.next()) {
-      assertThat(in.type()).isEqualTo(Rtnetlink.DELADDR);
+      assertThat(in.type()).isEqualTo(RtnetlinkConstants.DELADDR);
       count++;
     }
     assertThat(count).isEqualTo(2);
@@ -295,7 +310,7 @@ class NetlinkCodecTest {
     long seed =
         turn < repetition.getTotalRepetitions() ? turn : Long.getLong("sluice.seed", 1_000_000);
     Random random = new Random(seed);
-    NetlinkWriter m = out.begin(Rtnetlink.NEWLINK + random.nextInt(14), 0, 0);
+    NetlinkWriter m = out.begin(RtnetlinkConstants.NEWLINK + random.nextInt(14), 0, 0);
     m.u8(random.nextBoolean() ? 2 : 0).u8(24).u8(0).u8(0).u32(3).u32(0).u32(0);
     for (int i = 0; i < 8; i++) {
       byte[] value = new byte[random.nextInt(24)];

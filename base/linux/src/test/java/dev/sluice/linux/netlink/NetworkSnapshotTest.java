@@ -9,9 +9,9 @@ import org.junit.jupiter.api.Test;
 
 /** A reading finds what notifications did not say. */
 class NetworkSnapshotTest {
-  private static RouteEvent link(int index, String name, boolean up) {
+  private static RtnetlinkEvent link(int index, String name, boolean up) {
     int flags = up ? Link.IFF_UP | Link.IFF_RUNNING : 0;
-    return new RouteEvent.LinkChanged(
+    return new RtnetlinkEvent.LinkChanged(
         Link.of(index).name(name).flags(flags).operationalState(up ? 6 : 2).build());
   }
 
@@ -19,8 +19,8 @@ class NetworkSnapshotTest {
     return InterfaceAddress.virtual(2, InetAddress.ofLiteral(address), 24);
   }
 
-  private static RouteEvent neighbour(String address, String mac, int state) {
-    return new RouteEvent.NeighbourChanged(
+  private static RtnetlinkEvent neighbour(String address, String mac, int state) {
+    return new RtnetlinkEvent.NeighbourChanged(
         new Neighbour(
             2,
             InetAddress.ofLiteral(address),
@@ -33,29 +33,31 @@ class NetworkSnapshotTest {
   }
 
   @Test
-  void onlyWhatNoNewsHaveToldIsMissed() {
-    RouteEvent up = link(2, "eth2", true);
-    RouteEvent there = new RouteEvent.AddressAdded(address("10.0.0.1"));
-    RouteEvent renewed =
-        new RouteEvent.AddressAdded(address("10.0.0.1").withLifetime(1, 7)); // time goes on
+  void onlyChangesWithoutANotificationCountAsMissed() {
+    RtnetlinkEvent up = link(2, "eth2", true);
+    RtnetlinkEvent there = new RtnetlinkEvent.AddressAdded(address("10.0.0.1"));
+    RtnetlinkEvent renewed =
+        new RtnetlinkEvent.AddressAdded(address("10.0.0.1").withLifetime(1, 7)); // time goes on
     var reading = new NetworkSnapshot(List.of(up, renewed, link(5, "eth5", true)));
-    List<RouteEvent> missed =
+    List<RtnetlinkEvent> missed =
         reading.missed(
             List.of(
-                link(2, "eth2", false), there, new RouteEvent.AddressAdded(address("10.0.0.9"))));
+                link(2, "eth2", false),
+                there,
+                new RtnetlinkEvent.AddressAdded(address("10.0.0.9"))));
     assertThat(missed)
         .containsExactly(
-            up, link(5, "eth5", true), new RouteEvent.AddressRemoved(address("10.0.0.9")));
-    assertThat(NetworkSnapshot.words(missed, NetworkSnapshotTest::device))
+            up, link(5, "eth5", true), new RtnetlinkEvent.AddressRemoved(address("10.0.0.9")));
+    assertThat(NetworkSnapshot.describe(missed, NetworkSnapshotTest::device))
         .isEqualTo(
             "eth2 is up, eth5 is up, 10.0.0.9/24 is gone from eth2; the kernel's notifications were lost");
-    assertThat(NetworkSnapshot.words(missed.subList(0, 1), NetworkSnapshotTest::device))
+    assertThat(NetworkSnapshot.describe(missed.subList(0, 1), NetworkSnapshotTest::device))
         .isEqualTo("eth2 is up; the kernel's notification was lost");
   }
 
   @Test
   void aNeighbourIsItsAddressNotItsAge() {
-    RouteEvent other = neighbour("10.0.0.2", "02:00:00:00:00:22", Neighbour.STALE);
+    RtnetlinkEvent other = neighbour("10.0.0.2", "02:00:00:00:00:22", Neighbour.STALE);
     var reading =
         new NetworkSnapshot(
             List.of(

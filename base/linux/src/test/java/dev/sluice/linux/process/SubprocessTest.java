@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.sluice.linux.Accounts;
 import dev.sluice.linux.Capabilities;
 import dev.sluice.linux.Capability;
+import dev.sluice.linux.UnixAccounts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -34,12 +34,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 @ParameterizedClass(name = "pidfd_open {0}")
 @ValueSource(booleans = {true, false})
 class SubprocessTest {
-  private static final Spawner WITHOUT_PIDFD = Spawner.begin(PosixSpawn::endByThread);
+  private static final SubprocessSupervisor WITHOUT_PIDFD =
+      SubprocessSupervisor.create(PosixSpawn::exitFdByThread);
 
-  private final Spawner spawner;
+  private final SubprocessSupervisor spawner;
 
   SubprocessTest(boolean pidfd) {
-    spawner = pidfd ? Spawner.shared() : WITHOUT_PIDFD;
+    spawner = pidfd ? SubprocessSupervisor.shared() : WITHOUT_PIDFD;
   }
 
   private Subprocess start(Subprocess.Spec spec) {
@@ -59,7 +60,7 @@ class SubprocessTest {
   }
 
   @Test
-  void tellsTheStatusAndTheOutput() throws Exception {
+  void reportsExitStatusAndOutput() throws Exception {
     Subprocess process = shell("echo out; echo err >&2; exit 3");
     assertThat(statusOf(process)).isEqualTo(3);
     assertThat(process.output()).isEqualTo("out\nerr\n");
@@ -71,7 +72,7 @@ class SubprocessTest {
     Subprocess process = shell("i=0; while [ $i -lt 30000 ]; do echo line $i; i=$((i+1)); done");
     assertThat(statusOf(process)).isZero();
     assertThat(process.output()).startsWith("…").endsWith("line 29999\n");
-    assertThat(process.output()).hasSize(Subprocess.OUTPUT_KEPT + 1);
+    assertThat(process.output()).hasSize(Subprocess.MAX_OUTPUT_BYTES + 1);
   }
 
   @Test
@@ -217,7 +218,7 @@ class SubprocessTest {
   @Test
   void runsAsAnotherUser() throws Exception {
     assumeTrue(Capabilities.has(Capability.SETUID), "needs root to become somebody else");
-    Accounts.User nobody = Accounts.user("nobody").orElseThrow();
+    UnixAccounts.User nobody = UnixAccounts.user("nobody").orElseThrow();
     Subprocess process =
         start(
             new Subprocess.Spec(
@@ -229,14 +230,14 @@ class SubprocessTest {
         start(new Subprocess.Spec(List.of("id", "-G"), "nobody", "daemon", Map.of(), true, false));
     assertThat(statusOf(withAll)).isZero();
     assertThat(withAll.output().strip().split(" "))
-        .contains(Integer.toString(Accounts.group("daemon").orElseThrow()));
+        .contains(Integer.toString(UnixAccounts.group("daemon").orElseThrow()));
     Subprocess grouped =
         start(
             new Subprocess.Spec(
                 List.of("/bin/sh", "-c", "id -u; id -g"), "nobody", "daemon", Map.of()));
     assertThat(statusOf(grouped)).isZero();
     assertThat(grouped.output())
-        .isEqualTo(nobody.uid() + "\n" + Accounts.group("daemon").orElseThrow() + "\n");
+        .isEqualTo(nobody.uid() + "\n" + UnixAccounts.group("daemon").orElseThrow() + "\n");
   }
 
   /** Starts a script for another user, and returns its end. */

@@ -10,7 +10,7 @@ import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.Sysctl;
 import dev.sluice.linux.TwoNamespaces;
 import dev.sluice.linux.loop.EventLoop;
-import dev.sluice.linux.netlink.RouteNetlink;
+import dev.sluice.linux.netlink.RtnetlinkClient;
 import dev.sluice.linux.testing.TestNet;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -53,7 +53,7 @@ class RawSocketTest {
   }
 
   private static int ifindex(String name) {
-    try (RouteNetlink netlink = RouteNetlink.open()) {
+    try (RtnetlinkClient netlink = RtnetlinkClient.open()) {
       return netlink.link(name).orElseThrow().index();
     }
   }
@@ -181,7 +181,7 @@ class RawSocketTest {
   }
 
   @Test
-  void whatFoundNoRoomIsCounted() throws Exception {
+  void whatFoundNoCapacityIsCounted() throws Exception {
     int right = pair.inRight(() -> ifindex("right"));
     int left = pair.inLeft(() -> ifindex("left"));
     PacketBuffer buffer = new PacketBuffer(Arena.ofAuto(), 2048);

@@ -64,7 +64,7 @@ class UdpSocketTest {
     try (Arena arena = Arena.ofConfined();
         RawIpSocket in = pair.inRight(() -> RawIpSocket.open(family, 17));
         UdpSocket out = pair.inLeft(() -> UdpSocket.open(family))) {
-      in.accept(new SocketFilter().half(2, PORT).bits(9, 0xc0, 0x40));
+      in.attachFilter(new SocketFilter().half(2, PORT).bits(9, 0xc0, 0x40));
       out.setTtl(255);
       MemorySegment data = arena.allocate(2);
       PacketDestination wanted = new PacketDestination(arena, receiver, PORT, null, 0, -1);
@@ -101,7 +101,7 @@ class UdpSocketTest {
     try (Arena arena = Arena.ofConfined();
         RawIpSocket in = pair.inRight(() -> RawIpSocket.open(Family.IPV4, 17));
         UdpSocket out = pair.inLeft(() -> UdpSocket.open(Family.IPV4))) {
-      in.accept(new SocketFilter().within(2, PORT, PORT + 2));
+      in.attachFilter(new SocketFilter().within(2, PORT, PORT + 2));
       MemorySegment data = arena.allocate(1);
       for (int port = PORT - 1; port <= PORT + 3; port++) {
         assertThat(out.send(data, 1, new PacketDestination(arena, receiver, port, null, 0, -1)))
@@ -124,7 +124,7 @@ class UdpSocketTest {
     try (Arena arena = Arena.ofConfined();
         UdpSocket in = pair.inRight(() -> UdpSocket.open(family))) {
       assertThat(in.bind(null, PORT)).isZero();
-      in.accept(new SourceFilter(List.of(third, InetAddress.ofLiteral(wanted)), 200));
+      in.attachFilter(new SenderAddressFilter(List.of(third, InetAddress.ofLiteral(wanted)), 200));
       send(other, receiver, 255, 1);
       send(wanted, receiver, 199, 2);
       send(wanted, receiver, 200, 3);
@@ -133,8 +133,8 @@ class UdpSocketTest {
       assertThat(buffer.data().get(JAVA_BYTE, 0)).isEqualTo((byte) 3);
       assertThat(in.receive(buffer)).isEqualTo(-Errno.EAGAIN);
       assertThat(in.dropped()).isEqualTo(2);
-      in.acceptAll();
-      in.acceptAll();
+      in.detachFilter();
+      in.detachFilter();
       send(other, receiver, 1, 4);
       assertThat(next(() -> in.receive(buffer))).isEqualTo(1);
     }
@@ -222,7 +222,7 @@ class UdpSocketTest {
   }
 
   @Test
-  void aPortThatIsTakenIsToldWithItsHolder() throws Exception {
+  void aPortInUseIsReportedWithItsOwner() throws Exception {
     pair.inLeft(() -> {
       try (UdpSocket first = UdpSocket.open(Family.IPV4);
           UdpSocket second = UdpSocket.open(Family.IPV4);

@@ -28,7 +28,7 @@ import java.util.stream.Stream;
  */
 public final class TestNet implements AutoCloseable {
   private static final AtomicInteger COUNT = new AtomicInteger();
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final List<Path> IP = List.of(Path.of("/usr/sbin/ip"), Path.of("/sbin/ip"));
 
   private final String prefix =
@@ -176,7 +176,7 @@ public final class TestNet implements AutoCloseable {
 
   /** Polls a condition for up to a minute; the failure shows {@code instead}. */
   public static void await(String what, BooleanSupplier condition, Supplier<?> instead) {
-    long deadline = System.nanoTime() + PATIENCE.toNanos();
+    long deadline = System.nanoTime() + TIMEOUT.toNanos();
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() - deadline > 0) {
         throw new AssertionError("waited a minute for " + what + "; there is " + instead.get());

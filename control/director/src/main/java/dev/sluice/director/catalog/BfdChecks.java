@@ -9,57 +9,67 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** {@code BFD_CHECK}: no client is sent to a server whose BFD session is down. */
+/**
+ * Implements {@code BFD_CHECK}: a real server gets no clients while one of its BFD sessions is
+ * down.
+ *
+ * <p>This class remembers which sessions are down, and maps them to the servers that name them.
+ * {@link UnusableServerFinder} owns the instance and uses it on the core thread.
+ */
 public final class BfdChecks {
-  private static final String SUBJECT = "BFD session ";
+  private static final String MESSAGE_PREFIX = "BFD session ";
 
-  /** Sessions that are down, with the reason. */
-  private final Map<String, String> down = new HashMap<>();
+  /** The reason for each session that is down, by session name. */
+  private final Map<String, String> downReasons = new HashMap<>();
 
-  /** Creates one in its initial state. */
   public BfdChecks() {}
 
   /**
-   * Sets the state of a session.
+   * Records the state of a BFD session.
    *
-   * @param up null: it cannot run, and says nothing about any server
-   * @return whether that changes anything for servers
+   * @param up true if the session is up, false if it is down, and null if it cannot run, in which
+   *     case it takes no server down
+   * @param reason why the session is down
+   * @return whether the set of down sessions, or the reason for one, has changed
    */
-  public boolean session(String session, @Nullable Boolean up, String evidence) {
+  public boolean onSessionState(String session, @Nullable Boolean up, String reason) {
     return Boolean.FALSE.equals(up)
-        ? !evidence.equals(down.put(session, evidence))
-        : down.remove(session) != null;
+        ? !reason.equals(downReasons.put(session, reason))
+        : downReasons.remove(session) != null;
   }
 
-  /** A service's servers whose session is down, with the reason. */
-  public Map<RealKey, Diagnosis> lost(VirtualServer service) {
-    Map<RealKey, Diagnosis> lost = new HashMap<>();
-    if (down.isEmpty()) {
-      return lost;
+  /** Returns the servers of the service whose BFD session is down, each with the reason. */
+  public Map<RealKey, Diagnosis> downServers(VirtualServer service) {
+    Map<RealKey, Diagnosis> servers = new HashMap<>();
+    if (downReasons.isEmpty()) {
+      return servers;
     }
     for (RealServer real : service.realServers()) {
       for (BfdCheck check : real.bfdChecks()) {
-        String evidence = down.get(check.bfdInstance());
-        if (evidence != null) {
-          lost.put(
+        String reason = downReasons.get(check.bfdInstance());
+        if (reason != null) {
+          servers.put(
               new RealKey(real.address(), real.port()),
-              Diagnosis.of(SUBJECT + check.bfdInstance() + " is down: " + evidence));
+              Diagnosis.of(MESSAGE_PREFIX + check.bfdInstance() + " is down: " + reason));
         }
       }
     }
-    return lost;
+    return servers;
   }
 
-  /** The text about a service's servers whose session is not down. */
-  public static Map<RealKey, String> calm(VirtualServer service) {
-    Map<RealKey, String> calm = new HashMap<>();
+  /**
+   * Returns, for each server with a {@code BFD_CHECK}, the status message to show while its session
+   * is not down.
+   */
+  public static Map<RealKey, String> notDownMessages(VirtualServer service) {
+    Map<RealKey, String> messages = new HashMap<>();
     for (RealServer real : service.realServers()) {
       for (BfdCheck check : real.bfdChecks()) {
-        calm.put(
+        messages.put(
             new RealKey(real.address(), real.port()),
-            SUBJECT + check.bfdInstance() + " is not down");
+            MESSAGE_PREFIX + check.bfdInstance() + " is not down");
       }
     }
-    return calm;
+    return messages;
   }
 }

@@ -3,9 +3,9 @@ package dev.sluice.director.catalog;
 import dev.sluice.config.model.service.PoolPolicy;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.event.JournalEvent;
-import dev.sluice.director.plan.NameLookup;
 import dev.sluice.director.plan.ServiceGroups;
-import dev.sluice.lvs.Plane;
+import dev.sluice.director.plan.ServiceNameLookup;
+import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.pool.PassiveCheck;
@@ -18,19 +18,32 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/** {@code passive_check}: judges servers by the plane's counters of unanswered connections. */
+/**
+ * Implements {@code passive_check}: temporarily ejects real servers that leave client connections
+ * unanswered, according to the data plane's handshake counters.
+ *
+ * <p>This class keeps one {@link PassiveCheck} state machine per service, logs its findings, and
+ * gives ejected servers weight 0 in the data plane's table. {@link ServiceCatalog} owns the
+ * instance and uses it on the core thread.
+ */
 public final class PassiveChecks {
   private final Consumer<JournalEvent> journal;
   private final Map<VirtualServer.Key, PassiveCheck> checks = new HashMap<>();
 
-  /** The limit of unanswered connections, by service. */
+  /**
+   * For each service with {@code passive_check}, the number of unanswered connections at which a
+   * server is ejected.
+   */
   private final Map<VirtualServer.Key, Integer> limits = new LinkedHashMap<>();
 
   public PassiveChecks(Consumer<JournalEvent> journal) {
     this.journal = journal;
   }
 
-  /** Takes the services of the running configuration. */
+  /**
+   * Applies the services of the running configuration, and forgets those without {@code
+   * passive_check}.
+   */
   void configure(Iterable<VirtualServer> pools, ServiceGroups groups) {
     limits.clear();
     for (VirtualServer vs : pools) {
@@ -43,18 +56,21 @@ public final class PassiveChecks {
   }
 
   /**
-   * Takes the plane's counters.
+   * Evaluates a new sample of the data plane's handshake counters.
    *
-   * @return whether the table changes
+   * @return whether a server was ejected or readmitted, so that the table changes
    */
-  boolean look(Map<VirtualServer.Key, List<Plane.Handshakes>> counted, NameLookup names, long now) {
-    boolean news = false;
-    for (Map.Entry<VirtualServer.Key, List<Plane.Handshakes>> e : counted.entrySet()) {
+  boolean onCounters(
+      Map<VirtualServer.Key, List<DataPlane.Handshakes>> counters,
+      ServiceNameLookup names,
+      long now) {
+    boolean changed = false;
+    for (Map.Entry<VirtualServer.Key, List<DataPlane.Handshakes>> e : counters.entrySet()) {
       VirtualServer.Key service = e.getKey();
       PassiveCheck.Step step =
           checks
-              .getOrDefault(service, PassiveCheck.fresh())
-              .look(e.getValue(), limits.getOrDefault(service, Integer.MAX_VALUE), now);
+              .getOrDefault(service, PassiveCheck.initial())
+              .onCounters(e.getValue(), limits.getOrDefault(service, Integer.MAX_VALUE), now);
       checks.put(service, step.next());
       for (PassiveCheck.Finding finding : step.findings()) {
         RealKey server =
@@ -63,48 +79,51 @@ public final class PassiveChecks {
               case PassiveCheck.Finding.Trial trial -> trial.real();
             };
         journal.accept(new JournalEvent.Passive(service, finding, names.of(service, server)));
-        news = true;
+        changed = true;
       }
     }
-    return news;
+    return changed;
   }
 
-  /** Whether this server gets no new clients of a service at present. */
-  boolean out(VirtualServer.Key service, RealKey real) {
+  /** Returns whether the server currently gets no new clients of the service. */
+  boolean isEjected(VirtualServer.Key service, RealKey real) {
     PassiveCheck check = checks.get(service);
-    return check != null && check.out(real);
+    return check != null && check.isEjected(real);
   }
 
-  /** The same of any server. */
-  boolean anyOut(VirtualServer.Key service) {
+  /** Returns whether any server of the service is currently ejected. */
+  boolean hasEjectedServers(VirtualServer.Key service) {
     PassiveCheck check = checks.get(service);
-    return check != null && check.anyOut();
+    return check != null && check.hasEjectedServers();
   }
 
-  /** The service with weight 0 for silent servers, unless none would be left. */
-  ServiceTable.Service applied(ServiceTable.Service s) {
+  /**
+   * Returns the service with weight 0 for its ejected servers, or unchanged if no server would be
+   * left.
+   */
+  ServiceTable.Service applyEjections(ServiceTable.Service s) {
     PassiveCheck check = checks.get(s.key());
     if (check == null
-        || !check.anyOut()
-        || s.reals().stream().noneMatch(r -> r.weight() > 0 && !check.out(r.key()))) {
+        || !check.hasEjectedServers()
+        || s.reals().stream().noneMatch(r -> r.weight() > 0 && !check.isEjected(r.key()))) {
       return s;
     }
-    return without(
+    return withZeroWeight(
         s,
         s.reals().stream()
             .map(ServiceTable.Real::key)
-            .filter(check::out)
+            .filter(check::isEjected)
             .collect(Collectors.toSet()));
   }
 
-  /** The service with weight 0 for some of its servers. */
-  public static ServiceTable.Service without(ServiceTable.Service s, Set<RealKey> servers) {
+  /** Returns the service with weight 0 for the given servers. */
+  public static ServiceTable.Service withZeroWeight(ServiceTable.Service s, Set<RealKey> servers) {
     List<ServiceTable.Real> reals =
-        s.reals().stream().map(r -> servers.contains(r.key()) ? r.asLost() : r).toList();
+        s.reals().stream().map(r -> servers.contains(r.key()) ? r.asFailed() : r).toList();
     return s.withReals(reals);
   }
 
-  /** The services with {@code passive_check}. */
+  /** Returns the services with {@code passive_check}. */
   public Set<VirtualServer.Key> services() {
     return Collections.unmodifiableSet(limits.keySet());
   }

@@ -1,12 +1,12 @@
 package dev.sluice.director.catalog;
 
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.director.address.AddressTable;
-import dev.sluice.director.plan.NameLookup;
+import dev.sluice.director.address.VipOwnershipTable;
+import dev.sluice.director.plan.ServiceNameLookup;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.director.plane.PlaneLoader;
-import dev.sluice.director.port.Input;
-import dev.sluice.director.port.Outbox;
+import dev.sluice.director.port.DirectorInput;
+import dev.sluice.director.port.EffectOutbox;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
@@ -23,40 +23,60 @@ import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The services that run: a pool for each of the plan, those of ipvsadm, and their table. */
+/**
+ * Holds the state of all running services, and builds the table by which the data plane forwards.
+ *
+ * <p>Each virtual server of the {@link ServicePlan} has a <em>pool</em>, which tracks the health of
+ * its real servers. The services of a {@code virtual_server_group} share one pool. Services created
+ * with ipvsadm, called <em>manual</em> services, have none. {@link #buildTable} combines all of
+ * these with whatever else keeps clients from a server: pauses, {@code passive_check}, forwarding
+ * loops and client blocks.
+ *
+ * <p>{@link ServiceReconciler} drives the catalog, and watches its version counters to decide when
+ * to rebuild the table. Other parts of the director query it. It is used only on the core thread.
+ */
 public final class ServiceCatalog {
-  private final ServiceSources sources;
-  private final AddressTable addresses;
+  private final ServiceSourceMerger sources;
+  private final VipOwnershipTable addresses;
   private final PlaneLoader loader;
   private final PassiveChecks passive;
-  private final Pools pools;
+  private final PoolRegistry pools;
   private ServicePlan plan = ServicePlan.empty();
 
-  /** The plan without the runtime overrides, when the pools last followed it. */
-  private ServicePlan written = plan;
+  /** The plan without runtime overrides, as it was when the pools were last updated. */
+  private ServicePlan basePlan = plan;
 
   private Map<VirtualServer.Key, Map<RealKey, Diagnosis>> manualUnusable = Map.of();
-  private Map<VirtualServer.Key, Set<RealKey>> looping = Map.of();
-  private final Map<VirtualServer.Key, Map<RealKey, Pause>> paused = new HashMap<>();
-  private ServiceTable.Blocked blocked = ServiceTable.Blocked.NOBODY;
-  private long withholdings;
-  private long changes;
-  private long tableChanges;
 
-  /** Begins without services. */
+  /** The servers that send forwarded packets back to this director, by service. */
+  private Map<VirtualServer.Key, Set<RealKey>> looping = Map.of();
+
+  private final Map<VirtualServer.Key, Map<RealKey, ServerPauseReason>> paused = new HashMap<>();
+  private ServiceTable.Blocked blocked = ServiceTable.Blocked.NOBODY;
+  private long exclusionVersion;
+  private long poolVersion;
+  private long tableVersion;
+
   public ServiceCatalog(
-      ServiceSources sources, AddressTable addresses, PlaneLoader loader, Outbox out) {
+      ServiceSourceMerger sources,
+      VipOwnershipTable addresses,
+      PlaneLoader loader,
+      EffectOutbox out) {
     this.sources = sources;
     this.addresses = addresses;
     this.loader = loader;
-    this.passive = new PassiveChecks(out::event);
-    this.pools = new Pools(out, () -> changes++, () -> tableChanges++, this::reconfiguration);
+    this.passive = new PassiveChecks(out::addEvent);
+    this.pools =
+        new PoolRegistry(out, () -> poolVersion++, () -> tableVersion++, this::reconfigureInput);
   }
 
-  /** Runs the plan of the sources; unchanged pools keep their state. Returns the others. */
+  /**
+   * Applies the sources' current plan, and returns the keys of the new and the changed pools.
+   * Unchanged pools keep their state.
+   */
   List<VirtualServer.Key> apply(long now) {
     List<VirtualServer.Key> changed = applyToPools(now);
-    written = sources.withoutOverrides();
+    basePlan = sources.withoutOverrides();
     blocked = sources.overrides().blocks().forPlane(plan);
     return changed;
   }
@@ -75,20 +95,24 @@ public final class ServiceCatalog {
     return pools.apply(plan, now);
   }
 
-  /** A new server is an operator's, unless the file or a discovery has just brought it. */
-  private PoolInput reconfiguration(ServicePool pool, VirtualServer next) {
-    Set<RealKey> added = servers(next);
+  /**
+   * Returns the input that gives a pool a new configuration. The input lists the servers that an
+   * operator has added: all new servers, except those that the file or service discovery has just
+   * supplied.
+   */
+  private PoolInput reconfigureInput(ServicePool pool, VirtualServer next) {
+    Set<RealKey> added = serverKeys(next);
     pool.servers().forEach(added::remove);
     if (!added.isEmpty()) {
-      Set<RealKey> brought = servers(sources.withoutOverrides().pools().get(next.key()));
-      brought.removeAll(servers(written.pools().get(next.key())));
-      added.removeAll(brought);
+      Set<RealKey> fromSources = serverKeys(sources.withoutOverrides().pools().get(next.key()));
+      fromSources.removeAll(serverKeys(basePlan.pools().get(next.key())));
+      added.removeAll(fromSources);
     }
     return new PoolInput.Reconfigured(
-        next, plan.announceInitial(), !addresses.suspendsChecks(next), added, plan.inCluster());
+        next, plan.notifyInitialState(), !addresses.suspendsChecks(next), added, plan.inCluster());
   }
 
-  private static Set<RealKey> servers(@Nullable VirtualServer service) {
+  private static Set<RealKey> serverKeys(@Nullable VirtualServer service) {
     Set<RealKey> keys = new HashSet<>();
     if (service != null) {
       service.realServers().forEach(real -> keys.add(new RealKey(real.address(), real.port())));
@@ -96,7 +120,7 @@ public final class ServiceCatalog {
     return keys;
   }
 
-  Pools pools() {
+  PoolRegistry pools() {
     return pools;
   }
 
@@ -104,56 +128,64 @@ public final class ServiceCatalog {
     return passive;
   }
 
-  /** Takes the servers of ipvsadm's services that no packet can reach. */
+  /** Sets the servers of the manual services that no packet can reach. */
   void manualUnusable(Map<VirtualServer.Key, Map<RealKey, Diagnosis>> servers) {
     if (!servers.equals(manualUnusable)) {
       manualUnusable = servers;
-      tableChanges++;
+      tableVersion++;
     }
   }
 
-  /** Takes the servers that send their packets back. */
+  /** Sets the servers that send forwarded packets back to this director. */
   void looping(Map<VirtualServer.Key, Set<RealKey>> servers) {
     looping = servers;
-    withholdings++;
+    exclusionVersion++;
   }
 
-  /** Takes the counters of {@code passive_check}; returns whether the table changes. */
-  boolean onHandshakes(Input.Handshakes counted, long now) {
-    boolean changed = passive.look(counted.services(), names(), now);
-    withholdings += changed ? 1 : 0;
+  /**
+   * Passes the handshake counters to {@code passive_check}, and returns whether the table changes.
+   */
+  boolean onHandshakes(DirectorInput.Handshakes counters, long now) {
+    boolean changed = passive.onCounters(counters.services(), names(), now);
+    exclusionVersion += changed ? 1 : 0;
     return changed;
   }
 
-  /** Grows when {@link #isSilent} or {@link #isLooping} may have changed. */
-  long withholdings() {
-    return withholdings;
+  /**
+   * Returns a counter that increases whenever {@link #isEjected} or {@link #isLooping} may have
+   * changed.
+   */
+  long exclusionVersion() {
+    return exclusionVersion;
   }
 
-  /** Takes the paused servers of a pool, with the reasons. */
-  void pause(VirtualServer.Key pool, Map<RealKey, Pause> servers) {
-    tableChanges += withoutEvidence(servers).equals(withoutEvidence(paused(pool))) ? 0 : 1;
+  /**
+   * Sets the paused servers of a pool, with the reasons. A change in a reason's text alone causes
+   * no new table.
+   */
+  void setPaused(VirtualServer.Key pool, Map<RealKey, ServerPauseReason> servers) {
+    tableVersion += unreachableFlags(servers).equals(unreachableFlags(paused(pool))) ? 0 : 1;
     paused.compute(pool, (_, _) -> servers.isEmpty() ? null : servers);
   }
 
-  private static Map<RealKey, Boolean> withoutEvidence(Map<RealKey, Pause> servers) {
+  private static Map<RealKey, Boolean> unreachableFlags(Map<RealKey, ServerPauseReason> servers) {
     Map<RealKey, Boolean> unreachable = new HashMap<>();
     servers.forEach((server, pause) -> unreachable.put(server, pause.unreachable()));
     return unreachable;
   }
 
-  /** The paused servers of a pool, with the reasons. */
-  public Map<RealKey, Pause> paused(VirtualServer.Key pool) {
+  /** Returns the paused servers of a pool, with the reasons. */
+  public Map<RealKey, ServerPauseReason> paused(VirtualServer.Key pool) {
     return paused.getOrDefault(pool, Map.of());
   }
 
-  /** Whether any server is paused. */
-  public boolean hasPaused() {
+  /** Returns whether any server is paused. */
+  public boolean hasPausedServers() {
     return !paused.isEmpty();
   }
 
   private ServiceTable.Service withPauses(ServiceTable.Service s) {
-    Map<RealKey, Pause> servers = paused(s.key());
+    Map<RealKey, ServerPauseReason> servers = paused(s.key());
     if (servers.isEmpty()) {
       return s;
     }
@@ -169,8 +201,8 @@ public final class ServiceCatalog {
   }
 
   /**
-   * Whether IPVS leads clients to a server of weight 0. Its only switch against that is for the
-   * persistent clients of all services.
+   * Returns whether IPVS would send clients of this service to a server with weight 0. IPVS has
+   * only one switch against that, and it applies to the persistent clients of all services.
    */
   private static boolean ignoresWeightZero(ServiceTable.Service s) {
     String scheduler = s.scheduling().name();
@@ -179,40 +211,49 @@ public final class ServiceCatalog {
         || (!s.scheduling().fallback() && (scheduler.equals("sh") || scheduler.equals("mh")));
   }
 
-  /** Without the finishing servers, where IPVS would give them clients. */
-  private ServiceTable.Service desired(ServicePool pool) {
-    ServiceTable.Service s = pool.desired();
+  /**
+   * Returns the pool's entry for the table. Failed servers normally stay in it with weight 0 to
+   * finish their connections. They are left out where IPVS would give them new clients.
+   */
+  private ServiceTable.Service desiredService(ServicePool pool) {
+    ServiceTable.Service s = pool.desiredService();
     if (!loader.behindFirewall() || !ignoresWeightZero(s)) {
       return s;
     }
-    Set<RealKey> finishing = pool.finishing();
+    Set<RealKey> finishing = pool.finishingServers();
     List<ServiceTable.Real> reals =
         s.reals().stream()
-            .filter(r -> r.lost() != ServiceTable.Lost.FAILED || !finishing.contains(r.key()))
+            .filter(
+                r -> r.exclusion() != ServiceTable.Exclusion.FAILED || !finishing.contains(r.key()))
             .toList();
     return s.withReals(reals);
   }
 
-  /** Grows when a pool changes in a way that the table does not show. */
-  long changes() {
-    return changes;
+  /**
+   * Returns a counter that increases when a pool changes in a way that does not affect the table.
+   */
+  long poolVersion() {
+    return poolVersion;
   }
 
-  /** Grows when the table may have changed. */
-  long tableChanges() {
-    return tableChanges;
+  /** Returns a counter that increases whenever the table may have changed. */
+  long tableVersion() {
+    return tableVersion;
   }
 
-  /** The table that the plane is to have: the plan's services, then those of ipvsadm. */
-  public ServiceTable table() {
+  /**
+   * Builds the table that the data plane should have: the plan's services, followed by the manual
+   * ones.
+   */
+  public ServiceTable buildTable() {
     var all = new ArrayList<ServiceTable.Service>(pools.all().size());
     Set<VirtualServer.Key> seen = new HashSet<>();
     pools
         .all()
         .forEach(pool -> {
-          List<ServiceTable.Service> services = plan.services(withPauses(desired(pool)));
+          List<ServiceTable.Service> services = plan.expand(withPauses(desiredService(pool)));
           for (ServiceTable.Service s : services) {
-            // An entry of a group may also be a service of its own, which then wins.
+            // An entry of a group may also be configured as a separate service, which then wins.
             if (services.size() == 1
                 || ((s.key().equals(pool.key()) || pools.get(s.key()) == null)
                     && seen.add(s.key()))) {
@@ -220,55 +261,63 @@ public final class ServiceCatalog {
             }
           }
         });
-    all.addAll(manual());
-    all.replaceAll(s -> without(passive.applied(s), looping.getOrDefault(s.key(), Set.of())));
+    all.addAll(manualServices());
+    all.replaceAll(
+        s -> withZeroWeight(passive.applyEjections(s), looping.getOrDefault(s.key(), Set.of())));
     if (!loader.behindFirewall()) {
-      all.replaceAll(addresses::applied);
+      all.replaceAll(addresses::forPlane);
     }
     return new ServiceTable(all, plan.rules(), blocked);
   }
 
-  private static ServiceTable.Service without(ServiceTable.Service service, Set<RealKey> servers) {
-    return servers.isEmpty() ? service : PassiveChecks.without(service, servers);
+  private static ServiceTable.Service withZeroWeight(
+      ServiceTable.Service service, Set<RealKey> servers) {
+    return servers.isEmpty() ? service : PassiveChecks.withZeroWeight(service, servers);
   }
 
-  /** The services of ipvsadm that are in the table, with weight 0 for unusable servers. */
-  public List<ServiceTable.Service> manual() {
-    return sources.manual().stream()
+  /**
+   * Returns the manual services that no configured service shadows, with weight 0 for unusable
+   * servers.
+   */
+  public List<ServiceTable.Service> manualServices() {
+    return sources.manualServices().stream()
         .filter(s -> !isConfigured(s.key()))
-        .map(s -> without(s, manualUnusable.getOrDefault(s.key(), Map.of()).keySet()))
+        .map(s -> withZeroWeight(s, manualUnusable.getOrDefault(s.key(), Map.of()).keySet()))
         .toList();
   }
 
-  /** The plan that runs. */
+  /** Returns the active plan. */
   public ServicePlan plan() {
     return plan;
   }
 
-  /** The names in that plan. */
-  public NameLookup names() {
-    return new NameLookup(plan);
+  /** Returns a lookup for the service and server names in the active plan. */
+  public ServiceNameLookup names() {
+    return new ServiceNameLookup(plan);
   }
 
-  /** The pools, in the order of the configuration. */
+  /** Returns the pools in the order of the configuration. */
   public Collection<ServicePool> all() {
     return pools.all();
   }
 
-  /** The pool with this key; null: there is none. */
+  /** Returns the pool with this key, or null if there is none. */
   public @Nullable ServicePool pool(VirtualServer.Key key) {
     return pools.get(key);
   }
 
-  /** The pool of a service, which may be an entry of a group; null: it has none. */
+  /**
+   * Returns the pool of a service, which may be any entry of a group, or null if the service has no
+   * pool.
+   */
   public @Nullable ServicePool poolOf(VirtualServer.Key service) {
-    ServicePool own = pools.get(service);
-    return own != null || !plan.groups().contains(service)
-        ? own
-        : pools.get(plan.groups().pool(service));
+    ServicePool direct = pools.get(service);
+    return direct != null || !plan.groups().contains(service)
+        ? direct
+        : pools.get(plan.groups().poolKeyOf(service));
   }
 
-  /** The pool of each service that has one. */
+  /** Returns the pool of each service that has one. */
   public Map<VirtualServer.Key, ServicePool> poolsByService() {
     Map<VirtualServer.Key, ServicePool> all = new LinkedHashMap<>();
     for (ServicePool pool : pools.all()) {
@@ -277,37 +326,44 @@ public final class ServiceCatalog {
     return all;
   }
 
-  /** Whether the plan has this service. */
+  /** Returns whether the active plan has this service. */
   public boolean isConfigured(VirtualServer.Key key) {
     return pools.get(key) != null || plan.groups().contains(key);
   }
 
-  /** Whether a service does not exist here, or does not have this server. */
-  public boolean lacks(VirtualServer.Key service, RealKey server) {
+  /** Returns whether the service does not exist on this director, or does not have this server. */
+  public boolean lacksServer(VirtualServer.Key service, RealKey server) {
     ServicePool pool = pools.get(service);
     if (pool != null) {
       VirtualServer.SorryServer sorry = pool.config().pool().sorryServer();
       boolean isSorry = sorry != null && server.equals(new RealKey(sorry.address(), sorry.port()));
-      return !isSorry && pool.configured().stream().noneMatch(r -> r.key().equals(server));
+      return !isSorry && pool.configuredServers().stream().noneMatch(r -> r.key().equals(server));
     }
     return !plan.groups().contains(service)
-        && sources.manual().stream()
+        && sources.manualServices().stream()
             .filter(s -> s.key().equals(service))
             .noneMatch(s -> s.reals().stream().anyMatch(real -> real.key().equals(server)));
   }
 
-  /** Whether {@code passive_check} keeps new clients of a service from this server. */
-  public boolean isSilent(VirtualServer.Key service, RealKey server) {
-    return passive.out(service, server);
+  /**
+   * Returns whether {@code passive_check} keeps the service's new clients away from this server.
+   */
+  public boolean isEjected(VirtualServer.Key service, RealKey server) {
+    return passive.isEjected(service, server);
   }
 
-  /** Whether this server gets no clients, because it sends their packets back. */
+  /**
+   * Returns whether this server gets no clients because it sends their packets back to the
+   * director.
+   */
   public boolean isLooping(VirtualServer.Key service, RealKey server) {
     return looping.getOrDefault(service, Set.of()).contains(server);
   }
 
-  /** Whether one of the two is true of some server of a service. */
-  public boolean keepsClients(VirtualServer.Key service) {
-    return passive.anyOut(service) || looping.containsKey(service);
+  /**
+   * Returns whether {@link #isEjected} or {@link #isLooping} is true for any server of the service.
+   */
+  public boolean hasExcludedServers(VirtualServer.Key service) {
+    return passive.hasEjectedServers(service) || looping.containsKey(service);
   }
 }

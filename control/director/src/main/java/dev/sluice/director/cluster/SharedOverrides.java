@@ -9,26 +9,26 @@ import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.global.ConnectionSync;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.catalog.ServiceCatalog;
-import dev.sluice.director.catalog.ServiceSources;
+import dev.sluice.director.catalog.ServiceSourceMerger;
 import dev.sluice.director.event.JournalEvent;
-import dev.sluice.director.override.ChangeScope;
-import dev.sluice.director.override.KeepRule;
-import dev.sluice.director.override.KnownChanges;
-import dev.sluice.director.override.OverrideValues;
-import dev.sluice.director.plan.NameLookup;
+import dev.sluice.director.override.ChangeSharingContext;
+import dev.sluice.director.override.KnownSharedChanges;
+import dev.sluice.director.override.MinHealthyServersRule;
+import dev.sluice.director.override.OverrideValueCodec;
+import dev.sluice.director.plan.ServiceNameLookup;
 import dev.sluice.director.plane.PlaneState;
-import dev.sluice.director.port.Moment;
-import dev.sluice.director.port.Outbox;
+import dev.sluice.director.port.ClockReading;
+import dev.sluice.director.port.EffectOutbox;
 import dev.sluice.lvs.pool.ServicePool;
-import dev.sluice.sync.ChangeSet;
-import dev.sluice.sync.ChangeSet.Conflict;
 import dev.sluice.sync.DirectorSummary;
-import dev.sluice.sync.ServerUse;
+import dev.sluice.sync.DrainedServerUsage;
 import dev.sluice.sync.SharedChange;
 import dev.sluice.sync.SharedChange.Aspect;
 import dev.sluice.sync.SharedChange.Item;
 import dev.sluice.sync.SharedChange.Terms;
-import dev.sluice.sync.SharedChanges;
+import dev.sluice.sync.SharedChangeSet;
+import dev.sluice.sync.SharedChangeSet.Conflict;
+import dev.sluice.sync.SharedChangesReport;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import dev.sluice.sync.SyncSnapshot.Stage;
 import java.net.InetAddress;
@@ -44,105 +44,141 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code share_changes}: keeps the changes that all directors know, and merges those of the peers
+ * Replicates runtime overrides, such as server drains and weights, between the directors when
+ * {@code share_changes} is on. There is no consensus: each director publishes all changes that it
+ * knows in its summary, and keeps the newer version of each item when it merges a peer's changes
  * (docs/adr/025-changes-are-shared-without-consensus.md).
+ *
+ * <p>{@code RuntimeChangeManager} drives this class on the core thread. It calls {@link #merge} for
+ * the peers' changes and {@link #withLocalChanges} for local ones, applies the result, and reports
+ * that with {@link #adopt}. Once the data plane has the new table, {@link #publishAndConfirm}
+ * publishes the changes.
+ *
+ * <p>A change can carry a {@code --keep} limit, the number of servers that must stay in service. If
+ * concurrent changes together break that limit, {@link MinHealthyServersRule} <em>sets aside</em>
+ * (cancels) the later change.
  */
 public final class SharedOverrides {
-  /** The longest that the peers' changes wait for a server whose drain has ended. */
-  private static final long RETURN_NANOS = 2 * Moment.SECOND;
+  /**
+   * The maximum time for which the peers' changes are delayed while a server whose drain has ended
+   * returns to service.
+   */
+  private static final long SERVER_RETURN_TIMEOUT_NANOS = 2 * ClockReading.SECOND;
 
-  /** More conflicts of one moment are only counted. */
-  private static final int NAMED_CONFLICTS = 20;
+  /**
+   * The maximum number of conflicts that one merge logs individually; further ones are only
+   * counted. It also limits the refused and the set-aside changes that are listed as problems.
+   */
+  private static final int MAX_LISTED_CONFLICTS = 20;
 
-  private final ServiceSources sources;
+  private final ServiceSourceMerger sources;
   private final ServiceCatalog catalog;
   private final PlaneState plane;
-  private final Peers peers;
+  private final PeerTracker peers;
   private final long origin;
-  private final Outbox out;
-  private final Confirmations confirmations;
+  private final EffectOutbox out;
+  private final PeerConfirmationTracker confirmations;
 
   private boolean enabled;
   private String site = "";
   private String hostName = "";
-  private KnownChanges known = KnownChanges.NONE;
+  private KnownSharedChanges known = KnownSharedChanges.NONE;
 
-  /** By peer, the set that was merged last. */
-  private final Map<InetAddress, ChangeSet> merged = new HashMap<>();
+  /** The change set that was last merged from each peer. */
+  private final Map<InetAddress, SharedChangeSet> lastMergedByPeer = new HashMap<>();
 
+  /** The known changes that are not applied here, each with the reason. */
   private Map<Item, String> skipped = Map.of();
-  private SharedChanges told = SharedChanges.OFF;
+
+  private SharedChangesReport published = SharedChangesReport.OFF;
   private boolean caughtUp;
 
-  /** Undrains, and changes that were just set aside, until their servers have clients again. */
-  private List<SharedChange> returning = List.of();
+  /**
+   * The undrains and newly set-aside changes whose servers do not get clients again yet. Merging
+   * pauses until the servers do, or until {@link #returnDeadlineNanos}.
+   */
+  private List<SharedChange> awaitedUndrains = List.of();
 
-  private long returnBy = Moment.NEVER;
+  private long returnDeadlineNanos = ClockReading.NEVER;
 
   /**
-   * Begins without changes.
+   * Creates an instance that knows no changes.
    *
-   * @param origin a number that no other director has, or had
+   * @param origin identifies this process in the versions of its changes; no other director may
+   *     have or have had this number
    */
   public SharedOverrides(
-      ServiceSources sources,
+      ServiceSourceMerger sources,
       ServiceCatalog catalog,
       PlaneState plane,
-      Peers peers,
+      PeerTracker peers,
       long origin,
-      Outbox out) {
+      EffectOutbox out) {
     this.sources = sources;
     this.catalog = catalog;
     this.plane = plane;
     this.peers = peers;
     this.origin = origin;
     this.out = out;
-    this.confirmations = new Confirmations(peers, sources::names, out);
+    this.confirmations = new PeerConfirmationTracker(peers, sources::names, out);
   }
 
-  /** Takes the running configuration. Without the line, what is known is kept for its return. */
+  /**
+   * Applies a new configuration. If {@code share_changes} is removed, the known changes are kept in
+   * case it is turned on again.
+   */
   public void configure(Configuration next, boolean hasServices, String host) {
     ConnectionSync sync = next.connectionSync();
     enabled = hasServices && sync != null && sync.shareChanges();
     site = next.site() == null ? "" : next.site().name();
     hostName = host;
     skipped = Map.of();
-    merged.clear();
+    lastMergedByPeer.clear();
   }
 
-  /** The changes that this director knows. */
-  public KnownChanges known() {
+  /** Returns the changes that this director knows. */
+  public KnownSharedChanges known() {
     return known;
   }
 
-  /** Takes the changes as they were applied; {@code notApplied} has the reasons for the others. */
-  public void adopt(KnownChanges next, Map<Item, String> notApplied) {
+  /**
+   * Replaces the known changes after they have been applied.
+   *
+   * @param notApplied the changes that were skipped, each with the reason
+   */
+  public void adopt(KnownSharedChanges next, Map<Item, String> notApplied) {
     known = next;
     skipped = Map.copyOf(notApplied);
   }
 
-  /** What would be known after new changes of this director. */
-  public KnownChanges with(
-      Map<Item, @Nullable String> values, Map<Item, Terms> terms, String by, Moment now) {
+  /**
+   * Returns the known changes plus new changes made on this director, without storing the result. A
+   * null value ends the override of its item.
+   */
+  public KnownSharedChanges withLocalChanges(
+      Map<Item, @Nullable String> values, Map<Item, Terms> terms, String author, ClockReading now) {
     return values.isEmpty()
         ? known
         : known.with(
-            known.set().with(values, terms, by + " on " + hostName, origin, now.epochMillis()));
+            known.set().with(values, terms, author + " on " + hostName, origin, now.epochMillis()));
   }
 
-  /** Answers a command when the peers have confirmed its changes. */
-  public void awaitPeers(long number, ServiceChangesAnswer answer, Set<Item> items, Moment now) {
-    List<SharedChange> made =
-        items.stream().map(known.set()::decisive).filter(Objects::nonNull).toList();
-    confirmations.await(number, answer, made, site, now);
+  /** Delays the response to a command until the peers have confirmed its changes. */
+  public void awaitPeers(
+      long commandId, ServiceChangesAnswer response, Set<Item> items, ClockReading now) {
+    List<SharedChange> changes =
+        items.stream().map(known.set()::effectiveChange).filter(Objects::nonNull).toList();
+    confirmations.await(commandId, response, changes, site, now);
   }
 
   /**
-   * An override ends with its server or service, but only when no director has that any more. An
-   * order for an address ends as a whole, or a port that returns would be exempt from it.
+   * Returns the known changes with the obsolete overrides ended. An override is obsolete when no
+   * director has its server or service anymore. A command for a server's address has one change for
+   * each port, and these end only together; otherwise a port that returns would be exempt from the
+   * command.
    */
-  public KnownChanges withoutObsolete(Moment now) {
-    Set<String> standing =
+  public KnownSharedChanges withoutObsolete(ClockReading now) {
+    Set<String> coveredInUse =
         known.set().all().stream()
             .filter(
                 c -> c.value() != null && !c.terms().covers().isEmpty() && !isObsolete(c.item()))
@@ -150,74 +186,76 @@ public final class SharedOverrides {
             .collect(Collectors.toSet());
     Map<Item, @Nullable String> ended = new LinkedHashMap<>();
     known.set().all().stream()
-        .filter(c -> isObsolete(c.item()) && !standing.contains(c.terms().covers()))
+        .filter(c -> isObsolete(c.item()) && !coveredInUse.contains(c.terms().covers()))
         .forEach(c -> ended.put(c.item(), null));
-    return with(ended, Map.of(), "a reload", now);
+    return withLocalChanges(ended, Map.of(), "a reload", now);
   }
 
   private boolean isObsolete(Item item) {
-    return SharedChanges.ABSENT.equals(skipped.get(item))
-        && peers.runs()
+    return SharedChangesReport.REASON_NOT_CONFIGURED.equals(skipped.get(item))
+        && peers.isSyncRunning()
         && peers.all().stream().allMatch(peer -> hasNoUseFor(peer, item));
   }
 
   private static boolean hasNoUseFor(Peer peer, Item item) {
     DirectorSummary summary = peer.summary();
-    SharedChanges theirs = Confirmations.changesOf(peer);
+    SharedChangesReport peerChanges = PeerConfirmationTracker.changesOf(peer);
     return summary != null
-        && (theirs == null
+        && (peerChanges == null
             || !item.appliesAt(Objects.requireNonNullElse(summary.site(), ""))
-            || SharedChanges.ABSENT.equals(theirs.skipped().get(item)));
+            || SharedChangesReport.REASON_NOT_CONFIGURED.equals(peerChanges.skipped().get(item)));
   }
 
-  /** Merges the peers' changes; says whether any was new. */
-  @SuppressWarnings("ReferenceEquality") // what is unchanged is the same object
-  public boolean merge(Moment now) {
-    boolean waited = !returning.isEmpty();
-    if (awaitsReturn(now) || !enabled) {
+  /** Merges the peers' changes into the known ones, and returns whether any change was new. */
+  @SuppressWarnings("ReferenceEquality") // an unchanged set is the same object
+  public boolean merge(ClockReading now) {
+    boolean alreadyWaited = !awaitedUndrains.isEmpty();
+    if (awaitsReturningServers(now) || !enabled) {
       return false;
     }
-    ChangeSet before = known.set();
+    SharedChangeSet before = known.set();
     boolean anyShares = false;
-    boolean allHeard = true;
+    boolean allReported = true;
     for (Peer peer : peers.all()) {
-      SharedChanges theirs = Confirmations.changesOf(peer);
-      anyShares |= theirs != null;
-      allHeard &= peer.summary() != null || peer.taking().stage() == Stage.IN_STEP;
-      if (theirs != null && merged.get(peer.address()) != theirs.known()) {
-        merge(theirs.known(), waited, now);
-        if (!returning.isEmpty()) {
+      SharedChangesReport peerChanges = PeerConfirmationTracker.changesOf(peer);
+      anyShares |= peerChanges != null;
+      allReported &= peer.summary() != null || peer.inbound().stage() == Stage.IN_STEP;
+      if (peerChanges != null && lastMergedByPeer.get(peer.address()) != peerChanges.known()) {
+        merge(peerChanges.known(), alreadyWaited, now);
+        if (!awaitedUndrains.isEmpty()) {
           return true;
         }
-        merged.put(peer.address(), theirs.known());
+        lastMergedByPeer.put(peer.address(), peerChanges.known());
       }
     }
-    caughtUp = !peers.awaitsConnections() && (anyShares || allHeard);
+    caughtUp = !peers.awaitsConnections() && (anyShares || allReported);
     return known.set() != before;
   }
 
   @SuppressWarnings("ReferenceEquality")
-  private void merge(ChangeSet theirs, boolean waited, Moment now) {
-    ChangeSet ours = known.set();
-    ChangeSet next = ours.merged(theirs.all(), OverrideValues::isValid);
-    if (next == ours) {
+  private void merge(SharedChangeSet peerChanges, boolean alreadyWaited, ClockReading now) {
+    SharedChangeSet localChanges = known.set();
+    SharedChangeSet next = localChanges.merged(peerChanges.all(), OverrideValueCodec::isValid);
+    if (next == localChanges) {
       return;
     }
-    var rule = new KeepRule(site, set -> servicesWith(set, now.instant()), catalog::pool);
-    next = rule.enforce(ours, theirs, next);
-    returning =
+    var rule =
+        new MinHealthyServersRule(site, set -> servicesWith(set, now.instant()), catalog::pool);
+    next = rule.enforce(localChanges, peerChanges, next);
+    awaitedUndrains =
         next.all().stream()
             .filter(c -> c.terms().setAside() && c.value() == null && isActive(c.item()))
             .toList();
-    if (returning.isEmpty() && !waited) {
-      returning = rule.reliedOn(ours, next);
+    if (awaitedUndrains.isEmpty() && !alreadyWaited) {
+      awaitedUndrains = rule.undrainsToAwait(localChanges, next);
     }
-    if (!returning.isEmpty()) {
-      // A server that returns has to pass a check, and until then the other one must stay.
-      next = ours.merged(returning);
-      returnBy = now.nanos() + RETURN_NANOS;
+    if (!awaitedUndrains.isEmpty()) {
+      // A returning server must pass a check first, and until then the other servers must stay in
+      // service. So merge only the changes that bring servers back, and the rest later.
+      next = localChanges.merged(awaitedUndrains);
+      returnDeadlineNanos = now.nanos() + SERVER_RETURN_TIMEOUT_NANOS;
     }
-    report(ours.conflicts(next).stream().filter(this::concernsThisSite).toList());
+    reportConflicts(localChanges.conflicts(next).stream().filter(this::concernsThisSite).toList());
     known = known.with(next);
   }
 
@@ -226,35 +264,35 @@ public final class SharedOverrides {
     return change != null && change.value() != null;
   }
 
-  private Map<VirtualServer.Key, VirtualServer> servicesWith(ChangeSet set, Instant now) {
-    Map<VirtualServer.Key, VirtualServer> file = sources.withoutOverrides().pools();
+  private Map<VirtualServer.Key, VirtualServer> servicesWith(SharedChangeSet set, Instant now) {
+    Map<VirtualServer.Key, VirtualServer> configuredServices = sources.withoutOverrides().pools();
     return known
         .with(set)
-        .apply(sources.overrides(), site, file, now)
+        .apply(sources.overrides(), site, configuredServices, now)
         .result()
         .overrides()
-        .over(file, now);
+        .applyTo(configuredServices, now);
   }
 
-  private boolean awaitsReturn(Moment now) {
-    if (!returning.isEmpty()
-        && (now.nanos() >= returnBy
-            || returning.stream()
-                // An operator's undrain may have replaced it, and needs the same check.
+  private boolean awaitsReturningServers(ClockReading now) {
+    if (!awaitedUndrains.isEmpty()
+        && (now.nanos() >= returnDeadlineNanos
+            || awaitedUndrains.stream()
+                // An operator's undrain may have replaced the change, and needs the same check.
                 .map(c -> known.set().byItem().getOrDefault(c.item(), c))
                 .flatMap(c -> serversOf(c).stream())
                 .allMatch(this::getsClients))) {
-      returning = List.of();
-      returnBy = Moment.NEVER;
+      awaitedUndrains = List.of();
+      returnDeadlineNanos = ClockReading.NEVER;
     }
-    return !returning.isEmpty();
+    return !awaitedUndrains.isEmpty();
   }
 
-  private List<ServerUse.ServerId> serversOf(SharedChange change) {
+  private List<DrainedServerUsage.ServerId> serversOf(SharedChange change) {
     return scope().serversOf(change, sources.plan().pools());
   }
 
-  private boolean getsClients(ServerUse.ServerId id) {
+  private boolean getsClients(DrainedServerUsage.ServerId id) {
     ServicePool pool = catalog.pool(id.service());
     return pool != null
         && pool.status().reals().stream()
@@ -265,60 +303,71 @@ public final class SharedOverrides {
     return conflict.loser().item().appliesAt(site) && conflict.winner().item().appliesAt(site);
   }
 
-  private void report(List<Conflict> conflicts) {
-    NameLookup names = sources.names();
-    for (Conflict c : conflicts.subList(0, Math.min(conflicts.size(), NAMED_CONFLICTS))) {
-      out.event(
+  private void reportConflicts(List<Conflict> conflicts) {
+    ServiceNameLookup names = sources.names();
+    for (Conflict c : conflicts.subList(0, Math.min(conflicts.size(), MAX_LISTED_CONFLICTS))) {
+      out.addEvent(
           new JournalEvent.ChangeLost(
               c.loser().item().subject(),
-              OverrideValues.text(c.loser(), names),
-              OverrideValues.text(c.winner(), names)));
+              OverrideValueCodec.describe(c.loser(), names),
+              OverrideValueCodec.describe(c.winner(), names)));
     }
-    if (conflicts.size() > NAMED_CONFLICTS) {
-      String rest = "each of " + (conflicts.size() - NAMED_CONFLICTS) + " more changes";
-      out.event(new JournalEvent.ChangeLost("", rest, "another one"));
+    if (conflicts.size() > MAX_LISTED_CONFLICTS) {
+      String remainder = "each of " + (conflicts.size() - MAX_LISTED_CONFLICTS) + " more changes";
+      out.addEvent(new JournalEvent.ChangeLost("", remainder, "another one"));
     }
   }
 
-  /** Tells the peers, and answers commands; after the plane has got its table. */
-  public void confirm(Moment now) {
+  /**
+   * Updates the changes that are published to the peers, and responds to the commands that the
+   * peers have confirmed. Call this only after the data plane has its table, because publishing a
+   * change confirms it.
+   */
+  public void publishAndConfirm(ClockReading now) {
     var next =
-        enabled ? new SharedChanges(true, known.set(), skipped, plane.faults()) : SharedChanges.OFF;
-    told = next.equals(told) ? told : next;
+        enabled
+            ? new SharedChangesReport(true, known.set(), skipped, plane.faults())
+            : SharedChangesReport.OFF;
+    published = next.equals(published) ? published : next;
     confirmations.reconcile(known.set(), now);
   }
 
-  /** When there is something to do. */
+  /**
+   * Returns the next time at which the wait for a returning server or for a confirmation times out.
+   */
   public long nextDeadline() {
-    return Math.min(returnBy, confirmations.nextDeadline());
+    return Math.min(returnDeadlineNanos, confirmations.nextDeadline());
   }
 
-  /** Whether changes may have been made that this director does not know yet. */
+  /** Returns whether peers may have made changes that this director does not know yet. */
   public boolean isBehind() {
-    return enabled && peers.runs() && !caughtUp;
+    return enabled && peers.isSyncRunning() && !caughtUp;
   }
 
-  /** What the peers are told. */
-  public SharedChanges told() {
-    return told;
+  /** Returns the changes to publish to the peers. */
+  public SharedChangesReport published() {
+    return published;
   }
 
-  /** Whether this daemon has made a change. */
-  public boolean isOwn(SharedChange change) {
+  /** Returns whether this daemon process made the change. */
+  public boolean isLocalChange(SharedChange change) {
     return change.version().origin() == origin;
   }
 
-  /** Where changes go. */
-  public ChangeScope scope() {
-    return new ChangeScope(enabled, site, known.set());
+  /** Returns the scope of new changes: whether they are shared, and for which site. */
+  public ChangeSharingContext scope() {
+    return new ChangeSharingContext(enabled, site, known.set());
   }
 
-  /** The peers that changes of these items would go to. */
+  /** Returns the peers that changes of these items would go to. */
   public List<PeerResult> recipients(Set<Item> items) {
     return confirmations.recipients(items, site);
   }
 
-  /** The peers that do not share changes, and changes that are refused here or set aside. */
+  /**
+   * Returns problems for the peers that do not share changes, and for the changes that are refused
+   * here or were set aside.
+   */
   public List<Problem> problems() {
     if (!enabled) {
       return List.of();
@@ -334,40 +383,47 @@ public final class SharedOverrides {
                 Objects.requireNonNullElse(peer.reason(), "")));
       }
     }
-    NameLookup names = sources.names();
+    ServiceNameLookup names = sources.names();
     Map<Subject, String> refused = new LinkedHashMap<>();
     known.set().all().stream()
-        .filter(
-            c -> !skipped.getOrDefault(c.item(), SharedChanges.ABSENT).equals(SharedChanges.ABSENT))
-        .limit(NAMED_CONFLICTS)
+        .filter(c ->
+            !skipped
+                .getOrDefault(c.item(), SharedChangesReport.REASON_NOT_CONFIGURED)
+                .equals(SharedChangesReport.REASON_NOT_CONFIGURED))
+        .limit(MAX_LISTED_CONFLICTS)
         .forEach(c ->
             refused.merge(
                 subject(c.item(), names),
-                OverrideValues.text(c, names) + " is refused here: " + skipped.get(c.item()),
-                (one, other) -> one + "; " + other));
+                OverrideValueCodec.describe(c, names)
+                    + " is refused here: "
+                    + skipped.get(c.item()),
+                (first, second) -> first + "; " + second));
     refused.forEach((subject, text) -> all.add(ProblemCode.CHANGE_REFUSED.of(subject, text)));
     known.set().all().stream()
         .filter(c -> c.terms().setAside() && !serversOf(c).isEmpty())
-        .limit(NAMED_CONFLICTS)
+        .limit(MAX_LISTED_CONFLICTS)
         .forEach(c ->
             all.add(
                 ProblemCode.CHANGE_SET_ASIDE.of(
                     subject(c.item(), names),
-                    OverrideValues.whySetAside(c, names),
-                    "repeat it when enough servers are back, or withdraw it: " + withdrawal(c))));
+                    OverrideValueCodec.describeCancellation(c, names),
+                    "repeat it when enough servers are back, or withdraw it: " + undoCommand(c))));
     return all;
   }
 
-  private static String withdrawal(SharedChange change) {
+  private static String undoCommand(SharedChange change) {
     Item item = change.item();
-    String verb = item.aspect() == Aspect.ADMIN ? "sluice undrain " : "sluice reset ";
+    String command = item.aspect() == Aspect.ADMIN ? "sluice undrain " : "sluice reset ";
     String service = item.service().contains(" ") ? "'" + item.service() + "'" : item.service();
     return item.real().isEmpty()
-        ? verb + "service " + service
-        : verb + "real " + item.real() + (item.isOfAnyService() ? "" : " --service " + service);
+        ? command + "service " + service
+        : command
+            + "real "
+            + item.real()
+            + (item.isForAllServices() ? "" : " --service " + service);
   }
 
-  private static Subject subject(Item item, NameLookup names) {
+  private static Subject subject(Item item, ServiceNameLookup names) {
     if (item.aspect() == Aspect.BLOCK) {
       return Subject.of(Subject.Kind.ADDRESS, item.real());
     }

@@ -11,7 +11,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 
-/** Compares two lists of settings. Pure. */
+/**
+ * Computes the differences between this director's service settings and a peer's, which {@code
+ * sluice diff --peer} shows. {@link DriftDetector} calls it when the peer has sent its settings. It
+ * has no state.
+ */
 final class SettingDifferences {
   private static final Comparator<Difference> ORDER =
       Comparator.comparing(Difference::service)
@@ -22,20 +26,24 @@ final class SettingDifferences {
 
   private record Name(String service, String real, String setting) {}
 
-  /** The differences, sorted. A service that one side lacks is a single one. */
-  static List<Difference> between(List<Setting> ours, List<Setting> theirs) {
-    Map<Name, String> here = byName(ours);
-    Map<Name, String> there = byName(theirs);
-    Set<Name> names = new HashSet<>(here.keySet());
-    names.addAll(there.keySet());
+  /**
+   * Returns the differences, sorted by service, server and setting. A service that one side lacks
+   * counts as a single difference.
+   */
+  static List<Difference> between(List<Setting> localSettings, List<Setting> remoteSettings) {
+    Map<Name, String> local = byName(localSettings);
+    Map<Name, String> remote = byName(remoteSettings);
+    Set<Name> names = new HashSet<>(local.keySet());
+    names.addAll(remote.keySet());
     List<Difference> found = new ArrayList<>();
     for (Name name : names) {
-      var whole = new Name(name.service, "", ComparedService.SERVICE);
-      if (!Objects.equals(here.get(name), there.get(name))
-          && (name.equals(whole) || (here.containsKey(whole) && there.containsKey(whole)))) {
+      var presence = new Name(name.service, "", NormalizedServiceSettings.SERVICE);
+      if (!Objects.equals(local.get(name), remote.get(name))
+          && (name.equals(presence)
+              || (local.containsKey(presence) && remote.containsKey(presence)))) {
         String real = name.real.isEmpty() ? null : name.real;
         found.add(
-            new Difference(name.service, real, name.setting, here.get(name), there.get(name)));
+            new Difference(name.service, real, name.setting, local.get(name), remote.get(name)));
       }
     }
     found.sort(ORDER);

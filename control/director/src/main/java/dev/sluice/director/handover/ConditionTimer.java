@@ -1,13 +1,13 @@
 package dev.sluice.director.handover;
 
-import dev.sluice.director.port.Moment;
+import dev.sluice.director.port.ClockReading;
 
 /**
  * A timer that runs for as long as a condition holds. The triggers of {@link StepDownPolicy} use it
  * to ignore brief faults. It is not thread-safe.
  */
 final class ConditionTimer {
-  private long deadline = Moment.NEVER;
+  private long deadline = ClockReading.NEVER;
 
   /**
    * Starts the timer if the condition has begun, and stops it if the condition has ended.
@@ -17,7 +17,7 @@ final class ConditionTimer {
    */
   void update(boolean condition, long deadlineIfStarted) {
     if (!condition) {
-      deadline = Moment.NEVER;
+      deadline = ClockReading.NEVER;
     } else if (!isRunning()) {
       deadline = deadlineIfStarted;
     }
@@ -32,10 +32,10 @@ final class ConditionTimer {
   }
 
   boolean isRunning() {
-    return deadline != Moment.NEVER;
+    return deadline != ClockReading.NEVER;
   }
 
-  boolean hasExpired(Moment now) {
+  boolean hasExpired(ClockReading now) {
     return now.nanos() >= deadline;
   }
 }

@@ -1,6 +1,6 @@
 package dev.sluice.director.handover;
 
-import dev.sluice.director.port.Moment;
+import dev.sluice.director.port.ClockReading;
 
 /**
  * Decides when a dead gateway becomes a reason for stepping down.
@@ -13,12 +13,12 @@ final class DeadGatewayTrigger {
   /**
    * Directors notice a dead gateway when their ARP entries expire, which happens up to 45 s apart.
    */
-  private static final long DETECTION_SKEW_NANOS = 50 * Moment.SECOND;
+  private static final long DETECTION_SKEW_NANOS = 50 * ClockReading.SECOND;
 
   private final ConditionTimer timer = new ConditionTimer();
   private boolean due;
 
-  void update(boolean cannotForward, Moment now) {
+  void update(boolean cannotForward, ClockReading now) {
     timer.update(cannotForward, now.nanos() + DETECTION_SKEW_NANOS);
     due = timer.hasExpired(now);
   }

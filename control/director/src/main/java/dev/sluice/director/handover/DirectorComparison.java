@@ -2,10 +2,10 @@ package dev.sluice.director.handover;
 
 import dev.sluice.api.rollout.KnownRevisions.OfDirector;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.director.election.Masters;
-import dev.sluice.director.handover.Difference.Kind;
-import dev.sluice.director.plan.NameLookup;
-import dev.sluice.sync.ServiceHealth.Service;
+import dev.sluice.director.election.MasterTracker;
+import dev.sluice.director.handover.SuccessorShortcoming.Kind;
+import dev.sluice.director.plan.ServiceNameLookup;
+import dev.sluice.sync.DirectorHealthReport.Service;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -19,17 +19,18 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>{@link #of} is a pure function of the two directors' capabilities. It compares services and
  * servers by identity rather than by count, and a fault that both directors have is not a
- * difference. A {@link MoveRule} then decides which of the differences block a particular kind of
- * move.
+ * difference. A {@link VipMovePolicy} then decides which of the differences block a particular kind
+ * of move.
  *
  * @param differences what clients would lose, and what is not known yet
  * @param gains for each service that works only at the successor, the reason why it fails at the
  *     current director; also {@code REVISION} if the successor has the newer configuration
  */
-record DirectorComparison(List<Difference> differences, Set<Kind> gains) {
+record DirectorComparison(List<SuccessorShortcoming> differences, Set<Kind> gains) {
 
-  static DirectorComparison of(DirectorCapability from, DirectorCapability to, NameLookup names) {
-    List<Difference> differences = new ArrayList<>();
+  static DirectorComparison of(
+      DirectorServingState from, DirectorServingState to, ServiceNameLookup names) {
+    List<SuccessorShortcoming> differences = new ArrayList<>();
     Set<Kind> gains = EnumSet.noneOf(Kind.class);
     Map<VirtualServer.Key, Service> fromServices = from.services();
     Map<VirtualServer.Key, Service> toServices = to.services();
@@ -39,19 +40,20 @@ record DirectorComparison(List<Difference> differences, Set<Kind> gains) {
       }
       toServices.values().stream()
           .filter(service ->
-              DirectorCapability.isWorking(service)
-                  && DirectorCapability.hasVerifiedServer(service))
+              DirectorServingState.isWorking(service)
+                  && DirectorServingState.hasVerifiedServer(service))
           .flatMap(service -> Stream.ofNullable(failureOf(fromServices.get(service.key()))))
           .forEach(gains::add);
-      if (fromServices.values().stream().anyMatch(DirectorCapability::isWorking)
-          && toServices.values().stream().noneMatch(DirectorCapability::isWorking)) {
-        differences.add(new Difference(Kind.ALL_SERVICES, to.name() + " has no working service"));
+      if (fromServices.values().stream().anyMatch(DirectorServingState::isWorking)
+          && toServices.values().stream().noneMatch(DirectorServingState::isWorking)) {
+        differences.add(
+            new SuccessorShortcoming(Kind.ALL_SERVICES, to.name() + " has no working service"));
       }
     } else if (from.reportPending()
         || (to.reportPending() && fromServices != null && !fromServices.isEmpty())) {
       String name = from.reportPending() ? from.name() : to.name();
       String text = name + " did not report the health of its services in time";
-      differences.add(new Difference(Kind.NO_REPORT, text, ""));
+      differences.add(new SuccessorShortcoming(Kind.NO_REPORT, text, ""));
     }
     OfDirector fromConfig = from.configRevision();
     OfDirector toConfig = to.configRevision();
@@ -61,33 +63,35 @@ record DirectorComparison(List<Difference> differences, Set<Kind> gains) {
       String text =
           to.name() + " has missed revision " + fromConfig.revision().number() + " of the file";
       String remedy = ": run '" + fromConfig.command() + "' on " + toConfig.director().name();
-      differences.add(new Difference(Kind.REVISION, text, remedy));
+      differences.add(new SuccessorShortcoming(Kind.REVISION, text, remedy));
     } else if (fromConfig != null
         && toConfig != null
         && fromConfig.revision().lacks(toConfig.revision())) {
       gains.add(Kind.REVISION);
     }
     if (to.syncShortfall() != null) {
-      differences.add(new Difference(Kind.CONNECTIONS, to.name() + " " + to.syncShortfall()));
+      differences.add(
+          new SuccessorShortcoming(Kind.CONNECTIONS, to.name() + " " + to.syncShortfall()));
     }
     if (to.election().floatingBlocker() != null) {
-      differences.add(new Difference(Kind.FLOATING, to.election().floatingBlocker()));
+      differences.add(new SuccessorShortcoming(Kind.FLOATING, to.election().floatingBlocker()));
     }
     String program = to.election().failedProgram();
     if (program != null && from.election().failedProgram() == null) {
       String text = "the priority of " + to.name() + " shows that " + program + " is down there";
-      differences.add(new Difference(Kind.PROGRAM, text));
+      differences.add(new SuccessorShortcoming(Kind.PROGRAM, text));
     }
     if (to.election().standbyKind() != null) {
       String remedy = ": " + to.election().undrainRemedy();
       Kind kind = to.election().standbyKind();
       String state = kind == Kind.DRAINED ? " is drained" : " is drained after a switchover";
-      differences.add(new Difference(kind, to.name() + state, remedy));
+      differences.add(new SuccessorShortcoming(kind, to.name() + state, remedy));
     }
     if (to.election().routers().stream()
-        .anyMatch(router -> Masters.isLowered(router, from.election().routers()))) {
+        .anyMatch(router -> MasterTracker.isDegraded(router, from.election().routers()))) {
       differences.add(
-          new Difference(Kind.DEGRADED, "a tracker has lowered the priority of " + to.name()));
+          new SuccessorShortcoming(
+              Kind.DEGRADED, "a tracker has lowered the priority of " + to.name()));
     }
     return new DirectorComparison(differences, gains);
   }
@@ -103,7 +107,7 @@ record DirectorComparison(List<Difference> differences, Set<Kind> gains) {
     return !service.forwarded() ? Kind.FORWARDING : service.quorum() ? null : Kind.QUORUM;
   }
 
-  List<Difference> differencesOf(List<Kind> kinds) {
+  List<SuccessorShortcoming> differencesOf(List<Kind> kinds) {
     return differences.stream().filter(difference -> kinds.contains(difference.kind())).toList();
   }
 }

@@ -1,15 +1,15 @@
 package dev.sluice.director.handover;
 
-import dev.sluice.announce.Announcement;
+import dev.sluice.announce.AnnouncementStatus;
 import dev.sluice.announce.RouteClass;
 import dev.sluice.api.maintenance.DirectorAnswer.Announced;
 import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.maintenance.SwitchoverAnswer;
-import dev.sluice.director.announce.AnnounceReports;
-import dev.sluice.director.handover.Difference.Kind;
+import dev.sluice.director.announce.AnnounceReporter;
 import dev.sluice.director.handover.HandoverPlan.Direction;
 import dev.sluice.director.handover.HandoverPlan.PreparePeers;
+import dev.sluice.director.handover.SuccessorShortcoming.Kind;
 import dev.sluice.linux.Addresses;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import dev.sluice.sync.SyncSnapshot.Stage;
@@ -30,24 +30,24 @@ import org.jspecify.annotations.Nullable;
  * Instances that are not MASTER go on standby too, so that none of them takes over later.
  *
  * <p>An object collects the findings of a single evaluation, on the core thread. {@link Handover},
- * {@link StopRules} and {@link AutomaticReturn} create a new one each time.
+ * {@link ShutdownHandoverRules} and {@link AutomaticUndrain} create a new one each time.
  */
 final class DirectorDrainRules {
   private static final String FULL_NAT_WARNING =
       "connections with full NAT that began here end when this director stops, because their servers reply to its address: 'ss -tn' on the servers shows those that are left";
 
-  private final Situation context;
-  private final HealthReports reports;
+  private final HandoverContext context;
+  private final HealthReportComparer reports;
   private final DirectorOrder command;
 
   /** The state of the announced routes, or null if this director announces none. */
-  private final @Nullable AnnounceReports routes;
+  private final @Nullable AnnounceReporter routes;
 
-  private final List<InstanceGroup> groups;
+  private final List<VrrpFailoverGroup> groups;
 
   // The remaining fields collect the findings of the evaluation.
   private final Set<InetAddress> successors = new LinkedHashSet<>();
-  private final List<MoveBlockers> blockers = new ArrayList<>();
+  private final List<VipMoveBlockers> blockers = new ArrayList<>();
 
   /** Whether a reason for refusing may go away with the peers' next reports. */
   private boolean refusalMayClear;
@@ -56,11 +56,14 @@ final class DirectorDrainRules {
   private boolean successorsInSync = true;
 
   DirectorDrainRules(
-      Situation context, HealthReports reports, DirectorOrder command, List<InstanceGroup> groups) {
+      HandoverContext context,
+      HealthReportComparer reports,
+      DirectorOrder command,
+      List<VrrpFailoverGroup> groups) {
     this.context = context;
     this.reports = reports;
     this.command = command;
-    this.routes = context.announcements().reports();
+    this.routes = context.announcements().reporter();
     this.groups = groups;
   }
 
@@ -70,7 +73,7 @@ final class DirectorDrainRules {
 
   private HandoverDecision evaluateDrain() {
     if (routes == null && groups.isEmpty()) {
-      return DrainDecisions.refuse(
+      return DrainDecisionFactory.refuse(
           "this director has no vrrp_instance: there is nothing to hand over");
     }
     List<Announced> addresses =
@@ -80,19 +83,20 @@ final class DirectorDrainRules {
     List<Announced> blockedAddresses =
         addresses.stream().filter(a -> a.obstacle() != null).toList();
     if (!blockedAddresses.isEmpty() && !command.force()) {
-      return DrainDecisions.refuseAddresses(blockedAddresses).deferIf(refusalMayClear);
+      return DrainDecisionFactory.refuseAddresses(blockedAddresses).deferIf(refusalMayClear);
     }
-    List<InstanceGroup> masterGroups = groups.stream().filter(InstanceGroup::hasMaster).toList();
+    List<VrrpFailoverGroup> masterGroups =
+        groups.stream().filter(VrrpFailoverGroup::hasMaster).toList();
     List<SwitchoverAnswer> moves = masterGroups.stream().map(this::evaluateGroup).toList();
     List<SwitchoverAnswer> blockedGroups = moves.stream().filter(m -> m.reason() != null).toList();
     if (!blockedGroups.isEmpty() && !command.force()) {
-      return DrainDecisions.refuseGroups(blockedGroups).deferIf(refusalMayClear);
+      return DrainDecisionFactory.refuseGroups(blockedGroups).deferIf(refusalMayClear);
     }
     String impact =
         HandoverMessages.join(describeImpact(), FullNatWarning.describe(masterGroups, context));
     HandoverDecision decision =
         command.dryRun()
-            ? DrainDecisions.dryRun(moves, impact, addresses)
+            ? DrainDecisionFactory.dryRun(moves, impact, addresses)
             : new HandoverDecision.Proceed(
                 new HandoverPlan(
                     Direction.LEAVE,
@@ -102,7 +106,7 @@ final class DirectorDrainRules {
                     routes == null ? new HandoverPlan.NoDrain() : new HandoverPlan.DirectorDrain(),
                     impact,
                     addresses));
-    return decision.deferIf(MoveBlockers.merge(blockers.stream()).has(Kind.NO_REPORT));
+    return decision.deferIf(VipMoveBlockers.merge(blockers.stream()).has(Kind.NO_REPORT));
   }
 
   /**
@@ -117,15 +121,15 @@ final class DirectorDrainRules {
         : PreparePeers.requiredUnless(command.force(), List.copyOf(successors));
   }
 
-  private boolean lacksMaster(InstanceGroup group) {
+  private boolean lacksMaster(VrrpFailoverGroup group) {
     return !group.hasMaster()
-        && context.peers().ofElection().stream().noneMatch(group::isMasteredBy);
+        && context.peers().electionPeers().stream().noneMatch(group::isMasteredBy);
   }
 
   /** Finds the successor of one VRRP group, and returns the group's part of the response. */
-  private SwitchoverAnswer evaluateGroup(InstanceGroup group) {
+  private SwitchoverAnswer evaluateGroup(VrrpFailoverGroup group) {
     return switch (SuccessorChoice.forCommand(
-        group.routers(), context.peers().ofElection(), command.force())) {
+        group.routers(), context.peers().electionPeers(), command.force())) {
       case SuccessorChoice.Refusal refusal -> {
         successorsInSync = false;
         refusalMayClear |= refusal.mayClear();
@@ -138,9 +142,11 @@ final class DirectorDrainRules {
         possibleWinners.forEach(winner -> successors.add(winner.address()));
         String refusal =
             recordBlockers(
-                MoveRule.DRAIN.blockers(
+                VipMovePolicy.DRAIN.blockers(
                     possibleWinners.stream()
-                        .map(to -> reports.compare(Node.LOCAL, Node.of(to), group))));
+                        .map(to ->
+                            reports.compare(
+                                ComparedDirector.LOCAL, ComparedDirector.of(to), group))));
         yield refusal != null && !command.force()
             ? group.response(MoveResult.REFUSED, refusal)
             : new SwitchoverAnswer(
@@ -153,32 +159,35 @@ final class DirectorDrainRules {
    * Finds the peers that take the clients of one announced address, and returns the address's part
    * of the response.
    */
-  private Announced evaluateAddress(Announcement address, AnnounceReports allRoutes) {
+  private Announced evaluateAddress(AnnouncementStatus address, AnnounceReporter allRoutes) {
     RouteClass currentClass = address.announced();
-    List<Peer> announcers = allRoutes.others(address.address());
+    List<Peer> announcers = allRoutes.announcingPeers(address.address());
     announcers.forEach(peer -> successors.add(peer.address()));
     String reason = currentClass == null ? null : whyNoSuccessor(announcers);
     String refusal = null;
     if (reason != null) {
       successorsInSync = false;
       // A peer learns a second or two late that its routing daemon has begun to export.
-      refusalMayClear |= context.peers().runs();
+      refusalMayClear |= context.peers().isSyncRunning();
       // If no peer announces the address, what the peers lack may be the cause.
-      MoveBlockers causes =
-          announcers.isEmpty() ? blockersOfMove(address, context.peers().all()) : MoveBlockers.NONE;
+      VipMoveBlockers causes =
+          announcers.isEmpty()
+              ? blockersOfMove(address, context.peers().all())
+              : VipMoveBlockers.NONE;
       refusal = causes.refusalWithLosses(reason);
     } else if (currentClass != null) {
       refusal = recordBlockers(blockersOfMove(address, announcers));
     }
     RouteClass nextClass =
         currentClass != null && currentClass.wantsClients() ? RouteClass.DRAIN : currentClass;
-    return allRoutes.move(address, nextClass, refusal);
+    return allRoutes.toMoveResult(address, nextClass, refusal);
   }
 
-  private MoveBlockers blockersOfMove(Announcement address, List<Peer> targets) {
+  private VipMoveBlockers blockersOfMove(AnnouncementStatus address, List<Peer> targets) {
     Set<InetAddress> moving = Set.of(address.address());
-    return MoveRule.DRAIN.blockers(
-        targets.stream().map(to -> reports.compare(Node.LOCAL, Node.of(to), moving)));
+    return VipMovePolicy.DRAIN.blockers(
+        targets.stream()
+            .map(to -> reports.compare(ComparedDirector.LOCAL, ComparedDirector.of(to), moving)));
   }
 
   /**
@@ -186,14 +195,14 @@ final class DirectorDrainRules {
    * can.
    */
   private @Nullable String whyNoSuccessor(List<Peer> announcers) {
-    if (!context.peers().runs()) {
+    if (!context.peers().isSyncRunning()) {
       return "no other director is known here, as there is no connection_sync";
     }
     if (announcers.isEmpty()) {
       return "no other director announces it as up or backup, to a router";
     }
     return announcers.stream()
-        .filter(peer -> peer.giving().stage() != Stage.IN_STEP)
+        .filter(peer -> peer.outbound().stage() != Stage.IN_STEP)
         .findFirst()
         .map(peer ->
             Addresses.text(peer.address())
@@ -205,7 +214,7 @@ final class DirectorDrainRules {
    * Records the blockers of one group or address. Returns their refusal, or null if they do not
    * stop the move.
    */
-  private @Nullable String recordBlockers(MoveBlockers found) {
+  private @Nullable String recordBlockers(VipMoveBlockers found) {
     blockers.add(found);
     refusalMayClear |= found.refusal() != null;
     return found.refusal();
@@ -213,23 +222,26 @@ final class DirectorDrainRules {
 
   /** Returns the warnings about what the drain does to clients, or null if there are none. */
   private @Nullable String describeImpact() {
-    ConnectionImpact connections = context.connectionImpact(_ -> true);
+    HandoverConnectionWarning connections = context.connectionImpact(_ -> true);
     String impact =
-        MoveBlockers.merge(blockers.stream())
+        VipMoveBlockers.merge(blockers.stream())
             .appendWarningsTo(connections.warningUnless(successorsInSync));
     if (routes == null) {
       return impact;
     }
     boolean fullNat = connections.openConnections() > 0 && context.announcesFullNatService();
     return HandoverMessages.join(
-        HandoverMessages.join(impact, fullNat ? FULL_NAT_WARNING : null), routes.aggregated());
+        HandoverMessages.join(impact, fullNat ? FULL_NAT_WARNING : null),
+        routes.aggregationWarning());
   }
 
   private HandoverDecision evaluateUndrain() {
-    List<InstanceGroup> standbyGroups = groups.stream().filter(InstanceGroup::isOnStandby).toList();
-    AnnounceReports drainedRoutes = context.drains().directorSince() == null ? null : routes;
+    List<VrrpFailoverGroup> standbyGroups =
+        groups.stream().filter(VrrpFailoverGroup::isOnStandby).toList();
+    AnnounceReporter drainedRoutes =
+        context.drains().directorDrainedSince() == null ? null : routes;
     if (drainedRoutes == null && standbyGroups.isEmpty()) {
-      return DrainDecisions.refuse(
+      return DrainDecisionFactory.refuse(
           routes == null || !groups.isEmpty()
               ? "this director is not drained, so there is no drain to end"
               : "this director is not drained: its configuration already applies");
@@ -238,25 +250,27 @@ final class DirectorDrainRules {
     boolean alone =
         drainedRoutes != null
             && drainedRoutes.addresses().stream()
-                .allMatch(a -> drainedRoutes.others(a.address()).isEmpty())
+                .allMatch(a -> drainedRoutes.announcingPeers(a.address()).isEmpty())
             && standbyGroups.stream().allMatch(group -> group.first().master() == null);
     standbyGroups.forEach(group -> blockers.add(reports.blockersOfReturn(group)));
     if (drainedRoutes != null) {
       for (InetAddress address : context.announcedAddresses()) {
-        for (Peer peer : drainedRoutes.others(address)) {
+        for (Peer peer : drainedRoutes.announcingPeers(address)) {
           blockers.add(
-              MoveRule.UNDRAIN.blockers(
-                  reports.compare(Node.of(peer), Node.LOCAL, Set.of(address))));
+              VipMovePolicy.UNDRAIN.blockers(
+                  reports.compare(
+                      ComparedDirector.of(peer), ComparedDirector.LOCAL, Set.of(address))));
         }
       }
     }
-    MoveBlockers allBlockers = MoveBlockers.merge(blockers.stream());
+    VipMoveBlockers allBlockers = VipMoveBlockers.merge(blockers.stream());
     List<SwitchoverAnswer> moves =
         standbyGroups.stream().map(group -> group.bareResponse(MoveResult.POSSIBLE)).toList();
-    List<Announced> addresses = drainedRoutes == null ? List.of() : drainedRoutes.unmoved();
+    List<Announced> addresses =
+        drainedRoutes == null ? List.of() : drainedRoutes.currentMoveResults();
     HandoverDecision accepted =
         command.dryRun()
-            ? DrainDecisions.dryRun(moves, allBlockers.warnings(), addresses)
+            ? DrainDecisionFactory.dryRun(moves, allBlockers.warnings(), addresses)
             : new HandoverDecision.Proceed(
                 new HandoverPlan(
                     Direction.RETURN,
@@ -269,6 +283,6 @@ final class DirectorDrainRules {
                     allBlockers.warnings(),
                     List.of()));
     String syncRefusal = alone ? null : context.syncRefusalOfReturn();
-    return allBlockers.decide(syncRefusal, command.force(), DrainDecisions::refuse, accepted);
+    return allBlockers.decide(syncRefusal, command.force(), DrainDecisionFactory::refuse, accepted);
   }
 }

@@ -1,9 +1,9 @@
 package dev.sluice.director.handover;
 
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.director.plan.NameLookup;
+import dev.sluice.director.plan.ServiceNameLookup;
 import dev.sluice.linux.Addresses;
-import dev.sluice.lvs.Plane;
+import dev.sluice.lvs.DataPlane;
 import java.net.InetAddress;
 import java.util.HashSet;
 import java.util.List;
@@ -26,20 +26,20 @@ final class FullNatWarning {
    * Returns a sentence that names the affected services of the leaving groups. Returns null if
    * there are none, or if connection sync is off.
    */
-  static @Nullable String describe(List<InstanceGroup> leaving, Situation context) {
-    if (!context.peers().runs() || context.localHealth().localPorts().isEmpty()) {
+  static @Nullable String describe(List<VrrpFailoverGroup> leaving, HandoverContext context) {
+    if (!context.peers().isSyncRunning() || context.localHealth().localPorts().isEmpty()) {
       return null;
     }
     Set<InetAddress> movingAddresses = new HashSet<>();
     leaving.forEach(group -> movingAddresses.addAll(group.addresses()));
     Predicate<VirtualServer.Key> isMoving = context.servicesOf(movingAddresses);
-    Set<InetAddress> vips = new InstanceGroup(context.instances().all()).addresses();
-    NameLookup names = context.sources().names();
+    Set<InetAddress> vips = new VrrpFailoverGroup(context.instances().all()).addresses();
+    ServiceNameLookup names = context.sources().names();
     Set<String> services = new TreeSet<>();
     Set<String> fixedAddresses = new TreeSet<>();
-    for (Plane.LocalPorts ports : context.localHealth().localPorts()) {
+    for (DataPlane.LocalPorts ports : context.localHealth().localPorts()) {
       ports
-          .seen()
+          .sourceAddresses()
           .forEach((service, localAddresses) -> {
             for (InetAddress local : localAddresses) {
               if (!vips.contains(local) && isMoving.test(service)) {

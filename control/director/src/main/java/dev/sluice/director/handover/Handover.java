@@ -2,9 +2,9 @@ package dev.sluice.director.handover;
 
 import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.maintenance.SwitchoverAnswer;
-import dev.sluice.director.announce.AnnounceReports;
-import dev.sluice.director.cluster.Contest;
-import dev.sluice.director.cluster.MaglevTables;
+import dev.sluice.director.announce.AnnounceReporter;
+import dev.sluice.director.cluster.DualMasterTracker;
+import dev.sluice.director.cluster.MaglevSyncPolicy;
 import dev.sluice.director.handover.HandoverPlan.PreparePeers;
 import dev.sluice.director.handover.HandoverStage.Confirming;
 import dev.sluice.director.handover.HandoverStage.Emptying;
@@ -13,11 +13,11 @@ import dev.sluice.director.handover.HandoverStage.Flushing;
 import dev.sluice.director.handover.HandoverStage.Moving;
 import dev.sluice.director.handover.HandoverStage.Preparing;
 import dev.sluice.director.plane.PlaneLoader;
-import dev.sluice.director.port.Effect;
-import dev.sluice.director.port.Input;
-import dev.sluice.director.port.Moment;
-import dev.sluice.director.port.Order;
-import dev.sluice.director.port.Outbox;
+import dev.sluice.director.port.ClockReading;
+import dev.sluice.director.port.DirectorEffect;
+import dev.sluice.director.port.DirectorInput;
+import dev.sluice.director.port.EffectOutbox;
+import dev.sluice.director.port.HandoverCommand;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.HandoverNotice;
 import dev.sluice.sync.SyncSnapshot.Peer;
@@ -51,12 +51,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Handover {
   /** How long the peers may take to send a health report, to prepare, or to confirm. */
-  public static final long PEER_NANOS = 3 * Moment.SECOND;
+  public static final long PEER_TIMEOUT_NANOS = 3 * ClockReading.SECOND;
 
   /**
    * How long a move may take in addition to the five advert intervals that VRRP gives a successor.
    */
-  private static final long MOVE_TIMEOUT_MARGIN_NANOS = 10 * Moment.SECOND;
+  private static final long MOVE_TIMEOUT_MARGIN_NANOS = 10 * ClockReading.SECOND;
 
   /**
    * Routers that still send clients here after this time have no other route, or ignore the route's
@@ -64,16 +64,16 @@ public final class Handover {
    */
   private static final int EMPTYING_TIMEOUT_SECONDS = 15;
 
-  private final Situation context;
-  private final MaglevTables tables;
+  private final HandoverContext context;
+  private final MaglevSyncPolicy tables;
   private final PlaneLoader loader;
   private final StepDownPolicy stepDown;
-  private final AutomaticReturn automaticUndrain;
-  private final FloatingRules floating;
-  private final StopRules stop;
-  private final Outbox out;
-  private final HandoverNotices notices = new HandoverNotices();
-  private final Queue<Input.Ordered> queue = new ArrayDeque<>();
+  private final AutomaticUndrain automaticUndrain;
+  private final FloatingIpHandoverRules floating;
+  private final ShutdownHandoverRules stop;
+  private final EffectOutbox out;
+  private final HandoverCauseTracker notices = new HandoverCauseTracker();
+  private final Queue<DirectorInput.CommandReceived> queue = new ArrayDeque<>();
   private long lastRequestId;
 
   /** The stage of the running handover, or null while idle. */
@@ -83,7 +83,7 @@ public final class Handover {
    * The command being carried out. It is null while idle and during a handover without a command,
    * such as stepping down or a stop.
    */
-  private Input.@Nullable Ordered command;
+  private DirectorInput.@Nullable CommandReceived command;
 
   /** Whether the last round changed the stage, in which case the next round is due at once. */
   private boolean stageChanged;
@@ -109,18 +109,18 @@ public final class Handover {
    *     directors
    */
   public Handover(
-      Situation context,
-      MaglevTables tables,
+      HandoverContext context,
+      MaglevSyncPolicy tables,
       PlaneLoader loader,
-      FloatingRules floating,
-      StopRules stop,
+      FloatingIpHandoverRules floating,
+      ShutdownHandoverRules stop,
       long seed,
-      Outbox out) {
+      EffectOutbox out) {
     this.context = context;
     this.tables = tables;
     this.loader = loader;
     this.stepDown = new StepDownPolicy(context);
-    this.automaticUndrain = new AutomaticReturn(context);
+    this.automaticUndrain = new AutomaticUndrain(context);
     this.floating = floating;
     this.stop = stop;
     this.lastRequestId = seed;
@@ -128,14 +128,17 @@ public final class Handover {
   }
 
   /** Queues an operator's command. Its response is sent as an effect when the handover ends. */
-  public void on(Input.Ordered newCommand) {
+  public void enqueue(DirectorInput.CommandReceived newCommand) {
     queue.add(newCommand);
   }
 
   /** Abandons the running handover and fails all commands, because the daemon is stopping. */
   public void abort() {
-    respond(Order.Failed.STOPS);
-    queue.forEach(queued -> out.add(new Effect.Answer(queued.number(), Order.Failed.STOPS)));
+    respond(HandoverCommand.Failed.DAEMON_STOPPING);
+    queue.forEach(queued ->
+        out.add(
+            new DirectorEffect.RespondToCommand(
+                queued.commandId(), HandoverCommand.Failed.DAEMON_STOPPING)));
     queue.clear();
     stage = null;
   }
@@ -146,7 +149,7 @@ public final class Handover {
    * @param handoverPublished whether the peers currently see this director as handing over, for any
    *     reason
    */
-  public void reconcile(boolean handoverPublished, Moment now) {
+  public void reconcile(boolean handoverPublished, ClockReading now) {
     stepDown.update(now);
     HandoverStage previous = stage;
     stage =
@@ -161,11 +164,12 @@ public final class Handover {
         };
     stageChanged = !Objects.equals(stage, previous);
     notices.expire(
-        () -> stage != null || !context.instances().isCurrent() || context.isResigning(), now);
-    context.instances().explainMoves(notices.plannedMove(context.peers().ofElection()));
+        () -> stage != null || !context.instances().isStatusCurrent() || context.isResigning(),
+        now);
+    context.instances().setPlannedMove(notices.plannedMove(context.peers().electionPeers()));
     // With --no-wait and a long advert_int, the resignation outlasts the command.
     if (lingering && context.isResigning()) {
-      lingerUntil = now.nanos() + Contest.FOLLOWING_NANOS;
+      lingerUntil = now.nanos() + DualMasterTracker.CONVERGENCE_NANOS;
     }
     // Lingering must not end while a health request is open. The reports would still show the peers
     // as prepared, although they no longer are.
@@ -176,7 +180,7 @@ public final class Handover {
    * Starts the most urgent handover, or returns null if none is due. A stop comes first, then
    * floating addresses, a failed tracked program, commands, and stepping down.
    */
-  private @Nullable HandoverStage startNext(Moment now) {
+  private @Nullable HandoverStage startNext(ClockReading now) {
     stop.onHandoverIdle(now);
     if (stop.isPreparing()) {
       return requestHealthReports(now);
@@ -185,7 +189,7 @@ public final class Handover {
     if (floatingPlan != null || stop.isRequested()) {
       return floatingPlan == null ? null : startPlan(floatingPlan, now);
     }
-    HandoverPlan programPlan = Programs.planReturnFromStandby(context);
+    HandoverPlan programPlan = TrackedProgramRules.planReturnFromStandby(context);
     if (programPlan != null) {
       return startPlan(programPlan, now);
     }
@@ -204,19 +208,19 @@ public final class Handover {
     return requestHealthReports(now);
   }
 
-  private HandoverStage requestHealthReports(Moment now) {
-    context.localHealth().begin();
-    lastRequestId = HealthReports.nextRequestId(lastRequestId);
-    return new Evaluating(lastRequestId, now.nanos() + PEER_NANOS);
+  private HandoverStage requestHealthReports(ClockReading now) {
+    context.localHealth().refreshInputs();
+    lastRequestId = HealthReportComparer.nextRequestId(lastRequestId);
+    return new Evaluating(lastRequestId, now.nanos() + PEER_TIMEOUT_NANOS);
   }
 
   /** Applies the rules for this kind of handover to the reports that have arrived so far. */
-  private @Nullable HandoverStage evaluate(Evaluating evaluating, Moment now) {
+  private @Nullable HandoverStage evaluate(Evaluating evaluating, ClockReading now) {
     boolean beforeDeadline = now.nanos() < evaluating.deadline();
-    if (beforeDeadline && !context.instances().isCurrent()) {
+    if (beforeDeadline && !context.instances().isStatusCurrent()) {
       return evaluating;
     }
-    HealthReports reports = HealthReports.forRequest(evaluating.requestId(), context);
+    HealthReportComparer reports = HealthReportComparer.forRequest(evaluating.requestId(), context);
     if (stop.isPreparing()) {
       return applyDecision(stop.evaluate(reports), evaluating, now);
     }
@@ -229,24 +233,24 @@ public final class Handover {
       return beforeDeadline && stepDown.shouldKeepWaiting(reports) ? evaluating : null;
     }
     HandoverDecision decision =
-        switch (command.order()) {
-          case Order.Switchover s ->
-              new SwitchoverRules(context, reports, s.order(), s.dryRun()).evaluate();
-          case Order.DrainDirector(var drain) when isAutomaticUndrain() ->
+        switch (command.command()) {
+          case HandoverCommand.Switchover s ->
+              new SwitchoverRules(context, reports, s.request(), s.dryRun()).evaluate();
+          case HandoverCommand.DrainDirector(var drain) when isAutomaticUndrain() ->
               automaticUndrain.evaluate(reports, drain, now);
-          case Order.DrainDirector(var drain) ->
+          case HandoverCommand.DrainDirector(var drain) ->
               new DirectorDrainRules(context, reports, drain, context.groups()).evaluate();
-          case Order.DrainSite s ->
-              new SiteDrainRules(context, reports, s.site(), s.order()).evaluate();
+          case HandoverCommand.DrainSite s ->
+              new SiteDrainRules(context, reports, s.site(), s.request()).evaluate();
         };
     return applyDecision(decision, evaluating, now);
   }
 
   private @Nullable HandoverStage applyDecision(
-      HandoverDecision decision, Evaluating evaluating, Moment now) {
+      HandoverDecision decision, Evaluating evaluating, ClockReading now) {
     return switch (decision) {
       case HandoverDecision.Proceed(HandoverPlan plan) -> startPlan(plan, now);
-      case HandoverDecision.Finish(Order.Outcome outcome) -> {
+      case HandoverDecision.Finish(HandoverCommand.Outcome outcome) -> {
         if (isAutomaticUndrain()) {
           automaticUndrain.onRefused(outcome, now);
         }
@@ -259,45 +263,47 @@ public final class Handover {
     };
   }
 
-  private HandoverStage startPlan(HandoverPlan plan, Moment now) {
+  private HandoverStage startPlan(HandoverPlan plan, ClockReading now) {
     automaticUndrain.onHandoverStarted(command);
-    notices.onHandoverStarted(command == null ? null : command.order(), plan);
-    context.instances().explainMoves(notices.plannedMove(List.of()));
+    notices.onHandoverStarted(command == null ? null : command.command(), plan);
+    context.instances().setPlannedMove(notices.plannedMove(List.of()));
     return plan.preparation() instanceof PreparePeers
-        ? new Preparing(plan, now.nanos() + PEER_NANOS)
+        ? new Preparing(plan, now.nanos() + PEER_TIMEOUT_NANOS)
         : moveInstances(plan, now);
   }
 
-  private @Nullable HandoverStage awaitPreparation(Preparing preparing, Moment now) {
+  private @Nullable HandoverStage awaitPreparation(Preparing preparing, ClockReading now) {
     HandoverPlan plan = preparing.plan();
     if (plan.preparation() instanceof PreparePeers(List<InetAddress> peers, boolean required)) {
       List<InetAddress> unprepared = new ArrayList<>(peers);
-      unprepared.removeAll(context.peersMatching(DirectorSummary::follows));
+      unprepared.removeAll(context.peersMatching(DirectorSummary::assistingHandover));
       if (!unprepared.isEmpty() && now.nanos() < preparing.deadline()) {
         return preparing;
       }
       if (!unprepared.isEmpty() && required && command != null) {
         return respond(
-            HandoverResults.successorUnprepared(command.order(), plan, unprepared.getFirst()));
+            HandoverResults.successorUnprepared(command.command(), plan, unprepared.getFirst()));
       }
     }
-    return new Flushing(plan, now.nanos(), now.nanos() + PEER_NANOS);
+    return new Flushing(plan, now.nanos(), now.nanos() + PEER_TIMEOUT_NANOS);
   }
 
-  private HandoverStage awaitFlush(Flushing flushing, Moment now) {
+  private HandoverStage awaitFlush(Flushing flushing, ClockReading now) {
     HandoverPlan plan = flushing.plan();
     boolean flushed =
-        tables.areShared(plan.isReturn() ? Peer::taking : Peer::giving, flushing.since());
+        tables.areWithheldConnectionsSynced(
+            plan.isReturn() ? Peer::inbound : Peer::outbound, flushing.since());
     // The move addresses instances by name, and a reload that VRRP has not acknowledged yet may
     // have changed the names.
-    boolean ready = flushed && context.instances().isCurrent() && now.nanos() >= nextMoveAllowedAt;
+    boolean ready =
+        flushed && context.instances().isStatusCurrent() && now.nanos() >= nextMoveAllowedAt;
     if (!ready && now.nanos() < flushing.deadline()) {
       return flushing;
     }
     return context.needsReevaluation(plan) ? requestHealthReports(now) : moveInstances(plan, now);
   }
 
-  private HandoverStage moveInstances(HandoverPlan plan, Moment now) {
+  private HandoverStage moveInstances(HandoverPlan plan, ClockReading now) {
     long interval = plan.maxAdvertIntervalNanos();
     List<String> names = plan.currentInstanceNames(context.instances().all());
     if (!names.isEmpty()) {
@@ -305,7 +311,7 @@ public final class Handover {
       // After a return, a third router may go by the former master's last advert until our next one
       // arrives. If we resigned in that time, it could take over ahead of the healthy backups even
       // though it cannot forward. The next move therefore waits a little over one advert interval.
-      boolean thirdRouterMayLag = plan.isReturn() && context.peers().ofElection().size() > 1;
+      boolean thirdRouterMayLag = plan.isReturn() && context.peers().electionPeers().size() > 1;
       nextMoveAllowedAt = now.nanos() + (thirdRouterMayLag ? interval * 5 / 4 : 0);
     }
     return new Moving(
@@ -316,15 +322,15 @@ public final class Handover {
    * Waits for the elections and then for the providers of floating addresses. Then applies the
    * plan's drain to the announced routes.
    */
-  private HandoverStage awaitMove(Moving moving, Moment now) {
+  private HandoverStage awaitMove(Moving moving, ClockReading now) {
     boolean beforeDeadline = now.nanos() < moving.deadline();
-    if (beforeDeadline && !context.instances().isCurrent()) {
+    if (beforeDeadline && !context.instances().isStatusCurrent()) {
       return moving;
     }
-    var states = InstanceGroup.byRouterId(context.instances().all());
+    var states = VrrpFailoverGroup.byRouterId(context.instances().all());
     HandoverPlan plan = moving.plan().withNewlyElected(states);
     Map<String, Long> settledAt = new HashMap<>(moving.settledAt());
-    for (InstanceGroup group : plan.reportedGroups()) {
+    for (VrrpFailoverGroup group : plan.reportedGroups()) {
       if (!group.updatedFrom(states).isResigning()) {
         settledAt.putIfAbsent(group.first().name(), now.nanos());
       }
@@ -348,12 +354,13 @@ public final class Handover {
         HandoverResults.groupResults(settled, waitsForCompletion(), context, now);
     switch (plan.drain()) {
       case HandoverPlan.NoDrain _ -> {}
-      case HandoverPlan.DirectorDrain _ -> context.drains().orderDirector(!plan.isReturn(), now);
+      case HandoverPlan.DirectorDrain _ ->
+          context.drains().setDirectorDrained(!plan.isReturn(), now);
       case HandoverPlan.StopDrain _ -> context.drains().drainForStop();
       case HandoverPlan.SiteDrain(String name) ->
-          context.drains().orderSite(name, !plan.isReturn(), now);
+          context.drains().setSiteDrained(name, !plan.isReturn(), now);
     }
-    return new Confirming(plan, moves, now.nanos() + PEER_NANOS);
+    return new Confirming(plan, moves, now.nanos() + PEER_TIMEOUT_NANOS);
   }
 
   /**
@@ -361,10 +368,10 @@ public final class Handover {
    * --no-wait} ends it earlier.
    */
   private boolean waitsForCompletion() {
-    return command == null || command.order().waits();
+    return command == null || command.command().waitsForClients();
   }
 
-  private @Nullable HandoverStage awaitConfirmation(Confirming confirming, Moment now) {
+  private @Nullable HandoverStage awaitConfirmation(Confirming confirming, ClockReading now) {
     HandoverPlan plan = confirming.plan();
     if (now.nanos() < confirming.deadline()
         && !Collections.disjoint(context.unconfirmedPeers(plan), context.reportingPeers())) {
@@ -374,7 +381,7 @@ public final class Handover {
     return drainsThisDirector
             && !plan.isReturn()
             && waitsForCompletion()
-            && context.announcements().reports() != null
+            && context.announcements().reporter() != null
         ? Emptying.start(plan, confirming.moves(), now.nanos())
         : finish(plan, confirming.moves(), now);
   }
@@ -383,7 +390,7 @@ public final class Handover {
    * Samples the packet counters of the announced addresses until two samples are equal. Each sample
    * takes two rounds: one requests the counters, and the next reads them.
    */
-  private @Nullable HandoverStage awaitEmpty(Emptying emptying, Moment now) {
+  private @Nullable HandoverStage awaitEmpty(Emptying emptying, ClockReading now) {
     if (now.nanos() < emptying.deadline()) {
       return emptying;
     }
@@ -393,12 +400,12 @@ public final class Handover {
       return emptying.withCountersRequested();
     }
     long packets = context.announcedPacketCount();
-    AnnounceReports routes = context.announcements().reports();
+    AnnounceReporter routes = context.announcements().reporter();
     if (packets == emptying.lastPacketCount() || routes == null) {
       return finish(plan, emptying.moves(), now);
     }
     if (emptying.elapsedSeconds() >= EMPTYING_TIMEOUT_SECONDS) {
-      lingerUntil = now.nanos() + Contest.FOLLOWING_NANOS;
+      lingerUntil = now.nanos() + DualMasterTracker.CONVERGENCE_NANOS;
       return respond(
           HandoverResults.stillServing(plan, emptying.moves(), routes, EMPTYING_TIMEOUT_SECONDS));
     }
@@ -409,12 +416,12 @@ public final class Handover {
 
   /** Completes the handover, and returns null as the next stage. */
   private @Nullable HandoverStage finish(
-      HandoverPlan plan, List<SwitchoverAnswer> moves, Moment now) {
+      HandoverPlan plan, List<SwitchoverAnswer> moves, ClockReading now) {
     boolean moved =
         !(plan.drain() instanceof HandoverPlan.NoDrain)
             || moves.stream().anyMatch(move -> move.result() != MoveResult.NOBODY);
     if (moved && plan.preparation() instanceof PreparePeers) {
-      lingerUntil = now.nanos() + Contest.FOLLOWING_NANOS;
+      lingerUntil = now.nanos() + DualMasterTracker.CONVERGENCE_NANOS;
     }
     if (command == null) {
       stepDown.onAttempted(now);
@@ -422,31 +429,31 @@ public final class Handover {
     }
     return respond(
         HandoverResults.completed(
-            command.order(),
+            command.command(),
             plan,
             moves,
             context.unconfirmedPeers(plan),
-            context.announcements().reports()));
+            context.announcements().reporter()));
   }
 
   /**
    * Ends the current command, sends its response if a client waits for one, and returns null as the
    * next stage.
    */
-  private @Nullable HandoverStage respond(Order.Outcome outcome) {
+  private @Nullable HandoverStage respond(HandoverCommand.Outcome outcome) {
     if (command != null && !isAutomaticUndrain()) {
-      out.add(new Effect.Answer(command.number(), outcome));
+      out.add(new DirectorEffect.RespondToCommand(command.commandId(), outcome));
     }
     command = null;
     return null;
   }
 
   private boolean isAutomaticUndrain() {
-    return command != null && command.number() == AutomaticReturn.COMMAND_NUMBER;
+    return command != null && command.commandId() == AutomaticUndrain.COMMAND_NUMBER;
   }
 
   /** Returns the part that ends a {@code drain director --until-restart}, as after an upgrade. */
-  public AutomaticReturn afterRestart() {
+  public AutomaticUndrain automaticUndrain() {
     return automaticUndrain;
   }
 
@@ -455,7 +462,7 @@ public final class Handover {
     if (stageChanged) {
       return 0;
     }
-    return stage != null ? stage.deadline() : lingering ? lingerUntil : Moment.NEVER;
+    return stage != null ? stage.deadline() : lingering ? lingerUntil : ClockReading.NEVER;
   }
 
   /**
@@ -464,7 +471,7 @@ public final class Handover {
    */
   public @Nullable HandoverNotice notice() {
     return lingering && command != null && stage instanceof Evaluating
-        ? HandoverNotices.earlyNotice(command.order(), context.instances().all())
+        ? HandoverCauseTracker.earlyNotice(command.command(), context.instances().all())
         : notices.notice();
   }
 
@@ -474,7 +481,7 @@ public final class Handover {
   }
 
   /** Returns the ID of the health request to publish to the peers, or 0 if no report is needed. */
-  public long question() {
+  public long healthRequestId() {
     return stage instanceof Evaluating evaluating ? evaluating.requestId() : 0;
   }
 
@@ -482,7 +489,7 @@ public final class Handover {
    * Returns whether addresses are moving or have just moved. The peers stay prepared for as long as
    * this is true.
    */
-  public boolean handsOver() {
+  public boolean isHandingOver() {
     return lingering || stop.isHandover() || (stage != null && !(stage instanceof Evaluating));
   }
 }

@@ -1,6 +1,6 @@
 package dev.sluice.director.handover;
 
-import dev.sluice.director.port.Order;
+import dev.sluice.director.port.HandoverCommand;
 
 /**
  * The result of evaluating a command against the health reports that have arrived so far. The rule
@@ -12,7 +12,7 @@ sealed interface HandoverDecision {
   record Proceed(HandoverPlan plan) implements HandoverDecision {}
 
   /** The command ends without moving anything, because it is refused or is a dry run. */
-  record Finish(Order.Outcome outcome) implements HandoverDecision {}
+  record Finish(HandoverCommand.Outcome outcome) implements HandoverDecision {}
 
   /**
    * An update from the peers may still change the decision, so the command is evaluated again until

@@ -1,7 +1,7 @@
 package dev.sluice.director.handover;
 
 import dev.sluice.api.maintenance.DirectorAnswer.Announced;
-import dev.sluice.director.port.Effect.MoveInstances.Move;
+import dev.sluice.director.port.DirectorEffect.MoveInstances.Move;
 import dev.sluice.vrrp.VrrpStatus.Instance;
 import java.net.InetAddress;
 import java.util.List;
@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 record HandoverPlan(
     Direction direction,
     Preparation preparation,
-    List<InstanceGroup> groups,
-    List<InstanceGroup> reportedGroups,
+    List<VrrpFailoverGroup> groups,
+    List<VrrpFailoverGroup> reportedGroups,
     Drain drain,
     @Nullable String impact,
     List<Announced> announcedAddresses) {
@@ -85,14 +85,17 @@ record HandoverPlan(
 
   /** Returns the plan of a switchover, which moves one VRRP group and no routes. */
   static HandoverPlan forGroup(
-      Direction direction, Preparation preparation, InstanceGroup group, @Nullable String impact) {
+      Direction direction,
+      Preparation preparation,
+      VrrpFailoverGroup group,
+      @Nullable String impact) {
     return new HandoverPlan(
         direction, preparation, List.of(group), List.of(group), new NoDrain(), impact, List.of());
   }
 
   /** Returns a plan that moves VRRP groups without a command, and therefore needs no warning. */
   static HandoverPlan automatic(
-      Direction direction, Preparation preparation, List<InstanceGroup> groups) {
+      Direction direction, Preparation preparation, List<VrrpFailoverGroup> groups) {
     return new HandoverPlan(direction, preparation, groups, groups, new NoDrain(), null, List.of());
   }
 
@@ -109,7 +112,7 @@ record HandoverPlan(
    * Returns whether a leaving group that was a backup at the evaluation has become master since.
    */
   boolean hasNewlyElected(List<Instance> current) {
-    return withNewlyElected(InstanceGroup.byRouterId(current)).reportedGroups.size()
+    return withNewlyElected(VrrpFailoverGroup.byRouterId(current)).reportedGroups.size()
         > reportedGroups.size();
   }
 
@@ -121,8 +124,8 @@ record HandoverPlan(
     if (direction != Direction.LEAVE) {
       return this;
     }
-    Set<InstanceGroup> known = Set.copyOf(reportedGroups);
-    List<InstanceGroup> masters =
+    Set<VrrpFailoverGroup> known = Set.copyOf(reportedGroups);
+    List<VrrpFailoverGroup> masters =
         groups.stream()
             .filter(g ->
                 known.contains(g) || g.updatedFrom(current).electionCount() > g.electionCount())
@@ -143,7 +146,7 @@ record HandoverPlan(
    * Returns the current name of one instance from each group. VRRP moves the other members with it.
    */
   List<String> currentInstanceNames(List<Instance> current) {
-    var states = InstanceGroup.byRouterId(current);
+    var states = VrrpFailoverGroup.byRouterId(current);
     return groups.stream()
         .flatMap(group -> group.updatedFrom(states).names().stream().limit(1))
         .toList();
@@ -153,7 +156,7 @@ record HandoverPlan(
   Move vrrpMove() {
     return switch (direction) {
       case LEAVE -> Move.LEAVE;
-      case STEP_DOWN -> Move.GIVE_WAY;
+      case STEP_DOWN -> Move.STEP_DOWN;
       case RETURN -> Move.COME_BACK;
     };
   }

@@ -1,13 +1,13 @@
 package dev.sluice.director.handover;
 
-import dev.sluice.announce.router.RouterView;
+import dev.sluice.announce.router.RoutingDaemonSnapshot;
 import dev.sluice.api.maintenance.DirectorAnswer;
 import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.maintenance.SwitchoverAnswer;
-import dev.sluice.director.announce.AnnounceReports;
-import dev.sluice.director.port.Moment;
-import dev.sluice.director.port.Order;
+import dev.sluice.director.announce.AnnounceReporter;
+import dev.sluice.director.port.ClockReading;
+import dev.sluice.director.port.HandoverCommand;
 import dev.sluice.linux.Addresses;
 import dev.sluice.vrrp.VrrpState;
 import dev.sluice.vrrp.VrrpStatus.Instance;
@@ -33,11 +33,11 @@ final class HandoverResults {
    *     --no-wait}
    */
   static List<SwitchoverAnswer> groupResults(
-      HandoverStage.Moving moving, boolean waited, Situation context, Moment now) {
-    var states = InstanceGroup.byRouterId(context.instances().all());
+      HandoverStage.Moving moving, boolean waited, HandoverContext context, ClockReading now) {
+    var states = VrrpFailoverGroup.byRouterId(context.instances().all());
     List<SwitchoverAnswer> moves = new ArrayList<>();
-    for (InstanceGroup before : moving.plan().reportedGroups()) {
-      InstanceGroup after = before.updatedFrom(states);
+    for (VrrpFailoverGroup before : moving.plan().reportedGroups()) {
+      VrrpFailoverGroup after = before.updatedFrom(states);
       double elapsedMillis =
           (moving.settledAt().getOrDefault(before.first().name(), now.nanos()) - moving.since())
               / 1e6;
@@ -49,7 +49,7 @@ final class HandoverResults {
                   : before.bareResponse(MoveResult.BEGUN);
       String floatingFailure =
           waited && move.result() == MoveResult.DONE
-              ? context.floating().unmoved(after.names())
+              ? context.floating().describeUnmovedAddress(after.names())
               : null;
       moves.add(
           floatingFailure == null
@@ -61,7 +61,7 @@ final class HandoverResults {
 
   /** Returns the result for a group that was to hand its addresses to another router. */
   private static SwitchoverAnswer leaveResult(
-      InstanceGroup before, InstanceGroup after, double elapsedMillis) {
+      VrrpFailoverGroup before, VrrpFailoverGroup after, double elapsedMillis) {
     if (after.members().isEmpty()) {
       return removedByReload(MoveResult.NOBODY, before);
     }
@@ -81,7 +81,7 @@ final class HandoverResults {
 
   /** Returns the result for a group that was to end its standby and take its addresses back. */
   private static SwitchoverAnswer returnResult(
-      InstanceGroup before, InstanceGroup after, double elapsedMillis) {
+      VrrpFailoverGroup before, VrrpFailoverGroup after, double elapsedMillis) {
     if (after.members().isEmpty()) {
       return removedByReload(MoveResult.STAYS, before);
     }
@@ -107,17 +107,18 @@ final class HandoverResults {
                 .formatted(after.masterAddress(), first.masterPriority(), first.priority()));
   }
 
-  private static SwitchoverAnswer removedByReload(MoveResult result, InstanceGroup group) {
+  private static SwitchoverAnswer removedByReload(MoveResult result, VrrpFailoverGroup group) {
     return new SwitchoverAnswer(result, group.names(), null, null, "a reload has removed it");
   }
 
   /** Returns the refusal of a command whose successor has not prepared in time. */
-  static Order.Outcome successorUnprepared(
-      Order command, HandoverPlan plan, InetAddress successor) {
+  static HandoverCommand.Outcome successorUnprepared(
+      HandoverCommand command, HandoverPlan plan, InetAddress successor) {
     String reason = Addresses.text(successor) + " did not prepare for the addresses in time";
-    return command instanceof Order.Switchover
-        ? new Order.Switched(plan.groups().getFirst().response(MoveResult.REFUSED, reason))
-        : new Order.Drained(
+    return command instanceof HandoverCommand.Switchover
+        ? new HandoverCommand.Switched(
+            plan.groups().getFirst().response(MoveResult.REFUSED, reason))
+        : new HandoverCommand.Drained(
             DirectorAnswer.of(MoveResult.REFUSED, reason + HandoverMessages.FORCE_HINT));
   }
 
@@ -128,15 +129,16 @@ final class HandoverResults {
    * @param unconfirmed the peers that have not confirmed the drain or undrain of a site
    * @param routes the state of the announced routes, or null if this director announces none
    */
-  static Order.Outcome completed(
-      Order command,
+  static HandoverCommand.Outcome completed(
+      HandoverCommand command,
       HandoverPlan plan,
       List<SwitchoverAnswer> moves,
       List<InetAddress> unconfirmed,
-      @Nullable AnnounceReports routes) {
-    if (command instanceof Order.Switchover) {
+      @Nullable AnnounceReporter routes) {
+    if (command instanceof HandoverCommand.Switchover) {
       SwitchoverAnswer move = moves.getFirst();
-      return new Order.Switched(move.result() == MoveResult.DONE ? move.with(plan.impact()) : move);
+      return new HandoverCommand.Switched(
+          move.result() == MoveResult.DONE ? move.with(plan.impact()) : move);
     }
     String reason =
         unconfirmed.isEmpty()
@@ -146,24 +148,24 @@ final class HandoverResults {
                 + ": a director learns of it as soon as it reaches one that knows";
     boolean undrained = plan.isReturn() && plan.drain() instanceof HandoverPlan.DirectorDrain;
     MoveResult result = overallResult(command, plan, moves);
-    return new Order.Drained(
+    return new HandoverCommand.Drained(
         new DirectorAnswer(
             result,
             moves,
             reason,
             result == MoveResult.STAYS ? null : plan.impact(),
-            undrained && routes != null ? routes.unmoved() : plan.announcedAddresses()));
+            undrained && routes != null ? routes.currentMoveResults() : plan.announcedAddresses()));
   }
 
   private static MoveResult overallResult(
-      Order command, HandoverPlan plan, List<SwitchoverAnswer> moves) {
+      HandoverCommand command, HandoverPlan plan, List<SwitchoverAnswer> moves) {
     if (plan.isReturn()) {
       boolean noneReturned = moves.stream().allMatch(move -> move.result() == MoveResult.STAYS);
       return noneReturned && plan.drain() instanceof HandoverPlan.NoDrain
           ? MoveResult.STAYS
           : MoveResult.DONE;
     }
-    if (command instanceof Order.DrainDirector(DirectorOrder drain) && !drain.waits()) {
+    if (command instanceof HandoverCommand.DrainDirector(DirectorOrder drain) && !drain.waits()) {
       return MoveResult.BEGUN;
     }
     return moves.stream().allMatch(move -> move.result() == MoveResult.DONE)
@@ -174,8 +176,8 @@ final class HandoverResults {
   /**
    * Returns the response to a drain after which the routers still send clients to this director.
    */
-  static Order.Outcome stillServing(
-      HandoverPlan plan, List<SwitchoverAnswer> moves, AnnounceReports routes, int seconds) {
+  static HandoverCommand.Outcome stillServing(
+      HandoverPlan plan, List<SwitchoverAnswer> moves, AnnounceReporter routes, int seconds) {
     String target =
         plan.drain() instanceof HandoverPlan.SiteDrain(String name) ? "site " + name : "director";
     String reason =
@@ -183,12 +185,12 @@ final class HandoverResults {
             + seconds
             + " s, and are served: the routers have no route to another director, or ignore"
             + " the class; compare the routing daemon's file with "
-            + RouterView.configCommand(
+            + RoutingDaemonSnapshot.configCommand(
                 routes.settings().routingDaemon(), routes.router().sessions())
             + ". The drain stays active until 'sluice undrain "
             + target
             + "'";
-    return new Order.Drained(
+    return new HandoverCommand.Drained(
         new DirectorAnswer(
             MoveResult.NOBODY, moves, reason, plan.impact(), plan.announcedAddresses()));
   }

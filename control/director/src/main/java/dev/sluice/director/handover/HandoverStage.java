@@ -1,7 +1,7 @@
 package dev.sluice.director.handover;
 
 import dev.sluice.api.maintenance.SwitchoverAnswer;
-import dev.sluice.director.port.Moment;
+import dev.sluice.director.port.ClockReading;
 import java.util.List;
 import java.util.Map;
 
@@ -74,8 +74,8 @@ sealed interface HandoverStage {
     }
 
     /** Records a sample and schedules the next one. */
-    Emptying withNextSample(long packetCount, int intervalSeconds, Moment now) {
-      long dueAt = now.nanos() + intervalSeconds * Moment.SECOND;
+    Emptying withNextSample(long packetCount, int intervalSeconds, ClockReading now) {
+      long dueAt = now.nanos() + intervalSeconds * ClockReading.SECOND;
       return new Emptying(
           plan,
           moves,

@@ -1,10 +1,10 @@
 package dev.sluice.director.handover;
 
-import dev.sluice.director.handover.Difference.Kind;
-import dev.sluice.director.plan.NameLookup;
+import dev.sluice.director.handover.SuccessorShortcoming.Kind;
+import dev.sluice.director.plan.ServiceNameLookup;
 import dev.sluice.lvs.ServiceTable.RealKey;
-import dev.sluice.sync.ServiceHealth.Server;
-import dev.sluice.sync.ServiceHealth.Service;
+import dev.sluice.sync.DirectorHealthReport.Server;
+import dev.sluice.sync.DirectorHealthReport.Service;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -31,14 +31,14 @@ final class ServiceComparison {
   /** The same service as the successor reports it, or null if the successor lacks it. */
   private final @Nullable Service target;
 
-  private final DirectorCapability successor;
+  private final DirectorServingState successor;
   private final boolean sameSite;
-  private final NameLookup names;
+  private final ServiceNameLookup names;
   private final Map<RealKey, Server> sourceServers = new HashMap<>();
   private final Map<RealKey, Server> targetServers = new HashMap<>();
 
   private ServiceComparison(
-      Service source, DirectorCapability from, DirectorCapability to, NameLookup names) {
+      Service source, DirectorServingState from, DirectorServingState to, ServiceNameLookup names) {
     this.source = source;
     this.successor = to;
     this.sameSite = Objects.equals(from.site(), to.site());
@@ -54,26 +54,31 @@ final class ServiceComparison {
    * Returns up to two differences for a service of {@code from}: its worst loss, and whether the
    * state of a server is unsettled.
    */
-  static List<Difference> compare(
-      Service service, DirectorCapability from, DirectorCapability to, NameLookup names) {
+  static List<SuccessorShortcoming> compare(
+      Service service,
+      DirectorServingState from,
+      DirectorServingState to,
+      ServiceNameLookup names) {
     if (!service.forwarded()) {
       return List.of();
     }
     var comparison = new ServiceComparison(service, from, to, names);
-    List<Difference> differences = new ArrayList<>();
+    List<SuccessorShortcoming> differences = new ArrayList<>();
     Optional.ofNullable(comparison.worstLoss()).ifPresent(differences::add);
     if (service.servers().stream().anyMatch(comparison::isUnsettled)) {
       differences.add(
-          new Difference(Kind.UNSETTLED, "a server has another state here than on " + from.name()));
+          new SuccessorShortcoming(
+              Kind.UNSETTLED, "a server has another state here than on " + from.name()));
     }
     return differences;
   }
 
-  private @Nullable Difference worstLoss() {
+  private @Nullable SuccessorShortcoming worstLoss() {
     if (names.addressesOf(source.key()).stream()
         .anyMatch(successor.election().missingAddresses()::contains)) {
-      Difference loss = loss(Kind.SERVICE, "lacks the address of %s in virtual_ipaddress", "");
-      return new Difference(loss.kind(), loss.text(), "; add it and reload");
+      SuccessorShortcoming loss =
+          loss(Kind.SERVICE, "lacks the address of %s in virtual_ipaddress", "");
+      return new SuccessorShortcoming(loss.kind(), loss.text(), "; add it and reload");
     }
     if (target == null) {
       boolean inUse = source.quorum() || source.servers().stream().anyMatch(Server::busy);
@@ -92,8 +97,8 @@ final class ServiceComparison {
     }
     boolean quorumUnverified =
         source.quorum()
-            && DirectorCapability.hasVerifiedServer(source)
-            && !DirectorCapability.hasVerifiedServer(target);
+            && DirectorServingState.hasVerifiedServer(source)
+            && !DirectorServingState.hasVerifiedServer(target);
     String unchecked =
         listServers(target, s -> s.presumed() && (quorumUnverified || needsCheckResult(s)));
     if (!unchecked.isEmpty()) {
@@ -135,8 +140,8 @@ final class ServiceComparison {
    * @param format the text, with the service's name as its first argument and {@code servers} as
    *     its second
    */
-  private Difference loss(Kind kind, String format, String servers) {
-    return new Difference(
+  private SuccessorShortcoming loss(Kind kind, String format, String servers) {
+    return new SuccessorShortcoming(
         source.quorum() || kind == Kind.REMOTE_SERVER ? kind : Kind.SERVER,
         successor.name() + " " + format.formatted(names.label(source.key()), servers));
   }

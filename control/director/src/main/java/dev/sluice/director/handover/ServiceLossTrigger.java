@@ -1,7 +1,7 @@
 package dev.sluice.director.handover;
 
-import dev.sluice.director.election.QuorumTracking;
-import dev.sluice.director.port.Moment;
+import dev.sluice.director.election.QuorumTracker;
+import dev.sluice.director.port.ClockReading;
 import dev.sluice.sync.PeerReport.Quorums;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import java.net.InetAddress;
@@ -38,12 +38,12 @@ final class ServiceLossTrigger {
    * whose quorums change is evaluated again at once.
    */
   private record Candidate(List<String> instances, InetAddress backup, @Nullable Quorums quorums) {
-    static Candidate of(InstanceGroup group, Peer backup) {
-      return new Candidate(group.names(), backup.address(), QuorumTracking.reportOf(backup));
+    static Candidate of(VrrpFailoverGroup group, Peer backup) {
+      return new Candidate(group.names(), backup.address(), QuorumTracker.reportOf(backup));
     }
   }
 
-  void update(boolean quorumLost, boolean cannotForward, Moment now) {
+  void update(boolean quorumLost, boolean cannotForward, ClockReading now) {
     timer.update(
         quorumLost || cannotForward,
         now.nanos() + (quorumLost ? 0 : StepDownPolicy.GRACE_PERIOD_NANOS));
@@ -55,7 +55,7 @@ final class ServiceLossTrigger {
    *
    * @param backoffEndsAt the time at which those candidates may be evaluated again
    */
-  void prepareAttempt(long backoffEndsAt, Moment now) {
+  void prepareAttempt(long backoffEndsAt, ClockReading now) {
     evaluated.forEach(candidate -> retryAt.put(candidate, backoffEndsAt));
     evaluated.clear();
     retryAt.values().removeIf(end -> now.nanos() >= end || !isPresent());
@@ -70,7 +70,7 @@ final class ServiceLossTrigger {
     evaluated.clear();
   }
 
-  void onEvaluated(InstanceGroup group, Peer backup) {
+  void onEvaluated(VrrpFailoverGroup group, Peer backup) {
     evaluated.add(Candidate.of(group, backup));
   }
 
@@ -80,7 +80,7 @@ final class ServiceLossTrigger {
   }
 
   /** Returns whether the fault has outlasted its grace period. */
-  boolean hasPersisted(Moment now) {
+  boolean hasPersisted(ClockReading now) {
     return timer.hasExpired(now);
   }
 
@@ -89,7 +89,7 @@ final class ServiceLossTrigger {
     return due;
   }
 
-  boolean isBackingOff(InstanceGroup group, Peer backup) {
+  boolean isBackingOff(VrrpFailoverGroup group, Peer backup) {
     return retryAt.containsKey(Candidate.of(group, backup));
   }
 }

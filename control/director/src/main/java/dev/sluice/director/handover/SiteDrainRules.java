@@ -1,22 +1,22 @@
 package dev.sluice.director.handover;
 
-import dev.sluice.announce.Announcement;
+import dev.sluice.announce.AnnouncementStatus;
 import dev.sluice.api.maintenance.DirectorAnswer.Announced;
 import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.service.Site;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.director.announce.AnnounceReports;
-import dev.sluice.director.handover.Difference.Kind;
+import dev.sluice.director.announce.AnnounceReporter;
 import dev.sluice.director.handover.HandoverPlan.Direction;
 import dev.sluice.director.handover.HandoverPlan.PreparePeers;
 import dev.sluice.director.handover.SiteTopology.Director;
-import dev.sluice.director.plan.NameLookup;
+import dev.sluice.director.handover.SuccessorShortcoming.Kind;
+import dev.sluice.director.plan.ServiceNameLookup;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.sync.DirectorSummary;
-import dev.sluice.sync.DrainStanding;
+import dev.sluice.sync.DrainStatus;
 import dev.sluice.sync.SiteState;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import dev.sluice.sync.SyncSnapshot.Stage;
@@ -40,17 +40,17 @@ import org.jspecify.annotations.Nullable;
  * for each evaluation.
  */
 record SiteDrainRules(
-    Situation context, HealthReports reports, String site, DirectorOrder command) {
+    HandoverContext context, HealthReportComparer reports, String site, DirectorOrder command) {
   private static final String FULL_NAT_WARNING =
       "a connection breaks if it moves to a site that reaches its server only by full NAT; a connection that began with full NAT ends when its director stops, because the server replies to that director's address:"
           + " 'ss -tn' on the servers shows those that are left";
 
-  private static final Difference NO_HEALTHY_SITE =
-      new Difference(Kind.QUORUM, "no other site has a master with a healthy VIP");
+  private static final SuccessorShortcoming NO_HEALTHY_SITE =
+      new SuccessorShortcoming(Kind.QUORUM, "no other site has a master with a healthy VIP");
 
   HandoverDecision evaluate() {
     if (!Site.isName(site)) {
-      return DrainDecisions.refuse(
+      return DrainDecisionFactory.refuse(
           "that is not a site name: 'sluice status' lists the known sites");
     }
     return command.back() ? evaluateUndrain() : evaluateDrain();
@@ -60,14 +60,14 @@ record SiteDrainRules(
     SiteTopology topology = topology();
     List<Announced> addresses = topology.addressMoves();
     // Repeating the drain of a site that is already drained is never refused.
-    boolean mayRefuse = !command.force() && !context.drains().orders().drained(site);
-    List<Problem> siteProblems = context.siteHealth().doubts(site);
+    boolean mayRefuse = !command.force() && !context.drains().siteCommands().isDrained(site);
+    List<Problem> siteProblems = context.siteHealth().siteMismatches(site);
     String refusal =
         siteProblems.isEmpty()
             ? topology.refusal()
             : siteProblems.getFirst().sentence() + HandoverMessages.FORCE_HINT;
     if (mayRefuse && refusal != null) {
-      return DrainDecisions.refuse(refusal);
+      return DrainDecisionFactory.refuse(refusal);
     }
     List<Announced> blocked = addresses.stream().filter(a -> a.obstacle() != null).toList();
     if (mayRefuse && !blocked.isEmpty()) {
@@ -75,15 +75,16 @@ record SiteDrainRules(
       // has begun to export.
       List<Announced> explained =
           blocked.stream().map(address -> withLikelyCause(address, topology)).toList();
-      return new HandoverDecision.Wait(DrainDecisions.refuseAddresses(explained));
+      return new HandoverDecision.Wait(DrainDecisionFactory.refuseAddresses(explained));
     }
-    MoveBlockers blockers =
+    VipMoveBlockers blockers =
         addresses.isEmpty() && context.announcedAddresses().isEmpty()
             ? dnsFailoverBlockers(topology)
             : blockersOfAllPairs(
                 topology,
                 (inside, outside) ->
-                    blockersOfMove(MoveRule.DRAIN, inside, outside, inside.sharedWith(outside)));
+                    blockersOfMove(
+                        VipMovePolicy.DRAIN, inside, outside, inside.sharedWith(outside)));
     String impact =
         blockers.appendWarningsTo(
             HandoverMessages.join(
@@ -91,13 +92,13 @@ record SiteDrainRules(
                 context.announcesFullNatService() ? FULL_NAT_WARNING : null));
     HandoverDecision accepted =
         command.dryRun()
-            ? DrainDecisions.dryRun(List.of(), impact, addresses)
+            ? DrainDecisionFactory.dryRun(List.of(), impact, addresses)
             : proceed(
                 Direction.LEAVE,
                 PreparePeers.requiredUnless(command.force(), context.reportingPeers()),
                 impact,
                 addresses);
-    return blockers.decide(!mayRefuse, DrainDecisions::refuse, accepted);
+    return blockers.decide(!mayRefuse, DrainDecisionFactory::refuse, accepted);
   }
 
   /**
@@ -105,15 +106,15 @@ record SiteDrainRules(
    * servers then need another site that reports itself healthy. A director that does not report its
    * site's health is trusted.
    */
-  private MoveBlockers dnsFailoverBlockers(SiteTopology topology) {
+  private VipMoveBlockers dnsFailoverBlockers(SiteTopology topology) {
     boolean drainsLastHealthySite =
         topology.siteDirectors().stream()
                 .anyMatch(director -> servesHealthyVip(director).orElse(false))
             && topology.otherDirectors().stream()
                 .noneMatch(director -> servesHealthyVip(director).orElse(true));
     return drainsLastHealthySite
-        ? new MoveBlockers(List.of(NO_HEALTHY_SITE), List.of())
-        : MoveBlockers.NONE;
+        ? new VipMoveBlockers(List.of(NO_HEALTHY_SITE), List.of())
+        : VipMoveBlockers.NONE;
   }
 
   /**
@@ -122,11 +123,11 @@ record SiteDrainRules(
   private Optional<Boolean> servesHealthyVip(Director director) {
     Optional<SiteState> state =
         switch (nodeOf(director)) {
-          case Node.Local _ -> Optional.ofNullable(context.siteHealth().state());
-          case Node.Remote(Peer peer) ->
+          case ComparedDirector.Local _ -> Optional.ofNullable(context.siteHealth().state());
+          case ComparedDirector.Remote(Peer peer) ->
               Optional.ofNullable(peer.summary())
-                  .map(DirectorSummary::standing)
-                  .map(DrainStanding::site);
+                  .map(DirectorSummary::drainStatus)
+                  .map(DrainStatus::site);
         };
     return state.map(siteState -> siteState.hasClients() && siteState.healthy());
   }
@@ -140,7 +141,7 @@ record SiteDrainRules(
     String refusal =
         blockersOfAllPairs(
                 topology,
-                (inside, outside) -> blockersOfMove(MoveRule.DRAIN, inside, outside, address))
+                (inside, outside) -> blockersOfMove(VipMovePolicy.DRAIN, inside, outside, address))
             .refusalWithLosses(SiteTopology.NO_OTHER_ANNOUNCER);
     return new Announced(blocked.address(), blocked.state(), blocked.others(), refusal);
   }
@@ -148,19 +149,19 @@ record SiteDrainRules(
   /**
    * Evaluates each pair of a director inside the site and one outside it, and merges the blockers.
    */
-  private static MoveBlockers blockersOfAllPairs(
-      SiteTopology topology, BiFunction<Director, Director, MoveBlockers> evaluatePair) {
-    return MoveBlockers.merge(
+  private static VipMoveBlockers blockersOfAllPairs(
+      SiteTopology topology, BiFunction<Director, Director, VipMoveBlockers> evaluatePair) {
+    return VipMoveBlockers.merge(
         topology.siteDirectors().stream()
             .flatMap(inside ->
                 topology.otherDirectors().stream()
                     .map(outside -> evaluatePair.apply(inside, outside))));
   }
 
-  private MoveBlockers blockersOfMove(
-      MoveRule rule, Director from, Director to, Set<InetAddress> addresses) {
+  private VipMoveBlockers blockersOfMove(
+      VipMovePolicy rule, Director from, Director to, Set<InetAddress> addresses) {
     return addresses.isEmpty()
-        ? MoveBlockers.NONE
+        ? VipMoveBlockers.NONE
         : rule.blockers(reports.compare(nodeOf(from), nodeOf(to), addresses));
   }
 
@@ -168,17 +169,17 @@ record SiteDrainRules(
    * Finds the peer with the director's address. The only director in the topology that is not a
    * peer is the local one.
    */
-  private Node nodeOf(Director director) {
+  private ComparedDirector nodeOf(Director director) {
     return context.peers().all().stream()
         .filter(peer -> Addresses.text(peer.address()).equals(director.name()))
         .findFirst()
-        .map(Node::of)
-        .orElse(Node.LOCAL);
+        .map(ComparedDirector::of)
+        .orElse(ComparedDirector.LOCAL);
   }
 
   private HandoverDecision evaluateUndrain() {
-    if (!context.drains().orders().drained(site) && !command.force()) {
-      return DrainDecisions.refuse(
+    if (!context.drains().siteCommands().isDrained(site) && !command.force()) {
+      return DrainDecisionFactory.refuse(
           "site "
               + site
               + " is not drained, as far as this director knows"
@@ -189,11 +190,11 @@ record SiteDrainRules(
     boolean alone = topology.otherDirectors().stream().allMatch(d -> d.announced().isEmpty());
     boolean unconditional = command.force() || alone || context.reportingPeers().isEmpty();
     // The rule for an undrain is lenient. Whatever the stricter rule finds is shown as a warning.
-    MoveBlockers warnings =
+    VipMoveBlockers warnings =
         blockersOfAllPairs(
             topology,
             (inside, outside) ->
-                blockersOfMove(MoveRule.DRAIN, outside, inside, outside.announced()));
+                blockersOfMove(VipMovePolicy.DRAIN, outside, inside, outside.announced()));
     String impact =
         HandoverMessages.join(
             alone
@@ -203,7 +204,7 @@ record SiteDrainRules(
             unreachablePeersWarning());
     HandoverDecision accepted =
         command.dryRun()
-            ? DrainDecisions.dryRun(List.of(), impact, List.of())
+            ? DrainDecisionFactory.dryRun(List.of(), impact, List.of())
             : proceed(
                 Direction.RETURN,
                 context.preparationForReturnUnless(unconditional),
@@ -213,7 +214,7 @@ record SiteDrainRules(
         .decide(
             context.syncRefusalOfReturn(),
             unconditional,
-            DrainDecisions::refuse,
+            DrainDecisionFactory::refuse,
             accepted.deferIf(warnings.has(Kind.NO_REPORT)));
   }
 
@@ -221,19 +222,22 @@ record SiteDrainRules(
    * Evaluates a director of the returning site, but only for the addresses that it would actually
    * announce again.
    */
-  private MoveBlockers blockersOfUndrain(Director returning, Director serving) {
-    Node node = nodeOf(returning);
+  private VipMoveBlockers blockersOfUndrain(Director returning, Director serving) {
+    ComparedDirector node = nodeOf(returning);
     boolean drained =
         switch (node) {
-          case Node.Local _ -> context.drains().directorSince() != null;
-          case Node.Remote(Peer peer) -> Situation.isDrained(peer);
+          case ComparedDirector.Local _ -> context.drains().directorDrainedSince() != null;
+          case ComparedDirector.Remote(Peer peer) -> HandoverContext.isDrained(peer);
         };
-    return MoveBlockers.merge(
+    return VipMoveBlockers.merge(
         serving.announced().stream()
             .map(Set::of)
             .filter(address ->
-                !drained && !reports.capability(node, Node.LOCAL, address).withholdsAnnouncement())
-            .map(address -> blockersOfMove(MoveRule.UNDRAIN, serving, returning, address)));
+                !drained
+                    && !reports
+                        .capability(node, ComparedDirector.LOCAL, address)
+                        .withholdsAnnouncement())
+            .map(address -> blockersOfMove(VipMovePolicy.UNDRAIN, serving, returning, address)));
   }
 
   /**
@@ -242,7 +246,7 @@ record SiteDrainRules(
    */
   private @Nullable String syncWarning(SiteTopology topology) {
     boolean allInSync =
-        context.peers().runs()
+        context.peers().isSyncRunning()
             && unreachablePeers().isEmpty()
             && topology.directors().stream().allMatch(Director::inSync);
     return context
@@ -257,7 +261,7 @@ record SiteDrainRules(
   private List<String> unreachablePeers() {
     return context.peers().all().stream()
         .filter(peer ->
-            peer.summary() == null && peer.taking().stage() == Stage.APART && !peer.isItself())
+            peer.summary() == null && peer.inbound().stage() == Stage.APART && !peer.isSelf())
         .map(peer -> Addresses.text(peer.address()))
         .toList();
   }
@@ -282,9 +286,9 @@ record SiteDrainRules(
     Predicate<VirtualServer.Key> announced = context.servicesOf(context.announcedAddresses());
     boolean isLocalSite = site.equals(context.drains().siteName());
     Site localSite = context.drains().site();
-    NameLookup names = context.sources().names();
+    ServiceNameLookup names = context.sources().names();
     var affected = new ArrayList<String>();
-    for (ServiceTable.Service service : context.services().inForce().services()) {
+    for (ServiceTable.Service service : context.services().activeTable().services()) {
       if (announced.test(service.key())
           && service.reals().stream().anyMatch(real -> real.method() == ForwardingMethod.FULLNAT)) {
         // Another site's configuration is unknown. It is assumed to mirror the local one, and thus
@@ -332,11 +336,11 @@ record SiteDrainRules(
   private SiteTopology topology() {
     String localSite = context.drains().siteName();
     List<Director> directors = new ArrayList<>();
-    directors.add(Director.local(localSite, context.announcements().offered()));
+    directors.add(Director.local(localSite, context.announcements().offeredAddresses()));
     for (Peer peer : context.peers().all()) {
       DirectorSummary summary = peer.summary();
       if (summary != null) {
-        boolean inSync = peer.giving().keepsUp() && peer.taking().keepsUp();
+        boolean inSync = peer.outbound().isKeepingUp() && peer.inbound().isKeepingUp();
         directors.add(
             new Director(
                 Addresses.text(peer.address()), summary.site(), summary.announced(), inSync));
@@ -344,14 +348,14 @@ record SiteDrainRules(
     }
     // Peers do not report what they announce with the class drain. For another site, that may
     // therefore be any address in the local configuration.
-    AnnounceReports routes = context.announcements().reports();
+    AnnounceReporter routes = context.announcements().reporter();
     Set<InetAddress> weakAddresses =
         routes == null
             ? Set.of()
             : routes.addresses().stream()
                 .filter(a -> !site.equals(localSite) || a.announced() != null)
-                .map(Announcement::address)
+                .map(AnnouncementStatus::address)
                 .collect(Collectors.toSet());
-    return new SiteTopology(site, directors, context.drains().orders(), weakAddresses);
+    return new SiteTopology(site, directors, context.drains().siteCommands(), weakAddresses);
   }
 }

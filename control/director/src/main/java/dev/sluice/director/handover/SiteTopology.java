@@ -3,7 +3,7 @@ package dev.sluice.director.handover;
 import dev.sluice.api.maintenance.DirectorAnswer.Announced;
 import dev.sluice.api.status.RouteState;
 import dev.sluice.linux.Addresses;
-import dev.sluice.sync.SiteOrders;
+import dev.sluice.sync.SiteDrainCommands;
 import java.net.InetAddress;
 import java.util.Comparator;
 import java.util.List;
@@ -25,7 +25,10 @@ import org.jspecify.annotations.Nullable;
  *     drain}, because no other site is healthier
  */
 record SiteTopology(
-    String site, List<Director> directors, SiteOrders siteDrains, Set<InetAddress> weakAddresses) {
+    String site,
+    List<Director> directors,
+    SiteDrainCommands siteDrains,
+    Set<InetAddress> weakAddresses) {
   /** The reason why an address cannot leave the site. */
   static final String NO_OTHER_ANNOUNCER =
       "no director of another site announces it as up or backup, to a router";
@@ -41,7 +44,7 @@ record SiteTopology(
   record Director(String name, @Nullable String site, Set<InetAddress> announced, boolean inSync) {
     /** Describes this director, which is always in sync with itself. */
     static Director local(@Nullable String site, Set<InetAddress> announced) {
-      return new Director(DirectorCapability.LOCAL_NAME, site, announced, true);
+      return new Director(DirectorServingState.LOCAL_NAME, site, announced, true);
     }
 
     /** Returns the addresses that both directors announce. */
@@ -131,7 +134,7 @@ record SiteTopology(
   /** Returns the directors outside the site, except for those whose own site is drained. */
   List<Director> otherDirectors() {
     return directors.stream()
-        .filter(d -> d.site == null || !(site.equals(d.site) || siteDrains.drained(d.site)))
+        .filter(d -> d.site == null || !(site.equals(d.site) || siteDrains.isDrained(d.site)))
         .toList();
   }
 }

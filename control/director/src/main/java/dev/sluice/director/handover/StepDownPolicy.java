@@ -1,9 +1,9 @@
 package dev.sluice.director.handover;
 
-import dev.sluice.director.election.QuorumTracking;
+import dev.sluice.director.election.QuorumTracker;
 import dev.sluice.director.handover.HandoverPlan.Direction;
 import dev.sluice.director.handover.HandoverPlan.PreparePeers;
-import dev.sluice.director.port.Moment;
+import dev.sluice.director.port.ClockReading;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -25,11 +25,11 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@link ServiceLossTrigger}: the master cannot forward, or has lost a tracked quorum.
  *   <li>{@link DeadGatewayTrigger}: the master's gateway has been dead for long enough to count as
  *       such a fault.
- *   <li>{@link BlindResignTrigger}: the master forwards nothing, and has no connection sync to find
- *       a backup.
- *   <li>{@link ComparisonTrigger}: all directors have a fault, or the master's configuration is
- *       outdated.
- *   <li>{@link HealedSplitTrigger}: the master won its role in a network split.
+ *   <li>{@link ResignWithoutSyncTrigger}: the master forwards nothing, and has no connection sync
+ *       to find a backup.
+ *   <li>{@link BackupComparisonTrigger}: all directors have a fault, or the master's configuration
+ *       is outdated.
+ *   <li>{@link HealedSplitBrainTrigger}: the master won its role in a network split.
  * </ul>
  *
  * <p>{@link Handover} drives the policy on the core thread. It calls {@link #update} in every
@@ -42,20 +42,20 @@ final class StepDownPolicy {
    * How long a fault must last before it counts. A table that the data plane refused is applied
    * again each second, which may fix the fault.
    */
-  static final long GRACE_PERIOD_NANOS = 2 * Moment.SECOND;
+  static final long GRACE_PERIOD_NANOS = 2 * ClockReading.SECOND;
 
   /**
    * Attempts are spaced out, because each one makes the backup send a full health report, and each
    * resignation disturbs the election.
    */
-  static final long RETRY_INTERVAL_NANOS = 5 * Moment.SECOND;
+  static final long RETRY_INTERVAL_NANOS = 5 * ClockReading.SECOND;
 
-  private final Situation context;
+  private final HandoverContext context;
   private final ServiceLossTrigger serviceLoss = new ServiceLossTrigger();
   private final DeadGatewayTrigger deadGateway = new DeadGatewayTrigger();
-  private final BlindResignTrigger blindResign = new BlindResignTrigger();
-  private final ComparisonTrigger comparison = new ComparisonTrigger();
-  private final HealedSplitTrigger healedSplit;
+  private final ResignWithoutSyncTrigger blindResign = new ResignWithoutSyncTrigger();
+  private final BackupComparisonTrigger comparison = new BackupComparisonTrigger();
+  private final HealedSplitBrainTrigger healedSplit;
 
   /**
    * The end of the backoff after the last attempt. Until then, groups that stepped down after a
@@ -63,19 +63,19 @@ final class StepDownPolicy {
    */
   private long backoffEndsAt;
 
-  StepDownPolicy(Situation context) {
+  StepDownPolicy(HandoverContext context) {
     this.context = context;
-    this.healedSplit = new HealedSplitTrigger(context);
+    this.healedSplit = new HealedSplitBrainTrigger(context);
   }
 
   /**
    * Passes the director's current faults to the triggers. This must be the first call of each
    * round.
    */
-  void update(Moment now) {
-    boolean quorumLost = context.instances().quorums().isOutdone();
-    boolean cannotForward = context.instances().anyBarred();
-    boolean forwardingFault = !context.readiness().unforwarded().isEmpty();
+  void update(ClockReading now) {
+    boolean quorumLost = context.instances().quorums().hasPeerWithQuorum();
+    boolean cannotForward = context.instances().isAnyIneligible();
+    boolean forwardingFault = !context.readiness().unforwardedAddresses().isEmpty();
     serviceLoss.update(quorumLost, cannotForward, now);
     comparison.update(forwardingFault, context.revisions().wasFoundOutdated(), now);
     deadGateway.update(cannotForward, now);
@@ -89,9 +89,9 @@ final class StepDownPolicy {
    * Releases the expired holds of the previous attempt, and fixes which reasons count in the next
    * one. Call this before {@link #isDue}.
    */
-  void prepareAttempt(Moment now) {
+  void prepareAttempt(ClockReading now) {
     if (now.nanos() >= backoffEndsAt) {
-      context.instances().holdBackAfterGivingWay(Map.of());
+      context.instances().setStepDownHolds(Map.of());
     }
     serviceLoss.prepareAttempt(backoffEndsAt, now);
     comparison.prepareAttempt(now);
@@ -100,7 +100,7 @@ final class StepDownPolicy {
 
   private boolean needsBlindResign() {
     return serviceLoss.isDue()
-        && !context.peers().runs()
+        && !context.peers().isSyncRunning()
         && masterGroups().anyMatch(this::failsAllClients);
   }
 
@@ -119,23 +119,23 @@ final class StepDownPolicy {
    * Returns whether this director has been unable to forward beyond the grace period, or has lost a
    * tracked quorum.
    */
-  boolean isFailingClients(Moment now) {
+  boolean isFailingClients(ClockReading now) {
     return serviceLoss.hasPersisted(now);
   }
 
   /** Returns whether an attempt that has produced no plan yet may still produce one. */
-  boolean shouldKeepWaiting(HealthReports reports) {
+  boolean shouldKeepWaiting(HealthReportComparer reports) {
     return serviceLoss.isDue() || !haveComparedBackupsReported(reports);
   }
 
-  private boolean haveComparedBackupsReported(HealthReports reports) {
+  private boolean haveComparedBackupsReported(HealthReportComparer reports) {
     return masterGroups()
         .flatMap(group -> Stream.ofNullable(backupToCompare(group)))
         .noneMatch(reports::isPending);
   }
 
   /** Starts the backoff after an evaluation, or after a handover that no command started. */
-  void onAttempted(Moment now) {
+  void onAttempted(ClockReading now) {
     comparison.onAttempted(now);
     backoffEndsAt = now.nanos() + RETRY_INTERVAL_NANOS;
   }
@@ -148,12 +148,13 @@ final class StepDownPolicy {
    * @return the plan for all groups that a backup would serve better, or null if there is no such
    *     group so far
    */
-  @Nullable HandoverPlan evaluate(HealthReports reports, boolean beforeDeadline, Moment now) {
-    List<InstanceGroup> leaving = new ArrayList<>();
+  @Nullable HandoverPlan evaluate(
+      HealthReportComparer reports, boolean beforeDeadline, ClockReading now) {
+    List<VrrpFailoverGroup> leaving = new ArrayList<>();
     Set<InetAddress> successors = new LinkedHashSet<>();
     Map<String, String> preemptionHolds = new HashMap<>();
     serviceLoss.onEvaluationStarted();
-    for (InstanceGroup group : masterGroups().toList()) {
+    for (VrrpFailoverGroup group : masterGroups().toList()) {
       Peer healthy = healthyBackup(group);
       Peer compared = backupToCompare(group);
       if (healthy != null && shouldStepDownFor(healthy, group, reports, beforeDeadline)) {
@@ -179,7 +180,7 @@ final class StepDownPolicy {
     if (blindResign.isDue() && !leaving.isEmpty()) {
       blindResign.onResigned(now);
     }
-    context.instances().holdBackAfterGivingWay(preemptionHolds);
+    context.instances().setStepDownHolds(preemptionHolds);
     if (healedSplit.isDue() && haveComparedBackupsReported(reports)) {
       healedSplit.reset();
     }
@@ -194,20 +195,23 @@ final class StepDownPolicy {
    * health report blocks that, unless the deadline has passed and this master forwards nothing.
    */
   private boolean shouldStepDownFor(
-      Peer backup, InstanceGroup group, HealthReports reports, boolean beforeDeadline) {
-    MoveRule rule = isIneligible(group) ? MoveRule.CANNOT_FORWARD : MoveRule.LOST_QUORUM;
-    DirectorComparison result = reports.compare(Node.LOCAL, Node.of(backup), group);
+      Peer backup, VrrpFailoverGroup group, HealthReportComparer reports, boolean beforeDeadline) {
+    VipMovePolicy rule =
+        isIneligible(group) ? VipMovePolicy.CANNOT_FORWARD : VipMovePolicy.LOST_QUORUM;
+    DirectorComparison result =
+        reports.compare(ComparedDirector.LOCAL, ComparedDirector.of(backup), group);
     return (beforeDeadline || !forwardsNothing(group))
         ? rule.allows(result)
         : rule.allowsAfterDelay(result);
   }
 
   /** Returns whether the backup's report confirms one of the reasons that need a comparison. */
-  private boolean servesBetter(Peer backup, InstanceGroup group, HealthReports reports) {
-    DirectorComparison result = reports.compare(Node.LOCAL, Node.of(backup), group);
-    return (healedSplit.isDue() && MoveRule.HEALED_SPLIT.allows(result))
-        || (comparison.isConfigOutdated() && MoveRule.OUTDATED.allows(result))
-        || (hasLocalFault(group) && MoveRule.SHARED_FAULT.allows(result));
+  private boolean servesBetter(Peer backup, VrrpFailoverGroup group, HealthReportComparer reports) {
+    DirectorComparison result =
+        reports.compare(ComparedDirector.LOCAL, ComparedDirector.of(backup), group);
+    return (healedSplit.isDue() && VipMovePolicy.HEALED_SPLIT.allows(result))
+        || (comparison.isConfigOutdated() && VipMovePolicy.OUTDATED.allows(result))
+        || (hasLocalFault(group) && VipMovePolicy.SHARED_FAULT.allows(result));
   }
 
   /**
@@ -215,25 +219,25 @@ final class StepDownPolicy {
    * any client. A fault alone does not prove this, because an older table or data plane may still
    * be forwarding.
    */
-  private boolean forwardsNothing(InstanceGroup group) {
+  private boolean forwardsNothing(VrrpFailoverGroup group) {
     return context.services().table().services().stream()
         .map(service -> service.key())
         .filter(context.servicesOf(group.addresses()))
-        .allMatch(context.localHealth()::failsClients);
+        .allMatch(context.localHealth()::failsAllClients);
   }
 
   /**
    * Returns the groups that can step down: this director is their master, and not the address
    * owner.
    */
-  private Stream<InstanceGroup> masterGroups() {
+  private Stream<VrrpFailoverGroup> masterGroups() {
     return context.groups().stream().filter(group -> group.hasMaster() && !group.hasAddressOwner());
   }
 
   /**
    * Returns whether the group cannot forward, for a reason that already justifies stepping down.
    */
-  private boolean isIneligible(InstanceGroup group) {
+  private boolean isIneligible(VrrpFailoverGroup group) {
     return context.cannotForward(group) && (deadGateway.isDue() || hasLocalFault(group));
   }
 
@@ -241,7 +245,7 @@ final class StepDownPolicy {
    * Returns whether a local fault makes the group fail all clients. A dead gateway does not count,
    * because a backup probably has the same one.
    */
-  private boolean failsAllClients(InstanceGroup group) {
+  private boolean failsAllClients(VrrpFailoverGroup group) {
     return isIneligible(group) && hasLocalFault(group) && forwardsNothing(group);
   }
 
@@ -249,9 +253,9 @@ final class StepDownPolicy {
    * Returns whether an address of the group cannot be forwarded for a reason other than a dead
    * gateway.
    */
-  private boolean hasLocalFault(InstanceGroup group) {
+  private boolean hasLocalFault(VrrpFailoverGroup group) {
     return group.addresses().stream()
-        .filter(context.readiness().unforwarded()::containsKey)
+        .filter(context.readiness().unforwardedAddresses()::containsKey)
         .anyMatch(address -> !context.readiness().deadGateways().containsKey(address));
   }
 
@@ -259,7 +263,7 @@ final class StepDownPolicy {
    * Returns the backup that would win the election, if a comparison of health reports is due for
    * the group. Returns null otherwise.
    */
-  private @Nullable Peer backupToCompare(InstanceGroup group) {
+  private @Nullable Peer backupToCompare(VrrpFailoverGroup group) {
     boolean comparisonDue =
         healedSplit.isDue()
             || (comparison.isDue()
@@ -272,16 +276,16 @@ final class StepDownPolicy {
    * Returns the backup that would win the election, if its last summary shows that it is free of
    * this master's fault. Returns null otherwise, and during the backup's backoff.
    */
-  private @Nullable Peer healthyBackup(InstanceGroup group) {
-    QuorumTracking quorums = context.instances().quorums();
+  private @Nullable Peer healthyBackup(VrrpFailoverGroup group) {
+    QuorumTracker quorums = context.instances().quorums();
     boolean ineligible = isIneligible(group);
     Peer backup =
-        serviceLoss.isDue() && (ineligible || quorums.isOutdone())
+        serviceLoss.isDue() && (ineligible || quorums.hasPeerWithQuorum())
             ? context.forwardingSuccessor(group)
             : null;
     return backup != null
             && !serviceLoss.isBackingOff(group, backup)
-            && (ineligible || quorums.isOutdone(backup.address(), group.addresses()))
+            && (ineligible || quorums.hasPeerWithQuorum(backup.address(), group.addresses()))
         ? backup
         : null;
   }

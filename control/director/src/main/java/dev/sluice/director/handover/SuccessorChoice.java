@@ -1,6 +1,6 @@
 package dev.sluice.director.handover;
 
-import dev.sluice.director.cluster.Ability;
+import dev.sluice.director.cluster.PeerServingAbility;
 import dev.sluice.linux.Addresses;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.DirectorSummary.Router;
@@ -61,36 +61,40 @@ sealed interface SuccessorChoice {
       String address = Addresses.text(peer.address());
       if (summary == null) {
         return new Candidate(
-            peer, address, describeMissingSummary(peer), !peer.tried(), UNKNOWN_PRIORITY);
+            peer,
+            address,
+            describeMissingSummary(peer),
+            !peer.connectAttempted(),
+            UNKNOWN_PRIORITY);
       }
       String name = summary.name() + " (" + address + ")";
       int priority = 255;
       for (Router router : leaving) {
         Router peerRouter =
-            summary.routers().stream().filter(router::isSame).findFirst().orElse(null);
+            summary.routers().stream().filter(router::isSameVirtualRouter).findFirst().orElse(null);
         String blocker =
             peerRouter == null ? describeMissingRouter(router) : stateBlocker(peerRouter);
         if (peerRouter == null || blocker != null) {
           return new Candidate(peer, name, blocker, /* mayClear= */ false, NOT_IN_ELECTION);
         }
         // A backup that cannot forward takes over only after all others.
-        boolean ineligible = Ability.of(summary, peerRouter.addresses()).isBarred();
+        boolean ineligible = PeerServingAbility.of(summary, peerRouter.addresses()).isIneligible();
         priority = Math.min(priority, ineligible ? 1 : peerRouter.priority());
       }
-      String shortfall = peer.giving().shortfall();
+      String shortfall = peer.outbound().describeShortfall();
       String syncBlocker =
           shortfall == null
               ? "has not received all connections yet"
               : shortfall + "; 'sluice status' says what to do" + HandoverMessages.FORCE_HINT;
-      boolean inSync = peer.giving().stage() == Stage.IN_STEP;
+      boolean inSync = peer.outbound().stage() == Stage.IN_STEP;
       return new Candidate(peer, name, inSync ? null : syncBlocker, !inSync, priority);
     }
 
     private static String describeMissingSummary(Peer peer) {
-      return switch (peer.taking().stage()) {
+      return switch (peer.inbound().stage()) {
         case APART ->
             // The sync driver's reason may begin with the same words, which are then not repeated.
-            ("does not answer: " + peer.taking().reason()).replace(": it does not answer", "");
+            ("does not answer: " + peer.inbound().reason()).replace(": it does not answer", "");
         case SNAPSHOT -> "has only just connected";
         case IN_STEP -> "does not report its VRRP state: upgrade its sluice, or use --force";
       };
@@ -119,7 +123,7 @@ sealed interface SuccessorChoice {
       return summary != null
           && summary.routers().stream()
               .filter(router -> router.state() == DirectorSummary.State.MASTER)
-              .anyMatch(router -> leaving.stream().anyMatch(router::isSame));
+              .anyMatch(router -> leaving.stream().anyMatch(router::isSameVirtualRouter));
     }
 
     /**
@@ -209,13 +213,13 @@ sealed interface SuccessorChoice {
    */
   private static boolean isInTransition(Peer peer, List<Router> leaving) {
     DirectorSummary summary = peer.summary();
-    Stage inbound = peer.taking().stage();
+    Stage inbound = peer.inbound().stage();
     return summary == null
         ? inbound == Stage.SNAPSHOT
-            || (inbound == Stage.APART && peer.giving().stage() != Stage.APART)
+            || (inbound == Stage.APART && peer.outbound().stage() != Stage.APART)
         : summary.routers().stream()
             .filter(router -> router.state() == DirectorSummary.State.INIT)
-            .anyMatch(router -> leaving.stream().anyMatch(router::isSame));
+            .anyMatch(router -> leaving.stream().anyMatch(router::isSameVirtualRouter));
   }
 
   /**

@@ -6,7 +6,7 @@ import dev.sluice.api.maintenance.SwitchoverAnswer;
 import dev.sluice.api.maintenance.SwitchoverOrder;
 import dev.sluice.director.handover.HandoverPlan.Direction;
 import dev.sluice.director.handover.HandoverPlan.PreparePeers;
-import dev.sluice.director.port.Order;
+import dev.sluice.director.port.HandoverCommand;
 import dev.sluice.linux.Addresses;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import dev.sluice.vrrp.VrrpState;
@@ -25,10 +25,13 @@ import org.jspecify.annotations.Nullable;
  * Handover} creates this record for each evaluation.
  */
 record SwitchoverRules(
-    Situation context, HealthReports reports, SwitchoverOrder command, boolean dryRun) {
+    HandoverContext context,
+    HealthReportComparer reports,
+    SwitchoverOrder command,
+    boolean dryRun) {
 
   HandoverDecision evaluate() {
-    InstanceGroup group =
+    VrrpFailoverGroup group =
         context.groups().stream()
             .filter(g -> g.isNamed(command.instance()))
             .findFirst()
@@ -38,12 +41,13 @@ record SwitchoverRules(
       String others =
           names.isEmpty() ? ", nor any other" : "; there is " + String.join(", ", names);
       return new HandoverDecision.Finish(
-          new Order.Failed(Failure.unknownInstance("'" + command.instance() + "'" + others)));
+          new HandoverCommand.Failed(
+              Failure.unknownInstance("'" + command.instance() + "'" + others)));
     }
     return command.back() ? evaluateReturn(group) : evaluateLeave(group);
   }
 
-  private HandoverDecision evaluateLeave(InstanceGroup group) {
+  private HandoverDecision evaluateLeave(VrrpFailoverGroup group) {
     String notMaster = whyNotMaster(group);
     if (notMaster != null) {
       return refuse(group, notMaster);
@@ -53,13 +57,13 @@ record SwitchoverRules(
     }
     String fullNatWarning = FullNatWarning.describe(List.of(group), context);
     return switch (SuccessorChoice.forCommand(
-        group.routers(), context.peers().ofElection(), command.to(), command.force())) {
+        group.routers(), context.peers().electionPeers(), command.to(), command.force())) {
       case SuccessorChoice.Refusal(String reason, boolean mayClear) -> {
         if (!command.force()) {
           yield refuse(group, reason).deferIf(mayClear);
         }
         // A forced switchover leaves the addresses to whichever router takes them.
-        ConnectionImpact connections =
+        HandoverConnectionWarning connections =
             context.connectionImpact(context.servicesOf(group.addresses()));
         String impact = HandoverMessages.join(connections.warning(), fullNatWarning);
         yield accept(
@@ -68,10 +72,11 @@ record SwitchoverRules(
             /* successor= */ null);
       }
       case SuccessorChoice.Successor(Peer peer, List<Peer> possibleWinners) -> {
-        MoveBlockers blockers =
-            MoveRule.SWITCHOVER.blockers(
+        VipMoveBlockers blockers =
+            VipMovePolicy.SWITCHOVER.blockers(
                 possibleWinners.stream()
-                    .map(to -> reports.compare(Node.LOCAL, Node.of(to), group)));
+                    .map(to ->
+                        reports.compare(ComparedDirector.LOCAL, ComparedDirector.of(to), group)));
         var preparation =
             PreparePeers.requiredUnless(
                 command.force(), possibleWinners.stream().map(Peer::address).toList());
@@ -87,11 +92,11 @@ record SwitchoverRules(
   }
 
   /** Returns a refusal if a member of the group is not MASTER here, and null otherwise. */
-  private static @Nullable String whyNotMaster(InstanceGroup group) {
+  private static @Nullable String whyNotMaster(VrrpFailoverGroup group) {
     for (Instance member : group.members()) {
       if (member.state() != VrrpState.MASTER) {
         String state = member.name() + " is " + member.state() + " here, not MASTER";
-        if (member.standsBackSince() != null) {
+        if (member.standbySince() != null) {
           return state + ": it is already drained here; use --back to end that";
         }
         InetAddress master = member.master();
@@ -103,7 +108,7 @@ record SwitchoverRules(
     return null;
   }
 
-  private HandoverDecision evaluateReturn(InstanceGroup group) {
+  private HandoverDecision evaluateReturn(VrrpFailoverGroup group) {
     if (!group.isOnStandby()) {
       Instance first = group.first();
       return refuse(
@@ -111,7 +116,7 @@ record SwitchoverRules(
           "%s is not drained here; 'sluice why instance %s' says why it is %s"
               .formatted(first.name(), first.name(), first.state()));
     }
-    MoveBlockers blockers = reports.blockersOfReturn(group);
+    VipMoveBlockers blockers = reports.blockersOfReturn(group);
     var plan =
         HandoverPlan.forGroup(
             Direction.RETURN,
@@ -138,11 +143,11 @@ record SwitchoverRules(
     SwitchoverAnswer possible =
         plan.groups().getFirst().response(MoveResult.POSSIBLE, /* reason= */ null);
     return new HandoverDecision.Finish(
-        new Order.Switched(possible.with(plan.impact()).to(successor)));
+        new HandoverCommand.Switched(possible.with(plan.impact()).to(successor)));
   }
 
-  private static HandoverDecision refuse(InstanceGroup group, String reason) {
+  private static HandoverDecision refuse(VrrpFailoverGroup group, String reason) {
     return new HandoverDecision.Finish(
-        new Order.Switched(group.response(MoveResult.REFUSED, reason)));
+        new HandoverCommand.Switched(group.response(MoveResult.REFUSED, reason)));
   }
 }

@@ -8,10 +8,11 @@
  *
  * <p>An operator's command is evaluated by {@link SwitchoverRules}, {@link DirectorDrainRules} or
  * {@link SiteDrainRules}. Other handovers start without a command: {@link StepDownPolicy} makes a
- * failing master step down, {@link FloatingRules} does the same when a provider refuses to move an
- * address, {@link Programs} ends a standby when the master's tracked program fails, {@link
- * AutomaticReturn} ends a drain after a restart, and {@link StopRules} hands over before the daemon
- * stops. They all reach the rest of the director through {@link Situation}.
+ * failing master step down, {@link FloatingIpHandoverRules} does the same when a provider refuses
+ * to move an address, {@link TrackedProgramRules} ends a standby when the master's tracked program
+ * fails, {@link AutomaticUndrain} ends a drain after a restart, and {@link ShutdownHandoverRules}
+ * hands over before the daemon stops. They all reach the rest of the director through {@link
+ * HandoverContext}.
  *
  * <h2>The stages</h2>
  *
@@ -19,13 +20,14 @@
  *
  * <ol>
  *   <li><b>Evaluating.</b> The director requests health reports from its peers. {@link
- *       SuccessorChoice} predicts which backup would win the election. {@link HealthReports} builds
- *       a {@link DirectorCapability} for both directors, {@link DirectorComparison} lists the
- *       {@link Difference}s that clients would notice, and a {@link MoveRule} selects those that
- *       are {@link MoveBlockers} for this kind of move. The result is a {@link HandoverDecision}:
- *       to refuse, to wait for more reports, or to proceed with a {@link HandoverPlan}.
+ *       SuccessorChoice} predicts which backup would win the election. {@link HealthReportComparer}
+ *       builds a {@link DirectorServingState} for both directors, {@link DirectorComparison} lists
+ *       the {@link SuccessorShortcoming}s that clients would notice, and a {@link VipMovePolicy}
+ *       selects those that are {@link VipMoveBlockers} for this kind of move. The result is a
+ *       {@link HandoverDecision}: to refuse, to wait for more reports, or to proceed with a {@link
+ *       HandoverPlan}.
  *   <li><b>Preparing.</b> The peers stop resetting connections that they do not know yet. {@link
- *       HandoverNotices} informs them of the handover's cause, for their logs.
+ *       HandoverCauseTracker} informs them of the handover's cause, for their logs.
  *   <li><b>Flushing.</b> Connection sync sends the connections that it has withheld. If the
  *       successor may have changed meanwhile, the handover is evaluated again.
  *   <li><b>Moving.</b> The VRRP masters resign with priority 0, or the instances end their standby,
@@ -41,8 +43,8 @@
  * <h2>Preemption</h2>
  *
  * <p>A backup that preempts, or a director that starts to announce an address, takes clients
- * without any of these stages. {@link Fitness} applies the same comparison to each such {@link
- * TakeoverClaim}, and holds it back while it would harm clients.
+ * without any of these stages. {@link PreemptionGuard} applies the same comparison to each such
+ * {@link AutomaticTakeover}, and holds it back while it would harm clients.
  *
  * <p>The tables of stages and rules are in docs/architecture.md.
  */

@@ -1,6 +1,6 @@
 package dev.sluice.director.override;
 
-import dev.sluice.api.input.Names;
+import dev.sluice.api.input.RequestErrorMessages;
 import dev.sluice.api.override.ClientBlock;
 import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
 import dev.sluice.config.model.service.VirtualServer;
@@ -23,48 +23,60 @@ import java.util.Objects;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The blocked networks: an immutable value. {@link BlockEditor} makes the next one. */
+/**
+ * An immutable set of the client networks that operators have blocked with {@code sluice block}. A
+ * block applies to one service or to all, and may have an end time.
+ *
+ * <p>The blocks are part of the runtime {@link RuntimeOverrides}. {@link ClientBlockEditor}
+ * computes the next set, and {@link #forPlane} converts the set for the data plane, which drops the
+ * clients' packets.
+ */
 public final class ClientBlocks {
-  /** Nobody is blocked. */
+  /** The set in which nobody is blocked. */
   public static final ClientBlocks NONE = new ClientBlocks(new LinkedHashMap<>());
 
-  /** The end of a block that does not expire. */
+  /** The end time of a block that does not expire. */
   static final long NEVER = Long.MAX_VALUE;
 
   private final Map<Item, Entry> byItem;
-  private final long firstEndMillis;
+  private final long earliestEndMillis;
 
-  /** A block, with its network and its end parsed. */
+  /** A block, with its network and its end time parsed. */
   record Entry(ClientBlock block, Net network, long endMillis) {
-    static Entry of(Item item, long endMillis, long sinceMillis, String by) {
+    static Entry of(Item item, long endMillis, long sinceMillis, String author) {
       var block =
           new ClientBlock(
               item.real(),
-              item.isOfAnyService() ? null : item.service(),
+              item.isForAllServices() ? null : item.service(),
               Instant.ofEpochSecond(sinceMillis / 1000).toString(),
               endMillis == NEVER ? null : Instant.ofEpochMilli(endMillis).toString(),
-              by);
+              author);
       return new Entry(block, parse(item.real()), endMillis);
     }
   }
 
-  /** Takes the map over. */
+  /** Takes ownership of the map, without copying it. */
   ClientBlocks(Map<Item, Entry> byItem) {
     this.byItem = Collections.unmodifiableMap(byItem);
-    this.firstEndMillis = byItem.values().stream().mapToLong(Entry::endMillis).min().orElse(NEVER);
+    this.earliestEndMillis =
+        byItem.values().stream().mapToLong(Entry::endMillis).min().orElse(NEVER);
   }
 
   /**
-   * Reads what {@link #all} has made, from a file that anybody may have edited.
+   * Restores the result of {@link #all} from a stored file. The blocks are validated, because
+   * anybody may have edited the file.
    *
-   * @throws RuntimeException a block makes no sense
+   * @throws RuntimeException if a block is invalid
    */
   public static ClientBlocks of(List<ClientBlock> stored) {
     Map<Item, Entry> byItem = new LinkedHashMap<>();
     for (ClientBlock block : stored) {
       String service = block.service();
       String until = block.until();
-      Item item = item(parse(block.network()), service == null ? null : ServiceNames.key(service));
+      Item item =
+          item(
+              parse(block.network()),
+              service == null ? null : ServiceSelectors.parseServiceId(service));
       byItem.put(
           item,
           Entry.of(
@@ -76,7 +88,10 @@ public final class ClientBlocks {
     return new ClientBlocks(byItem);
   }
 
-  /** The name of a block among the shared changes; {@code service} null: of all services. */
+  /**
+   * Returns the key of a block among the changes that directors share. A null service means all
+   * services.
+   */
   static Item item(Net network, VirtualServer.@Nullable Key service) {
     return new Item(
         Item.ANY,
@@ -86,18 +101,21 @@ public final class ClientBlocks {
   }
 
   /**
-   * Reads {@code ADDRESS} or {@code ADDRESS/LENGTH}. A slip would block the wrong clients, so short
-   * forms and host bits are refused.
+   * Parses {@code ADDRESS} or {@code ADDRESS/LENGTH}. A typo would block the wrong clients, so
+   * abbreviated addresses and set host bits are rejected.
    *
-   * @throws IllegalArgumentException it is neither
+   * @throws IllegalArgumentException if the input is not a valid address or network
    */
-  public static Net parse(String typed) {
-    int slash = typed.indexOf('/');
-    InetAddress address = address(slash < 0 ? typed : typed.substring(0, slash), slash < 0);
-    int bits = address == null ? -1 : slash < 0 ? Addresses.width(address) : length(typed, slash);
+  public static Net parse(String input) {
+    int slash = input.indexOf('/');
+    InetAddress address = parseAddress(slash < 0 ? input : input.substring(0, slash), slash < 0);
+    int bits =
+        address == null
+            ? -1
+            : slash < 0 ? Addresses.width(address) : parsePrefixLength(input, slash);
     if (address == null || bits < 0 || bits > Addresses.width(address)) {
       throw new IllegalArgumentException(
-          Names.quoted(typed)
+          RequestErrorMessages.quoted(input)
               + " is not a network: expected an address such as 198.51.100.7, or ADDRESS/LENGTH"
               + " such as 198.51.100.0/24 or 2001:db8:7::/64");
     }
@@ -105,18 +123,22 @@ public final class ClientBlocks {
     if (!network.address().equals(address)) {
       throw new IllegalArgumentException(
           "%s has host bits set: write %s for the network, or %s for the one address"
-              .formatted(Names.quoted(typed), network, Addresses.text(address)));
+              .formatted(RequestErrorMessages.quoted(input), network, Addresses.text(address)));
     }
     return network;
   }
 
-  private static int length(String typed, int slash) {
-    String digits = typed.substring(slash + 1);
+  private static int parsePrefixLength(String input, int slash) {
+    String digits = input.substring(slash + 1);
     return digits.matches("0|[1-9][0-9]{0,2}") ? Integer.parseInt(digits) : -1;
   }
 
-  /** Servers with one socket for both IP versions log a single client as {@code ::ffff:a.b.c.d}. */
-  private static @Nullable InetAddress address(String text, boolean mayBeMapped) {
+  /**
+   * Parses an address strictly, and returns null if it is invalid. The IPv4-mapped form {@code
+   * ::ffff:a.b.c.d} may be allowed for a single client, because servers with a dual-stack socket
+   * log clients that way.
+   */
+  private static @Nullable InetAddress parseAddress(String text, boolean mayBeMapped) {
     if (text.contains("%") || text.contains("[")) {
       return null;
     }
@@ -136,7 +158,7 @@ public final class ClientBlocks {
     return byItem;
   }
 
-  /** In the order in which they were first made. */
+  /** Returns the blocks in the order in which they were first created. */
   public List<ClientBlock> all() {
     return byItem.values().stream().map(Entry::block).toList();
   }
@@ -145,33 +167,42 @@ public final class ClientBlocks {
     return byItem.size();
   }
 
-  /** Without those that have expired; this very object if none has. */
-  public ClientBlocks at(Instant now) {
+  /** Returns the set without the expired blocks, or this same object if none has expired. */
+  public ClientBlocks withoutExpired(Instant now) {
     long millis = now.toEpochMilli();
-    return millis < firstEndMillis ? this : without(entry -> entry.endMillis <= millis);
+    return millis < earliestEndMillis ? this : without(entry -> entry.endMillis <= millis);
   }
 
-  /** Without those of some services, by their names. */
+  /** Returns the set without the blocks of the services whose IDs match. */
   public ClientBlocks withoutServices(Predicate<String> gone) {
     return without(entry -> entry.block.service() != null && gone.test(entry.block.service()));
   }
 
   private ClientBlocks without(Predicate<Entry> ended) {
-    var left = new LinkedHashMap<>(byItem);
-    return left.values().removeIf(ended) ? new ClientBlocks(left) : this;
+    var remaining = new LinkedHashMap<>(byItem);
+    return remaining.values().removeIf(ended) ? new ClientBlocks(remaining) : this;
   }
 
-  /** The first block that covers all of a network, in a service that is meant; null: none does. */
-  public @Nullable ClientBlock covering(Net clients, Predicate<VirtualServer.Key> meant) {
+  /**
+   * Returns the first block that contains the whole network and applies to all services or to a
+   * matching one, or null if there is none.
+   */
+  public @Nullable ClientBlock findCovering(
+      Net clients, Predicate<VirtualServer.Key> serviceFilter) {
     return byItem.values().stream()
         .filter(e -> e.network.bits() <= clients.bits() && e.network.contains(clients.address()))
         .map(Entry::block)
-        .filter(block -> block.service() == null || meant.test(ServiceNames.key(block.service())))
+        .filter(block ->
+            block.service() == null
+                || serviceFilter.test(ServiceSelectors.parseServiceId(block.service())))
         .findFirst()
         .orElse(null);
   }
 
-  /** What the plane gets. A block of a group is one of each of its entries. */
+  /**
+   * Returns the blocks in the form that the data plane needs. A block for a service group applies
+   * to each service of the group.
+   */
   public Blocked forPlane(ServicePlan plan) {
     if (byItem.isEmpty()) {
       return Blocked.NOBODY;
@@ -185,7 +216,7 @@ public final class ClientBlocks {
 
     Map<VirtualServer.Key, List<Prefix>> byService = new HashMap<>();
     byName.forEach((name, prefixes) -> {
-      VirtualServer.Key pool = ServiceNames.key(name);
+      VirtualServer.Key pool = ServiceSelectors.parseServiceId(name);
       if (plan.pools().containsKey(pool)) {
         for (VirtualServer.Key member : plan.members(pool)) {
           prefixes.stream()
@@ -197,13 +228,15 @@ public final class ClientBlocks {
     return new Blocked(everywhere, byService);
   }
 
-  /** What is different in later blocks, a sentence part each. */
+  /**
+   * Returns a short message for each block that has ended, is new or has changed in {@code next}.
+   */
   public List<String> differences(ClientBlocks next) {
     var found = new ArrayList<String>();
     if (!equals(next)) {
       byItem.forEach((item, entry) -> {
         if (!next.byItem.containsKey(item)) {
-          String where = item.isOfAnyService() ? "" : " in " + item.service();
+          String where = item.isForAllServices() ? "" : " in " + item.service();
           found.add("the block of " + item.real() + where + " has ended");
         }
       });

@@ -24,122 +24,133 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Works out the next {@link Overrides} for some changes, without side effects. One that cannot be
- * made is an {@link IllegalArgumentException}, whose message says why and what to do; then none
- * counts.
+ * Applies an operator's changes (set, drain, maintenance, undrain, add, remove and reset) to the
+ * runtime {@link RuntimeOverrides}, and returns the new overrides.
+ *
+ * <p>A change selects services and servers by name or address; see {@link ServiceSelectors}. If a
+ * change cannot be made, an {@link IllegalArgumentException} says why and what to do, and none of
+ * the changes takes effect. Client blocks are left to {@link ClientBlockEditor}.
+ *
+ * <p>The static entry points are pure functions. An instance only holds the working copy for one
+ * call.
  */
 public final class OverrideEditor {
-  /** More of them belong into the file. */
-  private static final int MOST = 10_000;
+  /** The maximum number of overrides. Any more belong in the configuration file. */
+  private static final int MAX_OVERRIDES = 10_000;
 
-  private final Map<VirtualServer.Key, VirtualServer> file;
-  private final Function<String, VirtualServer> reader;
+  private final Map<VirtualServer.Key, VirtualServer> baseServices;
+  private final Function<String, VirtualServer> blockParser;
   private final Instant now;
   private BiConsumer<VirtualServer.Key, @Nullable String> edited = (_, _) -> {};
 
-  /** By the names of service and server. */
-  private final Map<String, ServiceOverride> all = new LinkedHashMap<>();
+  /** The overrides, by the IDs of their service and server. */
+  private final Map<String, ServiceOverride> overrides = new LinkedHashMap<>();
 
   private final Map<VirtualServer.Key, VirtualServer> added;
   private final ClientBlocks blocks;
 
   private OverrideEditor(
-      Overrides before,
-      Map<VirtualServer.Key, VirtualServer> file,
-      Function<String, VirtualServer> reader,
+      RuntimeOverrides before,
+      Map<VirtualServer.Key, VirtualServer> baseServices,
+      Function<String, VirtualServer> blockParser,
       Instant now) {
-    this.file = file;
-    this.reader = reader;
+    this.baseServices = baseServices;
+    this.blockParser = blockParser;
     this.now = now.truncatedTo(ChronoUnit.SECONDS);
-    before.all().forEach(o -> all.put(name(o.service(), o.real()), o));
+    before.all().forEach(o -> overrides.put(mapKey(o.service(), o.real()), o));
     this.added = new HashMap<>(before.added());
     this.blocks = before.blocks();
   }
 
   /**
-   * The overrides after these changes.
+   * Returns the overrides after these changes.
    *
-   * @param file the services of the file
-   * @param reader reads {@code virtual_server} blocks; an {@link IllegalArgumentException} says
-   *     what is wrong with them
+   * @param baseServices the services without overrides
+   * @param blockParser parses the {@code virtual_server} block of an added service, and throws an
+   *     {@link IllegalArgumentException} if it is invalid
    */
-  public static Overrides change(
-      Overrides before,
+  public static RuntimeOverrides apply(
+      RuntimeOverrides before,
       List<ServiceChange> changes,
-      Map<VirtualServer.Key, VirtualServer> file,
-      Function<String, VirtualServer> reader,
+      Map<VirtualServer.Key, VirtualServer> baseServices,
+      Function<String, VirtualServer> blockParser,
       Instant now) {
-    return change(before, changes, file, reader, now, (_, _) -> {});
+    return apply(before, changes, baseServices, blockParser, now, (_, _) -> {});
   }
 
-  /** The same; {@code edited} hears of each service and server that is edited. */
-  static Overrides change(
-      Overrides before,
+  /**
+   * Returns the overrides after these changes, and calls the listener for each service and server
+   * that is edited.
+   */
+  static RuntimeOverrides apply(
+      RuntimeOverrides before,
       List<ServiceChange> changes,
-      Map<VirtualServer.Key, VirtualServer> file,
-      Function<String, VirtualServer> reader,
+      Map<VirtualServer.Key, VirtualServer> baseServices,
+      Function<String, VirtualServer> blockParser,
       Instant now,
-      BiConsumer<VirtualServer.Key, @Nullable String> edited) {
-    var editor = new OverrideEditor(before, file, reader, now);
-    editor.edited = edited;
-    changes.forEach(editor::change);
+      BiConsumer<VirtualServer.Key, @Nullable String> listener) {
+    var editor = new OverrideEditor(before, baseServices, blockParser, now);
+    editor.edited = listener;
+    changes.forEach(editor::apply);
     return editor.result();
   }
 
-  private static String name(String service, @Nullable String real) {
+  private static String mapKey(String service, @Nullable String real) {
     return service + " " + real;
   }
 
-  private Overrides result() {
-    return new Overrides(List.copyOf(all.values()), added, blocks);
+  private RuntimeOverrides result() {
+    return new RuntimeOverrides(List.copyOf(overrides.values()), added, blocks);
   }
 
-  private void change(ServiceChange c) {
-    if (c.operation() == null) {
+  private void apply(ServiceChange change) {
+    if (change.operation() == null) {
       throw new IllegalArgumentException(
           "a change needs an 'operation': set, drain, maintenance, undrain, add, remove or reset");
     }
-    boolean named = c.service() != null || c.real() != null;
-    if (!named && c.operation() != Operation.ADD && c.operation() != Operation.RESET) {
-      // A misspelt name of a field must not mean every server.
+    boolean named = change.service() != null || change.real() != null;
+    if (!named && change.operation() != Operation.ADD && change.operation() != Operation.RESET) {
+      // Require a selector, so that a misspelled field name does not select every server.
       throw new IllegalArgumentException(
-          c.operation().word() + ": which server or service? Give 'real', 'service' or both");
+          change.operation().wireName()
+              + ": which server or service? Give 'real', 'service' or both");
     }
-    switch (c.operation()) {
+    switch (change.operation()) {
       case SET -> {
-        int weight = weight(c.weight(), "set: the weight is missing");
-        each(c, o -> withWeight(o, weight));
+        int weight = requireWeight(change.weight(), "set: the weight is missing");
+        editSelectedServers(change, o -> withWeight(o, weight));
       }
       case DRAIN -> {
-        Long seconds = c.deadlineSeconds();
-        Then then = c.then() == null ? Then.KEEP : c.then();
+        Long seconds = change.deadlineSeconds();
+        Then then = change.then() == null ? Then.KEEP : change.then();
         if (seconds != null && seconds <= 0) {
           throw new IllegalArgumentException(
               "a deadline must be at least one second, not " + seconds);
         }
         String deadline = seconds == null ? null : now.plusSeconds(seconds).toString();
-        administer(
-            c, o -> edited(o, o.weight(), "drain", deadline, deadline == null ? null : then));
+        editAdminState(
+            change, o -> edited(o, o.weight(), "drain", deadline, deadline == null ? null : then));
       }
       case MAINTENANCE ->
-          administer(
-              c, o -> edited(o, o.weight(), "maintenance", /* deadline= */ null, /* then= */ null));
+          editAdminState(
+              change,
+              o -> edited(o, o.weight(), "maintenance", /* deadline= */ null, /* then= */ null));
       case UNDRAIN -> {
-        administer(c, this::undrained);
-        if (c.real() == null) {
-          each(c, this::undrained);
+        editAdminState(change, this::undrained);
+        if (change.real() == null) {
+          editSelectedServers(change, this::undrained);
         }
       }
-      case ADD -> add(c);
-      case REMOVE -> remove(c);
-      case RESET -> reset(c);
-      case BLOCK, UNBLOCK -> throw new IllegalStateException("that is for BlockEditor");
+      case ADD -> add(change);
+      case REMOVE -> remove(change);
+      case RESET -> reset(change);
+      case BLOCK, UNBLOCK -> throw new IllegalStateException("that is for ClientBlockEditor");
     }
   }
 
-  private static int weight(@Nullable Integer weight, String question) {
+  private static int requireWeight(@Nullable Integer weight, String missingMessage) {
     if (weight == null) {
-      throw new IllegalArgumentException(question);
+      throw new IllegalArgumentException(missingMessage);
     }
     if (weight < 0) {
       throw new IllegalArgumentException("a weight must be 0 or more, not " + weight);
@@ -175,60 +186,65 @@ public final class OverrideEditor {
   }
 
   /**
-   * Changes a server, or a service as a whole: then it also holds for servers that the file gets
-   * later.
+   * Changes the drain state of the selected servers or, if no server is named, of the selected
+   * services as a whole. A service's state also applies to servers that the file gets later. A
+   * single server cannot be undrained while its whole service is drained.
    */
-  private void administer(ServiceChange c, UnaryOperator<ServiceOverride> edit) {
-    if (c.real() == null) {
-      services(c.service()).forEach(service -> edit(service.key(), null, edit));
+  private void editAdminState(ServiceChange change, UnaryOperator<ServiceOverride> edit) {
+    if (change.real() == null) {
+      selectServices(change.service()).forEach(service -> edit(service.key(), null, edit));
       return;
     }
     for (ServiceOverride o :
-        c.operation() == Operation.UNDRAIN ? all.values() : Set.<ServiceOverride>of()) {
-      if (o.real() == null && o.admin() != null && concerns(c, o)) {
-        String service = ServiceNames.label(services(o.service()).getFirst());
+        change.operation() == Operation.UNDRAIN ? overrides.values() : Set.<ServiceOverride>of()) {
+      if (o.real() == null && o.admin() != null && selectsServerOf(change, o)) {
+        String service = ServiceSelectors.label(selectServices(o.service()).getFirst());
         throw new IllegalArgumentException(
             "all of " + service + " is drained: 'sluice undrain service " + o.service() + "'");
       }
     }
-    each(c, edit);
+    editSelectedServers(change, edit);
   }
 
-  private boolean concerns(ServiceChange c, ServiceOverride o) {
-    VirtualServer.Key key = ServiceNames.key(o.service());
-    VirtualServer service = result().over(file, now).get(key);
-    return (c.service() == null || meansService(c.service(), key))
+  private boolean selectsServerOf(ServiceChange change, ServiceOverride o) {
+    VirtualServer.Key key = ServiceSelectors.parseServiceId(o.service());
+    VirtualServer service = result().applyTo(baseServices, now).get(key);
+    return (change.service() == null || matchesService(change.service(), key))
         && service != null
         && service.realServers().stream()
-            .anyMatch(r -> ServiceNames.means(String.valueOf(c.real()), r));
+            .anyMatch(r -> ServiceSelectors.matches(String.valueOf(change.real()), r));
   }
 
-  /** Changes every server that is meant. */
-  private void each(ServiceChange c, UnaryOperator<ServiceOverride> edit) {
-    String real = c.real();
-    var found = new ArrayList<Runnable>();
-    ServiceNames.forEachServer(
-        services(c.service()),
+  /** Edits the override of every server that the change selects, and throws if there is none. */
+  private void editSelectedServers(ServiceChange change, UnaryOperator<ServiceOverride> edit) {
+    String real = change.real();
+    var matches = new ArrayList<Runnable>();
+    ServiceSelectors.forEachServer(
+        selectServices(change.service()),
         real,
-        (service, server) -> found.add(() -> edit(service.key(), ServiceNames.of(server), edit)));
-    found.forEach(Runnable::run);
-    if (found.isEmpty()) {
+        (service, server) ->
+            matches.add(() -> edit(service.key(), ServiceSelectors.serverId(server), edit)));
+    matches.forEach(Runnable::run);
+    if (matches.isEmpty()) {
       throw new IllegalArgumentException(
           real == null
-              ? c.service() + " has no real server"
-              : "there is no real server '" + real + "'" + in(c.service()));
+              ? change.service() + " has no real server"
+              : "there is no real server '" + real + "'" + inServiceSuffix(change.service()));
     }
   }
 
-  private static String in(@Nullable String service) {
+  private static String inServiceSuffix(@Nullable String service) {
     return service == null ? "" : " in " + service;
   }
 
-  /** Those that are meant, as they run; null: all. */
-  private List<VirtualServer> services(@Nullable String name) {
-    Map<VirtualServer.Key, VirtualServer> running = result().over(file, now);
+  /**
+   * Returns the running services that match the name, or all of them if the name is null. Throws if
+   * there is none.
+   */
+  private List<VirtualServer> selectServices(@Nullable String name) {
+    Map<VirtualServer.Key, VirtualServer> running = result().applyTo(baseServices, now);
     List<VirtualServer> services =
-        name == null ? List.copyOf(running.values()) : ServiceNames.services(running, name);
+        name == null ? List.copyOf(running.values()) : ServiceSelectors.findServices(running, name);
     if (services.isEmpty()) {
       throw new IllegalArgumentException(
           name == null
@@ -240,115 +256,124 @@ public final class OverrideEditor {
     return services;
   }
 
-  private VirtualServer service(ServiceChange c) {
-    if (c.service() == null) {
-      throw new IllegalArgumentException(c.operation().word() + ": 'service' is missing");
+  private VirtualServer selectOneService(ServiceChange change) {
+    if (change.service() == null) {
+      throw new IllegalArgumentException(change.operation().wireName() + ": 'service' is missing");
     }
-    List<VirtualServer> services = services(c.service());
+    List<VirtualServer> services = selectServices(change.service());
     if (services.size() > 1) {
       throw new IllegalArgumentException(
-          c.service()
+          change.service()
               + " matches several services: give one with its address, port and protocol, such as "
               + services.getFirst().key());
     }
     return services.getFirst();
   }
 
-  /** Replaces an override, or makes one; one that says nothing goes. */
+  /**
+   * Replaces or creates the override of a service or server. An override that no longer overrides
+   * anything is removed.
+   */
   private void edit(
-      VirtualServer.Key key, @Nullable String real, UnaryOperator<ServiceOverride> by) {
+      VirtualServer.Key key, @Nullable String real, UnaryOperator<ServiceOverride> update) {
     edited.accept(key, real);
     String service = key.toString();
-    String name = name(service, real);
-    ServiceOverride before = all.get(name);
+    String name = mapKey(service, real);
+    ServiceOverride before = overrides.get(name);
     ServiceOverride next =
-        by.apply(before != null ? before : OverrideFactory.empty(service, real, now));
+        update.apply(before != null ? before : OverrideFactory.empty(service, real, now));
     if (next.weight() == null && next.admin() == null && !next.added() && !next.removed()) {
-      all.remove(name);
+      overrides.remove(name);
       return;
     }
-    if (before == null && all.size() >= MOST) {
+    if (before == null && overrides.size() >= MAX_OVERRIDES) {
       throw new IllegalArgumentException(
           "there are "
-              + MOST
+              + MAX_OVERRIDES
               + " runtime overrides: move some into the configuration file, and 'sluice reset'"
               + " them");
     }
-    all.put(
+    overrides.put(
         name,
         before != null && next.added() && next.name() == null ? next.named(before.name()) : next);
   }
 
-  private void add(ServiceChange c) {
-    String block = c.block();
-    if (c.real() == null) {
+  private void add(ServiceChange change) {
+    String block = change.block();
+    if (change.real() == null) {
       if (block == null) {
         throw new IllegalArgumentException("add: which server, or which virtual_server block?");
       }
-      Map<VirtualServer.Key, VirtualServer> running = result().over(file, now);
-      VirtualServer service = reader.apply(block);
+      Map<VirtualServer.Key, VirtualServer> running = result().applyTo(baseServices, now);
+      VirtualServer service = blockParser.apply(block);
       if (running.containsKey(service.key())) {
         throw new IllegalArgumentException(
             "the service "
-                + ServiceNames.label(running.get(service.key()))
+                + ServiceSelectors.label(running.get(service.key()))
                 + " already exists: remove it first, or change its servers");
       }
-      ServerAddresses.requireUnicast(service);
+      AddedServerValidator.requireUnicast(service);
       added.put(service.key(), service);
       edit(service.key(), null, o -> OverrideFactory.addedService(o.service(), block, now));
       return;
     }
-    VirtualServer service = service(c);
-    InetSocketAddress place = ServerAddresses.toAdd(c.real(), service, written(service.key()));
-    String name = Addresses.endpoint(place.getAddress(), place.getPort());
+    VirtualServer service = selectOneService(change);
+    InetSocketAddress endpoint =
+        AddedServerValidator.resolveAddress(change.real(), service, baseServiceOf(service.key()));
+    String name = Addresses.endpoint(endpoint.getAddress(), endpoint.getPort());
     for (RealServer other : service.realServers()) {
-      if (ServiceNames.of(other).equals(name)) {
+      if (ServiceSelectors.serverId(other).equals(name)) {
         throw new IllegalArgumentException(
-            ServiceNames.label(service)
+            ServiceSelectors.label(service)
                 + " already has the real server "
-                + ServiceNames.label(other));
+                + ServiceSelectors.label(other));
       }
     }
-    ServerAddresses.requireAddable(Objects.requireNonNull(written(service.key())), place);
-    boolean written = isWritten(service.key(), name);
-    Integer weight = c.weight() == null ? null : weight(c.weight(), "");
-    String label = ServerAddresses.nameToAdd(c.name(), place, service, written);
+    AddedServerValidator.requireAddable(
+        Objects.requireNonNull(baseServiceOf(service.key())), endpoint);
+    boolean configured = isConfigured(service.key(), name);
+    Integer weight = change.weight() == null ? null : requireWeight(change.weight(), "");
+    String label = AddedServerValidator.validateName(change.name(), endpoint, service, configured);
     String key = service.key().toString();
     ServiceOverride server =
-        written
+        configured
             ? OverrideFactory.empty(key, name, now)
             : OverrideFactory.addedServer(key, name, now);
     edit(service.key(), name, _ -> withWeight(server, weight).named(label));
   }
 
-  /** Whether the file, or the block that brought the service, has this server. */
-  private boolean isWritten(VirtualServer.Key key, String real) {
-    VirtualServer written = written(key);
-    return written != null
-        && written.realServers().stream().anyMatch(r -> ServiceNames.of(r).equals(real));
+  /**
+   * Returns whether the configuration file, or the block that added the service, has this server.
+   */
+  private boolean isConfigured(VirtualServer.Key key, String real) {
+    VirtualServer baseService = baseServiceOf(key);
+    return baseService != null
+        && baseService.realServers().stream()
+            .anyMatch(r -> ServiceSelectors.serverId(r).equals(real));
   }
 
-  private void remove(ServiceChange c) {
-    String real = c.real();
+  private void remove(ServiceChange change) {
+    String real = change.real();
     if (real == null) {
-      VirtualServer.Key key = service(c).key();
-      all.values().removeIf(o -> o.service().equals(key.toString()));
+      VirtualServer.Key key = selectOneService(change).key();
+      overrides.values().removeIf(o -> o.service().equals(key.toString()));
       added.remove(key);
-      if (file.containsKey(key)) {
+      if (baseServices.containsKey(key)) {
         edit(key, null, o -> OverrideFactory.removed(o.service(), o.real(), now));
       }
       return;
     }
-    var found = new ArrayList<Runnable>();
-    ServiceNames.forEachServer(
-        services(c.service()),
+    var matches = new ArrayList<Runnable>();
+    ServiceSelectors.forEachServer(
+        selectServices(change.service()),
         real,
-        (service, server) -> found.add(() -> removeServer(service.key(), ServiceNames.of(server))));
-    if (found.isEmpty()) {
+        (service, server) ->
+            matches.add(() -> removeServer(service.key(), ServiceSelectors.serverId(server))));
+    if (matches.isEmpty()) {
       throw new IllegalArgumentException(
-          "there is no real server '" + real + "'" + in(c.service()));
+          "there is no real server '" + real + "'" + inServiceSuffix(change.service()));
     }
-    found.forEach(Runnable::run);
+    matches.forEach(Runnable::run);
   }
 
   private void removeServer(VirtualServer.Key key, String real) {
@@ -356,40 +381,46 @@ public final class OverrideEditor {
         key,
         real,
         o ->
-            isWritten(key, real)
+            isConfigured(key, real)
                 ? OverrideFactory.removed(o.service(), real, now)
                 : OverrideFactory.empty(o.service(), real, now));
   }
 
-  private void reset(ServiceChange c) {
-    String service = c.service();
-    String real = c.real();
-    Predicate<ServiceOverride> meant =
+  private void reset(ServiceChange change) {
+    String service = change.service();
+    String real = change.real();
+    Predicate<ServiceOverride> selected =
         o ->
-            (service == null || meansService(service, ServiceNames.key(o.service())))
+            (service == null
+                    || matchesService(service, ServiceSelectors.parseServiceId(o.service())))
                 && (real == null
-                    || ServiceNames.means(real, o, written(ServiceNames.key(o.service()))));
-    boolean found = all.values().removeIf(meant);
-    if (!found && (service != null || real != null)) {
+                    || ServiceSelectors.matches(
+                        real, o, baseServiceOf(ServiceSelectors.parseServiceId(o.service()))));
+    boolean matches = overrides.values().removeIf(selected);
+    if (!matches && (service != null || real != null)) {
       throw new IllegalArgumentException(
           "there is no runtime override for "
-              + (real == null ? service : real + in(service))
+              + (real == null ? service : real + inServiceSuffix(service))
               + ": the configuration file applies");
     }
     added
         .keySet()
         .removeIf(key ->
-            all.values().stream()
+            overrides.values().stream()
                 .noneMatch(o -> o.block() != null && o.service().equals(key.toString())));
   }
 
-  /** A service as the file or an added block has it; null: neither does. */
-  private @Nullable VirtualServer written(VirtualServer.Key key) {
-    return added.getOrDefault(key, file.get(key));
+  /**
+   * Returns a service as the configuration file or an added block defines it, or null if neither
+   * does.
+   */
+  private @Nullable VirtualServer baseServiceOf(VirtualServer.Key key) {
+    return added.getOrDefault(key, baseServices.get(key));
   }
 
-  private boolean meansService(String typed, VirtualServer.Key key) {
-    VirtualServer written = written(key);
-    return ServiceNames.means(typed, key) || (written != null && typed.equals(written.name()));
+  private boolean matchesService(String selector, VirtualServer.Key key) {
+    VirtualServer baseService = baseServiceOf(key);
+    return ServiceSelectors.matches(selector, key)
+        || (baseService != null && selector.equals(baseService.name()));
   }
 }

@@ -2,7 +2,7 @@ package dev.sluice.director.peer;
 
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemGroup;
-import dev.sluice.api.problem.Problems;
+import dev.sluice.api.problem.ProblemListSorter;
 import dev.sluice.api.problem.Severity;
 import dev.sluice.api.problem.Subject;
 import dev.sluice.sync.PeerReport;
@@ -12,19 +12,23 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * This director's worst problems as the peers get them, and the way back.
+ * This director's most severe problems, in the form in which they are sent to the peers. {@link
+ * #of} encodes the local problems, and {@link #fromReport} decodes those in a peer's report.
  *
- * @param sentences the same as {@code lines}, for versions without codes
- * @param count of all problems; -1: not known yet
+ * @param version the sluice version of this director
+ * @param sentences the problems as plain text, for older versions that do not know problem codes
+ * @param lines the same problems in structured form
+ * @param count the total number of problems, including those that are not sent, or -1 if it is not
+ *     known yet
  */
 public record PeerProblems(
     String version, List<String> sentences, List<ProblemLine> lines, int count) {
-  /** Before the first collection. */
+  /** The value before the problems have been collected for the first time. */
   public static final PeerProblems UNKNOWN = of("", List.of(), -1);
 
-  /** Takes as many of these as are sent. */
+  /** Encodes the first problems of the list, as many as a report may contain. */
   public static PeerProblems of(String version, List<ProblemGroup> worstFirst, int count) {
-    List<ProblemGroup> sent = worstFirst.stream().limit(PeerReport.MOST_WARNINGS).toList();
+    List<ProblemGroup> sent = worstFirst.stream().limit(PeerReport.MAX_WARNINGS).toList();
     return new PeerProblems(
         version,
         sent.stream().map(ProblemGroup::line).toList(),
@@ -36,8 +40,8 @@ public record PeerProblems(
     Problem p = group.problem();
     return new ProblemLine(
         p.code(),
-        p.severity().word(),
-        p.subject().kind().word(),
+        p.severity().wireName(),
+        p.subject().kind().wireName(),
         p.subject().id(),
         Objects.requireNonNullElse(p.subject().name(), ""),
         p.since() == null ? 0 : Instant.parse(p.since()).toEpochMilli(),
@@ -46,10 +50,10 @@ public record PeerProblems(
         group.count());
   }
 
-  /** The problems that a peer reports, worst first. */
-  public static List<ProblemGroup> in(PeerReport report) {
+  /** Returns the problems that a peer reports, the most severe first. */
+  public static List<ProblemGroup> fromReport(PeerReport report) {
     return report.problems().isEmpty()
-        ? Problems.fold(report.trouble().stream().map(Problem::ofOlderVersion).toList())
+        ? ProblemListSorter.fold(report.trouble().stream().map(Problem::ofOlderVersion).toList())
         : report.problems().stream().map(PeerProblems::group).toList();
   }
 

@@ -4,18 +4,20 @@ import java.net.InetAddress;
 import java.util.Set;
 
 /**
- * This machine's addresses in the kernel.
+ * A snapshot of this host's IP addresses, which the daemon reads from the kernel. The director uses
+ * it to determine which VIPs are present on this host.
  *
- * @param held addresses on devices other than the loopback
- * @param local all addresses on devices, and those that the routing table {@code local} has for
- *     this machine: {@code ip route add local …}
- * @param nowhere awaited addresses that the machine has no route to
+ * @param owned the addresses on devices other than the loopback
+ * @param local all addresses on devices, and those that the routing table {@code local} assigns to
+ *     this host ({@code ip route add local …})
+ * @param unrouted the VIPs that may appear on this host at any moment, and to which the host
+ *     currently has no route
  */
 public record HostAddresses(
-    Set<InetAddress> held, Set<InetAddress> local, Set<InetAddress> nowhere) {
+    Set<InetAddress> owned, Set<InetAddress> local, Set<InetAddress> unrouted) {
   public HostAddresses {
-    held = Set.copyOf(held);
+    owned = Set.copyOf(owned);
     local = Set.copyOf(local);
-    nowhere = Set.copyOf(nowhere);
+    unrouted = Set.copyOf(unrouted);
   }
 }

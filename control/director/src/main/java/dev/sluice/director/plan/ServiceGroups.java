@@ -20,29 +20,36 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The virtual servers by group. A group is one pool, under the key of its first entry, so each
- * server is checked once; every entry is a service with the pool's servers. With DR and TUN a
- * server has the port of each service, with NAT its own where it has one.
+ * An immutable index of the virtual servers that are defined through a {@code
+ * virtual_server_group}, which lists several addresses, ports or firewall marks.
+ *
+ * <p>Each entry of a group is a separate service in the data plane, called a <em>member</em>. All
+ * members share one <em>pool</em> of real servers, so that each server is checked only once. The
+ * pool has the key of the group's first entry.
+ *
+ * <p>A server's port can differ between members. With DR and TUN, it is the member's port. With
+ * NAT, it is the server's configured port, if it has one. {@link #serverEndpoint} does this
+ * translation.
  */
 public final class ServiceGroups {
   public static final ServiceGroups NONE = new ServiceGroups(Map.of());
 
   private final Map<VirtualServer.Key, Group> byPool;
-  private final Set<VirtualServer.Key> all;
+  private final Set<VirtualServer.Key> allMembers;
 
   private ServiceGroups(Map<VirtualServer.Key, Group> byPool) {
     this.byPool = byPool;
-    this.all =
+    this.allMembers =
         byPool.values().stream().flatMap(g -> g.members.stream()).collect(Collectors.toSet());
   }
 
-  private record Group(VirtualServer written, List<VirtualServer.Key> members) {
+  private record Group(VirtualServer definition, List<VirtualServer.Key> members) {
     Group {
       members = List.copyOf(members);
     }
   }
 
-  /** The groups of a configuration. */
+  /** Returns the groups of a configuration. */
   public static ServiceGroups of(Configuration configuration) {
     var groups = new LinkedHashMap<VirtualServer.Key, Group>();
     for (SelectedService s : configuration.selectedServices()) {
@@ -54,26 +61,37 @@ public final class ServiceGroups {
     return new ServiceGroups(Collections.unmodifiableMap(groups));
   }
 
-  /** Each group as its pool's virtual server. */
+  /** Returns one virtual server for each group, under the key of the group's pool. */
   public List<VirtualServer> pools() {
-    return byPool.entrySet().stream().map(e -> e.getValue().written.as(e.getKey())).toList();
+    return byPool.entrySet().stream()
+        .map(e -> e.getValue().definition.withKey(e.getKey()))
+        .toList();
   }
 
-  /** The services that a group's entries stand for; none where it is no group that exists. */
-  public static List<VirtualServer.Key> members(Configuration in, SelectedService service) {
+  /**
+   * Returns the members of the group that a virtual server refers to. The list is empty if it
+   * refers to no existing group.
+   */
+  public static List<VirtualServer.Key> members(
+      Configuration configuration, SelectedService service) {
     return service.selector() instanceof SelectedService.Selector.Group
-        ? in.keysOf(service)
+        ? configuration.keysOf(service)
         : List.of();
   }
 
-  /** The services of a pool: itself, or the entries of its group. */
+  /**
+   * Returns the services that use a pool: the members of its group, or only the pool's own key if
+   * it has no group.
+   */
   public List<VirtualServer.Key> members(VirtualServer.Key pool) {
     Group group = byPool.get(pool);
     return group == null ? List.of(pool) : group.members;
   }
 
-  /** The pool of a group's service; of any other one, itself. */
-  public VirtualServer.Key pool(VirtualServer.Key service) {
+  /**
+   * Returns the key of a group member's pool. For any other service, returns the service's own key.
+   */
+  public VirtualServer.Key poolKeyOf(VirtualServer.Key service) {
     return byPool.entrySet().stream()
         .filter(e -> e.getValue().members.contains(service))
         .map(Map.Entry::getKey)
@@ -81,79 +99,95 @@ public final class ServiceGroups {
         .orElse(service);
   }
 
-  /** The servers that are down and get clients of one of a pool's services by {@code fail_open}. */
+  /**
+   * Returns the servers that are down but get clients because of {@code fail_open}, with the ports
+   * that they have in the given service of the pool.
+   */
   public Set<RealKey> failedOpen(ServicePool pool, VirtualServer.Key service) {
-    return pool.failedOpen().stream()
-        .map(server -> place(pool.key(), service, server))
+    return pool.failOpenServers().stream()
+        .map(server -> serverEndpoint(pool.key(), service, server))
         .collect(Collectors.toSet());
   }
 
-  /** Whether a pool has a server for one of its services, alive or not; the sorry server, too. */
-  public boolean has(ServicePool pool, VirtualServer.Key member, RealKey server) {
+  /**
+   * Returns whether the pool has this server in the given member service, whether it is up or not.
+   * The sorry server counts too.
+   */
+  public boolean hasServer(ServicePool pool, VirtualServer.Key member, RealKey server) {
     return Stream.concat(
-            pool.configured().stream().map(Real::key),
+            pool.configuredServers().stream().map(Real::key),
             Stream.ofNullable(pool.config().pool().sorryServer())
                 .map(sorry -> new RealKey(sorry.address(), sorry.port())))
-        .anyMatch(key -> place(pool.key(), member, key).equals(server));
+        .anyMatch(key -> serverEndpoint(pool.key(), member, key).equals(server));
   }
 
-  /** Whether a service is one of a group. */
+  /** Returns whether the service is a member of a group. */
   public boolean contains(VirtualServer.Key service) {
-    return all.contains(service);
+    return allMembers.contains(service);
   }
 
-  /** Whether a pool has one service, its own. */
-  public boolean isAlone(VirtualServer.Key pool) {
+  /** Returns whether only one service uses the pool. */
+  public boolean hasSingleService(VirtualServer.Key pool) {
     Group group = byPool.get(pool);
     return group == null || group.members.size() == 1;
   }
 
-  /** The services that the plane gets for a pool. */
-  public List<ServiceTable.Service> services(ServiceTable.Service of) {
-    Group group = byPool.get(of.key());
+  /**
+   * Expands a pool's table entry into one entry for each member of its group, with the servers'
+   * ports translated.
+   */
+  public List<ServiceTable.Service> expand(ServiceTable.Service poolService) {
+    Group group = byPool.get(poolService.key());
     if (group == null) {
-      return List.of(of);
+      return List.of(poolService);
     }
     var services = new ArrayList<ServiceTable.Service>();
     for (VirtualServer.Key key : group.members) {
       var seen = new HashSet<RealKey>();
       var reals = new ArrayList<Real>();
-      for (Real r : of.reals()) {
-        RealKey place = place(group, key, r.key(), r.method());
-        if (seen.add(place)) {
-          reals.add(r.at(place));
+      for (Real r : poolService.reals()) {
+        RealKey endpoint = serverEndpoint(group, key, r.key(), r.method());
+        if (seen.add(endpoint)) {
+          reals.add(r.withKey(endpoint));
         }
       }
       services.add(
-          new ServiceTable.Service(key, of.scheduling(), of.persistence(), of.features(), reals));
+          new ServiceTable.Service(
+              key,
+              poolService.scheduling(),
+              poolService.persistence(),
+              poolService.features(),
+              reals));
     }
     return services;
   }
 
-  /** The address and port of a pool's server for one of its services. */
-  public RealKey place(VirtualServer.Key pool, VirtualServer.Key member, RealKey server) {
+  /** Returns the address and port that a pool's server has in one of the pool's member services. */
+  public RealKey serverEndpoint(VirtualServer.Key pool, VirtualServer.Key member, RealKey server) {
     Group group = byPool.get(pool);
     if (group == null) {
       return server;
     }
-    for (RealServer r : group.written.realServers()) {
+    for (RealServer r : group.definition.realServers()) {
       if (r.address().equals(server.address()) && (r.port() == 0 || r.port() == server.port())) {
-        return place(group, member, server, r.forwarding().method());
+        return serverEndpoint(group, member, server, r.forwarding().method());
       }
     }
-    return place(group, member, server, group.written.forwarding().method());
+    return serverEndpoint(group, member, server, group.definition.forwarding().method());
   }
 
-  private static RealKey place(
+  private static RealKey serverEndpoint(
       Group group, VirtualServer.Key member, RealKey server, ForwardingMethod method) {
-    List<RealServer> written =
-        group.written.realServers().stream()
+    List<RealServer> configured =
+        group.definition.realServers().stream()
             .filter(r -> r.address().equals(server.address()))
             .toList();
-    // One that was added while the daemon runs is not written.
-    boolean ownPort =
+    // A server that was added at runtime is not in the group's definition. With NAT it keeps its
+    // port.
+    boolean keepsPort =
         method.translates()
-            && (written.isEmpty() || written.stream().anyMatch(r -> r.port() == server.port()));
-    return ownPort ? server : new RealKey(server.address(), member.port());
+            && (configured.isEmpty()
+                || configured.stream().anyMatch(r -> r.port() == server.port()));
+    return keepsPort ? server : new RealKey(server.address(), member.port());
   }
 }

@@ -6,15 +6,21 @@ import dev.sluice.lvs.ServiceTable.RealKey;
 import java.net.InetAddress;
 import java.util.Locale;
 
-/** Reads the ids by which services and servers are stored, and sent to peers. */
+/**
+ * Parses the textual IDs of services and real servers, as they appear in stored runtime overrides
+ * and in messages from peers. An ID is the {@code toString} form of the key.
+ */
 public final class ServiceIds {
   private ServiceIds() {}
 
-  /** The key of {@code 192.0.2.10:80/tcp} or {@code fwmark 7}; throws if the id is malformed. */
+  /**
+   * Parses a service ID such as {@code 192.0.2.10:80/tcp} or {@code fwmark 7}. Throws a runtime
+   * exception if the ID is malformed.
+   */
   public static VirtualServer.Key service(String id) {
     if (id.startsWith("fwmark ")) {
-      String[] words = id.split(" ", -1);
-      return VirtualServer.Key.ofMark(Long.parseLong(words[1]), words.length > 2 ? 6 : 4);
+      String[] tokens = id.split(" ", -1);
+      return VirtualServer.Key.ofMark(Long.parseLong(tokens[1]), tokens.length > 2 ? 6 : 4);
     }
     int slash = id.indexOf('/');
     int colon = id.lastIndexOf(':', slash);
@@ -25,7 +31,10 @@ public final class ServiceIds {
         Protocol.valueOf(id.substring(slash + 1).toUpperCase(Locale.ROOT)));
   }
 
-  /** The key of {@code 192.0.2.21:80}; throws likewise. */
+  /**
+   * Parses a server ID such as {@code 192.0.2.21:80}. Throws a runtime exception if the ID is
+   * malformed.
+   */
   public static RealKey server(String id) {
     int colon = id.lastIndexOf(':');
     return new RealKey(

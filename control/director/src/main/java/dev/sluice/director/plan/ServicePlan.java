@@ -25,67 +25,79 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The services of a configuration, computed before anything changes.
+ * The desired state of all services: the virtual servers of a configuration, and what the director
+ * needs to run them.
  *
- * @param pools the virtual servers; a group is one, under the key of its first entry
- * @param groups the services of each pool
- * @param rules the packets that get a firewall mark
- * @param owners the VRRP instances of each address
- * @param scripts user and groups of check scripts
- * @param announceInitial {@code rs_init_notifies}
+ * <p>A plan is computed without side effects, before anything changes, so commands can also use it
+ * to preview a configuration. The director derives further plans from it for discovered servers and
+ * runtime overrides. These reuse the objects of unchanged services, which makes {@link
+ * #changedSince} fast.
+ *
+ * @param pools the virtual servers, each with its pool of real servers; a {@code
+ *     virtual_server_group} appears once, under the key of its first entry
+ * @param groups the services that share each group's pool
+ * @param rules the rules that assign packets to firewall mark services
+ * @param owners the VRRP instances that own each VIP, and the announced VIPs
+ * @param scripts the user and groups that run check scripts
+ * @param notifyInitialState whether {@code rs_init_notifies} is set
  * @param inCluster whether the file has a {@code cluster} block
- * @param plane the plane's settings
+ * @param plane the data plane's settings and required capacity
  */
 public record ServicePlan(
     Map<VirtualServer.Key, VirtualServer> pools,
     ServiceGroups groups,
     List<MarkRule> rules,
-    AddressOwners owners,
+    VipOwnerIndex owners,
     Scripts scripts,
-    boolean announceInitial,
+    boolean notifyInitialState,
     boolean inCluster,
     PlaneSpec plane) {
   /**
-   * The kernel's sync daemon tells of a connection with its next packet after so many seconds. By
-   * itself it takes each 50th packet, and a backup that starts late may never hear of a slow one.
+   * The settings for the kernel's IPVS sync daemon, unless the configuration sets one of them. They
+   * make it report a connection again with the first packet after 10 seconds. By default it reports
+   * every 50th packet, so a backup that starts late may never learn of a slow connection.
    */
-  private static final List<LvsSetting> SYNC =
+  private static final List<LvsSetting> SYNC_DAEMON_DEFAULTS =
       List.of(
           new LvsSetting("sync_threshold", 0),
           new LvsSetting("sync_period", 0),
           new LvsSetting("sync_refresh_period", 10));
 
   /**
-   * User and groups of check scripts.
+   * The user and groups that run check scripts.
    *
-   * @param user null: the daemon's
+   * @param user null for the daemon's own user
    */
   public record Scripts(@Nullable ScriptUser user, boolean supplementaryGroups) {}
 
   /** Returns a plan without services, which applies until a configuration is loaded. */
   public static ServicePlan empty() {
-    return of(EmptyConfiguration.get(), /* vrrp= */ false, /* services= */ false);
+    return of(EmptyConfiguration.get(), /* vrrpEnabled= */ false, /* servicesEnabled= */ false);
   }
 
-  /** The plan for a configuration, with the {@code script_user} that it names, if any. */
-  public static ServicePlan of(Configuration from, boolean vrrp, boolean services) {
-    return of(from, vrrp, services, from.global().scripts().user());
+  /** Returns the plan for a configuration, with the {@code script_user} that it names, if any. */
+  public static ServicePlan of(
+      Configuration configuration, boolean vrrpEnabled, boolean servicesEnabled) {
+    return of(configuration, vrrpEnabled, servicesEnabled, configuration.global().scripts().user());
   }
 
   /**
-   * The plan for a configuration.
+   * Returns the plan for a configuration.
    *
-   * @param vrrp whether instances run
-   * @param services whether services are served and checked
-   * @param scriptUser runs the check scripts that name no user; null: the daemon's
+   * @param vrrpEnabled whether the daemon runs VRRP instances
+   * @param servicesEnabled whether the daemon forwards and checks services
+   * @param scriptUser the user for check scripts that name none, or null for the daemon's own user
    */
   public static ServicePlan of(
-      Configuration from, boolean vrrp, boolean services, @Nullable ScriptUser scriptUser) {
-    ServiceGroups groups = services ? ServiceGroups.of(from) : ServiceGroups.NONE;
+      Configuration configuration,
+      boolean vrrpEnabled,
+      boolean servicesEnabled,
+      @Nullable ScriptUser scriptUser) {
+    ServiceGroups groups = servicesEnabled ? ServiceGroups.of(configuration) : ServiceGroups.NONE;
     var pools = new LinkedHashMap<VirtualServer.Key, VirtualServer>();
-    if (services) {
-      from.virtualServers().forEach(vs -> pools.putIfAbsent(vs.key(), vs));
-      for (SelectedService s : from.selectedServices()) {
+    if (servicesEnabled) {
+      configuration.virtualServers().forEach(vs -> pools.putIfAbsent(vs.key(), vs));
+      for (SelectedService s : configuration.selectedServices()) {
         if (s.selector() instanceof SelectedService.Selector.Mark) {
           pools.putIfAbsent(s.service().key(), s.service());
         }
@@ -95,35 +107,37 @@ public record ServicePlan(
     return new ServicePlan(
         pools,
         groups,
-        services ? rules(from) : List.of(),
-        AddressOwners.of(vrrp ? from.vrrpInstances() : List.of()).with(from.announce()),
-        new Scripts(scriptUser, from.global().scripts().supplementaryGroups()),
-        from.global().lvs().notifyInitialState(),
-        from.cluster() != null,
-        plane(from));
+        servicesEnabled ? rules(configuration) : List.of(),
+        VipOwnerIndex.of(vrrpEnabled ? configuration.vrrpInstances() : List.of())
+            .withAnnounced(configuration.announce()),
+        new Scripts(scriptUser, configuration.global().scripts().supplementaryGroups()),
+        configuration.global().lvs().notifyInitialState(),
+        configuration.cluster() != null,
+        plane(configuration));
   }
 
-  /** The services of a pool: itself, or the entries of its group. */
+  /** Returns the services that use a pool: the entries of its group, or only the pool's own key. */
   public List<VirtualServer.Key> members(VirtualServer.Key pool) {
     return groups.members(pool);
   }
 
-  /** The services that the plane gets for a pool. */
-  public List<ServiceTable.Service> services(ServiceTable.Service pool) {
-    return groups.services(pool);
+  /** Expands a pool's table entry into one entry for each service that uses the pool. */
+  public List<ServiceTable.Service> expand(ServiceTable.Service pool) {
+    return groups.expand(pool);
   }
 
-  /** This plan with other virtual servers. */
-  public ServicePlan with(Map<VirtualServer.Key, VirtualServer> others) {
+  /** Returns a copy of this plan with other virtual servers. */
+  public ServicePlan withPools(Map<VirtualServer.Key, VirtualServer> newPools) {
     return new ServicePlan(
-        others, groups, rules, owners, scripts, announceInitial, inCluster, plane);
+        newPools, groups, rules, owners, scripts, notifyInitialState, inCluster, plane);
   }
 
   /**
-   * The pools that are other objects than in an earlier plan: after a runtime override, a few of
-   * many. Null: more has changed, such as the file, or which pools there are.
+   * Returns the virtual servers that are different objects than in an earlier plan. After a runtime
+   * override, these are a few of many. Returns null if more than that has changed, such as the file
+   * or the set of pools, so that the caller has to process everything.
    */
-  @SuppressWarnings("ReferenceEquality") // what is unchanged is the same object
+  @SuppressWarnings("ReferenceEquality") // an unchanged part is the same object
   public @Nullable List<VirtualServer> changedSince(@Nullable ServicePlan before) {
     if (before == null
         || groups != before.groups
@@ -137,82 +151,89 @@ public record ServicePlan(
         pools == before.pools
             || pools.values().stream()
                 .allMatch(pool -> {
-                  VirtualServer was = earlier.next();
-                  return pool == was || (changed.add(pool) && pool.key().equals(was.key()));
+                  VirtualServer previous = earlier.next();
+                  return pool == previous
+                      || (changed.add(pool) && pool.key().equals(previous.key()));
                 });
     return sameKeys ? changed : null;
   }
 
-  private static List<MarkRule> rules(Configuration of) {
+  private static List<MarkRule> rules(Configuration configuration) {
     var rules = new ArrayList<MarkRule>();
-    for (SelectedService s : of.selectedServices()) {
+    for (SelectedService s : configuration.selectedServices()) {
       if (s.selector() instanceof SelectedService.Selector.Mark(long mark, int ipVersion)) {
-        s.matches().forEach(m -> rules.add(MarkRules.of(mark, ipVersion, m)));
+        s.matches().forEach(m -> rules.add(FirewallMarkRules.of(mark, ipVersion, m)));
       }
-      for (VirtualServer.Key key : ServiceGroups.members(of, s)) {
+      for (VirtualServer.Key key : ServiceGroups.members(configuration, s)) {
         if (key.mark() != 0) {
-          s.matches().forEach(m -> rules.add(MarkRules.of(key.mark(), key.ipv6() ? 6 : 4, m)));
+          s.matches()
+              .forEach(m -> rules.add(FirewallMarkRules.of(key.mark(), key.ipv6() ? 6 : 4, m)));
         }
       }
     }
     return List.copyOf(rules);
   }
 
-  private static PlaneSpec plane(Configuration from) {
-    int services = from.virtualServers().size();
+  private static PlaneSpec plane(Configuration configuration) {
+    int services = configuration.virtualServers().size();
     int reals = 0;
     int slots = 0;
-    for (VirtualServer vs : from.virtualServers()) {
+    for (VirtualServer vs : configuration.virtualServers()) {
       reals += vs.realServers().size();
       slots += slots(vs);
     }
-    for (SelectedService s : from.selectedServices()) {
-      int many = Math.max(1, ServiceGroups.members(from, s).size());
-      services += many;
-      reals += many * s.service().realServers().size();
-      slots += many * slots(s.service());
+    for (SelectedService s : configuration.selectedServices()) {
+      int memberCount = Math.max(1, ServiceGroups.members(configuration, s).size());
+      services += memberCount;
+      reals += memberCount * s.service().realServers().size();
+      slots += memberCount * slots(s.service());
     }
     boolean fullNat =
-        from.virtualServers().stream().anyMatch(ServicePlan::hasFullNat)
-            || from.selectedServices().stream().anyMatch(s -> hasFullNat(s.service()));
+        configuration.virtualServers().stream().anyMatch(ServicePlan::hasFullNat)
+            || configuration.selectedServices().stream().anyMatch(s -> hasFullNat(s.service()));
     return new PlaneSpec(
-        settings(from),
+        settings(configuration),
         services,
         reals,
         slots,
         fullNat,
-        hasIpv6(from),
-        PlaneAddresses.of(from, rules(from)),
-        from.lvs().nativeXdp(),
-        otherDirectors(from.cluster()));
+        hasIpv6(configuration),
+        PlaneVipListBuilder.of(configuration, rules(configuration)),
+        configuration.lvs().nativeXdp(),
+        otherDirectors(configuration.cluster()));
   }
 
   private static List<InetAddress> otherDirectors(@Nullable Cluster cluster) {
     return cluster == null
         ? List.of()
-        : cluster.election().stream()
+        : cluster.directorsOfLocalSite().stream()
             .filter(director -> !director.equals(cluster.self()))
             .map(Cluster.Director::address)
             .toList();
   }
 
-  /** Those of {@code lvs_timeouts} first: of two with one name the later one counts. */
-  private static List<LvsSetting> settings(Configuration from) {
-    GlobalDefs.Timeouts timeouts = from.global().lvs().timeouts();
+  /**
+   * Returns the data plane's settings. Those from {@code lvs_timeouts} come first, because of two
+   * settings with the same name the later one wins.
+   */
+  private static List<LvsSetting> settings(Configuration configuration) {
+    GlobalDefs.Timeouts timeouts = configuration.global().lvs().timeouts();
     var all = new ArrayList<LvsSetting>();
-    timeout(all, "timeout_tcp", timeouts.tcp());
-    timeout(all, "timeout_tcpfin", timeouts.tcpFin());
-    timeout(all, "timeout_udp", timeouts.udp());
-    List<LvsSetting> said = from.lvs().settings();
-    if (from.hasSyncDaemon()
-        && said.stream().noneMatch(s -> SYNC.stream().anyMatch(o -> o.name().equals(s.name())))) {
-      all.addAll(SYNC);
+    addTimeout(all, "timeout_tcp", timeouts.tcp());
+    addTimeout(all, "timeout_tcpfin", timeouts.tcpFin());
+    addTimeout(all, "timeout_udp", timeouts.udp());
+    List<LvsSetting> configured = configuration.lvs().settings();
+    if (configuration.hasSyncDaemon()
+        && configured.stream()
+            .noneMatch(
+                s -> SYNC_DAEMON_DEFAULTS.stream().anyMatch(o -> o.name().equals(s.name())))) {
+      all.addAll(SYNC_DAEMON_DEFAULTS);
     }
-    all.addAll(said);
+    all.addAll(configured);
     return all;
   }
 
-  private static void timeout(List<LvsSetting> all, String name, @Nullable Duration time) {
+  private static void addTimeout(List<LvsSetting> all, String name, @Nullable Duration time) {
     if (time != null) {
       all.add(new LvsSetting(name, Math.toIntExact(time.toSeconds())));
     }
@@ -222,15 +243,15 @@ public record ServicePlan(
     VirtualServer.SorryServer sorry = service.pool().sorryServer();
     return service.limits().synProxy().wanted()
         || (sorry != null && sorry.forwarding().method() == ForwardingMethod.FULLNAT)
-        || service.writtenServers().stream()
+        || service.serversAndTemplates().stream()
             .anyMatch(r -> r.forwarding().method() == ForwardingMethod.FULLNAT);
   }
 
-  private static boolean hasIpv6(Configuration from) {
-    return from.virtualServers().stream().anyMatch(s -> s.key().ipv6() || hasIpv6Server(s))
-        || from.selectedServices().stream()
+  private static boolean hasIpv6(Configuration configuration) {
+    return configuration.virtualServers().stream().anyMatch(s -> s.key().ipv6() || hasIpv6Server(s))
+        || configuration.selectedServices().stream()
             .anyMatch(s ->
-                from.keysOf(s).stream().anyMatch(VirtualServer.Key::ipv6)
+                configuration.keysOf(s).stream().anyMatch(VirtualServer.Key::ipv6)
                     || hasIpv6Server(s.service()));
   }
 
@@ -240,13 +261,13 @@ public record ServicePlan(
         || service.realServers().stream().anyMatch(r -> r.address() instanceof Inet6Address);
   }
 
-  private static int slots(VirtualServer of) {
-    return PlaneSpec.slots(of.scheduling().scheduler(), of.realServers().size());
+  private static int slots(VirtualServer service) {
+    return PlaneSpec.slots(service.scheduling().scheduler(), service.realServers().size());
   }
 
   /**
-   * The addresses of all services, in a new set. Services by firewall mark contribute the addresses
-   * of VRRP instances and the announced addresses that their rules match.
+   * Returns the addresses of all services, in a new set. Firewall mark services contribute the VRRP
+   * addresses and the announced addresses that their rules match.
    */
   public Set<InetAddress> addresses() {
     Set<InetAddress> addresses = new HashSet<>();
@@ -256,7 +277,7 @@ public record ServicePlan(
           .forEach(service -> addresses.add(service.address()));
     }
     for (InetAddress address : rules.isEmpty() ? Set.<InetAddress>of() : owners.shared()) {
-      if (rules.stream().anyMatch(rule -> MarkRules.matches(rule, address))) {
+      if (rules.stream().anyMatch(rule -> FirewallMarkRules.matches(rule, address))) {
         addresses.add(address);
       }
     }

@@ -1,142 +1,175 @@
 package dev.sluice.director.plane;
 
-import dev.sluice.director.port.Effect;
-import dev.sluice.director.port.Environment;
-import dev.sluice.director.port.Input;
-import dev.sluice.director.port.Moment;
-import dev.sluice.director.port.Options.PlanePolicy;
-import dev.sluice.director.port.Outbox;
+import dev.sluice.director.port.ClockReading;
+import dev.sluice.director.port.DirectorEffect;
+import dev.sluice.director.port.DirectorEnvironment;
+import dev.sluice.director.port.DirectorInput;
+import dev.sluice.director.port.DirectorOptions.PlanePolicy;
+import dev.sluice.director.port.EffectOutbox;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.vrrp.machine.TrackerReading;
 import org.jspecify.annotations.Nullable;
 
-/** Decides whether there is to be a plane, has it loaded, and tries again after a failure. */
+/**
+ * Decides whether this director needs a data plane (the eBPF programs or IPVS), requests that it be
+ * loaded, and retries after a failure.
+ *
+ * <p>The data plane is first <em>not wanted</em>. It becomes <em>wanted</em> as the {@link
+ * PlanePolicy} says, normally with the first service, and {@link #reconcile} then emits {@link
+ * DirectorEffect.OpenPlane}. The daemon loads it on another thread, and reports either that it is
+ * <em>open</em>, which is final, or that loading <em>failed</em>, which is retried after 15
+ * seconds. The director calls this class on the core thread.
+ */
 public final class PlaneLoader {
-  /** Short enough for those who wait, long enough for a kernel that verifies for seconds. */
-  private static final long RETRY_NANOS = 15 * Moment.SECOND;
+  /**
+   * The delay before another attempt. It is short enough for an operator who waits, and long enough
+   * for a kernel whose BPF verifier takes seconds.
+   */
+  private static final long RETRY_DELAY_NANOS = 15 * ClockReading.SECOND;
 
   private final PlanePolicy policy;
-  private final Outbox out;
-  private Environment.Predecessor predecessor = Environment.Predecessor.NONE;
+  private final EffectOutbox out;
+  private DirectorEnvironment.Predecessor predecessor = DirectorEnvironment.Predecessor.NONE;
   private boolean nativeXdp;
   private boolean wanted;
-  private boolean adopts;
+  private boolean isAdopting;
   private boolean loading;
-  private Input.@Nullable PlaneOpened opened;
-  private Input.@Nullable PlaneFailed failure;
-  private long attemptAt = Moment.NEVER;
+  private DirectorInput.@Nullable PlaneOpened opened;
+  private DirectorInput.@Nullable PlaneFailed failure;
+  private long nextAttemptNanos = ClockReading.NEVER;
 
-  /** Begins without a plane. */
-  public PlaneLoader(PlanePolicy policy, Outbox out) {
+  public PlaneLoader(PlanePolicy policy, EffectOutbox out) {
     this.policy = policy;
     this.out = out;
   }
 
-  /** Takes what is left of the daemon before. */
-  public void configure(Environment.Predecessor left) {
-    predecessor = left;
-    adopts |= opened == null && left.adoptable();
+  /** Records what the previous daemon has left in the kernel. */
+  public void configure(DirectorEnvironment.Predecessor previous) {
+    predecessor = previous;
+    isAdopting |= opened == null && previous.adoptable();
   }
 
   /**
-   * Says whether native XDP is chosen. Attaching it resets links, so it is not put off until the
-   * first service comes.
+   * Sets whether native XDP is used. Attaching native XDP resets the links, so the data plane is
+   * then loaded at once, and not only when the first service appears.
    */
-  public void nativeXdp(boolean chosen) {
-    nativeXdp = chosen;
+  public void nativeXdp(boolean enabled) {
+    nativeXdp = enabled;
   }
 
-  /** Whether links are about to be reset. An adopted plane is attached already. */
+  /**
+   * Returns whether attaching native XDP is about to reset the links. That does not happen with a
+   * data plane that is adopted from a killed daemon, because it is attached already.
+   */
   public boolean willResetLinks() {
-    return nativeXdp && isAwaited() && !adopts;
+    return nativeXdp && isFirstLoadPending() && !isAdopting;
   }
 
-  /** Says whether there is something to forward, after each change of the services. */
-  public void need(boolean useful, Moment now) {
-    // The plane of a killed daemon forwards by its old table until it is taken over.
+  /**
+   * Decides whether a data plane is wanted, and schedules an attempt to load it. The director calls
+   * this after each change of the services.
+   *
+   * @param hasServices whether there is something to forward
+   */
+  public void updateDemand(boolean hasServices, ClockReading now) {
+    // The data plane of a killed daemon keeps forwarding by its old table, so it must be taken over
+    // even if there are no services.
     wanted =
         policy == PlanePolicy.ALWAYS
-            || (policy == PlanePolicy.IF_NEEDED && (useful || nativeXdp || predecessor.forwards()));
-    attemptAt = wanted && opened == null && !loading ? now.nanos() : Moment.NEVER;
+            || (policy == PlanePolicy.IF_NEEDED
+                && (hasServices || nativeXdp || predecessor.forwards()));
+    nextAttemptNanos = wanted && opened == null && !loading ? now.nanos() : ClockReading.NEVER;
     if (!wanted) {
       failure = null;
     }
   }
 
-  /** There is a plane. */
-  public void on(Input.PlaneOpened input) {
+  /** Records that the data plane is open. */
+  public void on(DirectorInput.PlaneOpened input) {
     opened = input;
     loading = false;
     failure = null;
-    attemptAt = Moment.NEVER;
+    nextAttemptNanos = ClockReading.NEVER;
   }
 
-  /** An attempt has failed. */
-  public void on(Input.PlaneFailed input, Moment now) {
+  /** Records a failed attempt, and schedules the next one. */
+  public void on(DirectorInput.PlaneFailed input, ClockReading now) {
     loading = false;
     if (opened == null && wanted) {
       failure = input;
-      attemptAt = now.nanos() + RETRY_NANOS;
+      nextAttemptNanos = now.nanos() + RETRY_DELAY_NANOS;
     }
   }
 
-  /** Begins an attempt that is due. */
-  public void reconcile(Moment now) {
-    if (now.nanos() >= attemptAt) {
-      attemptAt = Moment.NEVER;
+  /** Starts an attempt to load the data plane, if one is scheduled for now. */
+  public void reconcile(ClockReading now) {
+    if (now.nanos() >= nextAttemptNanos) {
+      nextAttemptNanos = ClockReading.NEVER;
       loading = true;
-      out.add(new Effect.OpenPlane());
+      out.add(new DirectorEffect.OpenPlane());
       out.endRound();
     }
   }
 
-  /** When the next attempt is due. */
+  /** Returns the time of the next attempt, or {@link ClockReading#NEVER}. */
   public long nextDeadline() {
-    return attemptAt;
+    return nextAttemptNanos;
   }
 
-  /** Whether there is a plane. */
+  /** Returns whether the data plane is loaded. */
   public boolean isOpen() {
     return opened != null;
   }
 
-  /** Whether there is one, or is to be. */
+  /** Returns whether a data plane is loaded or should be loaded. */
   public boolean isWanted() {
     return wanted || opened != null;
   }
 
-  /** Whether the first attempt has not ended. After a failure nobody waits for the next one. */
-  public boolean isAwaited() {
+  /**
+   * Returns whether the first attempt to load the data plane has yet to finish. After a failure,
+   * nothing waits for the next attempt.
+   */
+  public boolean isFirstLoadPending() {
     return wanted && opened == null && failure == null;
   }
 
-  /** See {@link Plane#behindFirewall}. */
+  /**
+   * Returns {@link DataPlane#isBehindFirewall} of the open data plane, or false if none is open.
+   */
   public boolean behindFirewall() {
     return opened != null && opened.behindFirewall();
   }
 
-  /** Why the last attempt failed; null: it did not, or no plane is wanted. */
+  /** Returns why the last attempt failed, or null if it did not fail or no data plane is wanted. */
   public @Nullable Diagnosis failure() {
     return failure == null ? null : failure.reason();
   }
 
-  /** Whether this daemon began with the plane of a killed one. */
-  public boolean adopts() {
-    return adopts;
+  /**
+   * Returns whether this daemon started with the data plane of a killed daemon, which it takes
+   * over.
+   */
+  public boolean isAdopting() {
+    return isAdopting;
   }
 
-  /** Whether a killed MASTER may go on: only if its plane still forwards, and stays. */
+  /**
+   * Returns whether an instance that was MASTER under a killed daemon may continue as MASTER. If a
+   * data plane is needed, that requires one that is already open, or one that still forwards and
+   * will be adopted.
+   */
   public boolean mayResume() {
     return opened != null || !wanted || predecessor.adoptable();
   }
 
-  /** The plane as VRRP tracks it. */
-  public TrackerReading reading() {
+  /** Returns the state of the data plane in the form of a VRRP tracker. */
+  public TrackerReading trackerReading() {
     if (failure != null) {
       return failure.predecessorForwards()
           ? new TrackerReading.LeftBehind()
           : new TrackerReading.Down();
     }
-    return isAwaited() ? new TrackerReading.Pending() : new TrackerReading.Up();
+    return isFirstLoadPending() ? new TrackerReading.Pending() : new TrackerReading.Up();
   }
 }

@@ -4,16 +4,16 @@ import dev.sluice.announce.RouteClass;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.event.JournalEvent;
-import dev.sluice.director.plan.NameLookup;
-import dev.sluice.director.plan.Remedies;
-import dev.sluice.director.plan.Shortage;
-import dev.sluice.director.plan.TableResult;
-import dev.sluice.director.port.Effect;
-import dev.sluice.director.port.Input;
-import dev.sluice.director.port.MachineFault;
-import dev.sluice.director.port.Outbox;
+import dev.sluice.director.plan.CapacityShortage;
+import dev.sluice.director.plan.ProblemFixTexts;
+import dev.sluice.director.plan.ServiceNameLookup;
+import dev.sluice.director.plan.ServiceTableApplyResult;
+import dev.sluice.director.port.DirectorEffect;
+import dev.sluice.director.port.DirectorInput;
+import dev.sluice.director.port.EffectOutbox;
+import dev.sluice.director.port.HostFault;
 import dev.sluice.linux.Diagnosis;
-import dev.sluice.lvs.Plane;
+import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.vrrp.machine.TrackerReading;
@@ -29,293 +29,345 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** What the plane forwards: where it is attached, and what it made of its last table. */
+/**
+ * Tracks what the data plane can actually forward, and explains why a service is not forwarded.
+ * There are four causes: the data plane failed to load, it is not attached to a needed interface,
+ * it did not accept all of its last service table, or a <em>host fault</em> such as disabled IP
+ * forwarding blocks the traffic.
+ *
+ * <p>The director feeds this class with the results of the data plane's effects, on the core
+ * thread. Each new fault of the data plane is written to the journal once. The readiness rules and
+ * the reports query the state.
+ */
 public final class PlaneState {
   private final PlaneLoader loader;
-  private final Outbox out;
+  private final EffectOutbox out;
+
+  /** The current faults of the data plane, which are not journaled again while they last. */
   private final Set<Diagnosis> faults = new LinkedHashSet<>();
-  private Shortage shortage = Shortage.NONE;
+
+  /** The services and servers that exceeded the data plane's capacity. */
+  private CapacityShortage shortage = CapacityShortage.NONE;
+
   private Set<VirtualServer.Key> unsupported = Set.of();
-  private Set<Plane.Unsupported> reportedUnsupported = Set.of();
-  private String refusal = "";
-  private Plane.@Nullable Status placement;
+  private Set<DataPlane.Unsupported> reportedUnsupported = Set.of();
+  private String tableRejection = "";
+  private DataPlane.@Nullable Status placement;
 
-  /** The interfaces that should have the plane, and do not. */
-  private List<Plane.Attachment> refused = List.of();
+  /** The interfaces to which the data plane should be attached, but could not be. */
+  private List<DataPlane.Attachment> refusedInterfaces = List.of();
 
-  private final Set<String> reportedRefusals = new HashSet<>();
-  private boolean attached;
-  private Map<InetAddress, Set<String>> devices = Map.of();
+  private final Set<String> reportedInterfaces = new HashSet<>();
+  private boolean attachedAnywhere;
+  private Map<InetAddress, Set<String>> interfacesByVip = Map.of();
   private boolean hasVirtualServers;
-  private @Nullable Diagnosis failure;
-  private Map<VirtualServer.Key, MachineFault> obstacles = Map.of();
-  private boolean obstructed;
+  private @Nullable Diagnosis loadFailure;
+  private Map<VirtualServer.Key, HostFault> hostFaults = Map.of();
+  private boolean hasFatalHostFault;
   private long version;
 
-  /** Begins without a plane. */
-  public PlaneState(PlaneLoader loader, Outbox out) {
+  public PlaneState(PlaneLoader loader, EffectOutbox out) {
     this.loader = loader;
     this.out = out;
   }
 
-  /** Gives the plane its settings. */
+  /** Emits the data plane's settings, and records which interfaces each VIP needs. */
   public void configure(Configuration configuration, PlaneSpec spec) {
     hasVirtualServers = !configuration.virtualServers().isEmpty();
-    devices =
+    interfacesByVip =
         spec.virtualAddresses().stream()
             .collect(
                 Collectors.groupingBy(
                     PlaneSpec.VirtualAddress::address,
                     Collectors.mapping(PlaneSpec.VirtualAddress::device, Collectors.toSet())));
     version++;
-    out.add(new Effect.ConfigurePlane(spec));
+    out.add(new DirectorEffect.ConfigurePlane(spec));
   }
 
-  /** Reports a failure to load once, and forgets it when it is over. */
+  /** Reports a new failure to load the data plane, and clears the failure once it is over. */
   public void reconcile() {
-    if (!Objects.equals(loader.failure(), failure)) {
-      faults.remove(failure);
-      failure = loader.failure();
+    if (!Objects.equals(loader.failure(), loadFailure)) {
+      faults.remove(loadFailure);
+      loadFailure = loader.failure();
       version++;
-      if (failure != null) {
-        fault(failure);
+      if (loadFailure != null) {
+        reportFault(loadFailure);
       }
     }
   }
 
-  /** Reports a fault once, and keeps it until the plane takes a table without it. */
-  public void fault(Diagnosis fault) {
+  /**
+   * Adds a fault, and writes it to the journal if it is new. The fault stays until a table is
+   * applied without it.
+   */
+  public void reportFault(Diagnosis fault) {
     if (faults.add(fault)) {
       version++;
-      out.event(new JournalEvent.PlaneFailed(fault.sentence()));
+      out.addEvent(new JournalEvent.PlaneFailed(fault.sentence()));
     }
   }
 
-  /** Takes what came of a table, and returns what is new of it. */
-  public TableResult on(Input.TableApplied input, NameLookup names) {
+  /**
+   * Records the result of applying a table, and replaces the faults with those of that result. The
+   * returned value lists only the shortages and unsupported services that are new.
+   */
+  public ServiceTableApplyResult on(DirectorInput.TableApplied input, ServiceNameLookup names) {
     List<Diagnosis> found = new ArrayList<>();
-    List<String> news = new ArrayList<>();
+    List<String> newlyUnsupported = new ArrayList<>();
     unsupported = new HashSet<>();
-    for (Plane.Unsupported u : input.unsupported()) {
+    for (DataPlane.Unsupported u : input.unsupported()) {
       String fact = names.label(u.service()) + ": " + u.reason();
       found.add(new Diagnosis(fact, u.remedy()));
       unsupported.add(u.service());
       if (!reportedUnsupported.contains(u)) {
-        news.add(fact + "; " + u.remedy());
+        newlyUnsupported.add(fact + "; " + u.remedy());
       }
     }
     reportedUnsupported = new HashSet<>(input.unsupported());
-    Shortage before = shortage;
-    Plane.ApplyResult result = input.result();
+    CapacityShortage before = shortage;
+    DataPlane.ApplyResult result = input.result();
     if (result != null) {
-      shortage = Shortage.of(result.leftOut(), names);
-      if (!result.unchanged()) {
-        out.event(
+      shortage = CapacityShortage.of(result.leftOut(), names);
+      if (!result.isUnchanged()) {
+        out.addEvent(
             new JournalEvent.PlaneChanged(
                 result.servicesAdded(), result.servicesChanged(), result.servicesRemoved()));
       }
     }
-    refusal = input.refusal().fact();
-    List<Diagnosis> lacking = shortage.lines().stream().map(Diagnosis::of).toList();
-    found.addAll(lacking);
-    if (!refusal.isEmpty()) {
+    tableRejection = input.refusal().fact();
+    List<Diagnosis> capacityFaults = shortage.lines().stream().map(Diagnosis::of).toList();
+    found.addAll(capacityFaults);
+    if (!tableRejection.isEmpty()) {
       found.add(input.refusal());
     }
     for (Diagnosis fault : found) {
-      if (shortage.growing() && lacking.contains(fault)) {
-        faults.add(fault); // shown in the status, but no failure for the journal
+      if (shortage.growing() && capacityFaults.contains(fault)) {
+        faults.add(fault); // a larger plane is on its way: show it, but do not journal it
       } else {
-        fault(fault);
+        reportFault(fault);
       }
     }
     faults.retainAll(found);
     version++;
-    return new TableResult(input.refusal().sentence(), shortage.since(before), news);
+    return new ServiceTableApplyResult(
+        input.refusal().sentence(), shortage.newSince(before), newlyUnsupported);
   }
 
-  /** Takes where the plane is attached. */
-  public void on(Plane.Status status) {
+  /** Records the interfaces to which the data plane is attached. */
+  public void on(DataPlane.Status status) {
     if (placement == null || !placement.interfaces().equals(status.interfaces())) {
-      List<Plane.Attachment> outward = outward(status);
-      refused = outward.stream().filter(Plane.Attachment::refused).toList();
-      attached = outward.stream().anyMatch(a -> a.hook() != null);
+      List<DataPlane.Attachment> interfaces = externalInterfaces(status);
+      refusedInterfaces = interfaces.stream().filter(DataPlane.Attachment::refused).toList();
+      attachedAnywhere = interfaces.stream().anyMatch(a -> a.hook() != null);
       version++;
-      report(outward);
+      reportAttachmentChanges(interfaces);
     }
     placement = status;
   }
 
-  /** Takes what this machine's settings stand in the way of. */
-  public void on(Input.Obstacles found) {
-    if (!obstacles.equals(found.services())) {
-      obstacles = found.services();
-      obstructed = obstacles.values().stream().anyMatch(fault -> fault.kind().failsClients());
+  /** Records the host faults of all services. */
+  public void on(DirectorInput.HostFaults found) {
+    if (!hostFaults.equals(found.services())) {
+      hostFaults = found.services();
+      hasFatalHostFault =
+          hostFaults.values().stream().anyMatch(fault -> fault.kind().failsClients());
       version++;
     }
   }
 
-  /** Reports once that an interface which clients need has refused the plane, and its repair. */
-  private void report(List<Plane.Attachment> outward) {
-    for (Plane.Attachment a : outward) {
+  /**
+   * Writes to the journal when attaching to an interface that clients need fails, and again when it
+   * succeeds. Each failure is reported once.
+   */
+  private void reportAttachmentChanges(List<DataPlane.Attachment> interfaces) {
+    for (DataPlane.Attachment a : interfaces) {
       if (a.refused()) {
-        boolean needed = !attached || devices.values().stream().anyMatch(d -> d.contains(a.name()));
-        if (needed && reportedRefusals.add(a.name())) {
-          out.event(
+        boolean needed =
+            !attachedAnywhere
+                || interfacesByVip.values().stream().anyMatch(d -> d.contains(a.name()));
+        if (needed && reportedInterfaces.add(a.name())) {
+          out.addEvent(
               new JournalEvent.PlaneFailed("not attached to " + a.name() + ": " + a.reason()));
         }
-      } else if (a.hook() != null && reportedRefusals.remove(a.name())) {
-        out.event(new JournalEvent.PlaneRepaired("attached to " + a.name() + " now"));
+      } else if (a.hook() != null && reportedInterfaces.remove(a.name())) {
+        out.addEvent(new JournalEvent.PlaneRepaired("attached to " + a.name() + " now"));
       }
     }
-    reportedRefusals.retainAll(outward.stream().map(Plane.Attachment::name).toList());
+    reportedInterfaces.retainAll(interfaces.stream().map(DataPlane.Attachment::name).toList());
   }
 
-  /** The interfaces that clients may come by. */
-  public static List<Plane.Attachment> outward(Plane.Status status) {
+  /**
+   * Returns the interfaces on which clients may arrive. These are all interfaces except for the
+   * loopback and the devices that hold announced addresses.
+   */
+  public static List<DataPlane.Attachment> externalInterfaces(DataPlane.Status status) {
     return status.interfaces().stream()
         .filter(a -> !a.name().equals("lo"))
         .filter(a -> Arrays.stream(RouteClass.values()).noneMatch(c -> c.device().equals(a.name())))
         .toList();
   }
 
-  /** Grows with each change. */
+  /** Returns a counter that rises with each change of this state. */
   public long version() {
     return version;
   }
 
-  /** Where the plane is attached; null: there is none. */
-  public Plane.@Nullable Status placement() {
+  /** Returns where the data plane is attached, or null if there is no data plane. */
+  public DataPlane.@Nullable Status placement() {
     return placement;
   }
 
-  /** Whether nothing keeps any service from being forwarded. */
+  /** Returns whether the data plane is open and nothing keeps any service from being forwarded. */
   public boolean forwardsAll() {
-    return loader.isOpen() && faults.isEmpty() && refused.isEmpty() && !obstructed;
+    return loader.isOpen() && faults.isEmpty() && refusedInterfaces.isEmpty() && !hasFatalHostFault;
   }
 
-  /** Why the plane is on none of the interfaces that an address needs; null: it is on one. */
-  public @Nullable String unattached(InetAddress address) {
-    if (refused.isEmpty()) {
+  /**
+   * Returns why the data plane is attached to none of the interfaces that an address needs, or null
+   * if it is attached to at least one.
+   */
+  public @Nullable String unattachedReason(InetAddress address) {
+    if (refusedInterfaces.isEmpty()) {
       return null;
     }
-    Set<String> needed = devices.getOrDefault(address, Set.of());
-    List<Plane.Attachment> its = refused.stream().filter(a -> needed.contains(a.name())).toList();
-    if (!its.isEmpty() && its.size() == needed.size()) {
+    Set<String> needed = interfacesByVip.getOrDefault(address, Set.of());
+    List<DataPlane.Attachment> refusedForVip =
+        refusedInterfaces.stream().filter(a -> needed.contains(a.name())).toList();
+    if (!refusedForVip.isEmpty() && refusedForVip.size() == needed.size()) {
       return "the forwarding plane is not attached to "
-          + its.getFirst().name()
+          + refusedForVip.getFirst().name()
           + ": "
-          + its.getFirst().reason();
+          + refusedForVip.getFirst().reason();
     }
-    return nowhere();
+    return attachedNowhereReason();
   }
 
-  private @Nullable String nowhere() {
-    return attached || refused.isEmpty()
+  private @Nullable String attachedNowhereReason() {
+    return attachedAnywhere || refusedInterfaces.isEmpty()
         ? null
         : "the forwarding plane is not attached to any interface; "
-            + refused.getFirst().name()
+            + refusedInterfaces.getFirst().name()
             + ": "
-            + refused.getFirst().reason();
+            + refusedInterfaces.getFirst().reason();
   }
 
-  /** Whether {@link #note} says why the services of an address are not forwarded. */
-  public boolean noteExplains(InetAddress address) {
-    return faults.isEmpty() ? nowhere() != null : unattached(address) == null;
+  /**
+   * Returns whether {@link #notForwardingReason} already explains why the services of an address
+   * are not forwarded.
+   */
+  public boolean isExplainedByPlaneStatus(InetAddress address) {
+    return faults.isEmpty() ? attachedNowhereReason() != null : unattachedReason(address) == null;
   }
 
-  /** Why this director cannot forward a service; null: it can. */
-  public @Nullable String unforwarded(VirtualServer.Key service) {
+  /** Returns why this director cannot forward a service, or null if it can. */
+  public @Nullable String unforwardedReason(VirtualServer.Key service) {
     if (forwardsAll()) {
       return null;
     }
     if (!loader.isOpen()) {
-      return note();
+      return notForwardingReason();
     }
-    String unattached = unattached(service.address());
-    if (unattached != null) {
-      return unattached;
+    String reason = unattachedReason(service.address());
+    if (reason != null) {
+      return reason;
     }
-    if (!took(service)) {
+    if (!isLoaded(service)) {
       return "the forwarding plane has not loaded the service " + service;
     }
-    Diagnosis obstacle = obstacle(service);
-    if (obstacle != null) {
-      return obstacle.fact();
+    Diagnosis hostFault = fatalHostFault(service);
+    if (hostFault != null) {
+      return hostFault.fact();
     }
-    return refusal.isEmpty() ? null : "the forwarding plane still uses an older table: " + refusal;
+    return tableRejection.isEmpty()
+        ? null
+        : "the forwarding plane still uses an older table: " + tableRejection;
   }
 
-  /** The setting of this machine that would fail a service's clients; null: there is none. */
-  public @Nullable Diagnosis obstacle(VirtualServer.Key service) {
-    MachineFault fault = obstacles.get(service);
+  /** Returns the host fault that would make a service's clients fail, or null if there is none. */
+  public @Nullable Diagnosis fatalHostFault(VirtualServer.Key service) {
+    HostFault fault = hostFaults.get(service);
     return fault != null && fault.kind().failsClients() ? fault.diagnosis() : null;
   }
 
-  /** Whether no client of a service can be served, not even by an older table or plane. */
+  /**
+   * Returns whether no client of a service can be served, not even by an older table or by the data
+   * plane of a killed daemon.
+   */
   public boolean failsAllClients(VirtualServer.Key service) {
-    MachineFault fault = obstacles.get(service);
-    return loader.reading() instanceof TrackerReading.Down
-        || unattached(service.address()) != null
+    HostFault fault = hostFaults.get(service);
+    return loader.trackerReading() instanceof TrackerReading.Down
+        || unattachedReason(service.address()) != null
         || (fault != null && fault.kind().failsClients() && !fault.partial());
   }
 
-  /** Whether the replies of a service have no default route, which its clients may not need. */
+  /**
+   * Returns whether a service's replies have no working default route. The service still counts as
+   * forwarded, because its clients may not need that route.
+   */
   public boolean lacksDefaultRoute(VirtualServer.Key service) {
-    return obstacles.containsKey(service) && obstacle(service) == null;
+    return hostFaults.containsKey(service) && fatalHostFault(service) == null;
   }
 
-  /** All that this machine lacks, by service. */
-  public Map<VirtualServer.Key, MachineFault> machineFaults() {
-    return obstacles;
+  /** Returns all host faults by service, including those that fail no known client. */
+  public Map<VirtualServer.Key, HostFault> hostFaultsByService() {
+    return hostFaults;
   }
 
-  /** Whether a service of the last table was supported, and had room. */
-  public boolean took(VirtualServer.Key service) {
+  /**
+   * Returns whether the data plane supported a service of the last table, and had capacity for it.
+   */
+  public boolean isLoaded(VirtualServer.Key service) {
     return !unsupported.contains(service)
         && (shortage.reasons().isEmpty() || !shortage.reasons().containsKey(service.toString()));
   }
 
-  /** Whether a server of the last table had room. */
-  public boolean took(VirtualServer.Key service, RealKey server) {
+  /** Returns whether the data plane had capacity for a server of the last table. */
+  public boolean isLoaded(VirtualServer.Key service, RealKey server) {
     return shortage.reasons().isEmpty()
         || !shortage.reasons().containsKey(service + " -> " + server);
   }
 
-  /** Why the kernel refused the last table; empty: it did not. */
-  public String refusal() {
-    return refusal;
+  /**
+   * Returns why the kernel rejected the last table, or an empty string if it accepted the table.
+   */
+  public String tableRejection() {
+    return tableRejection;
   }
 
-  /** Whether the plane lacks some of its table. */
+  /** Returns whether the data plane has a fault, such as a missing part of its table. */
   public boolean hasFaults() {
     return !faults.isEmpty();
   }
 
-  /** Why the plane does not have the whole table; empty: it does. */
+  /** Returns the data plane's faults as one message, or an empty string if there are none. */
   public String faults() {
-    return faults.isEmpty() ? "" : Remedies.joined(faults).sentence();
+    return faults.isEmpty() ? "" : ProblemFixTexts.joined(faults).sentence();
   }
 
   /**
-   * Why the plane forwards less than it should; null: it does not, or it is not expected to yet.
+   * Returns why the data plane forwards less than it should. Returns null if it forwards
+   * everything, or is not expected to forward yet.
    */
   public @Nullable Diagnosis diagnosis() {
     if (!faults.isEmpty()) {
-      return Remedies.joined(faults);
+      return ProblemFixTexts.joined(faults);
     }
-    String unattached = loader.isOpen() ? nowhere() : null;
-    return unattached == null ? null : Diagnosis.of(unattached);
+    String reason = loader.isOpen() ? attachedNowhereReason() : null;
+    return reason == null ? null : Diagnosis.of(reason);
   }
 
-  /** Why the plane does not forward; null: it does. */
-  public @Nullable String note() {
+  /**
+   * Returns why the data plane does not forward, or null if it forwards. Unlike {@link #diagnosis},
+   * this includes normal causes, such as a data plane that is still loading.
+   */
+  public @Nullable String notForwardingReason() {
     if (!faults.isEmpty()) {
       return faults();
     }
     if (loader.isOpen()) {
-      return nowhere();
+      return attachedNowhereReason();
     }
-    if (loader.isAwaited()) {
+    if (loader.isFirstLoadPending()) {
       return "the plane is being loaded";
     }
     return hasVirtualServers

@@ -6,19 +6,19 @@ import dev.sluice.api.problem.Subject;
 import dev.sluice.api.status.SiteReport;
 import dev.sluice.config.model.service.Site;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.director.address.AddressTable;
+import dev.sluice.director.address.VipOwnershipTable;
 import dev.sluice.director.catalog.ServiceCatalog;
-import dev.sluice.director.cluster.Peers;
+import dev.sluice.director.cluster.PeerTracker;
 import dev.sluice.director.plane.PlaneLoader;
-import dev.sluice.director.port.Effect;
-import dev.sluice.director.port.Moment;
-import dev.sluice.director.port.Outbox;
-import dev.sluice.director.readiness.Drains;
-import dev.sluice.director.readiness.Hold;
-import dev.sluice.director.readiness.Purpose;
-import dev.sluice.director.readiness.Readiness;
+import dev.sluice.director.port.ClockReading;
+import dev.sluice.director.port.DirectorEffect;
+import dev.sluice.director.port.EffectOutbox;
+import dev.sluice.director.readiness.GatedAction;
+import dev.sluice.director.readiness.OperatorDrains;
+import dev.sluice.director.readiness.ReadinessEvaluator;
+import dev.sluice.director.readiness.ReadinessHold;
 import dev.sluice.linux.Diagnosis;
-import dev.sluice.lvs.pool.OwnServers;
+import dev.sluice.lvs.pool.LocalSiteServers;
 import dev.sluice.lvs.pool.ServicePool;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SiteState;
@@ -34,194 +34,225 @@ import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The block {@code site}: how the site's own servers stand, and the health of each address. */
+/**
+ * Tracks the health of this director's site, the data center that the {@code site} block describes.
+ * It produces two results: the health of each VIP, which is written to the {@code health_file} for
+ * DNS servers, and a {@link SiteState} with server counts, which is published to the peers and
+ * shown in the status.
+ *
+ * <p>The director calls {@link #reconcile} on the core thread. The results are computed again only
+ * when the inputs of {@link ReadinessEvaluator} change.
+ */
 public final class SiteHealth {
-  /** Counting visits every server, so each thousand of them earns a rest until the next count. */
-  private static final long REST_NANOS = Moment.SECOND / 100;
+  /**
+   * The minimum delay between two counts, for each thousand servers. A count visits every server,
+   * so large configurations are counted less often.
+   */
+  private static final long COUNT_DELAY_PER_1000_SERVERS_NANOS = ClockReading.SECOND / 100;
 
-  private final AddressTable addresses;
+  private final VipOwnershipTable addresses;
   private final ServiceCatalog catalog;
   private final PlaneLoader loader;
-  private final Readiness readiness;
-  private final Drains drains;
-  private final Peers peers;
-  private final Reach reach;
-  private final Outbox out;
-  private Readiness.@Nullable Basis basis;
-  private boolean atHome;
-  private List<AddressHealth.Service> judged = List.of();
-  private List<SiteReport.Address> health = List.of();
+  private final ReadinessEvaluator readiness;
+  private final OperatorDrains drains;
+  private final PeerTracker peers;
+  private final SiteReachability reachability;
+  private final EffectOutbox out;
+  private ReadinessEvaluator.@Nullable Basis basis;
+  private boolean inSiteNetwork;
+  private List<VipDnsHealth.Service> evaluatedServices = List.of();
+  private List<SiteReport.Address> addressHealth = List.of();
   private @Nullable SiteState state;
-  private boolean counted;
-  private long countAt = Long.MIN_VALUE;
+  private boolean countCurrent;
+  private long nextCountNanos = Long.MIN_VALUE;
 
-  /** The pools of which a server has passed its checks since the start. */
-  private Set<VirtualServer.Key> checked = Set.of();
+  /** The pools in which some server has passed its checks since the start. */
+  private Set<VirtualServer.Key> provenPools = Set.of();
 
-  /** Connects the parts. */
   public SiteHealth(
-      AddressTable addresses,
+      VipOwnershipTable addresses,
       ServiceCatalog catalog,
       PlaneLoader loader,
-      Readiness readiness,
-      Drains drains,
-      Peers peers,
-      Reach reach,
-      Outbox out) {
+      ReadinessEvaluator readiness,
+      OperatorDrains drains,
+      PeerTracker peers,
+      SiteReachability reachability,
+      EffectOutbox out) {
     this.addresses = addresses;
     this.catalog = catalog;
     this.loader = loader;
     this.readiness = readiness;
     this.drains = drains;
     this.peers = peers;
-    this.reach = reach;
+    this.reachability = reachability;
     this.out = out;
   }
 
-  /** Judges the addresses, if something has changed. */
-  public void reconcile(Moment now) {
+  /**
+   * Evaluates the addresses again if their readiness has changed, and counts the servers when the
+   * delay allows it.
+   */
+  public void reconcile(ClockReading now) {
     Site site = drains.site();
     if (site == null) {
-      judged = List.of();
+      evaluatedServices = List.of();
       state = null;
       basis = null;
       return;
     }
-    Readiness.Basis next = readiness.basis();
+    ReadinessEvaluator.Basis next = readiness.basis();
     if (!next.equals(basis)) {
       update(site, next);
-      counted = false;
+      countCurrent = false;
     }
-    if (!counted && now.nanos() >= countAt) {
-      counted = true;
-      count(site, now);
+    if (!countCurrent && now.nanos() >= nextCountNanos) {
+      countCurrent = true;
+      countServers(site, now);
     }
   }
 
-  private void count(Site site, Moment now) {
+  private void countServers(Site site, ClockReading now) {
     Map<InetAddress, Boolean> servers = new HashMap<>();
     long visited = 0;
     for (ServicePool pool : catalog.all()) {
-      pool.ownServing()
+      pool.localServingByServer()
           .forEach((server, up) -> servers.merge(server.address(), up, Boolean::logicalAnd));
       visited += pool.config().realServers().size();
     }
-    countAt = now.nanos() + visited / 1_000 * REST_NANOS;
+    nextCountNanos = now.nanos() + visited / 1_000 * COUNT_DELAY_PER_1000_SERVERS_NANOS;
     state =
         new SiteState(
-            judged.stream().anyMatch(s -> !addresses.isElsewhere(s.key())),
+            evaluatedServices.stream().anyMatch(s -> !addresses.isServedByPeer(s.key())),
             site.backup(),
-            // Borrowing dead servers helps nobody.
-            judged.stream()
-                .anyMatch(s -> s.own().borrows() && !readiness.of(s.key()).contains(Hold.QUORUM)),
+            // Report that the site borrows servers of other sites only if that gives a service its
+            // quorum. Borrowing dead servers helps nobody.
+            evaluatedServices.stream()
+                .anyMatch(s ->
+                    s.servers().borrowing()
+                        && !readiness.holdsOf(s.key()).contains(ReadinessHold.QUORUM)),
             isHealthy(),
             (int) servers.values().stream().filter(up -> up).count(),
             servers.size());
   }
 
-  /** A service by firewall mark may have no known address. */
+  /**
+   * Returns whether any address is healthy. If no address is known, as can happen with
+   * firewall-mark services, the services are evaluated directly.
+   */
   private boolean isHealthy() {
-    return health.isEmpty()
-        ? judged.isEmpty()
-            || judged.stream()
-                .anyMatch(s -> s.holds().stream().noneMatch(h -> h.counts(Purpose.SITE_HEALTH)))
-        : health.stream().anyMatch(SiteReport.Address::healthy);
+    return addressHealth.isEmpty()
+        ? evaluatedServices.isEmpty()
+            || evaluatedServices.stream()
+                .anyMatch(s -> s.holds().stream().noneMatch(h -> h.blocks(GatedAction.SITE_HEALTH)))
+        : addressHealth.stream().anyMatch(SiteReport.Address::healthy);
   }
 
-  private void update(Site site, Readiness.Basis next) {
+  private void update(Site site, ReadinessEvaluator.Basis next) {
     basis = next;
-    judged = judge();
-    atHome = site.tiers().networks().stream().anyMatch(addresses::hasOwnAddressIn);
-    health = health(site, next.active().stream().anyMatch(h -> h.counts(Purpose.SITE_HEALTH)));
-    // While the plane is loaded, the file stays as the daemon before left it.
-    if (!loader.isAwaited() && site.healthFile() != null) {
-      out.set(new Effect.PublishHealth(health));
+    evaluatedServices = evaluateServices();
+    inSiteNetwork = site.tiers().networks().stream().anyMatch(addresses::hasNonVirtualAddressIn);
+    addressHealth =
+        addressHealth(
+            site, next.active().stream().anyMatch(h -> h.blocks(GatedAction.SITE_HEALTH)));
+    // While the data plane is first loading, the file stays as the previous daemon left it.
+    if (!loader.isFirstLoadPending() && site.healthFile() != null) {
+      out.addIfChanged(new DirectorEffect.WriteHealthFile(addressHealth));
     }
   }
 
-  private List<AddressHealth.Service> judge() {
-    List<AddressHealth.Service> all = new ArrayList<>();
+  private List<VipDnsHealth.Service> evaluateServices() {
+    List<VipDnsHealth.Service> all = new ArrayList<>();
     Set<VirtualServer.Key> passed = new HashSet<>();
     catalog
         .poolsByService()
         .forEach((key, pool) -> {
-          OwnServers own = pool.ownServers();
-          if (own != null) {
-            List<Hold> holds = new ArrayList<>(readiness.of(key));
-            if (!own.quorate()) {
-              // It says more than the service's own quorum.
-              holds.remove(Hold.QUORUM);
-              holds.add(Hold.SITE_QUORUM);
+          LocalSiteServers siteServers = pool.localSiteServers();
+          if (siteServers != null) {
+            List<ReadinessHold> holds = new ArrayList<>(readiness.holdsOf(key));
+            if (!siteServers.hasQuorum()) {
+              // Report the site's quorum, which is more informative than the service's quorum.
+              holds.remove(ReadinessHold.QUORUM);
+              holds.add(ReadinessHold.SITE_QUORUM);
             }
-            if (checked.contains(pool.key()) || pool.proven()) {
+            if (provenPools.contains(pool.key()) || pool.hasProvenServer()) {
               passed.add(pool.key());
             }
-            // With ha_suspend no check comes, and a VRRP backup would say DOWN for good.
+            // Do not wait for a first check that ha_suspend suspends. A VRRP backup would otherwise
+            // report DOWN forever.
             if (!passed.contains(pool.key()) && !addresses.suspendsChecks(pool.config())) {
-              holds.add(Hold.FIRST_CHECK);
+              holds.add(ReadinessHold.FIRST_CHECK);
             }
-            all.add(new AddressHealth.Service(key, holds, own));
+            all.add(new VipDnsHealth.Service(key, holds, siteServers));
           }
         });
-    checked = passed;
+    provenPools = passed;
     return all;
   }
 
-  private List<SiteReport.Address> health(Site site, boolean awaitsOrders) {
-    Map<InetAddress, List<AddressHealth.Service>> byAddress = new LinkedHashMap<>();
-    for (AddressHealth.Service service : judged) {
-      for (InetAddress address : addresses.of(service.key())) {
+  private List<SiteReport.Address> addressHealth(Site site, boolean awaitsSiteCommands) {
+    Map<InetAddress, List<VipDnsHealth.Service>> byAddress = new LinkedHashMap<>();
+    for (VipDnsHealth.Service service : evaluatedServices) {
+      for (InetAddress address : addresses.addressesOf(service.key())) {
         byAddress.computeIfAbsent(address, _ -> new ArrayList<>()).add(service);
       }
     }
-    AddressHealth.Order order =
+    VipDnsHealth.SiteDrainState drainState =
         drains.isSiteDrained()
-            ? AddressHealth.Order.DRAINED
-            : awaitsOrders ? AddressHealth.Order.AWAITED : AddressHealth.Order.NONE;
-    boolean ofAll = readiness.needsAllQuorums();
+            ? VipDnsHealth.SiteDrainState.DRAINED
+            : awaitsSiteCommands
+                ? VipDnsHealth.SiteDrainState.AWAITED
+                : VipDnsHealth.SiteDrainState.NONE;
+    boolean requireAll = readiness.needsAllQuorums();
     return byAddress.entrySet().stream()
         .map(e ->
-            AddressHealth.of(e.getKey(), site.name(), order, e.getValue(), ofAll, catalog.names()))
+            VipDnsHealth.evaluate(
+                e.getKey(), site.name(), drainState, e.getValue(), requireAll, catalog.names()))
         .toList();
   }
 
   /**
-   * The peers that stand in this site and name another one, or the other way round.
+   * Returns a problem for each peer whose site seems to be misconfigured: the peer is in this
+   * site's networks but names another site, or names this site but appears to be elsewhere.
    *
-   * @param about only doubts that concern the site of this name
+   * @param siteName the site to check; a peer is included only if it or this director names that
+   *     site
    */
-  public List<Problem> doubts(@Nullable String about) {
-    Site own = drains.site();
-    List<Problem> doubts = new ArrayList<>();
+  public List<Problem> siteMismatches(@Nullable String siteName) {
+    Site localSite = drains.site();
+    List<Problem> mismatches = new ArrayList<>();
     for (Peer peer : peers.all()) {
-      DirectorSummary its = peer.summary();
-      if (own != null
-          && its != null
-          && (own.name().equals(about) || Objects.equals(its.site(), about))) {
-        Diagnosis doubt =
-            own.name().equals(its.site())
-                ? SiteNames.copied(own, isAtHome(), peer.address(), its.standing())
-                : SiteNames.doubt(own, peer.address(), its.site());
-        if (doubt != null) {
-          doubts.add(
-              ProblemCode.SITE_MISMATCH.of(Subject.peer(peer.address(), peer.name()), doubt));
+      DirectorSummary summary = peer.summary();
+      if (localSite != null
+          && summary != null
+          && (localSite.name().equals(siteName) || Objects.equals(summary.site(), siteName))) {
+        Diagnosis mismatch =
+            localSite.name().equals(summary.site())
+                ? SiteMismatchCheck.checkSameName(
+                    localSite, isInSiteNetwork(), peer.address(), summary.drainStatus())
+                : SiteMismatchCheck.checkDifferentName(localSite, peer.address(), summary.site());
+        if (mismatch != null) {
+          mismatches.add(
+              ProblemCode.SITE_MISMATCH.of(Subject.peer(peer.address(), peer.name()), mismatch));
         }
       }
     }
-    return doubts;
+    return mismatches;
   }
 
-  /** Whether this machine has an address in a network of its site. */
-  public boolean isAtHome() {
-    return atHome;
+  /** Returns whether this host has an address in one of its site's networks. */
+  public boolean isInSiteNetwork() {
+    return inSiteNetwork;
   }
 
-  /** The health of each address. */
+  /** Returns the health of each address. */
   List<SiteReport.Address> addresses() {
-    return health;
+    return addressHealth;
   }
 
-  /** How the site stands, a second ago at most; null: there is no site. */
+  /**
+   * Returns the state of the site, which is at most a second old, or null if no site is configured.
+   * The state is unhealthy if clients cannot reach the healthy services.
+   */
   public @Nullable SiteState state() {
     return state == null || !state.healthy() || canServe()
         ? state
@@ -234,24 +265,33 @@ public final class SiteHealth {
             state.servers());
   }
 
-  /** Healthy servers are of no use without a route, nor is a VIP without its program. */
+  /**
+   * Returns whether clients can reach something healthy here. Healthy servers are of no use without
+   * a route, and neither is a VIP whose tracked program is down.
+   */
   private boolean canServe() {
-    return health.isEmpty()
-        ? reach.isAnyRouted() && !(judged.isEmpty() && reach.programsDown().getAsBoolean())
-        : health.stream()
-            .anyMatch(a -> a.healthy() && reach.isRouted(InetAddress.ofLiteral(a.address())));
+    return addressHealth.isEmpty()
+        ? reachability.isAnyRouted()
+            && !(evaluatedServices.isEmpty() && reachability.programsDown().getAsBoolean())
+        : addressHealth.stream()
+            .anyMatch(
+                a -> a.healthy() && reachability.isRouted(InetAddress.ofLiteral(a.address())));
   }
 
-  /** The problems of this site. */
+  /**
+   * Returns the problems of this site: mismatched site names, and services that borrow servers of
+   * other sites.
+   */
   public List<Problem> problems() {
-    List<Problem> all = doubts(drains.siteName());
-    List<AddressHealth.Service> borrowing = judged.stream().filter(s -> s.own().borrows()).toList();
+    List<Problem> all = siteMismatches(drains.siteName());
+    List<VipDnsHealth.Service> borrowing =
+        evaluatedServices.stream().filter(s -> s.servers().borrowing()).toList();
     if (!borrowing.isEmpty()) {
       String summary =
           "site %s has %s in %s%s: it also uses healthy servers of other sites"
               .formatted(
                   drains.siteName(),
-                  borrowing.getFirst().own().text(),
+                  borrowing.getFirst().servers().text(),
                   catalog.names().label(borrowing.getFirst().key()),
                   borrowing.size() == 1
                       ? ""

@@ -36,19 +36,19 @@ class BfdChecksTest {
 
   @Test
   void aServerIsLostWhileItsSessionIsDown() {
-    assertThat(checks.lost(SERVICE)).isEmpty();
-    assertThat(checks.session("left", false, "silence")).isTrue();
-    assertThat(checks.session("left", false, "silence")).isFalse();
-    assertThat(checks.lost(SERVICE).values())
+    assertThat(checks.downServers(SERVICE)).isEmpty();
+    assertThat(checks.onSessionState("left", false, "silence")).isTrue();
+    assertThat(checks.onSessionState("left", false, "silence")).isFalse();
+    assertThat(checks.downServers(SERVICE).values())
         .containsExactly(Diagnosis.of("BFD session left is down: silence"));
-    assertThat(checks.session("left", true, "up")).isTrue();
-    assertThat(checks.lost(SERVICE)).isEmpty();
+    assertThat(checks.onSessionState("left", true, "up")).isTrue();
+    assertThat(checks.downServers(SERVICE)).isEmpty();
   }
 
   @Test
-  void aSessionThatCannotRunSaysNothing() {
-    checks.session("left", false, "silence");
-    checks.session("left", null, "another program has the port");
-    assertThat(checks.lost(SERVICE)).isEmpty();
+  void aSessionThatCannotRunDoesNotAffectTheServer() {
+    checks.onSessionState("left", false, "silence");
+    checks.onSessionState("left", null, "another program has the port");
+    assertThat(checks.downServers(SERVICE)).isEmpty();
   }
 }

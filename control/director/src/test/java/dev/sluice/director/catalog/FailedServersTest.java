@@ -12,9 +12,9 @@ import dev.sluice.check.CheckTarget;
 import dev.sluice.check.ProbeReport;
 import dev.sluice.config.model.check.WeightReport;
 import dev.sluice.director.event.JournalEvent;
-import dev.sluice.director.port.Effect;
-import dev.sluice.director.port.Input;
-import dev.sluice.director.port.Moment;
+import dev.sluice.director.port.ClockReading;
+import dev.sluice.director.port.DirectorEffect;
+import dev.sluice.director.port.DirectorInput;
 import dev.sluice.director.testing.Blocks;
 import dev.sluice.director.testing.TestDirector;
 import dev.sluice.lvs.ServiceTable;
@@ -38,7 +38,7 @@ class FailedServersTest {
   }
 
   private List<CheckTarget> checks(RealKey server) {
-    return director.last(Effect.RunChecks.class).targets().stream()
+    return director.last(DirectorEffect.RunChecks.class).targets().stream()
         .filter(target -> target.id().address().equals(server.address()))
         .toList();
   }
@@ -46,10 +46,10 @@ class FailedServersTest {
   /** A further failure, which changes no verdict if the server is down. */
   private void fail(RealKey server, boolean refusing) {
     var outcome = new CheckOutcome(false, null, "why", -1, -1, 0);
-    long at = 60 * Moment.SECOND;
+    long at = 60 * ClockReading.SECOND;
     for (CheckTarget t : checks(server)) {
       director.give(
-          new Input.Checked(
+          new DirectorInput.Checked(
               new CheckResult(
                   t.id(),
                   t.checker(),
@@ -68,13 +68,13 @@ class FailedServersTest {
   }
 
   private ServiceTable.Service inPlane() {
-    return director.view().inForce().services().getFirst();
+    return director.view().activeTable().services().getFirst();
   }
 
   /** As "21 FAILED". */
   private List<String> servers() {
     return inPlane().reals().stream()
-        .map(real -> real.key().address().getAddress()[3] + " " + real.lost())
+        .map(real -> real.key().address().getAddress()[3] + " " + real.exclusion())
         .toList();
   }
 
@@ -82,12 +82,12 @@ class FailedServersTest {
   void aServerKeepsItsConnectionsWhileItRefusesAndNoLonger() {
     director.configure(GRACEFUL);
     fail(ONE, true);
-    assertThat(servers()).containsExactly("21 FAILED", "22 NO");
+    assertThat(servers()).containsExactly("21 FAILED", "22 NONE");
     assertThat(inPlane().features().lostServer()).isEqualTo(ServiceTable.LostServer.PLANE);
     fail(ONE, false);
-    assertThat(servers()).containsExactly("22 NO");
+    assertThat(servers()).containsExactly("22 NONE");
     fail(ONE, true);
-    assertThat(servers()).containsExactly("21 FAILED", "22 NO");
+    assertThat(servers()).containsExactly("21 FAILED", "22 NONE");
   }
 
   @ParameterizedTest
@@ -101,23 +101,23 @@ class FailedServersTest {
   void noOtherRefusalKeepsThem(String line, String replacement) {
     director.configure(GRACEFUL.replace(line, replacement.replace(';', '\n')));
     fail(ONE, true);
-    assertThat(servers()).containsExactly("22 NO");
+    assertThat(servers()).containsExactly("22 NONE");
   }
 
   @Test
   void ipvsKeepsNoFinishingServerOfAPersistentService() {
     director.opensPlane = false;
     director.configure(GRACEFUL);
-    director.give(new Input.PlaneOpened(true));
+    director.give(new DirectorInput.PlaneOpened(true));
     fail(ONE, true);
-    assertThat(servers()).containsExactly("21 FAILED", "22 NO");
+    assertThat(servers()).containsExactly("21 FAILED", "22 NONE");
     director.configure(service("lost_server graceful\npersistence_timeout 60"));
-    assertThat(servers()).containsExactly("22 NO");
+    assertThat(servers()).containsExactly("22 NONE");
   }
 
   private List<PoolEvent> events() {
-    return director.all(Effect.Event.class).stream()
-        .map(Effect.Event::event)
+    return director.all(DirectorEffect.Event.class).stream()
+        .map(DirectorEffect.Event::event)
         .filter(JournalEvent.Pool.class::isInstance)
         .map(event -> ((JournalEvent.Pool) event).event())
         .toList();
@@ -127,17 +127,17 @@ class FailedServersTest {
   void advisoryChecksLeaveTheLastServerUntilAnotherIsBack() {
     director.configure(ADVISORY);
     director.check(false, TWO);
-    assertThat(servers()).containsExactly("21 NO");
+    assertThat(servers()).containsExactly("21 NONE");
     int before = events().size();
     director.check(false, ONE);
     fail(TWO, false);
     fail(ONE, false);
-    assertThat(servers()).containsExactly("21 NO");
+    assertThat(servers()).containsExactly("21 NONE");
     director.configure(ADVISORY.replace("lb_algo rr", "lb_algo wlc"));
-    assertThat(servers()).containsExactly("21 NO");
+    assertThat(servers()).containsExactly("21 NONE");
     assertThat(events()).as("nothing is down, and the quorum holds").hasSize(before);
     director.check(true, TWO);
-    assertThat(servers()).containsExactly("22 NO");
+    assertThat(servers()).containsExactly("22 NONE");
     assertThat(events().getLast()).isInstanceOf(PoolEvent.RealDown.class);
   }
 
@@ -149,14 +149,14 @@ class FailedServersTest {
   }
 
   private List<RealKey> checkedAtOnce() {
-    return director.all(Effect.Recheck.class).stream()
+    return director.all(DirectorEffect.Recheck.class).stream()
         .flatMap(recheck -> recheck.resumed().stream())
         .map(id -> new RealKey(id.address(), id.port()))
         .toList();
   }
 
   @Test
-  void theVerdictOnTheLastServerHasTheOthersChecked() {
+  void theLastServersCheckResultTriggersChecksOfTheOthers() {
     director.configure(service(""));
     director.check(true, ONE, TWO);
     director.check(false, ONE);
@@ -166,28 +166,28 @@ class FailedServersTest {
   }
 
   @Test
-  void soDoesItsFailedProbeButNotTrafficAlone() {
+  void theLastServersFailedProbeTriggersChecksButTrafficAloneDoesNot() {
     director.configure(service("redispatch"));
     director.check(true, ONE, TWO);
     assertThat(inPlane().features().mayRecover()).isFalse();
     director.check(false, ONE);
     assertThat(inPlane().features().mayRecover()).isTrue();
-    director.give(new Input.HandshakesFailed(WEB, TWO));
+    director.give(new DirectorInput.HandshakesFailed(WEB, TWO));
     assertThat(checkedAtOnce()).isEmpty();
     CheckTarget last = checks(TWO).getFirst();
     var failed =
-        new Input.Probed(
+        new DirectorInput.Probed(
             new ProbeReport(
                 last.id(),
                 last.checker(),
                 ProbeReport.Kind.FAILED,
                 "why",
-                60 * Moment.SECOND,
+                60 * ClockReading.SECOND,
                 false));
     director.give(failed, failed);
     assertThat(checkedAtOnce()).containsExactly(ONE);
-    assertThat(servers()).containsExactly("22 NO");
+    assertThat(servers()).containsExactly("22 NONE");
     director.check(true, ONE);
-    assertThat(servers()).containsExactly("21 NO", "22 PAUSED");
+    assertThat(servers()).containsExactly("21 NONE", "22 PAUSED");
   }
 }

@@ -6,20 +6,20 @@ import static dev.sluice.director.testing.Blocks.WEB;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.announce.RouteClass;
-import dev.sluice.announce.router.RouterView;
+import dev.sluice.announce.router.RoutingDaemonSnapshot;
 import dev.sluice.api.maintenance.ServerWait;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChange.Operation;
-import dev.sluice.director.port.Effect;
-import dev.sluice.director.port.Input;
-import dev.sluice.director.port.Moment;
+import dev.sluice.director.port.ClockReading;
+import dev.sluice.director.port.DirectorEffect;
+import dev.sluice.director.port.DirectorInput;
 import dev.sluice.director.testing.Blocks;
 import dev.sluice.director.testing.TestDirector;
 import dev.sluice.director.testing.TestPair;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
-import dev.sluice.sync.ServerUse;
-import dev.sluice.sync.ServiceHealth;
+import dev.sluice.sync.DirectorHealthReport;
+import dev.sluice.sync.DrainedServerUsage;
 import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.vrrp.VrrpState;
 import java.util.List;
@@ -40,7 +40,7 @@ class UnverifiedServersTest {
   }
 
   private static List<RealKey> serving(TestDirector on) {
-    return on.view().inForce().services().getFirst().reals().stream()
+    return on.view().activeTable().services().getFirst().reals().stream()
         .filter(real -> real.weight() > 0)
         .map(ServiceTable.Real::key)
         .toList();
@@ -54,27 +54,30 @@ class UnverifiedServersTest {
   private static void lateResult(TestDirector on, boolean up) {
     on.give(
         TestDirector.result(
-            on.last(Effect.RunChecks.class).targets().getFirst(), up, Moment.SECOND));
+            on.last(DirectorEffect.RunChecks.class).targets().getFirst(), up, ClockReading.SECOND));
   }
 
   private static List<String> waitingFor(TestDirector on) {
-    var first = List.of(new ServerUse.ServerId(WEB, ONE));
-    on.give(new Input.Watched(first));
+    var first = List.of(new DrainedServerUsage.ServerId(WEB, ONE));
+    on.give(new DirectorInput.ServersAwaited(first));
     on.pass(500);
-    return on.view().awaited(ServerWait.Until.UP, first).waitingFor();
+    return on.view().serverWaitStatus(ServerWait.Until.UP, first).waitingFor();
   }
 
-  private static Input session(String state) {
-    var session = new RouterView.Session(RouterView.Protocol.BGP, "tor", state, Set.of());
-    return new Input.RoutingDaemon(new RouterView(true, List.of(session), List.of()));
+  private static DirectorInput session(String state) {
+    var session =
+        new RoutingDaemonSnapshot.Session(
+            RoutingDaemonSnapshot.Protocol.BGP, "tor", state, Set.of());
+    return new DirectorInput.RoutingDaemon(
+        new RoutingDaemonSnapshot(true, List.of(session), List.of()));
   }
 
   @Test
-  void aDirectorThatIsCutOffAttractsNobodyUntilItHasRechecked() {
+  void anIsolatedDirectorAttractsNoClientsUntilItHasRechecked() {
     String file = Blocks.ANNOUNCE_BLOCK + Blocks.service("192.0.2.10", "", ONE, TWO);
     var pair = new TestPair(file, file);
     Supplier<RouteClass> route =
-        () -> pair.a.last(Effect.AnnounceRoutes.class).classes().get(WEB.address());
+        () -> pair.a.last(DirectorEffect.AnnounceRoutes.class).classes().get(WEB.address());
     pair.pass(15_000);
     pair.a.give(session("Idle"));
     assertThat(route.get()).isEqualTo(RouteClass.UP);
@@ -115,14 +118,14 @@ class UnverifiedServersTest {
   }
 
   @Test
-  void theQuestionsOfPeersStartAFirstCheckOnlyOnce() {
+  void peerRequestsStartAFirstCheckOnlyOnce() {
     TestDirector director = TestDirector.of(Blocks.SYNC + FILE);
     for (long question = 1; question < 4; question++) {
-      var asks = new ServiceHealth(Set.of(), question, Set.of(), List.of());
+      var asks = new DirectorHealthReport(Set.of(), question, Set.of(), List.of());
       director.hear(
           TestDirector.peer(SyncSnapshot.Stage.IN_STEP, TestPair.with(director.told(), asks)));
     }
-    assertThat(director.all(Effect.Recheck.class))
+    assertThat(director.all(DirectorEffect.Recheck.class))
         .filteredOn(recheck -> !recheck.resumed().isEmpty())
         .hasSize(1);
   }
@@ -157,7 +160,7 @@ class UnverifiedServersTest {
     pair.b.become(VrrpState.BACKUP);
     pair.pass(1_500);
     assertThat(serving(pair.b)).containsExactly(ONE);
-    assertThat(pair.b.view().pool(WEB).presumed()).containsExactly(ONE);
+    assertThat(pair.b.view().pool(WEB).presumedServers()).containsExactly(ONE);
 
     pair.b.check(false, ONE);
     pair.b.check(true, TWO);
@@ -199,7 +202,7 @@ class UnverifiedServersTest {
       director.become(state);
       assertThat(waitingFor(director)).singleElement().asString().contains("gets no clients");
     }
-    director.give(new Input.PlaneOpened(false));
+    director.give(new DirectorInput.PlaneOpened(false));
     assertThat(waitingFor(director)).isEmpty();
   }
 }

@@ -22,19 +22,19 @@ import dev.sluice.api.override.ServiceChangesAnswer;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.plan.HostAddresses;
-import dev.sluice.director.port.Effect;
-import dev.sluice.director.port.Input;
-import dev.sluice.director.port.Options;
+import dev.sluice.director.port.DirectorEffect;
+import dev.sluice.director.port.DirectorInput;
+import dev.sluice.director.port.DirectorOptions;
 import dev.sluice.director.testing.TestDirector;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.ServiceTable.Blocked;
 import dev.sluice.lvs.ServiceTable.Prefix;
-import dev.sluice.sync.ChangeSet;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SharedChange.Aspect;
 import dev.sluice.sync.SharedChange.Item;
-import dev.sluice.sync.SharedChanges;
-import dev.sluice.sync.SiteOrders;
+import dev.sluice.sync.SharedChangeSet;
+import dev.sluice.sync.SharedChangesReport;
+import dev.sluice.sync.SiteDrainCommands;
 import dev.sluice.sync.SyncSnapshot.Stage;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,8 +51,8 @@ class BlocksTest {
   private static final String FILE = SHARES + service() + service("192.0.2.11", "", ONE);
 
   private final TestDirector alone = TestDirector.of(service() + service("192.0.2.11", "", ONE));
-  private final TestDirector a = new TestDirector("lb1", Options.DEFAULT).configure(FILE);
-  private final TestDirector b = new TestDirector("lb2", Options.DEFAULT).configure(FILE);
+  private final TestDirector a = new TestDirector("lb1", DirectorOptions.DEFAULT).configure(FILE);
+  private final TestDirector b = new TestDirector("lb2", DirectorOptions.DEFAULT).configure(FILE);
 
   private static ServiceChange block(String network) {
     return ServiceChange.block(network, null, null, false);
@@ -64,7 +64,7 @@ class BlocksTest {
 
   /** What the plane has got. */
   private static List<String> blocked(TestDirector on) {
-    Blocked blocked = on.last(Effect.ApplyTable.class).table().blocked();
+    Blocked blocked = on.last(DirectorEffect.ApplyTable.class).table().blocked();
     List<String> all = new ArrayList<>();
     blocked.everywhere().forEach(prefix -> all.add(text(prefix)));
     blocked.byService().forEach((key, its) -> its.forEach(p -> all.add(text(p) + " in " + key)));
@@ -82,9 +82,9 @@ class BlocksTest {
     assertThat(alone.change(block(NET)).changes()).isEmpty();
     alone.change(real(DRAIN, "192.0.2.21"));
     alone.change(real(RESET, "192.0.2.21"));
-    alone.configure(service()).give(new Input.FileComplete());
+    alone.configure(service()).give(new DirectorInput.FileComplete());
     TestDirector next = restarted(alone, service());
-    assertThat(next.all(Effect.ApplyTable.class).getFirst().table().blocked().everywhere())
+    assertThat(next.all(DirectorEffect.ApplyTable.class).getFirst().table().blocked().everywhere())
         .hasSize(2);
 
     assertThat(next.change(unblock(NET, null)).changes())
@@ -92,7 +92,8 @@ class BlocksTest {
     assertThat(next.change(unblock(NET, null)).refused()).isNull();
     assertThat(blocked(next)).containsExactly("2001:db8::7/128");
     next.change(ServiceChange.of(RESET, null, null));
-    assertThat(next.last(Effect.StoreOverrides.class)).isEqualTo(Effect.StoreOverrides.NONE);
+    assertThat(next.last(DirectorEffect.StoreOverrides.class))
+        .isEqualTo(DirectorEffect.StoreOverrides.NONE);
   }
 
   @Test
@@ -131,7 +132,7 @@ class BlocksTest {
     assertThat(blocked(alone)).containsExactly(NET);
     var next = new TestDirector();
     next.pass(61_000);
-    next.give(new Input.ChangesRestored(alone.last(Effect.StoreOverrides.class)));
+    next.give(new DirectorInput.ChangesRestored(alone.last(DirectorEffect.StoreOverrides.class)));
     assertThat(blocked(next.configure(service()))).isEmpty();
 
     alone.pass(2_000);
@@ -146,8 +147,8 @@ class BlocksTest {
     b.change(block("::ffff:203.0.113.7", 1));
     b.pass(2_000);
 
-    assertThat(b.all(Effect.Event.class))
-        .map(Effect.Event::event)
+    assertThat(b.all(DirectorEffect.Event.class))
+        .map(DirectorEffect.Event::event)
         .filteredOn(JournalEvent.BlocksChanged.class::isInstance)
         .map(event -> ((JournalEvent.BlocksChanged) event).changes())
         .satisfiesExactly(
@@ -170,7 +171,7 @@ class BlocksTest {
         "192.0.2.2 | contains the director 192.0.2.2",
         "10.0.0.0/8 | address 10.9.9.9"
       })
-  void ourOwnMachinesAndEverybodyNeedForce(String network, String why) {
+  void blockingLocalHostsOrAllClientsNeedsForce(String network, String why) {
     a.addresses = new HostAddresses(Set.of(ip("10.9.9.9")), Set.of(), Set.of());
     a.pass(1_000);
     assertThat(a.change(block(NET), block(network)).refused()).contains(why, "--force");
@@ -227,8 +228,8 @@ class BlocksTest {
     alone.change(block(NET));
     var ipvs = new TestDirector();
     ipvs.opensPlane = false;
-    ipvs.give(new Input.ChangesRestored(alone.last(Effect.StoreOverrides.class)));
-    ipvs.configure(service()).give(new Input.PlaneOpened(true));
+    ipvs.give(new DirectorInput.ChangesRestored(alone.last(DirectorEffect.StoreOverrides.class)));
+    ipvs.configure(service()).give(new DirectorInput.PlaneOpened(true));
 
     assertThat(ipvs.change(block("203.0.113.7")).refused()).contains("IPVS", "firewall");
     assertThat(ipvs.warnings(ProblemCode.CHANGE_REFUSED)).hasSize(1);
@@ -265,7 +266,7 @@ class BlocksTest {
     b.change(real(RESET, "192.0.2.22"));
     b.change(real(RESET, "192.0.2.22"));
     b.change(ServiceChange.of(RESET, "192.0.2.10", null));
-    b.give(new Input.FileComplete());
+    b.give(new DirectorInput.FileComplete());
     talk(a, b);
     assertThat(drained(a)).isEmpty();
     assertThat(blocked(a)).hasSize(2);
@@ -291,7 +292,7 @@ class BlocksTest {
     assertThat(blocked(next)).containsExactly(NET);
   }
 
-  private void hearPeerWith(SharedChanges changes) {
+  private void hearPeerWith(SharedChangesReport changes) {
     a.hear(
         TestDirector.peer(
             Stage.IN_STEP,
@@ -303,7 +304,7 @@ class BlocksTest {
                 Set.of(),
                 null,
                 null,
-                SiteOrders.NONE,
+                SiteDrainCommands.NONE,
                 null,
                 null,
                 null,
@@ -314,7 +315,7 @@ class BlocksTest {
 
   @Test
   void anOlderPeerIsNamedAtOnceAndForAsLongAsThereAreBlocks() {
-    hearPeerWith(new SharedChanges(true, ChangeSet.EMPTY, Map.of(), "", false));
+    hearPeerWith(new SharedChangesReport(true, SharedChangeSet.EMPTY, Map.of(), "", false));
     assertThat(a.warnings(ProblemCode.CHANGES_NOT_SHARED)).isEmpty();
     ServiceChangesAnswer answer = a.change(block(NET));
 
@@ -326,13 +327,15 @@ class BlocksTest {
   }
 
   @Test
-  void nonsenseOfAPeerBlocksNobody() {
+  void anInvalidBlockFromAPeerIsIgnored() {
     Map<Item, String> values =
         Map.of(
             new Item(Item.ANY, Item.ANY, NET, Aspect.BLOCK), "soon",
             new Item(Item.ANY, Item.ANY, "198.51.100.7/8", Aspect.BLOCK), "forever",
             new Item(Item.ANY, "web", NET, Aspect.BLOCK), "forever");
-    hearPeerWith(new SharedChanges(true, ChangeSet.EMPTY.with(values, "bob", 1, 1), Map.of(), ""));
+    hearPeerWith(
+        new SharedChangesReport(
+            true, SharedChangeSet.EMPTY.with(values, "bob", 1, 1), Map.of(), ""));
 
     assertThat(blocked(a)).isEmpty();
     assertThat(a.warnings(ProblemCode.CHANGE_REFUSED)).singleElement().asString().contains(NET);

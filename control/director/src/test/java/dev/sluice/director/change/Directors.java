@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChange.Operation;
-import dev.sluice.director.port.Effect;
-import dev.sluice.director.port.Input;
+import dev.sluice.director.port.DirectorEffect;
+import dev.sluice.director.port.DirectorInput;
 import dev.sluice.director.testing.Blocks;
 import dev.sluice.director.testing.TestDirector;
 import dev.sluice.sync.SyncSnapshot;
@@ -47,7 +47,7 @@ final class Directors {
 
   static TestDirector restarted(TestDirector old, String file) {
     var next = new TestDirector();
-    next.give(new Input.ChangesRestored(old.last(Effect.StoreOverrides.class)));
+    next.give(new DirectorInput.ChangesRestored(old.last(DirectorEffect.StoreOverrides.class)));
     return next.configure(file);
   }
 }

@@ -20,10 +20,10 @@ import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChanges;
 import dev.sluice.api.override.ServiceChangesAnswer;
 import dev.sluice.api.override.ServiceOverride;
-import dev.sluice.director.override.Overrides;
-import dev.sluice.director.port.Effect;
-import dev.sluice.director.port.Input;
-import dev.sluice.director.port.Options;
+import dev.sluice.director.override.RuntimeOverrides;
+import dev.sluice.director.port.DirectorEffect;
+import dev.sluice.director.port.DirectorInput;
+import dev.sluice.director.port.DirectorOptions;
 import dev.sluice.director.testing.TestDirector;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.sync.SharedChange;
@@ -45,7 +45,7 @@ class LaterServicesTest {
   }
 
   private final TestDirector a = new TestDirector();
-  private final TestDirector b = new TestDirector("lb2", Options.DEFAULT);
+  private final TestDirector b = new TestDirector("lb2", DirectorOptions.DEFAULT);
   private Mode mode = Mode.SHARED;
 
   private static String at(int... ports) {
@@ -67,7 +67,7 @@ class LaterServicesTest {
 
   private void reload(String services) {
     for (TestDirector one : List.of(b, a)) {
-      one.configure(file(services)).give(new Input.FileComplete());
+      one.configure(file(services)).give(new DirectorInput.FileComplete());
       exchange();
     }
   }
@@ -81,7 +81,7 @@ class LaterServicesTest {
   private ServiceChangesAnswer order(ServiceChange... changes) {
     a.change(new ServiceChanges(List.of(changes), false, null, "ann", mode == Mode.LOCAL));
     exchange();
-    ServiceChangesAnswer answer = a.last(Effect.ChangeAnswered.class).answer();
+    ServiceChangesAnswer answer = a.last(DirectorEffect.RespondToChange.class).response();
     assertThat(answer.refused()).isNull();
     return answer;
   }
@@ -104,7 +104,7 @@ class LaterServicesTest {
     assertDrained("21:82");
     reload(at(80, 82));
     assertDrained("21:80", "21:82");
-    assertThat(a.all(Effect.ApplyTable.class))
+    assertThat(a.all(DirectorEffect.ApplyTable.class))
         .flatMap(e -> e.table().services())
         .flatMap(ServiceTable.Service::reals)
         .filteredOn(real -> real.key().address().equals(ip(HOST)))
@@ -137,7 +137,7 @@ class LaterServicesTest {
   void aDiscoveredServerIsCoveredWithTheSameDeadline(Mode how) {
     start(how, at(80) + at(81).replace(HOST, "192.0.2.23"));
     order(new ServiceChange(DRAIN, null, HOST, null, 600L, ServiceChange.Then.RESET, null));
-    a.give(new Input.Discovered(TestDirector.of(at(81)).view().plan().pools()));
+    a.give(new DirectorInput.Discovered(TestDirector.of(at(81)).view().plan().pools()));
     assertThat(drained(a)).containsExactly("21:80", "21:81");
     assertThat(a.view().overrides().all())
         .map(ServiceOverride::deadline)
@@ -146,7 +146,7 @@ class LaterServicesTest {
 
   @ParameterizedTest
   @EnumSource
-  void anUndrainInOneServiceLastsAndThatInTheLastEndsTheOrder(Mode how) {
+  void anUndrainInOneServiceLastsAndThatInTheLastEndsTheCommand(Mode how) {
     start(how, at(80, 81));
     order(real(DRAIN, HOST), ServiceChange.of(UNDRAIN, "192.0.2.10:80", HOST));
     reload(at(80, 81, 82));
@@ -161,7 +161,7 @@ class LaterServicesTest {
 
   @ParameterizedTest
   @EnumSource
-  void aNameAPortOrAServiceLimitsTheOrder(Mode how) {
+  void aNameAPortOrAServiceLimitsTheCommand(Mode how) {
     start(how, at(80));
     order(real(DRAIN, "web1"), real(DRAIN, "192.0.2.22:80"));
     reload(at(80, 81) + at(82).replace("web1", "other") + service("192.0.2.11", "", TWO));
@@ -203,9 +203,10 @@ class LaterServicesTest {
         a.told().changes().known().all().stream()
             .map(c -> new SharedChange(c.item(), c.value(), c.version(), c.author()))
             .toList();
-    var older = new TestDirector("lb3", Options.DEFAULT);
+    var older = new TestDirector("lb3", DirectorOptions.DEFAULT);
     older.give(
-        new Input.ChangesRestored(new Effect.StoreOverrides(Overrides.NONE, bare, List.of())));
+        new DirectorInput.ChangesRestored(
+            new DirectorEffect.StoreOverrides(RuntimeOverrides.NONE, bare, List.of())));
     assertThat(drained(older.configure(file(at(80, 81, 82))))).containsExactly("21:80", "21:81");
     talk(a, older);
     assertThat(drained(older)).hasSize(3);

@@ -24,19 +24,19 @@ import dev.sluice.api.override.ServiceChanges;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.testing.ProblemLifecycle;
 import dev.sluice.director.event.JournalEvent;
-import dev.sluice.director.port.Effect;
-import dev.sluice.director.port.Input;
-import dev.sluice.director.port.Options;
-import dev.sluice.director.port.Order;
+import dev.sluice.director.port.DirectorEffect;
+import dev.sluice.director.port.DirectorInput;
+import dev.sluice.director.port.DirectorOptions;
+import dev.sluice.director.port.HandoverCommand;
 import dev.sluice.director.testing.TestDirector;
 import dev.sluice.director.testing.TestPair;
 import dev.sluice.linux.Addresses;
-import dev.sluice.sync.ChangeSet;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SharedChange.Aspect;
 import dev.sluice.sync.SharedChange.Item;
-import dev.sluice.sync.SharedChanges;
-import dev.sluice.sync.SiteOrders;
+import dev.sluice.sync.SharedChangeSet;
+import dev.sluice.sync.SharedChangesReport;
+import dev.sluice.sync.SiteDrainCommands;
 import dev.sluice.sync.SyncSnapshot.Stage;
 import java.util.HashMap;
 import java.util.List;
@@ -52,8 +52,8 @@ class SharedOverridesTest {
   private static final String SHARES = SYNC.replace("key", "share_changes\nkey");
   private static final String FIRST = "192.0.2.21";
 
-  private final TestDirector a = new TestDirector("lb1", Options.DEFAULT);
-  private final TestDirector b = new TestDirector("lb2", Options.DEFAULT);
+  private final TestDirector a = new TestDirector("lb1", DirectorOptions.DEFAULT);
+  private final TestDirector b = new TestDirector("lb2", DirectorOptions.DEFAULT);
 
   private void start(String ofA, String ofB) {
     a.configure(SHARES + ofA);
@@ -80,7 +80,8 @@ class SharedOverridesTest {
   }
 
   private static List<PeerResult> answer(TestDirector of) {
-    return Objects.requireNonNull(of.all(Effect.ChangeAnswered.class).getFirst().answer().peers());
+    return Objects.requireNonNull(
+        of.all(DirectorEffect.RespondToChange.class).getFirst().response().peers());
   }
 
   private static ServiceChange real(Operation operation, String real) {
@@ -141,9 +142,9 @@ class SharedOverridesTest {
     talk();
     assertThat(changed(a)).containsExactly("192.0.2.21 1 DRAIN");
 
-    Effect.StoreOverrides stored = b.last(Effect.StoreOverrides.class);
+    DirectorEffect.StoreOverrides stored = b.last(DirectorEffect.StoreOverrides.class);
     var next = new TestDirector();
-    next.give(new Input.ChangesRestored(stored));
+    next.give(new DirectorInput.ChangesRestored(stored));
     next.configure(SHARES + service()).hear(TestDirector.peer(Stage.IN_STEP, a.told()));
     assertThat(changed(next)).isEmpty();
 
@@ -186,7 +187,7 @@ class SharedOverridesTest {
   }
 
   private void reload(TestDirector director, String services) {
-    director.configure(SHARES + services).give(new Input.FileComplete());
+    director.configure(SHARES + services).give(new DirectorInput.FileComplete());
     talk();
   }
 
@@ -208,7 +209,7 @@ class SharedOverridesTest {
     start(service(), service());
     edit(a, weight(2), false);
     a.pass(3_900);
-    assertThat(a.all(Effect.ChangeAnswered.class)).isEmpty();
+    assertThat(a.all(DirectorEffect.RespondToChange.class)).isEmpty();
     a.pass(200);
     assertThat(answer(a).getFirst().state()).isEqualTo(State.UNCONFIRMED);
 
@@ -235,14 +236,16 @@ class SharedOverridesTest {
     var server = new Item("", WEB.toString(), "192.0.2.21:80", Aspect.WEIGHT);
     Map<Item, @Nullable String> values = new HashMap<>();
     values.put(block, service("192.0.2.11", "quorum_up /bin/true", ONE));
-    values.put(block.in("192.0.2.12:80/tcp"), "include /etc/other.conf\n");
-    values.put(block.in("192.0.2.13:80/tcp"), service("192.0.2.10", "", ONE));
+    values.put(block.withService("192.0.2.12:80/tcp"), "include /etc/other.conf\n");
+    values.put(block.withService("192.0.2.13:80/tcp"), service("192.0.2.10", "", ONE));
     values.put(server, "-1");
     values.put(new Item("", WEB.toString(), "224.0.0.1:80", Aspect.PRESENCE), "added");
     values.put(new Item("", WEB.toString(), server.real(), Aspect.ADMIN), "drain soon reset");
-    values.put(server.in("no service"), "2");
-    values.put(server.at(Item.ANY), "2");
-    var sent = new SharedChanges(true, ChangeSet.EMPTY.with(values, "ann", 1, 1), Map.of(), "");
+    values.put(server.withService("no service"), "2");
+    values.put(server.withSite(Item.ANY), "2");
+    var sent =
+        new SharedChangesReport(
+            true, SharedChangeSet.EMPTY.with(values, "ann", 1, 1), Map.of(), "");
     b.hear(
         TestDirector.peer(
             Stage.IN_STEP,
@@ -254,7 +257,7 @@ class SharedOverridesTest {
                 Set.of(),
                 null,
                 null,
-                SiteOrders.NONE,
+                SiteDrainCommands.NONE,
                 null,
                 null,
                 null,
@@ -272,18 +275,20 @@ class SharedOverridesTest {
   }
 
   @Test
-  void theLoserOfTwoSiteOrdersIsNamed() {
+  void theLoserOfTwoSiteCommandsIsReported() {
     start(site("north", "") + service(), site("south", "") + service());
-    a.order(new Order.DrainSite("north", new DirectorOrder(false, true, false, false)));
+    a.order(new HandoverCommand.DrainSite("north", new DirectorOrder(false, true, false, false)));
     b.pass(1_000);
-    b.order(new Order.DrainSite("north", new DirectorOrder(true, true, false, false)));
+    b.order(new HandoverCommand.DrainSite("north", new DirectorOrder(true, true, false, false)));
     a.pass(10_000);
     b.pass(10_000);
     talk();
-    assertThat(a.told().orders()).isEqualTo(b.told().orders());
+    assertThat(a.told().siteCommands()).isEqualTo(b.told().siteCommands());
     assertThat(
-            Stream.concat(a.all(Effect.Event.class).stream(), b.all(Effect.Event.class).stream())
-                .map(Effect.Event::event))
+            Stream.concat(
+                    a.all(DirectorEffect.Event.class).stream(),
+                    b.all(DirectorEffect.Event.class).stream())
+                .map(DirectorEffect.Event::event))
         .filteredOn(JournalEvent.ChangeLost.class::isInstance)
         .singleElement()
         .asString()

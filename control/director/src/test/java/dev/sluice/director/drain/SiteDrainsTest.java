@@ -7,7 +7,7 @@ import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.testing.ProblemLifecycle;
 import dev.sluice.director.plan.HostAddresses;
-import dev.sluice.director.port.Order;
+import dev.sluice.director.port.HandoverCommand;
 import dev.sluice.director.testing.Blocks;
 import dev.sluice.director.testing.TestDirector;
 import dev.sluice.director.testing.TestPair;
@@ -30,16 +30,16 @@ class SiteDrainsTest {
   private static final String SERVICE =
       Blocks.service("192.0.2.10", "", Blocks.ONE, Blocks.TWO, SOUTHERN, EASTERN);
 
-  private static Order order(String site, boolean back) {
-    return new Order.DrainSite(site, new DirectorOrder(back, true, false, false));
+  private static HandoverCommand order(String site, boolean back) {
+    return new HandoverCommand.DrainSite(site, new DirectorOrder(back, true, false, false));
   }
 
-  private static DirectorAnswer answer(Order.Outcome outcome) {
-    return ((Order.Drained) outcome).answer();
+  private static DirectorAnswer answer(HandoverCommand.Outcome outcome) {
+    return ((HandoverCommand.Drained) outcome).response();
   }
 
   private static List<RealKey> used(TestDirector director) {
-    return director.view().inForce().services().getFirst().reals().stream()
+    return director.view().activeTable().services().getFirst().reals().stream()
         .filter(real -> real.weight() > 0)
         .map(ServiceTable.Real::key)
         .toList();
@@ -50,7 +50,7 @@ class SiteDrainsTest {
         TestDirector.peer(
             SyncSnapshot.Stage.IN_STEP, TestDirector.of(Blocks.SYNC + site + SERVICE).told());
     return new SyncSnapshot.Peer(
-        Blocks.ip(address), true, peer.taking(), peer.giving(), 0, 0, peer.summary());
+        Blocks.ip(address), true, peer.inbound(), peer.outbound(), 0, 0, peer.summary());
   }
 
   @Test
@@ -125,20 +125,20 @@ class SiteDrainsTest {
             south.pass(100);
           }
         };
-    assertThat(south.view().awaitedSite("north").futile()).isTrue();
+    assertThat(south.view().siteWaitStatus("north").futile()).isTrue();
     var _ = south.order(order("north", false));
     seconds.accept(90);
-    assertThat(south.view().awaitedSite("north").waitingFor())
+    assertThat(south.view().siteWaitStatus("north").waitingFor())
         .containsExactly("lb1 of site north still has 1 connection");
     north.busy = Set.of();
     seconds.accept(10);
-    assertThat(south.view().awaitedSite("north").done())
+    assertThat(south.view().siteWaitStatus("north").done())
         .as("short connections still come")
         .isFalse();
     north.traffic = false;
     seconds.accept(5);
-    assertThat(south.view().awaitedSite("north").done()).isTrue();
-    assertThat(north.view().awaitedSite("north").done()).isTrue();
+    assertThat(south.view().siteWaitStatus("north").done()).isTrue();
+    assertThat(north.view().siteWaitStatus("north").done()).isTrue();
   }
 
   @Test

@@ -8,8 +8,8 @@ import dev.sluice.api.maintenance.DirectorAnswer;
 import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.director.plan.HostAddresses;
-import dev.sluice.director.port.Input;
-import dev.sluice.director.port.Order;
+import dev.sluice.director.port.DirectorInput;
+import dev.sluice.director.port.HandoverCommand;
 import dev.sluice.director.testing.Blocks;
 import dev.sluice.director.testing.TestPair;
 import java.net.InetAddress;
@@ -27,13 +27,14 @@ class DnsFailoverTest {
     var pair = new TestPair(NORTH + Blocks.instance(150), SOUTH + SERVICE);
     Set<InetAddress> vip = Set.of(Blocks.ip("192.0.2.20"));
     pair.b.addresses = new HostAddresses(vip, vip, Set.of());
-    pair.b.give(new Input.LocalAddresses(pair.b.addresses));
+    pair.b.give(new DirectorInput.LocalAddresses(pair.b.addresses));
     return pair;
   }
 
   private static DirectorAnswer drain(TestPair pair, boolean force) {
-    var order = new Order.DrainSite("north", new DirectorOrder(false, force, false, false));
-    return ((Order.Drained) pair.order(order)).answer();
+    var order =
+        new HandoverCommand.DrainSite("north", new DirectorOrder(false, force, false, false));
+    return ((HandoverCommand.Drained) pair.order(order)).response();
   }
 
   private static void assertRefused(TestPair pair) {

@@ -13,15 +13,15 @@ import dev.sluice.api.maintenance.SwitchoverAnswer;
 import dev.sluice.api.maintenance.SwitchoverOrder;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.config.model.forwarding.Protocol;
-import dev.sluice.director.port.Effect;
-import dev.sluice.director.port.Input;
-import dev.sluice.director.port.Order;
+import dev.sluice.director.port.DirectorEffect;
+import dev.sluice.director.port.DirectorInput;
+import dev.sluice.director.port.HandoverCommand;
 import dev.sluice.director.testing.Blocks;
 import dev.sluice.director.testing.TestDirector;
 import dev.sluice.director.testing.TestPair;
-import dev.sluice.lvs.Plane;
+import dev.sluice.lvs.DataPlane;
+import dev.sluice.sync.DirectorHealthReport;
 import dev.sluice.sync.DirectorSummary;
-import dev.sluice.sync.ServiceHealth;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -30,27 +30,29 @@ import org.junit.jupiter.api.Test;
 
 /** The stages of a handover, the way back, and a master that gives way. */
 class HandoverTest {
-  private static final List<Plane.Attachment> NOWHERE = List.of(TestDirector.refused("eth0"));
+  private static final List<DataPlane.Attachment> NOWHERE = List.of(TestDirector.refused("eth0"));
 
   private final TestPair pair = new TestPair(instance(150) + service(), instance(100) + service());
 
-  private static Order switchover(boolean back, boolean force) {
-    return new Order.Switchover(new SwitchoverOrder("web", null, back, force), false);
+  private static HandoverCommand switchover(boolean back, boolean force) {
+    return new HandoverCommand.Switchover(new SwitchoverOrder("web", null, back, force), false);
   }
 
   private SwitchoverAnswer switchOver(boolean back, boolean force) {
-    return ((Order.Switched) pair.order(switchover(back, force))).answer();
+    return ((HandoverCommand.Switched) pair.order(switchover(back, force))).response();
   }
 
   private static DirectorAnswer drain(TestPair of, boolean back, boolean force) {
-    var order = new Order.DrainDirector(new DirectorOrder(back, force, true, false));
-    return ((Order.Drained) of.order(order)).answer();
+    var order = new HandoverCommand.DrainDirector(new DirectorOrder(back, force, true, false));
+    return ((HandoverCommand.Drained) of.order(order)).response();
   }
 
   @Test
   void aDryRunNamesTheSuccessor() {
-    var order = new Order.Switchover(new SwitchoverOrder("web", null, false, false), true);
-    assertThat(((Order.Switched) pair.order(order)).answer().successor()).isEqualTo("192.0.2.2");
+    var order =
+        new HandoverCommand.Switchover(new SwitchoverOrder("web", null, false, false), true);
+    assertThat(((HandoverCommand.Switched) pair.order(order)).response().successor())
+        .isEqualTo("192.0.2.2");
   }
 
   @Test
@@ -59,13 +61,13 @@ class HandoverTest {
     SwitchoverAnswer answer = switchOver(false, false);
     assertThat(answer.result()).isEqualTo(MoveResult.REFUSED);
     assertThat(answer.reason()).contains("did not prepare");
-    assertThat(pair.a.all(Effect.MoveInstances.class)).isEmpty();
-    assertThat(pair.a.told().handsOver()).isFalse();
+    assertThat(pair.a.all(DirectorEffect.MoveInstances.class)).isEmpty();
+    assertThat(pair.a.told().handingOver()).isFalse();
   }
 
   /** Else the peer's answer says "follows", and it stops following just as the addresses move. */
   @Test
-  void theLastHandoverDoesNotEndWhileTheNextIsJudged() {
+  void theLastHandoverDoesNotEndWhileTheNextIsEvaluated() {
     assertThat(switchOver(false, false).result()).isEqualTo(MoveResult.DONE);
     pair.pass(6_000);
     var _ = pair.a.order(switchover(true, false));
@@ -73,16 +75,17 @@ class HandoverTest {
     pair.a.pass(2_000);
     pair.pass(500);
     assertThat(pair.isAtA()).isTrue();
-    assertThat(pair.a.all(Effect.Tell.class)).allMatch(tell -> tell.summary().handsOver());
+    assertThat(pair.a.all(DirectorEffect.PublishSummary.class))
+        .allMatch(tell -> tell.summary().handingOver());
   }
 
   @Test
   void thereAndBackIsStoredForTheNextDaemon() {
     assertThat(switchOver(false, false).result()).isEqualTo(MoveResult.DONE);
-    assertThat(pair.a.last(Effect.StoreSwitchovers.class).since()).containsOnlyKeys("web");
+    assertThat(pair.a.last(DirectorEffect.StoreSwitchovers.class).since()).containsOnlyKeys("web");
     assertThat(switchOver(true, false).result()).isEqualTo(MoveResult.DONE);
     assertThat(pair.isAtA()).isTrue();
-    assertThat(pair.a.last(Effect.StoreSwitchovers.class).since()).isEmpty();
+    assertThat(pair.a.last(DirectorEffect.StoreSwitchovers.class).since()).isEmpty();
     assertThat(switchOver(true, false).reason()).contains("is not drained here");
   }
 
@@ -127,17 +130,18 @@ class HandoverTest {
 
   private void seeLocalAddress(String local) {
     var seen = Map.of(Blocks.WEB, List.of(Blocks.ip(local)));
-    pair.a.localPorts = List.of(new Plane.LocalPorts(ONE, Protocol.TCP, seen, 0, 1));
+    pair.a.localPorts = List.of(new DataPlane.LocalPorts(ONE, Protocol.TCP, seen, 0, 1));
   }
 
   @Test
-  void aStopAnswersAllOrders() {
+  void aStopRespondsToAllPendingCommands() {
     var first = pair.a.order(switchover(false, false));
     var second = pair.a.order(switchover(true, false));
-    pair.a.give(new Input.Stopping());
+    pair.a.give(new DirectorInput.Stopping());
     var third = pair.a.order(switchover(false, true));
-    assertThat(Stream.of(first, second, third)).allMatch(a -> a.get() instanceof Order.Failed);
-    assertThat(pair.a.all(Effect.MoveInstances.class)).isEmpty();
+    assertThat(Stream.of(first, second, third))
+        .allMatch(a -> a.get() instanceof HandoverCommand.Failed);
+    assertThat(pair.a.all(DirectorEffect.MoveInstances.class)).isEmpty();
   }
 
   @Test
@@ -147,29 +151,29 @@ class HandoverTest {
     DirectorAnswer answer = drain(announcing, false, false);
     assertThat(answer.result()).isEqualTo(MoveResult.NOBODY);
     assertThat(answer.reason()).startsWith("clients still come here after 15 s");
-    assertThat(announcing.a.last(Effect.StoreDrain.class).since()).isNotNull();
+    assertThat(announcing.a.last(DirectorEffect.StoreDrain.class).since()).isNotNull();
 
     assertThat(drain(announcing, true, false).announced())
-        .extracting(one -> one.state().word())
+        .extracting(one -> one.state().wireName())
         .containsExactly("up");
-    assertThat(announcing.a.last(Effect.StoreDrain.class).since()).isNull();
+    assertThat(announcing.a.last(DirectorEffect.StoreDrain.class).since()).isNull();
   }
 
   @Test
-  void aMasterThatCannotForwardGivesWayWithoutStandingBack() {
+  void aMasterThatCannotForwardStepsDownWithoutEnteringStandby() {
     pair.a.interfaces = NOWHERE;
     pair.pass(2_500);
     assertThat(pair.isAtA()).as("the fault may pass").isTrue();
     pair.pass(1_500);
-    assertThat(pair.a.all(Effect.MoveInstances.class))
-        .extracting(Effect.MoveInstances::move)
-        .containsExactly(Effect.MoveInstances.Move.GIVE_WAY);
-    assertThat(pair.b.last(Effect.HoldResets.class).hold().held()).isTrue();
+    assertThat(pair.a.all(DirectorEffect.MoveInstances.class))
+        .extracting(DirectorEffect.MoveInstances::move)
+        .containsExactly(DirectorEffect.MoveInstances.Move.STEP_DOWN);
+    assertThat(pair.b.last(DirectorEffect.HoldResets.class).hold().held()).isTrue();
   }
 
   @Test
   void aBackupThatAnswersLateIsAskedAgainWithoutAPause() {
-    pair.fromB = s -> TestPair.with(s, new ServiceHealth(Set.of(), 0, Set.of(), List.of()));
+    pair.fromB = s -> TestPair.with(s, new DirectorHealthReport(Set.of(), 0, Set.of(), List.of()));
     pair.a.tableRefusal = "no memory";
     pair.a.check(false, ONE);
     pair.pass(7_000);
@@ -181,7 +185,7 @@ class HandoverTest {
 
   @Test
   void aMasterThatForwardsNothingAsksOnlyOnce() {
-    pair.fromB = s -> TestPair.with(s, new ServiceHealth(Set.of(), 0, Set.of(), List.of()));
+    pair.fromB = s -> TestPair.with(s, new DirectorHealthReport(Set.of(), 0, Set.of(), List.of()));
     pair.a.interfaces = NOWHERE;
     pair.pass(4_500);
     assertThat(pair.isAtA()).isTrue();
@@ -192,7 +196,7 @@ class HandoverTest {
   private static void assertStays(TestPair of) {
     of.a.interfaces = NOWHERE;
     of.pass(30_000);
-    assertThat(of.a.all(Effect.MoveInstances.class)).isEmpty();
+    assertThat(of.a.all(DirectorEffect.MoveInstances.class)).isEmpty();
     assertThat(of.a.warnings(ProblemCode.CANNOT_FORWARD))
         .singleElement()
         .asString()
@@ -209,7 +213,7 @@ class HandoverTest {
   }
 
   @Test
-  void itStaysIfTheBackupCannotTell() {
+  void theMasterStaysIfTheBackupsCapabilityIsUnknown() {
     pair.fromB = summary -> TestPair.with(summary, null);
     assertStays(pair);
   }

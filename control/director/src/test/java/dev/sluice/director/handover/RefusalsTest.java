@@ -14,11 +14,11 @@ import dev.sluice.api.maintenance.DirectorAnswer;
 import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.maintenance.SwitchoverAnswer;
 import dev.sluice.api.maintenance.SwitchoverOrder;
-import dev.sluice.director.port.Effect;
-import dev.sluice.director.port.Order;
+import dev.sluice.director.port.DirectorEffect;
+import dev.sluice.director.port.HandoverCommand;
 import dev.sluice.director.testing.TestDirector;
 import dev.sluice.director.testing.TestPair;
-import dev.sluice.sync.ServiceHealth;
+import dev.sluice.sync.DirectorHealthReport;
 import dev.sluice.vrrp.VrrpState;
 import java.util.List;
 import java.util.Objects;
@@ -53,36 +53,36 @@ class RefusalsTest {
       return new TestPair(here + service(), there + successorsServices);
     }
 
-    Order order(boolean force, boolean dryRun) {
+    HandoverCommand order(boolean force, boolean dryRun) {
       var drain = new DirectorOrder(false, force, true, dryRun);
       return switch (this) {
         case SWITCHOVER ->
-            new Order.Switchover(new SwitchoverOrder("web", null, false, force), dryRun);
-        case DRAIN_INSTANCES, DRAIN_ANNOUNCED -> new Order.DrainDirector(drain);
-        case DRAIN_SITE -> new Order.DrainSite("north", drain);
+            new HandoverCommand.Switchover(new SwitchoverOrder("web", null, false, force), dryRun);
+        case DRAIN_INSTANCES, DRAIN_ANNOUNCED -> new HandoverCommand.DrainDirector(drain);
+        case DRAIN_SITE -> new HandoverCommand.DrainSite("north", drain);
       };
     }
 
     boolean hasMoved(TestPair pair) {
       return (this == SWITCHOVER || this == DRAIN_INSTANCES)
           ? !pair.isAtA()
-          : pair.a.last(Effect.AnnounceRoutes.class).classes().get(VIP) != RouteClass.UP;
+          : pair.a.last(DirectorEffect.AnnounceRoutes.class).classes().get(VIP) != RouteClass.UP;
     }
   }
 
   /** An answer of any verb; the reasons are those of all its parts. */
   private record Said(String result, String reasons, @Nullable String breaks) {
-    static Said of(Order.Outcome outcome) {
+    static Said of(HandoverCommand.Outcome outcome) {
       return switch (outcome) {
-        case Order.Switched(SwitchoverAnswer a) ->
-            new Said(a.result().word(), Objects.toString(a.reason(), ""), a.connections());
-        case Order.Drained(DirectorAnswer a) -> {
+        case HandoverCommand.Switched(SwitchoverAnswer a) ->
+            new Said(a.result().wireName(), Objects.toString(a.reason(), ""), a.connections());
+        case HandoverCommand.Drained(DirectorAnswer a) -> {
           var reasons = new StringBuilder(Objects.toString(a.reason(), ""));
           a.moves().forEach(move -> reasons.append(Objects.toString(move.reason(), "")));
           a.announced().forEach(one -> reasons.append(Objects.toString(one.obstacle(), "")));
-          yield new Said(a.result().word(), reasons.toString(), a.connections());
+          yield new Said(a.result().wireName(), reasons.toString(), a.connections());
         }
-        case Order.Failed failed -> throw new AssertionError(failed);
+        case HandoverCommand.Failed failed -> throw new AssertionError(failed);
       };
     }
   }
@@ -99,7 +99,8 @@ class RefusalsTest {
     boolean withdrawn = refusal.reasons().contains("announces it");
     assertThat(tried.breaks()).isEqualTo(withdrawn ? null : "clients will fail: " + loss);
     assertThat(verb.hasMoved(pair)).isFalse();
-    assertThat(pair.a.all(Effect.Tell.class)).noneMatch(tell -> tell.summary().handsOver());
+    assertThat(pair.a.all(DirectorEffect.PublishSummary.class))
+        .noneMatch(tell -> tell.summary().handingOver());
 
     Said forced = Said.of(pair.order(verb.order(true, false)));
     assertThat(forced.result()).isEqualTo("done");
@@ -215,7 +216,7 @@ class RefusalsTest {
 
   @ParameterizedTest
   @EnumSource
-  void aPeerThatCannotTellIsTrusted(Verb verb) {
+  void aPeerWithoutHealthReportSupportIsTrusted(Verb verb) {
     TestPair pair = verb.pair(service());
     pair.fromB = summary -> TestPair.with(summary, null);
     pair.a.busy = Set.of(TWO);
@@ -225,9 +226,9 @@ class RefusalsTest {
 
   @ParameterizedTest
   @EnumSource
-  void aPeerThatCanTellAndDoesNotIsNotTrusted(Verb verb) {
+  void aPeerThatOmitsASupportedHealthReportIsNotTrusted(Verb verb) {
     TestPair pair = verb.pair(service());
-    var silent = new ServiceHealth(Set.of(), 0, Set.of(), List.of());
+    var silent = new DirectorHealthReport(Set.of(), 0, Set.of(), List.of());
     pair.fromB = summary -> TestPair.with(summary, silent);
     Said said = Said.of(pair.order(verb.order(false, false)));
     assertThat(said.result()).isEqualTo("refused");

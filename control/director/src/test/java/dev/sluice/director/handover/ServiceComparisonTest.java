@@ -6,10 +6,10 @@ import static dev.sluice.director.testing.Blocks.WEB;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.director.handover.Difference.Kind;
+import dev.sluice.director.handover.SuccessorShortcoming.Kind;
 import dev.sluice.director.testing.Blocks;
-import dev.sluice.sync.ServiceHealth.Server;
-import dev.sluice.sync.ServiceHealth.Service;
+import dev.sluice.sync.DirectorHealthReport.Server;
+import dev.sluice.sync.DirectorHealthReport.Service;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,17 +26,17 @@ class ServiceComparisonTest {
     return new Service(WEB, true, quorum, List.of(servers));
   }
 
-  private static DirectorCapability capability(String name, String site, Service... services) {
+  private static DirectorServingState capability(String name, String site, Service... services) {
     Map<VirtualServer.Key, Service> all = new LinkedHashMap<>();
     Stream.of(services).forEach(service -> all.put(service.key(), service));
-    return new DirectorCapability(
-        DirectorCapability.Location.REMOTE,
+    return new DirectorServingState(
+        DirectorServingState.Location.REMOTE,
         name,
         site,
         all,
         false,
         null,
-        DirectorCapability.Election.NONE,
+        DirectorServingState.Election.NONE,
         null);
   }
 
@@ -46,8 +46,8 @@ class ServiceComparisonTest {
   }
 
   private static List<String> losses(Service here, Service... there) {
-    return MoveRule.DRAIN.blockers(compare("north", here, there)).stops().stream()
-        .map(Difference::text)
+    return VipMovePolicy.DRAIN.blockers(compare("north", here, there)).stops().stream()
+        .map(SuccessorShortcoming::text)
         .toList();
   }
 
@@ -122,10 +122,10 @@ class ServiceComparisonTest {
     Service here = web(true, BUSY, new Server(TWO, false, false));
     Service there = web(true, DOWN, SPARE);
     assertThat(compare("north", here, there).differences())
-        .map(Difference::kind)
+        .map(SuccessorShortcoming::kind)
         .containsExactly(Kind.SERVER, Kind.UNSETTLED);
     assertThat(compare("south", here, there).differences())
-        .map(Difference::kind)
+        .map(SuccessorShortcoming::kind)
         .containsExactly(Kind.REMOTE_SERVER, Kind.UNSETTLED);
   }
 

@@ -3,7 +3,7 @@ package dev.sluice.director.handover;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.director.handover.SiteTopology.Director;
-import dev.sluice.sync.SiteOrders;
+import dev.sluice.sync.SiteDrainCommands;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Set;
@@ -13,21 +13,23 @@ import org.junit.jupiter.api.Test;
 class SiteTopologyTest {
   private static final Set<InetAddress> VIP = Set.of(InetAddress.ofLiteral("198.51.100.10"));
 
-  private static SiteTopology with(Director other, SiteOrders orders) {
+  private static SiteTopology with(Director other, SiteDrainCommands orders) {
     return new SiteTopology(
         "north", List.of(new Director("here", "north", VIP, true), other), orders, Set.of());
   }
 
   @Test
   void aDirectorOfTheSameSiteIsNoSuccessor() {
-    assertThat(with(new Director("b", "north", VIP, true), SiteOrders.NONE).refusal())
+    assertThat(with(new Director("b", "north", VIP, true), SiteDrainCommands.NONE).refusal())
         .contains("no director of another site");
   }
 
   @Test
   void theLastSiteStays() {
     assertThat(
-            with(new Director("b", "south", Set.of(), true), SiteOrders.NONE.with("south", true, 1))
+            with(
+                    new Director("b", "south", Set.of(), true),
+                    SiteDrainCommands.NONE.with("south", true, 1))
                 .refusal())
         .contains("site south is drained", "'sluice undrain site south'")
         .doesNotContain("peer line");
@@ -35,7 +37,7 @@ class SiteTopologyTest {
 
   @Test
   void theOtherSiteHasToKnowTheConnections() {
-    assertThat(with(new Director("b", "south", VIP, false), SiteOrders.NONE).refusal())
+    assertThat(with(new Director("b", "south", VIP, false), SiteDrainCommands.NONE).refusal())
         .contains("not in sync with b");
   }
 
@@ -44,7 +46,7 @@ class SiteTopologyTest {
     var weak = new Director("here", "north", Set.of(), true);
     for (Set<InetAddress> south : List.of(Set.<InetAddress>of(), VIP)) {
       List<Director> all = List.of(weak, new Director("b", "south", south, true));
-      var move = new SiteTopology("north", all, SiteOrders.NONE, VIP);
+      var move = new SiteTopology("north", all, SiteDrainCommands.NONE, VIP);
       assertThat(move.refusal()).isNull();
       assertThat(move.addressMoves().stream().anyMatch(a -> a.obstacle() != null))
           .isEqualTo(south.isEmpty());
@@ -53,7 +55,7 @@ class SiteTopologyTest {
 
   @Test
   void theOtherSiteHasToAnnounceEachAddress() {
-    SiteTopology move = with(new Director("b", "south", Set.of(), true), SiteOrders.NONE);
+    SiteTopology move = with(new Director("b", "south", Set.of(), true), SiteDrainCommands.NONE);
     assertThat(move.refusal()).isNull();
     assertThat(move.addressMoves().getFirst().obstacle()).contains("announces it");
   }

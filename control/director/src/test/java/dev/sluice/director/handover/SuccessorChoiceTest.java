@@ -7,10 +7,10 @@ import dev.sluice.director.handover.SuccessorChoice.Successor;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.DirectorSummary.Router;
 import dev.sluice.sync.DirectorSummary.State;
+import dev.sluice.sync.SyncSnapshot.Direction;
 import dev.sluice.sync.SyncSnapshot.Gap;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import dev.sluice.sync.SyncSnapshot.Stage;
-import dev.sluice.sync.SyncSnapshot.Way;
 import java.net.InetAddress;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -30,8 +30,9 @@ class SuccessorChoiceTest {
   }
 
   private static Peer peer(int number, Stage stage, @Nullable DirectorSummary summary) {
-    Way way =
-        new Way(stage, stage == Stage.APART ? "it does not answer at TCP port 8849" : "", 0, null);
+    Direction way =
+        new Direction(
+            stage, stage == Stage.APART ? "it does not answer at TCP port 8849" : "", 0, null);
     return new Peer(InetAddress.ofLiteral("192.0.2." + number), true, way, way, 0, 0, summary);
   }
 
@@ -83,7 +84,7 @@ class SuccessorChoiceTest {
   }
 
   @Test
-  void anOrderWaitsForAPeerThatStartsOrStopsButNotForADeadOne() {
+  void aHandoverWaitsForAStartingOrStoppingPeerButNotForADeadOne() {
     Peer ready = peer(2, State.BACKUP, 100, Stage.IN_STEP);
     Peer stopping = peer(3, State.INIT, 120, Stage.IN_STEP);
     refused(order(ready, stopping), "might take over instead, as it is starting or stopping");
@@ -119,11 +120,11 @@ class SuccessorChoiceTest {
   }
 
   @Test
-  void aCopyThatIsRetriedForWantOfRoomNamesTheCause() {
+  void aCopyRetriedForLackOfCapacityReportsTheCause() {
     Peer well = peer(2, State.BACKUP, 100, Stage.IN_STEP);
-    var full = new Way(Stage.SNAPSHOT, "", 0, null, null, false, 7, Gap.NONE);
+    var full = new Direction(Stage.SNAPSHOT, "", 0, null, null, false, 7, Gap.NONE);
     var choice =
-        choose(null, new Peer(well.address(), true, well.taking(), full, 0, 0, well.summary()));
+        choose(null, new Peer(well.address(), true, well.inbound(), full, 0, 0, well.summary()));
     refused(choice, "no room");
     refused(choice, "--force");
   }

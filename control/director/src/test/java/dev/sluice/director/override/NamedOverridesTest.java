@@ -9,8 +9,8 @@ import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.director.event.ServerNames;
-import dev.sluice.director.plan.NameLookup;
+import dev.sluice.director.event.ServiceAndServerNames;
+import dev.sluice.director.plan.ServiceNameLookup;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import java.net.InetAddress;
@@ -49,13 +49,13 @@ class NamedOverridesTest {
   private static final ServicePlan FILE = plan(TEXT);
 
   private static ServicePlan plan(String text) {
-    var read = ConfigLoader.parse("test", text, ConfigEnvironment.ofThisMachine());
+    var read = ConfigLoader.parse("test", text, ConfigEnvironment.ofThisHost());
     return ServicePlan.of(read.configuration(), false, true);
   }
 
-  private static Overrides change(ServiceChange... changes) {
-    return OverrideEditor.change(
-        Overrides.NONE,
+  private static RuntimeOverrides change(ServiceChange... changes) {
+    return OverrideEditor.apply(
+        RuntimeOverrides.NONE,
         List.of(changes),
         FILE.pools(),
         _ -> {
@@ -65,7 +65,8 @@ class NamedOverridesTest {
   }
 
   private static List<String> effect(ServiceChange... changes) {
-    return OverrideText.differences(FILE.pools(), change(changes).over(FILE.pools(), NOW));
+    return OverrideFormatter.describeDifferences(
+        FILE.pools(), change(changes).applyTo(FILE.pools(), NOW));
   }
 
   private static ServiceChange real(Operation operation, String real) {
@@ -87,11 +88,11 @@ class NamedOverridesTest {
 
   @Test
   void whatIsStoredHasAddressesAndSurvivesARenaming() {
-    Overrides drained = change(real(Operation.DRAIN, "web2"));
+    RuntimeOverrides drained = change(real(Operation.DRAIN, "web2"));
 
     assertThat(drained.all()).isEqualTo(change(real(Operation.DRAIN, "10.0.0.2")).all());
     var renamed = plan(TEXT.replace("web2", "blue")).pools();
-    assertThat(OverrideText.differences(renamed, drained.over(renamed, NOW)))
+    assertThat(OverrideFormatter.describeDifferences(renamed, drained.applyTo(renamed, NOW)))
         .containsExactly(
             "blue (10.0.0.2:80) of shop/web (192.0.2.10:80/tcp) gets no new connections");
   }
@@ -131,12 +132,12 @@ class NamedOverridesTest {
 
   @Test
   void everyEntryOfAGroupHasTheNames() {
-    var names = new NameLookup(FILE);
+    var names = new ServiceNameLookup(FILE);
     var second = new VirtualServer.Key(InetAddress.ofLiteral("192.0.2.11"), 8443, Protocol.TCP);
     InetAddress server = InetAddress.ofLiteral("10.0.0.1");
 
     assertThat(names.of(second, new RealKey(server, 8443)))
-        .isEqualTo(new ServerNames("secure", "web1"));
+        .isEqualTo(new ServiceAndServerNames("secure", "web1"));
     assertThat(names.services("secure")).hasSize(2).contains(second);
     assertThat(names.address("web1")).isEqualTo(server);
     assertThatThrownBy(() -> names.address("secure")).hasMessageContaining("has 2 addresses");

@@ -47,8 +47,8 @@ class ServiceGroupsTest {
     List<VirtualServer> pools = groups.pools();
     assertThat(pools).hasSize(1);
     ServicePool pool = ServicePool.of(pools.getFirst(), 0);
-    ServiceTable.Service of = pool.on(new PoolInput.Started(false), 0).pool().desired();
-    List<ServiceTable.Service> all = groups.services(of);
+    ServiceTable.Service of = pool.on(new PoolInput.Started(false), 0).pool().desiredService();
+    List<ServiceTable.Service> all = groups.expand(of);
     assertThat(new ServiceTable(all).services()).hasSize(5);
     assertThat(groups.members(of.key())).hasSize(5).allMatch(groups::contains);
     return all;

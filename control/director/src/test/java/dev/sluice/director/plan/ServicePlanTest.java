@@ -8,7 +8,7 @@ import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.service.LvsSetting;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.PlaneSpec;
-import dev.sluice.vrrp.PlaneNeed;
+import dev.sluice.vrrp.PlaneDependency;
 import java.net.InetAddress;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -137,7 +137,7 @@ class ServicePlanTest {
 
   /** Each entry of the group needs room for its servers. */
   @Test
-  void thePlaneHearsHowMuchThereIs() {
+  void thePlaneReceivesTheRequiredCapacity() {
     PlaneSpec plane = ServicePlan.of(CONFIGURATION, true, true).plane();
     assertThat(plane.services()).isEqualTo(4);
     assertThat(plane.reals()).isEqualTo(1 + 2 * 2 + 1);
@@ -181,19 +181,19 @@ class ServicePlanTest {
     ServicePlan plan = ServicePlan.of(CONFIGURATION, true, true);
     assertThat(needs(plan))
         .containsExactlyInAnyOrderEntriesOf(
-            Map.of("VI_1", PlaneNeed.ALL_ADDRESSES, "VI_3", PlaneNeed.SOME_ADDRESSES));
+            Map.of("VI_1", PlaneDependency.ALL_ADDRESSES, "VI_3", PlaneDependency.SOME_ADDRESSES));
     // A link-local address is no such one.
     assertThat(plan.owners().planeNeeds(Set.of(InetAddress.getByName("2001:db8::1"))))
-        .containsExactlyEntriesOf(Map.of("VI_4", PlaneNeed.ALL_ADDRESSES));
+        .containsExactlyEntriesOf(Map.of("VI_4", PlaneDependency.ALL_ADDRESSES));
   }
 
-  private static Map<String, PlaneNeed> needs(ServicePlan plan) {
+  private static Map<String, PlaneDependency> needs(ServicePlan plan) {
     return plan.owners().planeNeeds(plan.addresses());
   }
 
   private static List<LvsSetting> settings(String text) {
     Configuration of =
-        ConfigLoader.parse("x", text, ConfigEnvironment.ofThisMachine()).configuration();
+        ConfigLoader.parse("x", text, ConfigEnvironment.ofThisHost()).configuration();
     return ServicePlan.of(of, true, true).plane().settings();
   }
 
@@ -217,13 +217,13 @@ class ServicePlanTest {
     var pools = new LinkedHashMap<>(plan.pools());
     VirtualServer emptied = pools.firstEntry().getValue().with(List.of());
     pools.put(emptied.key(), emptied);
-    assertThat(plan.with(pools).changedSince(plan)).containsExactly(emptied);
+    assertThat(plan.withPools(pools).changedSince(plan)).containsExactly(emptied);
     assertThat(plan.changedSince(plan)).isEmpty();
 
     pools.putLast(emptied.key(), emptied);
-    assertThat(plan.with(pools).changedSince(plan)).as("another order").isNull();
+    assertThat(plan.withPools(pools).changedSince(plan)).as("another order").isNull();
     pools.remove(emptied.key());
-    assertThat(plan.with(pools).changedSince(plan)).as("a service less").isNull();
+    assertThat(plan.withPools(pools).changedSince(plan)).as("a service less").isNull();
     assertThat(ServicePlan.of(CONFIGURATION, true, true).changedSince(plan))
         .as("a reload")
         .isNull();

@@ -2,8 +2,8 @@ package dev.sluice.director.plane;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.director.port.Effect;
-import dev.sluice.director.port.Input;
+import dev.sluice.director.port.DirectorEffect;
+import dev.sluice.director.port.DirectorInput;
 import dev.sluice.director.testing.TestDirector;
 import org.junit.jupiter.api.Test;
 
@@ -18,10 +18,10 @@ class NativeXdpStartTest {
     var director = new TestDirector();
     director.opensPlane = false;
     director.configure(INSTANCE + XDP).pass(5000);
-    assertThat(director.last(Effect.ConfigurePlane.class).spec().nativeXdp())
+    assertThat(director.last(DirectorEffect.ConfigurePlane.class).spec().nativeXdp())
         .containsExactly("eth0", "eth1");
-    director.give(new Input.PlaneOpened(false));
-    assertThat(director.all(Effect.class).stream().map(e -> e.getClass().getSimpleName()))
+    director.give(new DirectorInput.PlaneOpened(false));
+    assertThat(director.all(DirectorEffect.class).stream().map(e -> e.getClass().getSimpleName()))
         .containsSubsequence("OpenPlane", "ApplyTable", "ConfigureVrrp")
         .containsOnlyOnce("ConfigureVrrp");
   }
@@ -33,8 +33,8 @@ class NativeXdpStartTest {
     director.forget();
     String second = INSTANCE.replace("web", "db").replace("eth0", "eth1").replace(".10", ".11");
     director.configure(INSTANCE + second + XDP).pass(5000);
-    director.give(new Input.PlaneOpened(false));
-    assertThat(director.all(Effect.class).stream().map(e -> e.getClass().getSimpleName()))
+    director.give(new DirectorInput.PlaneOpened(false));
+    assertThat(director.all(DirectorEffect.class).stream().map(e -> e.getClass().getSimpleName()))
         .containsSubsequence("OpenPlane", "ApplyTable", "ConfigureVrrp")
         .containsOnlyOnce("ConfigureVrrp");
   }
@@ -45,6 +45,6 @@ class NativeXdpStartTest {
     director.opensPlane = false;
     director.forget();
     director.configure(INSTANCE + XDP);
-    assertThat(director.all(Effect.ConfigureVrrp.class)).hasSize(1);
+    assertThat(director.all(DirectorEffect.ConfigureVrrp.class)).hasSize(1);
   }
 }

@@ -10,12 +10,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.problem.Problem;
 import dev.sluice.director.event.JournalEvent;
-import dev.sluice.director.port.Effect;
-import dev.sluice.director.port.Environment;
-import dev.sluice.director.port.Input;
-import dev.sluice.director.port.Options;
+import dev.sluice.director.port.DirectorEffect;
+import dev.sluice.director.port.DirectorEnvironment;
+import dev.sluice.director.port.DirectorInput;
+import dev.sluice.director.port.DirectorOptions;
 import dev.sluice.director.testing.TestDirector;
-import dev.sluice.vrrp.VrrpHolds;
+import dev.sluice.vrrp.VrrpTakeoverHolds;
 import dev.sluice.vrrp.machine.TrackerReading;
 import java.util.List;
 import java.util.Map;
@@ -23,12 +23,13 @@ import org.junit.jupiter.api.Test;
 
 /** Loading the plane, and what the director says when it does not forward. */
 class PlaneStateTest {
-  private static final Input FAILED = new Input.PlaneFailed("the kernel is too old", false);
+  private static final DirectorInput FAILED =
+      new DirectorInput.PlaneFailed("the kernel is too old", false);
 
   private final TestDirector director = new TestDirector();
 
-  private VrrpHolds holds() {
-    return director.last(Effect.HoldVrrp.class).holds();
+  private VrrpTakeoverHolds holds() {
+    return director.last(DirectorEffect.SetVrrpHolds.class).holds();
   }
 
   @Test
@@ -37,24 +38,24 @@ class PlaneStateTest {
     director.configure(instance(100) + service());
     assertThat(holds().plane()).isInstanceOf(TrackerReading.Pending.class);
     director.pass(60_000);
-    assertThat(director.all(Effect.OpenPlane.class)).as("while it loads").hasSize(1);
+    assertThat(director.all(DirectorEffect.OpenPlane.class)).as("while it loads").hasSize(1);
 
     for (int attempts = 1; attempts <= 2; attempts++) {
       director.give(FAILED);
       director.pass(14_999);
-      assertThat(director.all(Effect.OpenPlane.class)).hasSize(attempts);
+      assertThat(director.all(DirectorEffect.OpenPlane.class)).hasSize(attempts);
       director.pass(1);
-      assertThat(director.all(Effect.OpenPlane.class)).hasSize(attempts + 1);
+      assertThat(director.all(DirectorEffect.OpenPlane.class)).hasSize(attempts + 1);
       assertThat(holds().plane()).as("nobody waits again").isInstanceOf(TrackerReading.Down.class);
     }
-    assertThat(director.all(Effect.Event.class))
+    assertThat(director.all(DirectorEffect.Event.class))
         .filteredOn(e -> e.event() instanceof JournalEvent.PlaneFailed)
         .hasSize(1);
 
-    director.give(new Input.PlaneOpened(false));
+    director.give(new DirectorInput.PlaneOpened(false));
     assertThat(holds().plane()).isInstanceOf(TrackerReading.Up.class);
-    assertThat(holds().unforwarded()).isEmpty();
-    assertThat(director.view().planeNote()).isNull();
+    assertThat(holds().unforwardedAddresses()).isEmpty();
+    assertThat(director.view().notForwardingReason()).isNull();
   }
 
   /** 'status' would complain of it for ever. */
@@ -67,30 +68,33 @@ class PlaneStateTest {
     director.forget();
     director.configure(instance(100)).pass(60_000);
     assertThat(director.view().planeFault()).isEmpty();
-    assertThat(director.all(Effect.OpenPlane.class)).isEmpty();
+    assertThat(director.all(DirectorEffect.OpenPlane.class)).isEmpty();
   }
 
   @Test
   void thePlaneOfAKilledDaemonIsTakenOverEvenWithoutServices() {
     director.opensPlane = false;
     director.environment =
-        new Environment("lb1", new Environment.Predecessor(true, true, false), true, Map.of());
+        new DirectorEnvironment(
+            "lb1", new DirectorEnvironment.Predecessor(true, true, false), true, Map.of());
     director.configure(instance(100));
-    assertThat(director.all(Effect.OpenPlane.class)).hasSize(1);
+    assertThat(director.all(DirectorEffect.OpenPlane.class)).hasSize(1);
 
-    director.give(new Input.PlaneFailed("no memory", true));
+    director.give(new DirectorInput.PlaneFailed("no memory", true));
     assertThat(holds().plane()).isInstanceOf(TrackerReading.LeftBehind.class);
   }
 
   @Test
   void withoutAnyPlaneNeitherVrrpNorHealthIsHeld() {
-    var none = new TestDirector("lb1", new Options(true, true, Options.PlanePolicy.NEVER));
+    var none =
+        new TestDirector("lb1", new DirectorOptions(true, true, DirectorOptions.PlanePolicy.NEVER));
     none.configure(instance(100) + service());
-    assertThat(none.all(Effect.OpenPlane.class)).isEmpty();
-    assertThat(none.last(Effect.HoldVrrp.class).holds().unforwarded()).isEmpty();
-    assertThat(none.view().all())
+    assertThat(none.all(DirectorEffect.OpenPlane.class)).isEmpty();
+    assertThat(none.last(DirectorEffect.SetVrrpHolds.class).holds().unforwardedAddresses())
+        .isEmpty();
+    assertThat(none.view().pools())
         .singleElement()
-        .satisfies(pool -> assertThat(none.view().unforwarded(pool.key())).isNull());
+        .satisfies(pool -> assertThat(none.view().unforwardedReason(pool.key())).isNull());
   }
 
   @Test
@@ -98,17 +102,18 @@ class PlaneStateTest {
     director.interfaces = List.of(TestDirector.attached("lo"), TestDirector.refused("eth0"));
     director.configure(instance(100) + service()).pass(3_600_000);
 
-    assertThat(holds().unforwarded()).as("it does not expire").containsOnlyKeys(VIP);
-    assertThat(director.view().planeNote()).contains("eth0: another program has the hook");
+    assertThat(holds().unforwardedAddresses()).as("it does not expire").containsOnlyKeys(VIP);
+    assertThat(director.view().notForwardingReason())
+        .contains("eth0: another program has the hook");
     assertThat(director.view().problems())
         .extracting(Problem::summary)
         .containsExactly(
-            "plane: " + director.view().planeNote(),
+            "plane: " + director.view().notForwardingReason(),
             "web cannot forward 192.0.2.10, and so does not preempt a running master: see the warning about the forwarding plane");
 
     director.interfaces = List.of(TestDirector.attached("eth0"));
     director.pass(1_000);
-    assertThat(holds().unforwarded()).isEmpty();
+    assertThat(holds().unforwardedAddresses()).isEmpty();
     assertThat(director.warnings()).isEmpty();
   }
 
@@ -122,10 +127,10 @@ class PlaneStateTest {
             + service("192.0.2.11", "", ONE));
 
     String reason = "the forwarding plane is not attached to eth0: another program has the hook";
-    assertThat(holds().unforwarded()).containsOnlyKeys(VIP);
-    assertThat(director.view().unforwarded(WEB)).isEqualTo(reason);
-    assertThat(director.view().unforwarded(key("192.0.2.11"))).isNull();
-    assertThat(director.view().planeNote()).isNull();
+    assertThat(holds().unforwardedAddresses()).containsOnlyKeys(VIP);
+    assertThat(director.view().unforwardedReason(WEB)).isEqualTo(reason);
+    assertThat(director.view().unforwardedReason(key("192.0.2.11"))).isNull();
+    assertThat(director.view().notForwardingReason()).isNull();
     assertThat(director.view().problems())
         .map(Problem::summary)
         .singleElement()
@@ -137,11 +142,11 @@ class PlaneStateTest {
   void aRefusedTableIsAppliedAgainEachSecond() {
     director.tableRefusal = "no memory";
     director.configure(instance(100) + service());
-    assertThat(holds().unforwarded()).containsOnlyKeys(VIP);
+    assertThat(holds().unforwardedAddresses()).containsOnlyKeys(VIP);
 
     director.tableRefusal = "";
     director.pass(1_000);
-    assertThat(holds().unforwarded()).isEmpty();
+    assertThat(holds().unforwardedAddresses()).isEmpty();
     assertThat(director.view().planeFault()).isEmpty();
   }
 }

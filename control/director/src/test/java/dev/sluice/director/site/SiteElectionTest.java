@@ -11,9 +11,9 @@ import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.director.plan.ServicePlan;
-import dev.sluice.director.port.Effect;
-import dev.sluice.director.port.Input;
-import dev.sluice.director.port.Order;
+import dev.sluice.director.port.DirectorEffect;
+import dev.sluice.director.port.DirectorInput;
+import dev.sluice.director.port.HandoverCommand;
 import dev.sluice.director.testing.Blocks;
 import dev.sluice.director.testing.TestDirector;
 import dev.sluice.sync.SyncSnapshot.Peer;
@@ -45,7 +45,7 @@ class SiteElectionTest {
         ConfigLoader.parse("test.conf", FILE, ConfigEnvironment.ofDirector(name)).configuration();
     var director = new TestDirector();
     director.give(
-        new Input.Configured(
+        new DirectorInput.Configured(
             file, ServicePlan.of(file, true, true), Map.of(), director.environment));
     director.become(state);
     return director;
@@ -53,7 +53,8 @@ class SiteElectionTest {
 
   private static Peer at(String address, TestDirector director) {
     Peer like = TestDirector.peer(Stage.IN_STEP, director.told());
-    return new Peer(Blocks.ip(address), true, like.taking(), like.giving(), 0, 0, like.summary());
+    return new Peer(
+        Blocks.ip(address), true, like.inbound(), like.outbound(), 0, 0, like.summary());
   }
 
   private void hear() {
@@ -61,7 +62,9 @@ class SiteElectionTest {
   }
 
   private static void drain(TestDirector director) {
-    var _ = director.order(new Order.DrainDirector(new DirectorOrder(false, true, false, false)));
+    var _ =
+        director.order(
+            new HandoverCommand.DrainDirector(new DirectorOrder(false, true, false, false)));
     director.pass(20_000);
   }
 
@@ -69,9 +72,11 @@ class SiteElectionTest {
   void theMasterOfAnotherSiteIsNoSecondMaster() {
     hear();
     var answer =
-        n1.order(new Order.Switchover(new SwitchoverOrder("web", null, false, false), true));
+        n1.order(
+            new HandoverCommand.Switchover(new SwitchoverOrder("web", null, false, false), true));
     n1.pass(4_000);
-    SwitchoverAnswer said = ((Order.Switched) Objects.requireNonNull(answer.get())).answer();
+    SwitchoverAnswer said =
+        ((HandoverCommand.Switched) Objects.requireNonNull(answer.get())).response();
     assertThat(said.result()).as(said.reason()).isEqualTo(MoveResult.POSSIBLE);
   }
 
@@ -79,13 +84,14 @@ class SiteElectionTest {
   void aSwitchoverInAnotherSiteDoesNotExplainAFailoverHere() {
     for (TestDirector master : List.of(n1, s1)) {
       var _ =
-          master.order(new Order.Switchover(new SwitchoverOrder("web", null, false, true), false));
+          master.order(
+              new HandoverCommand.Switchover(new SwitchoverOrder("web", null, false, true), false));
       assertThat(master.told().handover()).isNotNull();
     }
     n2.hear(at("10.2.0.11", s1));
-    assertThat(n2.last(Effect.HoldVrrp.class).holds().move()).isNull();
+    assertThat(n2.last(DirectorEffect.SetVrrpHolds.class).holds().move()).isNull();
     n2.hear(at("10.2.0.11", s1), at("10.1.0.11", n1));
-    assertThat(n2.last(Effect.HoldVrrp.class).holds().move()).isNotNull();
+    assertThat(n2.last(DirectorEffect.SetVrrpHolds.class).holds().move()).isNotNull();
   }
 
   @Test

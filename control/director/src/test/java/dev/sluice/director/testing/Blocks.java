@@ -3,7 +3,7 @@ package dev.sluice.director.testing;
 import dev.sluice.config.EmptyConfiguration;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.director.plan.NameLookup;
+import dev.sluice.director.plan.ServiceNameLookup;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import java.net.InetAddress;
 
@@ -69,8 +69,8 @@ public final class Blocks {
   }
 
   /** For parts that are tested without a director. */
-  public static NameLookup noNames() {
-    return NameLookup.of(EmptyConfiguration.get());
+  public static ServiceNameLookup noNames() {
+    return ServiceNameLookup.of(EmptyConfiguration.get());
   }
 
   /** The same blocks, in which {@link #WEB} is "shop" and {@link #ONE} is "web1". */

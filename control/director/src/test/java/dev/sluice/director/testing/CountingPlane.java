@@ -2,7 +2,7 @@ package dev.sluice.director.testing;
 
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.lvs.Plane;
+import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.PlaneEvent;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.ServiceTable;
@@ -16,7 +16,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /** A plane with given counters, which records whose counters were read. */
-public final class CountingPlane implements Plane {
+public final class CountingPlane implements DataPlane {
   public static final RealKey REAL = new RealKey(InetAddress.ofLiteral("10.0.0.1"), 80);
   public final Set<VirtualServer.Key> asked = new HashSet<>();
   private final int quiet;
@@ -69,7 +69,7 @@ public final class CountingPlane implements Plane {
   public void configure(PlaneSpec spec) {}
 
   @Override
-  public void listen(Consumer<PlaneEvent> listener) {}
+  public void setListener(Consumer<PlaneEvent> listener) {}
 
   @Override
   public Set<VirtualServer.Key> changedServices() {
@@ -91,7 +91,7 @@ public final class CountingPlane implements Plane {
     if (ticks > quiet) {
       asked.addAll(services);
     }
-    return Plane.super.counters(services);
+    return DataPlane.super.counters(services);
   }
 
   @Override
@@ -100,13 +100,13 @@ public final class CountingPlane implements Plane {
   }
 
   @Override
-  public List<Unsupported> unsupported(ServiceTable desired) {
+  public List<Unsupported> unsupportedServices(ServiceTable desired) {
     return List.of();
   }
 
   @Override
   public ServiceTable.Timeouts timeouts() {
-    return ServiceTable.Timeouts.IPVS;
+    return ServiceTable.Timeouts.IPVS_DEFAULTS;
   }
 
   @Override

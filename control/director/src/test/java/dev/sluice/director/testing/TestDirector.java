@@ -17,18 +17,18 @@ import dev.sluice.director.Director;
 import dev.sluice.director.DirectorView;
 import dev.sluice.director.plan.HostAddresses;
 import dev.sluice.director.plan.ServicePlan;
-import dev.sluice.director.port.Effect;
-import dev.sluice.director.port.Environment;
-import dev.sluice.director.port.Input;
-import dev.sluice.director.port.Moment;
-import dev.sluice.director.port.Options;
-import dev.sluice.director.port.Order;
-import dev.sluice.lvs.Plane;
+import dev.sluice.director.port.ClockReading;
+import dev.sluice.director.port.DirectorEffect;
+import dev.sluice.director.port.DirectorEnvironment;
+import dev.sluice.director.port.DirectorInput;
+import dev.sluice.director.port.DirectorOptions;
+import dev.sluice.director.port.HandoverCommand;
+import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SyncSnapshot;
+import dev.sluice.sync.SyncSnapshot.Direction;
 import dev.sluice.sync.SyncSnapshot.Peer;
-import dev.sluice.sync.SyncSnapshot.Way;
 import dev.sluice.vrrp.VrrpState;
 import java.time.Duration;
 import java.time.Instant;
@@ -52,14 +52,14 @@ public final class TestDirector {
   public static final Instant START = Instant.parse("2026-11-01T12:00:00Z");
 
   public HostAddresses addresses = new HostAddresses(Set.of(), Set.of(), Set.of());
-  public List<Plane.Attachment> interfaces = List.of(attached("eth0"));
-  public Environment environment;
+  public List<DataPlane.Attachment> interfaces = List.of(attached("eth0"));
+  public DirectorEnvironment environment;
   public boolean opensPlane = true;
   public String tableRefusal = "";
-  public List<Plane.Unsupported> unsupported = List.of();
+  public List<DataPlane.Unsupported> unsupported = List.of();
   public List<Peer> peers = List.of();
 
-  public List<Plane.LocalPorts> localPorts = List.of();
+  public List<DataPlane.LocalPorts> localPorts = List.of();
 
   /** The servers with established connections. */
   public Set<RealKey> busy = Set.of();
@@ -72,22 +72,22 @@ public final class TestDirector {
 
   final TestVrrp vrrp = new TestVrrp();
   private final Director director;
-  private final List<Effect> effects = new ArrayList<>();
-  private final Map<Class<?>, Effect> latest = new HashMap<>();
-  private final Queue<Input> later = new ArrayDeque<>();
-  private long nanos = Moment.SECOND;
+  private final List<DirectorEffect> effects = new ArrayList<>();
+  private final Map<Class<?>, DirectorEffect> latest = new HashMap<>();
+  private final Queue<DirectorInput> later = new ArrayDeque<>();
+  private long nanos = ClockReading.SECOND;
   private long packets;
   private long orders;
 
   /** One that has not been configured. */
-  public TestDirector(String name, Options options) {
-    environment = Environment.booted(name);
+  public TestDirector(String name, DirectorOptions options) {
+    environment = DirectorEnvironment.booted(name);
     director = new Director(options, name.hashCode() * 1000L);
   }
 
   /** The same, with the options of {@code sluice run}. */
   public TestDirector() {
-    this("lb1", Options.DEFAULT);
+    this("lb1", DirectorOptions.DEFAULT);
   }
 
   /** One that runs this configuration. */
@@ -95,12 +95,12 @@ public final class TestDirector {
     return new TestDirector().configure(configuration);
   }
 
-  public static Plane.Attachment attached(String name) {
-    return new Plane.Attachment(name, 2, "tc", "");
+  public static DataPlane.Attachment attached(String name) {
+    return new DataPlane.Attachment(name, 2, "tc", "");
   }
 
-  public static Plane.Attachment refused(String name) {
-    return new Plane.Attachment(name, 2, null, "another program has the hook", true);
+  public static DataPlane.Attachment refused(String name) {
+    return new DataPlane.Attachment(name, 2, null, "another program has the hook", true);
   }
 
   /** A start or a reload. */
@@ -108,18 +108,20 @@ public final class TestDirector {
     Configuration read =
         ConfigLoader.parse("test.conf", text, ConfigEnvironment.withEveryInterface("test"))
             .configuration();
-    give(new Input.Configured(read, ServicePlan.of(read, true, true), Map.of(), environment));
+    give(
+        new DirectorInput.Configured(
+            read, ServicePlan.of(read, true, true), Map.of(), environment));
     return this;
   }
 
   /** Gives the director inputs in one turn, and carries out all that follows. */
-  public void give(Input... inputs) {
+  public void give(DirectorInput... inputs) {
     later.addAll(List.of(inputs));
     for (int round = 0; round < 1000; round++) {
       while (!later.isEmpty()) {
         director.on(later.remove(), now());
       }
-      List<Effect> due = director.reconcile(now());
+      List<DirectorEffect> due = director.reconcile(now());
       due.forEach(this::perform);
       if (due.isEmpty() && director.nextDeadline() > nanos) {
         return;
@@ -138,76 +140,82 @@ public final class TestDirector {
     nanos = end;
   }
 
-  private Moment now() {
-    return new Moment(nanos, START.toEpochMilli() + (nanos - Moment.SECOND) / 1_000_000);
+  private ClockReading now() {
+    return new ClockReading(
+        nanos, START.toEpochMilli() + (nanos - ClockReading.SECOND) / 1_000_000);
   }
 
-  private void perform(Effect effect) {
+  private void perform(DirectorEffect effect) {
     effects.add(effect);
     latest.put(effect.getClass(), effect);
     switch (effect) {
-      case Effect.Immediate question -> director.on(answer(question), now());
-      case Effect.OpenPlane _ when opensPlane -> later.add(new Input.PlaneOpened(false));
-      case Effect.ConfigureVrrp e -> later.add(vrrp.configure(e));
-      case Effect.MoveInstances e ->
-          later.add(vrrp.move(e, last(Effect.HoldVrrp.class).holds(), now().instant()));
+      case DirectorEffect.Immediate question -> director.on(answer(question), now());
+      case DirectorEffect.OpenPlane _ when opensPlane ->
+          later.add(new DirectorInput.PlaneOpened(false));
+      case DirectorEffect.ConfigureVrrp e -> later.add(vrrp.configure(e));
+      case DirectorEffect.MoveInstances e ->
+          later.add(vrrp.move(e, last(DirectorEffect.SetVrrpHolds.class).holds(), now().instant()));
       default -> {}
     }
   }
 
-  private Input answer(Effect.Immediate question) {
+  private DirectorInput answer(DirectorEffect.Immediate question) {
     return switch (question) {
-      case Effect.ApplyTable _ ->
-          new Input.TableApplied(
+      case DirectorEffect.ApplyTable _ ->
+          new DirectorInput.TableApplied(
               unsupported,
-              tableRefusal.isEmpty() ? new Plane.ApplyResult(0, 0, 0, List.of()) : null,
+              tableRefusal.isEmpty() ? new DataPlane.ApplyResult(0, 0, 0, List.of()) : null,
               tableRefusal);
-      case Effect.ReadPlacement _ ->
-          new Input.Placement(new Plane.Status("xdp", "auto", false, interfaces, Map.of()));
-      case Effect.ReadHandshakes _ -> new Input.Handshakes(Map.of());
-      case Effect.ReadCounters e ->
-          new Input.Counters(e.services().stream().map(this::counters).toList(), localPorts);
-      case Effect.ReadServerCounters e ->
-          new Input.ServerCounters(e.services().stream().map(this::serverCounters).toList());
-      case Effect.FindUnusable _ -> new Input.Unusable(Map.of());
-      case Effect.ReadAddresses _ -> new Input.LocalAddresses(addresses);
-      case Effect.ConfigureSync _ -> new Input.Peers(peers, List.of());
-      case Effect.AnnounceRoutes _ -> new Input.RoutesAnnounced(Map.of());
+      case DirectorEffect.ReadPlacement _ ->
+          new DirectorInput.Placement(
+              new DataPlane.Status("xdp", "auto", false, interfaces, Map.of()));
+      case DirectorEffect.ReadHandshakes _ -> new DirectorInput.Handshakes(Map.of());
+      case DirectorEffect.ReadCounters e ->
+          new DirectorInput.Counters(
+              e.services().stream().map(this::counters).toList(), localPorts);
+      case DirectorEffect.ReadServerCounters e ->
+          new DirectorInput.ServerCounters(
+              e.services().stream().map(this::serverCounters).toList());
+      case DirectorEffect.FindUnusable _ -> new DirectorInput.Unusable(Map.of());
+      case DirectorEffect.ReadAddresses _ -> new DirectorInput.LocalAddresses(addresses);
+      case DirectorEffect.ConfigureSync _ -> new DirectorInput.Peers(peers, List.of());
+      case DirectorEffect.AnnounceRoutes _ -> new DirectorInput.RoutesAnnounced(Map.of());
     };
   }
 
-  private Plane.ServiceCounters counters(VirtualServer.Key service) {
+  private DataPlane.ServiceCounters counters(VirtualServer.Key service) {
     packets += traffic ? 1 : 0;
-    return new Plane.ServiceCounters(
+    return new DataPlane.ServiceCounters(
         service,
-        new Plane.Counters(0, packets, 0, 0, 0),
+        new DataPlane.Counters(0, packets, 0, 0, 0),
         busy.stream()
-            .map(real -> new Plane.RealCounters(real, 1, 0, Plane.Counters.NONE))
+            .map(real -> new DataPlane.RealCounters(real, 1, 0, DataPlane.Counters.NONE))
             .toList());
   }
 
   /** Each server of the table, with a connection if it is busy. */
-  private Plane.ServiceCounters serverCounters(VirtualServer.Key service) {
+  private DataPlane.ServiceCounters serverCounters(VirtualServer.Key service) {
     packets += traffic ? 1 : 0;
-    var counted = new Plane.Counters(0, packets, 0, 0, 0);
-    return new Plane.ServiceCounters(
+    var counted = new DataPlane.Counters(0, packets, 0, 0, 0);
+    return new DataPlane.ServiceCounters(
         service,
         counted,
-        view().inForce().services().stream()
+        view().activeTable().services().stream()
             .filter(s -> s.key().equals(service))
             .flatMap(s -> s.reals().stream())
             .map(r ->
-                new Plane.RealCounters(r.key(), busy.contains(r.key()) ? 1 : 0, closing, counted))
+                new DataPlane.RealCounters(
+                    r.key(), busy.contains(r.key()) ? 1 : 0, closing, counted))
             .toList());
   }
 
   /** The running checks of these servers pass, or fail. */
   public void check(boolean up, RealKey... servers) {
     give(
-        last(Effect.RunChecks.class).targets().stream()
+        last(DirectorEffect.RunChecks.class).targets().stream()
             .filter(t -> List.of(servers).contains(new RealKey(t.id().address(), t.id().port())))
             .map(target -> result(target, up, nanos))
-            .toArray(Input[]::new));
+            .toArray(DirectorInput[]::new));
   }
 
   /** The checks of this server go down, because it does not answer. */
@@ -218,10 +226,10 @@ public final class TestDirector {
   /** The same for a try that began this long ago. */
   public void timeOut(RealKey server, Duration ago) {
     var outcome = new CheckOutcome(false, null, "no connection within 2 s", -1, -1, 0);
-    for (CheckTarget t : last(Effect.RunChecks.class).targets()) {
+    for (CheckTarget t : last(DirectorEffect.RunChecks.class).targets()) {
       if (server.equals(new RealKey(t.id().address(), t.id().port()))) {
         give(
-            new Input.Checked(
+            new DirectorInput.Checked(
                 new CheckResult(
                     t.id(),
                     t.checker(),
@@ -239,8 +247,8 @@ public final class TestDirector {
   }
 
   /** The verdict of a check. */
-  public static Input result(CheckTarget target, boolean up, long atNanos) {
-    return new Input.Checked(
+  public static DirectorInput result(CheckTarget target, boolean up, long atNanos) {
+    return new DirectorInput.Checked(
         new CheckResult(
             target.id(),
             target.checker(),
@@ -257,7 +265,7 @@ public final class TestDirector {
 
   /** The last recheck is over. */
   public void rechecked() {
-    give(new Input.Rechecked(last(Effect.Recheck.class).number()));
+    give(new DirectorInput.Rechecked(last(DirectorEffect.Recheck.class).recheckId()));
   }
 
   /** All VRRP instances go to a state. */
@@ -273,23 +281,24 @@ public final class TestDirector {
   /** The peers are these from now on. */
   public void hear(Peer... all) {
     peers = List.of(all);
-    give(new Input.Peers(peers, List.of()));
+    give(new DirectorInput.Peers(peers, List.of()));
   }
 
   /** The peer 192.0.2.2, with both directions at one stage and no delay. */
   public static Peer peer(SyncSnapshot.Stage stage, @Nullable DirectorSummary summary) {
-    var way = new Way(stage, "", 0, stage == SyncSnapshot.Stage.IN_STEP ? Duration.ZERO : null);
+    var way =
+        new Direction(stage, "", 0, stage == SyncSnapshot.Stage.IN_STEP ? Duration.ZERO : null);
     return new Peer(Blocks.ip("192.0.2.2"), true, way, way, 0, 0, summary);
   }
 
   /** Gives an order; the supplier has its outcome, or null while there is none. */
-  public Supplier<Order.@Nullable Outcome> order(Order order) {
+  public Supplier<HandoverCommand.@Nullable Outcome> order(HandoverCommand order) {
     long number = ++orders;
-    give(new Input.Ordered(number, order));
+    give(new DirectorInput.CommandReceived(number, order));
     return () ->
-        all(Effect.Answer.class).stream()
-            .filter(answer -> answer.number() == number)
-            .map(Effect.Answer::outcome)
+        all(DirectorEffect.RespondToCommand.class).stream()
+            .filter(answer -> answer.commandId() == number)
+            .map(DirectorEffect.RespondToCommand::outcome)
             .findFirst()
             .orElse(null);
   }
@@ -302,10 +311,10 @@ public final class TestDirector {
   /** The same with all that a request can say. */
   public @Nullable ServiceChangesAnswer change(ServiceChanges request) {
     long number = ++orders;
-    give(Input.ChangeOrdered.parse(number, request, () -> false));
-    return all(Effect.ChangeAnswered.class).stream()
-        .filter(answered -> answered.number() == number)
-        .map(Effect.ChangeAnswered::answer)
+    give(DirectorInput.ChangeRequested.parse(number, request, () -> false));
+    return all(DirectorEffect.RespondToChange.class).stream()
+        .filter(answered -> answered.commandId() == number)
+        .map(DirectorEffect.RespondToChange::response)
         .findFirst()
         .orElse(null);
   }
@@ -315,12 +324,12 @@ public final class TestDirector {
   }
 
   /** The effect of a kind that is active. */
-  public <T extends Effect> T last(Class<T> kind) {
+  public <T extends DirectorEffect> T last(Class<T> kind) {
     return kind.cast(Objects.requireNonNull(latest.get(kind), kind.getName()));
   }
 
   /** The effects of a kind since {@link #forget}. */
-  public <T extends Effect> List<T> all(Class<T> kind) {
+  public <T extends DirectorEffect> List<T> all(Class<T> kind) {
     return effects.stream().filter(kind::isInstance).map(kind::cast).toList();
   }
 
@@ -330,7 +339,7 @@ public final class TestDirector {
 
   /** What the peers hear. */
   public DirectorSummary told() {
-    return last(Effect.Tell.class).summary();
+    return last(DirectorEffect.PublishSummary.class).summary();
   }
 
   /** Its problems as sentences. */

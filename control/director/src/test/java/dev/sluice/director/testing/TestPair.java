@@ -4,10 +4,10 @@ import static dev.sluice.director.testing.Blocks.ONE;
 import static dev.sluice.director.testing.Blocks.SYNC;
 import static dev.sluice.director.testing.Blocks.TWO;
 
-import dev.sluice.director.port.Options;
-import dev.sluice.director.port.Order;
+import dev.sluice.director.port.DirectorOptions;
+import dev.sluice.director.port.HandoverCommand;
+import dev.sluice.sync.DirectorHealthReport;
 import dev.sluice.sync.DirectorSummary;
-import dev.sluice.sync.ServiceHealth;
 import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.vrrp.VrrpState;
 import java.util.Objects;
@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Two directors that are in sync. Each knows the other as 192.0.2.2. */
 public final class TestPair {
-  public final TestDirector a = new TestDirector("lb1", Options.DEFAULT);
-  public final TestDirector b = new TestDirector("lb2", Options.DEFAULT);
+  public final TestDirector a = new TestDirector("lb1", DirectorOptions.DEFAULT);
+  public final TestDirector b = new TestDirector("lb2", DirectorOptions.DEFAULT);
 
   /** What {@link #a} hears of the summary of {@link #b}. */
   public UnaryOperator<DirectorSummary> fromB = summary -> summary;
@@ -46,9 +46,9 @@ public final class TestPair {
   }
 
   /** Gives {@link #a} an order, and lets time pass until it is answered. */
-  public Order.Outcome order(Order order) {
+  public HandoverCommand.Outcome order(HandoverCommand order) {
     pass(1_100);
-    Supplier<Order.@Nullable Outcome> answer = a.order(order);
+    Supplier<HandoverCommand.@Nullable Outcome> answer = a.order(order);
     for (int i = 0; i < 300 && answer.get() == null; i++) {
       pass(100);
     }
@@ -57,16 +57,16 @@ public final class TestPair {
   }
 
   /** A summary with another report of services; null: as a released version sends it. */
-  public static DirectorSummary with(DirectorSummary s, @Nullable ServiceHealth health) {
+  public static DirectorSummary with(DirectorSummary s, @Nullable DirectorHealthReport health) {
     return new DirectorSummary(
         s.name(),
-        s.handsOver(),
-        s.follows(),
+        s.handingOver(),
+        s.assistingHandover(),
         s.routers(),
         s.announced(),
         s.tables(),
         s.site(),
-        s.orders(),
+        s.siteCommands(),
         health);
   }
 

@@ -2,11 +2,11 @@ package dev.sluice.director.testing;
 
 import dev.sluice.config.model.address.VirtualAddress;
 import dev.sluice.config.model.vrrp.VrrpInstance;
-import dev.sluice.director.port.Effect;
-import dev.sluice.director.port.Input;
-import dev.sluice.vrrp.VrrpHolds;
+import dev.sluice.director.port.DirectorEffect;
+import dev.sluice.director.port.DirectorInput;
 import dev.sluice.vrrp.VrrpState;
 import dev.sluice.vrrp.VrrpStatus;
+import dev.sluice.vrrp.VrrpTakeoverHolds;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -26,30 +26,31 @@ final class TestVrrp {
     return state == VrrpState.MASTER;
   }
 
-  Input configure(Effect.ConfigureVrrp effect) {
+  DirectorInput configure(DirectorEffect.ConfigureVrrp effect) {
     configured = effect.configuration().vrrpInstances();
     revision = effect.revision();
     return become(state);
   }
 
-  Input move(Effect.MoveInstances effect, VrrpHolds holds, Instant now) {
+  DirectorInput move(DirectorEffect.MoveInstances effect, VrrpTakeoverHolds holds, Instant now) {
     revision = effect.revision();
-    standsBackSince = effect.move() == Effect.MoveInstances.Move.LEAVE ? now : null;
+    standsBackSince = effect.move() == DirectorEffect.MoveInstances.Move.LEAVE ? now : null;
     boolean preempts =
-        effect.move() == Effect.MoveInstances.Move.COME_BACK && holds.unforwarded().isEmpty();
+        effect.move() == DirectorEffect.MoveInstances.Move.COME_BACK
+            && holds.unforwardedAddresses().isEmpty();
     return become(preempts ? VrrpState.MASTER : VrrpState.BACKUP);
   }
 
-  Input win() {
+  DirectorInput win() {
     contests++;
     return become(VrrpState.MASTER);
   }
 
-  Input become(VrrpState next) {
+  DirectorInput become(VrrpState next) {
     terms += next == VrrpState.MASTER && state != next ? 1 : 0;
     recoveries += state == VrrpState.FAULT && state != next ? 1 : 0;
     state = next;
-    return new Input.Vrrp(
+    return new DirectorInput.Vrrp(
         new VrrpStatus(configured.stream().map(this::status).toList(), contests, revision));
   }
 

@@ -4,8 +4,8 @@ import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.maintenance.RestartDrain;
 import dev.sluice.config.model.vrrp.VrrpInstance;
-import dev.sluice.director.port.Input;
-import dev.sluice.director.port.Order;
+import dev.sluice.director.port.DirectorInput;
+import dev.sluice.director.port.HandoverCommand;
 import dev.sluice.vrrp.VrrpState;
 import dev.sluice.vrrp.machine.InstanceState;
 import java.time.Instant;
@@ -17,40 +17,50 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** What {@code drain director --until-restart} leaves in the runtime directory. */
+/**
+ * Simulates {@code sluice drain director --until-restart}, which moves a director's VIPs away
+ * before an upgrade, and the file that this command leaves in the runtime directory.
+ *
+ * <p>The file lists the VRRP instances that were master and backup before the drain. The next
+ * daemon reads it at startup, in order to undo the drain. An operator's later drain or switchover
+ * deletes the file, and so does a power cut.
+ */
 public final class RestartDrainFile {
-  /** The order that the command gives. */
-  public static final Order ORDER = new Order.DrainDirector(DirectorOrder.drain(/* by= */ null));
+  /** The handover command that is sent to the director. */
+  public static final HandoverCommand COMMAND =
+      new HandoverCommand.DrainDirector(DirectorOrder.drain(/* by= */ null));
 
-  private final Machine machine;
+  private final SimulatedHost host;
   private @Nullable RestartDrain stored;
 
-  /** Whether the running daemon has found it at its start. */
+  /** Whether a daemon has already loaded the file at its start. */
   private boolean loaded;
 
-  RestartDrainFile(Machine machine) {
-    this.machine = machine;
+  RestartDrainFile(SimulatedHost host) {
+    this.host = host;
   }
 
-  /** Runs the command; false: there is nothing to hand over, and no order is given. */
-  public boolean drain(Consumer<Order.Outcome> answer) {
-    Daemon daemon = machine.daemon();
-    var drain = new RestartDrain(active(true), active(false));
+  /**
+   * Runs the drain command. Returns false, without sending a command, if there is nothing to hand
+   * over.
+   */
+  public boolean drain(Consumer<HandoverCommand.Outcome> answer) {
+    SimulatedDaemon daemon = host.daemon();
+    var drain = new RestartDrain(instancesNotOnStandby(true), instancesNotOnStandby(false));
     if (daemon == null
-        || (machine.setup().configuration().announce() == null
+        || (host.setup().configuration().announce() == null
             ? drain.masters().isEmpty()
-                && machine.setup().configuration().vrrpInstances().stream()
-                    .noneMatch(this::mayPreempt)
+                && host.setup().configuration().vrrpInstances().stream().noneMatch(this::mayPreempt)
             : daemon.director.view().drainedSince() != null)) {
       return false;
     }
-    // The command also writes the file if no answer comes.
+    // The real command writes the file even if the daemon never responds.
     stored = drain;
     loaded = false;
-    daemon.director.order(
-        ORDER,
+    daemon.director.submitCommand(
+        COMMAND,
         outcome -> {
-          if (!(outcome instanceof Order.Failed) && !isCarriedOut(ORDER, outcome)) {
+          if (!(outcome instanceof HandoverCommand.Failed) && !isCarriedOut(COMMAND, outcome)) {
             remove();
           }
           answer.accept(outcome);
@@ -59,28 +69,28 @@ public final class RestartDrainFile {
   }
 
   private boolean mayPreempt(VrrpInstance instance) {
-    InstanceState state = machine.vrrp(instance.name());
+    InstanceState state = host.vrrp(instance.name());
     return state != null
         && state.kind() == VrrpState.BACKUP
-        && !state.standsBack()
+        && !state.isStandby()
         && instance.election().preempt()
         && state.masterPriority() > 0
         && state.effectivePriority() > state.masterPriority();
   }
 
-  private Set<String> active(boolean master) {
+  private Set<String> instancesNotOnStandby(boolean master) {
     Set<String> names = new HashSet<>();
-    for (VrrpInstance instance : machine.setup().configuration().vrrpInstances()) {
-      InstanceState state = machine.vrrp(instance.name());
-      if (state != null && !state.standsBack() && (state.kind() == VrrpState.MASTER) == master) {
+    for (VrrpInstance instance : host.setup().configuration().vrrpInstances()) {
+      InstanceState state = host.vrrp(instance.name());
+      if (state != null && !state.isStandby() && (state.kind() == VrrpState.MASTER) == master) {
         names.add(instance.name());
       }
     }
     return names;
   }
 
-  /** What a new daemon tells its director. */
-  Input.Restored restore(Input.Restored found) {
+  /** Merges the file into the stored state that a starting daemon passes to its director. */
+  DirectorInput.Restored restore(DirectorInput.Restored found) {
     RestartDrain drain = stored;
     if (drain == null
         || (loaded
@@ -92,23 +102,27 @@ public final class RestartDrainFile {
     loaded = true;
     Map<String, Instant> standby = new TreeMap<>(found.switchovers());
     standby.keySet().removeAll(drain.backups());
-    machine.files.storeSwitchovers(standby);
-    return new Input.Restored(found.drainedSince(), found.siteOrders(), standby, drain.masters());
+    host.files.storeSwitchovers(standby);
+    return new DirectorInput.Restored(
+        found.drainedSince(), found.siteOrders(), standby, drain.masters());
   }
 
-  /** An operator's order takes its place. */
-  void onAnswer(Order order, Order.Outcome outcome) {
-    if (isCarriedOut(order, outcome)) {
+  /**
+   * Deletes the file when an operator's command has taken effect, because that command supersedes
+   * it.
+   */
+  void onOutcome(HandoverCommand command, HandoverCommand.Outcome outcome) {
+    if (isCarriedOut(command, outcome)) {
       remove();
     }
   }
 
-  private static boolean isCarriedOut(Order order, Order.Outcome outcome) {
+  private static boolean isCarriedOut(HandoverCommand command, HandoverCommand.Outcome outcome) {
     return switch (outcome) {
-      case Order.Failed _ -> false;
-      case Order.Switched(var answer) -> answer.result() == MoveResult.DONE;
-      case Order.Drained(var answer) ->
-          order instanceof Order.DrainDirector && answer.result().tookEffect();
+      case HandoverCommand.Failed _ -> false;
+      case HandoverCommand.Switched(var answer) -> answer.result() == MoveResult.DONE;
+      case HandoverCommand.Drained(var answer) ->
+          command instanceof HandoverCommand.DrainDirector && answer.result().tookEffect();
     };
   }
 

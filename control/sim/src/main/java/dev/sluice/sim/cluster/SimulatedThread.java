@@ -3,70 +3,79 @@ package dev.sluice.sim.cluster;
 import java.util.ArrayDeque;
 import java.util.SplittableRandom;
 
-/** A thread of a daemon: tasks in their order, after a seeded delay, unless it stands still. */
+/**
+ * Models one thread of a daemon as a task queue on the {@link DiscreteEventScheduler}; no real
+ * thread is involved. Posted tasks run in order after a seeded random delay, so different seeds
+ * explore different interleavings. Faults can stall the thread for a time, freeze it, or end it.
+ */
 final class SimulatedThread {
-  private final Scheduler scheduler;
+  private final DiscreteEventScheduler scheduler;
   private final SplittableRandom random;
-  private final long mostNanos;
-  private final Runnable afterTurn;
-  private final Scheduler.Timer next;
+  private final long maxDelayNanos;
+  private final Runnable afterIteration;
+  private final DiscreteEventScheduler.Timer next;
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
-  private long heldUntil;
+  private long stalledUntil;
   private boolean frozen;
   private boolean ended;
 
-  /** {@code afterTurn} runs when it has done all tasks that were waiting. */
-  SimulatedThread(Cluster cluster, SplittableRandom random, Runnable afterTurn) {
+  /**
+   * Creates a thread that calls {@code afterIteration} each time that it has run all waiting tasks.
+   */
+  SimulatedThread(SimulatedCluster cluster, SplittableRandom random, Runnable afterIteration) {
     this.scheduler = cluster.scheduler;
     this.random = random;
-    this.mostNanos = cluster.physics.queueNanos();
-    this.afterTurn = afterTurn;
-    this.next = scheduler.new Timer(this::turn);
+    this.maxDelayNanos = cluster.physics.queueNanos();
+    this.afterIteration = afterIteration;
+    this.next = scheduler.new Timer(this::runIteration);
   }
 
-  /** Takes a task from another thread. */
+  /** Queues a task from another simulated thread. */
   void post(Runnable task) {
     if (!ended) {
       tasks.add(task);
       if (tasks.size() == 1) {
-        next.set(Math.max(heldUntil, scheduler.now() + delay()));
+        next.set(Math.max(stalledUntil, scheduler.now() + delay()));
       }
     }
   }
 
-  /** Does a task of its own, such as a timer's: at once, unless it stands still. */
+  /**
+   * Runs a task that originates on this thread, such as a timer's. The task runs at once, or is
+   * queued if the thread is stalled.
+   */
   void run(Runnable task) {
-    if (standsStill()) {
+    if (isStalled()) {
       post(task);
     } else {
       task.run();
-      afterTurn.run();
+      afterIteration.run();
     }
   }
 
-  Scheduler.Timer timer(Runnable task) {
+  DiscreteEventScheduler.Timer timer(Runnable task) {
     return scheduler.new Timer(() -> run(task));
   }
 
-  boolean standsStill() {
-    return ended || frozen || scheduler.now() < heldUntil;
+  boolean isStalled() {
+    return ended || frozen || scheduler.now() < stalledUntil;
   }
 
-  /** Whether it has done all that it was given. */
+  /** Returns whether the thread is able to run and has no queued task. */
   boolean isIdle() {
-    return !standsStill() && tasks.isEmpty();
+    return !isStalled() && tasks.isEmpty();
   }
 
-  /** Mostly short, now and then long. */
+  /** Returns a random scheduling delay, which is usually short and occasionally long. */
   long delay() {
-    return mostNanos == 0
+    return maxDelayNanos == 0
         ? 0
-        : random.nextLong(random.nextInt(4) == 0 ? mostNanos : mostNanos / 64 + 1);
+        : random.nextLong(random.nextInt(4) == 0 ? maxDelayNanos : maxDelayNanos / 64 + 1);
   }
 
-  private void turn() {
-    if (standsStill()) {
-      next.set(ended || frozen ? Scheduler.NEVER : heldUntil);
+  private void runIteration() {
+    if (isStalled()) {
+      next.set(ended || frozen ? DiscreteEventScheduler.NEVER : stalledUntil);
       return;
     }
     for (int waiting = tasks.size(); waiting > 0 && !ended; waiting--) {
@@ -76,23 +85,23 @@ final class SimulatedThread {
       next.set(scheduler.now() + delay());
     }
     if (!ended) {
-      afterTurn.run();
+      afterIteration.run();
     }
   }
 
-  void hold(long nanos) {
-    heldUntil = Math.max(heldUntil, scheduler.now() + nanos);
+  void stall(long nanos) {
+    stalledUntil = Math.max(stalledUntil, scheduler.now() + nanos);
   }
 
   void freeze() {
     frozen = true;
   }
 
-  /** Threads go on in any order. */
+  /** Resumes after a random delay, so that the threads of a daemon wake up in any order. */
   void thaw() {
     frozen = false;
-    hold(delay());
-    next.set(heldUntil);
+    stall(delay());
+    next.set(stalledUntil);
   }
 
   void end() {

@@ -3,25 +3,25 @@ package dev.sluice.sim.plane;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.service.LvsSetting;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.lvs.ConnectionSyncPlane;
+import dev.sluice.lvs.DataPlane.ApplyResult;
+import dev.sluice.lvs.DataPlane.Attachment;
+import dev.sluice.lvs.DataPlane.Counters;
+import dev.sluice.lvs.DataPlane.Handshakes;
+import dev.sluice.lvs.DataPlane.RealCounters;
+import dev.sluice.lvs.DataPlane.ServiceCounters;
+import dev.sluice.lvs.DataPlane.Status;
+import dev.sluice.lvs.DataPlane.Unsupported;
 import dev.sluice.lvs.ForwardingPlane;
-import dev.sluice.lvs.Plane.ApplyResult;
-import dev.sluice.lvs.Plane.Attachment;
-import dev.sluice.lvs.Plane.Counters;
-import dev.sluice.lvs.Plane.Handshakes;
-import dev.sluice.lvs.Plane.RealCounters;
-import dev.sluice.lvs.Plane.ServiceCounters;
-import dev.sluice.lvs.Plane.Status;
-import dev.sluice.lvs.Plane.Unsupported;
 import dev.sluice.lvs.PlaneEvent;
 import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.ServiceTable.Timeouts;
-import dev.sluice.lvs.SharingPlane;
 import dev.sluice.lvs.connection.ConnectionState;
 import dev.sluice.lvs.connection.ConnectionStore;
-import dev.sluice.lvs.connection.SharedConnection;
+import dev.sluice.lvs.connection.SyncedConnection;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -36,75 +36,88 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A plane in memory, for one thread. It keeps and shares connections as the eBPF plane does. It
- * sees only the clients' packets, never runs out of room, and has no access lists, SYN proxy or
- * local ports.
+ * An in-memory model of the data plane, which forwards packets in the simulator. It schedules,
+ * tracks and syncs connections by the same rules as the eBPF plane.
+ *
+ * <p>The simulated daemon configures it through the same interfaces as a real plane. Simulated
+ * clients call {@link #packet}, and get a {@link MemoryPlaneVerdict}. The model tracks connection
+ * state from the clients' packets only, has unlimited capacity, and has no access lists, SYN proxy
+ * or local ports. It is not thread-safe.
  */
-public final class MemoryPlane implements ForwardingPlane, SharingPlane {
+public final class MemoryPlane implements ForwardingPlane, ConnectionSyncPlane {
   /** The size of every packet. */
   private static final int PACKET_BYTES = 48;
 
   private final LongSupplier clock;
   private final List<String> interfaces;
-  private final ServiceSet services = new ServiceSet();
-  private final ConnectionTable connections = new ConnectionTable();
-  private final Forwarder forwarder = new Forwarder(connections, this::onPacket);
+  private final MemoryServiceSet services = new MemoryServiceSet();
+  private final MemoryConnectionTable connections = new MemoryConnectionTable();
+  private final MemoryPlaneForwarder forwarder =
+      new MemoryPlaneForwarder(connections, this::onPacket);
   private final SplittableRandom tableNumbers;
-  private MemoryConnections store;
+  private MemoryConnectionStore store;
   private ServiceTable table = ServiceTable.empty();
   private Predicate<InetAddress> local = _ -> false;
   private Runnable onChange = () -> {};
-  private List<Consumer<SharedConnection>> recipients = List.of();
+  private List<Consumer<SyncedConnection>> recipients = List.of();
   private boolean refusesHooks;
   private boolean refusesTables;
   private boolean adopted;
 
-  /** An empty plane, with table numbers that follow from the time. */
+  /** Creates an empty plane, seeded with the current time. */
   public MemoryPlane(LongSupplier nanos, List<String> interfaces) {
     this(nanos, interfaces, nanos.getAsLong());
   }
 
   /**
-   * An empty plane.
+   * Creates an empty plane.
    *
-   * @param seed of its table numbers, by which peers tell it from the plane before
+   * @param seed the seed for the IDs of its connection table, by which peers distinguish this plane
+   *     from a previous one
    */
   public MemoryPlane(LongSupplier nanos, List<String> interfaces, long seed) {
     this.clock = nanos;
     this.interfaces = List.copyOf(interfaces);
     tableNumbers = new SplittableRandom(seed);
-    store = new MemoryConnections(connections, services, clock, tableNumbers.nextLong(1, 1L << 62));
+    store =
+        new MemoryConnectionStore(connections, services, clock, tableNumbers.nextLong(1, 1L << 62));
   }
 
   // --- what a simulation does to it
   // ---------------------------------------------------------------
 
-  /** Takes a client's packet to a service. */
-  public Verdict packet(VirtualServer.Key key, InetAddress client, int port, Segment segment) {
-    Service service = services.get(key);
+  /** Processes a client's packet to a service, and returns what happens to it. */
+  public MemoryPlaneVerdict packet(
+      VirtualServer.Key key, InetAddress client, int port, TcpSegmentKind segment) {
+    MemoryVirtualService service = services.get(key);
     if (service == null || refusesHooks || !isActive(service)) {
-      return new Verdict.Passed();
+      return new MemoryPlaneVerdict.Passed();
     }
-    Flow flow = Flow.of(key, client, port);
-    Verdict verdict = forwarder.packet(service, flow, segment, clock.getAsLong());
-    if (segment == Segment.SYN && verdict instanceof Verdict.Forwarded) {
+    MemoryFlowKey flow = MemoryFlowKey.of(key, client, port);
+    MemoryPlaneVerdict verdict = forwarder.packet(service, flow, segment, clock.getAsLong());
+    if (segment == TcpSegmentKind.SYN && verdict instanceof MemoryPlaneVerdict.Forwarded) {
       sendRecord(flow, false);
     }
     return verdict;
   }
 
-  /** A server's SYN-ACK has passed. */
+  /** Called when a server's SYN-ACK has passed through this director. */
   public void onSynAck(VirtualServer.Key key, InetAddress client, int port) {
-    sendRecord(Flow.of(key, client, port), true);
+    sendRecord(MemoryFlowKey.of(key, client, port), true);
   }
 
-  /** It goes with the last segment that passes before the client counts on the connection. */
-  private void sendRecord(Flow flow, boolean answered) {
-    Entry entry = recipients.isEmpty() ? null : connections.find(flow, clock.getAsLong());
+  /**
+   * Sends the sync record of a new connection. That happens with the last segment that passes the
+   * director before the client relies on the connection: the SYN-ACK with NAT and full NAT, and
+   * otherwise the SYN.
+   */
+  private void sendRecord(MemoryFlowKey flow, boolean answered) {
+    MemoryConnectionEntry entry =
+        recipients.isEmpty() ? null : connections.find(flow, clock.getAsLong());
     if (entry != null
         && entry.isHalfOpen()
         && entry.server.real.method().translates() == answered) {
-      SharedConnection record =
+      SyncedConnection record =
           store.record(entry, answered ? ConnectionState.SYNACK : ConnectionState.SYN_RECV);
       if (record != null) {
         recipients.forEach(recipient -> recipient.accept(record));
@@ -112,29 +125,33 @@ public final class MemoryPlane implements ForwardingPlane, SharingPlane {
     }
   }
 
-  private boolean isActive(Service service) {
-    return switch (service.applied.features().force()) {
+  private boolean isActive(MemoryVirtualService service) {
+    return switch (service.applied.features().activation()) {
       case ALWAYS, EXCEPT_FROM_DIRECTORS -> true;
       case BY_ROUTE -> local.test(service.key.address());
       case NEVER -> false;
     };
   }
 
-  private void onPacket(Entry entry) {
-    if (store.isNews(entry)) {
+  private void onPacket(MemoryConnectionEntry entry) {
+    if (store.needsScan(entry)) {
       onChange.run();
     }
   }
 
-  /** How packets reach a server that {@link #packet} has chosen. */
+  /** Returns the forwarding method of a server that {@link #packet} has chosen. */
   public ForwardingMethod method(VirtualServer.Key key, RealKey server) {
-    Service service = Objects.requireNonNull(services.get(key));
+    MemoryVirtualService service = Objects.requireNonNull(services.get(key));
     return Objects.requireNonNull(service.servers.get(server)).real.method();
   }
 
-  /** Whether a server's reply with NAT or full NAT is translated for its client. */
+  /**
+   * Processes a server's reply with NAT or full NAT. Returns whether it matches an entry and is
+   * translated for the client.
+   */
   public boolean reply(VirtualServer.Key key, InetAddress client, int port, RealKey from) {
-    Entry entry = connections.find(Flow.of(key, client, port), clock.getAsLong());
+    MemoryConnectionEntry entry =
+        connections.find(MemoryFlowKey.of(key, client, port), clock.getAsLong());
     if (refusesHooks || entry == null || !from.equals(entry.server.real.key())) {
       return false;
     }
@@ -143,38 +160,50 @@ public final class MemoryPlane implements ForwardingPlane, SharingPlane {
     return true;
   }
 
-  /** Takes a server's reset of a SYN; {@link Verdict.Forwarded}: the SYN goes to another one. */
-  public Verdict refusal(VirtualServer.Key key, InetAddress client, int port) {
-    Entry entry = connections.find(Flow.of(key, client, port), clock.getAsLong());
+  /**
+   * Processes a server's reset of a SYN. The verdict is {@link MemoryPlaneVerdict.Forwarded} if the
+   * SYN is redispatched to another server.
+   */
+  public MemoryPlaneVerdict onServerReset(VirtualServer.Key key, InetAddress client, int port) {
+    MemoryConnectionEntry entry =
+        connections.find(MemoryFlowKey.of(key, client, port), clock.getAsLong());
     return entry == null || entry.tried.isEmpty()
-        ? new Verdict.Reset()
+        ? new MemoryPlaneVerdict.Reset()
         : forwarder.redispatcher.onRefusal(entry, clock.getAsLong());
   }
 
-  /** The server in the connection's entry, perhaps a removed one; null: it has no entry. */
+  /**
+   * Returns the server in the connection's entry, which may have been removed. Returns null if
+   * there is no entry.
+   */
   public @Nullable RealKey serverOf(VirtualServer.Key service, InetAddress client, int port) {
-    Entry entry = connections.find(Flow.of(service, client, port), clock.getAsLong());
+    MemoryConnectionEntry entry =
+        connections.find(MemoryFlowKey.of(service, client, port), clock.getAsLong());
     return entry == null ? null : entry.server.real.key();
   }
 
-  /** Whether the connection has an entry whose handshake is under way. */
+  /** Returns whether the connection has an entry whose handshake is still in progress. */
   public boolean isHalfOpen(VirtualServer.Key service, InetAddress client, int port) {
-    Entry entry = connections.find(Flow.of(service, client, port), clock.getAsLong());
+    MemoryConnectionEntry entry =
+        connections.find(MemoryFlowKey.of(service, client, port), clock.getAsLong());
     return entry != null && entry.isHalfOpen();
   }
 
-  /** The last table that it took. */
+  /** Returns the service table that was applied last. */
   public ServiceTable table() {
     return table;
   }
 
-  /** A service of that table; null: it is not there, or not supported. */
+  /** Returns a service of that table, or null if it is missing or not supported. */
   public ServiceTable.@Nullable Service service(VirtualServer.Key key) {
-    Service service = services.present(key);
+    MemoryVirtualService service = services.present(key);
     return service == null ? null : service.applied;
   }
 
-  /** Sets which addresses the machine has, for services that are active by route. */
+  /**
+   * Sets which addresses are local to the host. A service that is activated by route forwards only
+   * while its address is local.
+   */
   public void local(Predicate<InetAddress> addresses) {
     local = addresses;
   }
@@ -189,25 +218,28 @@ public final class MemoryPlane implements ForwardingPlane, SharingPlane {
     refusesTables = refuse;
   }
 
-  /** Sets what is called when the next look at the connections may find something. */
+  /** Sets the listener that is called when the next scan of the connections may find a change. */
   public void onChange(Runnable listener) {
     onChange = listener;
   }
 
-  /** A new daemon takes the plane over: the connections stay, and their store is a new one. */
+  /**
+   * Lets a new daemon adopt the plane. The connections stay, but connection sync gets a new store.
+   */
   public void adopt() {
     adopted = true;
     forwarder.awaiting = false;
-    store = new MemoryConnections(connections, services, clock, tableNumbers.nextLong(1, 1L << 62));
+    store =
+        new MemoryConnectionStore(connections, services, clock, tableNumbers.nextLong(1, 1L << 62));
   }
 
-  /** Whether {@link #awaitConnections} is on. */
+  /** Returns whether {@link #awaitConnections} is on. */
   public boolean awaitsConnections() {
     return forwarder.awaiting;
   }
 
-  /** The entries, for the tests of this package. */
-  ConnectionTable entries() {
+  /** Returns the connection table, for the tests of this package. */
+  MemoryConnectionTable entries() {
     return connections;
   }
 
@@ -222,7 +254,7 @@ public final class MemoryPlane implements ForwardingPlane, SharingPlane {
                 setting(spec, "timeout_tcp"),
                 setting(spec, "timeout_tcpfin"),
                 setting(spec, "timeout_udp"))
-            .or(Timeouts.IPVS);
+            .withDefaults(Timeouts.IPVS_DEFAULTS);
   }
 
   private static int setting(PlaneSpec spec, String name) {
@@ -234,7 +266,7 @@ public final class MemoryPlane implements ForwardingPlane, SharingPlane {
   }
 
   @Override
-  public void listen(Consumer<PlaneEvent> listener) {
+  public void setListener(Consumer<PlaneEvent> listener) {
     forwarder.redispatcher.listener = listener;
   }
 
@@ -245,7 +277,7 @@ public final class MemoryPlane implements ForwardingPlane, SharingPlane {
     }
     table = desired;
     ApplyResult result = services.apply(desired, clock.getAsLong(), store::serverRemoved);
-    if (!result.unchanged()) {
+    if (!result.isUnchanged()) {
       store.servicesChanged();
       onChange.run();
     }
@@ -253,9 +285,9 @@ public final class MemoryPlane implements ForwardingPlane, SharingPlane {
   }
 
   @Override
-  public List<Unsupported> unsupported(ServiceTable desired) {
+  public List<Unsupported> unsupportedServices(ServiceTable desired) {
     return desired.services().stream()
-        .map(ServiceSet::unsupported)
+        .map(MemoryServiceSet::unsupported)
         .filter(Objects::nonNull)
         .toList();
   }
@@ -267,7 +299,7 @@ public final class MemoryPlane implements ForwardingPlane, SharingPlane {
 
   @Override
   public void timeouts(Timeouts timeouts) {
-    connections.timeouts = timeouts.or(connections.timeouts);
+    connections.timeouts = timeouts.withDefaults(connections.timeouts);
   }
 
   @Override
@@ -275,7 +307,7 @@ public final class MemoryPlane implements ForwardingPlane, SharingPlane {
     return services.present().map(this::counters).toList();
   }
 
-  private ServiceCounters counters(Service service) {
+  private ServiceCounters counters(MemoryVirtualService service) {
     return new ServiceCounters(
         service.key,
         totals(service.opened, service.packets),
@@ -309,8 +341,8 @@ public final class MemoryPlane implements ForwardingPlane, SharingPlane {
     return all;
   }
 
-  private Handshakes handshakes(Server server) {
-    int lasting = connections.count(server, state -> !state.begins());
+  private Handshakes handshakes(MemoryRealServer server) {
+    int lasting = connections.count(server, state -> !state.isEmbryonic());
     return new Handshakes(
         server.real.key(), server.opened, server.established, 0, server.packets, 0, lasting, 0);
   }
@@ -319,11 +351,11 @@ public final class MemoryPlane implements ForwardingPlane, SharingPlane {
   public void tick() {
     long now = clock.getAsLong();
     connections.sweep(now);
-    services.tidy(now);
+    services.purgeRemoved(now);
   }
 
   @Override
-  public Status placement() {
+  public Status attachmentStatus() {
     List<Attachment> attachments = new ArrayList<>();
     for (String name : interfaces) {
       int index = attachments.size() + 2;
@@ -348,17 +380,22 @@ public final class MemoryPlane implements ForwardingPlane, SharingPlane {
   }
 
   /**
-   * As {@link SharingPlane#record}; it goes on so without a daemon.
+   * Corresponds to {@link ConnectionSyncPlane#configureSyncRecords}. The plane keeps sending the
+   * records after its daemon has died.
    *
-   * @param to each of them gets the record of every new TCP connection
+   * @param to the recipients, each of which gets the sync record of every new TCP connection
    */
-  public void record(boolean synced, List<Consumer<SharedConnection>> to) {
+  public void setSyncRecordRecipients(boolean synced, List<Consumer<SyncedConnection>> to) {
     forwarder.synced = synced;
     recipients = to;
-    store.recorded = !to.isEmpty();
+    store.sendsSyncRecords = !to.isEmpty();
   }
 
-  /** Changes only whether unknown connections wait. */
+  /**
+   * Sets whether segments of unknown connections are dropped for a short time before they are
+   * reset. Unlike {@link #setSyncRecordRecipients}, it leaves the recipients of sync records
+   * unchanged.
+   */
   public void waitBeforeResets(boolean waits) {
     forwarder.synced = waits;
   }

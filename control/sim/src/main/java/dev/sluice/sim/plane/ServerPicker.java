@@ -4,10 +4,10 @@ import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.ServiceTable.Scheduling;
 import dev.sluice.lvs.connection.ConnectionState;
+import dev.sluice.lvs.scheduler.HashSchedulerTable;
 import dev.sluice.lvs.scheduler.Scheduler;
 import dev.sluice.lvs.scheduler.SchedulerKind;
-import dev.sluice.lvs.scheduler.ServerOrder;
-import dev.sluice.lvs.scheduler.SlotTable;
+import dev.sluice.lvs.scheduler.SchedulerServerOrder;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -20,44 +20,54 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A service's scheduler. Those that take turns or hash choose as the eBPF plane does; all others
- * choose as {@code wlc}.
+ * The scheduler of one service in the simulated data plane, which picks the real server for a new
+ * connection. Round-robin and hashing schedulers choose exactly as the eBPF plane does. All other
+ * schedulers are approximated by weighted least connections ({@code wlc}).
  */
 final class ServerPicker {
-  private static final int MOST_CACHED = 2048;
+  private static final int MAX_CACHED_TABLES = 2048;
 
-  /** Filling a table takes longer than most of a run. They never change, so runs share them. */
-  private static final Map<List<ServerOrder.Server<RealKey>>, int[]> MAGLEV_TABLES =
+  /**
+   * A cache of Maglev tables that all runs share. Filling a table takes longer than most of a run,
+   * and a filled table never changes.
+   */
+  private static final Map<List<SchedulerServerOrder.Server<RealKey>>, int[]> MAGLEV_TABLES =
       new ConcurrentHashMap<>();
 
-  private static final Comparator<ServerOrder.Server<RealKey>> BY_ADDRESS =
+  private static final Comparator<SchedulerServerOrder.Server<RealKey>> BY_ADDRESS =
       Comparator.comparing(
-              (ServerOrder.Server<RealKey> s) -> s.key().address().getAddress(),
+              (SchedulerServerOrder.Server<RealKey> s) -> s.key().address().getAddress(),
               Arrays::compareUnsigned)
           .thenComparingInt(s -> s.key().port());
 
-  private final Service service;
+  private final MemoryVirtualService service;
   private final Scheduling scheduling;
   private final SchedulerKind kind;
-  private ServerOrder<RealKey> order;
+  private SchedulerServerOrder<RealKey> order;
 
-  /** The servers that the slots number, and the slots; null until the next pick needs them. */
-  private List<ServerOrder.Server<RealKey>> hashed = List.of();
+  /**
+   * The servers to which the values in {@code slots} refer. The slots are null until the next pick
+   * needs them.
+   */
+  private List<SchedulerServerOrder.Server<RealKey>> hashed = List.of();
 
   private int @Nullable [] slots;
 
-  ServerPicker(Service service, Scheduling scheduling, List<ServerOrder.Server<RealKey>> servers) {
+  ServerPicker(
+      MemoryVirtualService service,
+      Scheduling scheduling,
+      List<SchedulerServerOrder.Server<RealKey>> servers) {
     this.service = service;
     this.scheduling = scheduling;
     kind = SchedulerKind.named(scheduling.name()).orElse(SchedulerKind.WLC);
-    order = ServerOrder.of(kind, servers);
+    order = SchedulerServerOrder.of(kind, servers);
   }
 
   boolean hashes() {
     return kind.family() == SchedulerKind.Family.HASH;
   }
 
-  List<ServerOrder.Server<RealKey>> servers() {
+  List<SchedulerServerOrder.Server<RealKey>> servers() {
     return order.servers();
   }
 
@@ -66,26 +76,27 @@ final class ServerPicker {
   }
 
   void edit(RealKey key, int weight) {
-    reorder(order.edit(key, weight));
+    reorder(order.withWeight(key, weight));
   }
 
   void remove(RealKey key) {
     reorder(order.remove(key));
   }
 
-  private void reorder(ServerOrder<RealKey> next) {
+  private void reorder(SchedulerServerOrder<RealKey> next) {
     order = next;
     slots = null;
   }
 
-  /** The server of a new connection; null: none takes it. */
-  @Nullable Server pick(Flow flow, ConnectionTable table) {
+  /** Picks the server for a new connection. Returns null if no server can take it. */
+  @Nullable MemoryRealServer pick(MemoryFlowKey flow, MemoryConnectionTable table) {
     return pick(flow, table, List.of());
   }
 
-  /** The same, but none of these. */
-  @Nullable Server pick(Flow flow, ConnectionTable table, List<Server> except) {
-    Predicate<Server> usable =
+  /** Picks a server that is not in {@code except}. Returns null if there is none. */
+  @Nullable MemoryRealServer pick(
+      MemoryFlowKey flow, MemoryConnectionTable table, List<MemoryRealServer> except) {
+    Predicate<MemoryRealServer> usable =
         server ->
             !except.contains(server)
                 && server.takesClients(
@@ -94,9 +105,9 @@ final class ServerPicker {
       return null;
     }
     return switch (kind.family()) {
-      case TURN -> inTurn(usable);
+      case ROTATION -> pickRoundRobin(usable);
       case HASH -> byHash(flow, usable, !except.isEmpty());
-      case LEAST, DRAW ->
+      case LOAD, RANDOM ->
           order.servers().stream()
               .map(this::server)
               .filter(usable)
@@ -107,11 +118,11 @@ final class ServerPicker {
     };
   }
 
-  private @Nullable Server inTurn(Predicate<Server> usable) {
+  private @Nullable MemoryRealServer pickRoundRobin(Predicate<MemoryRealServer> usable) {
     while (order instanceof Scheduler<RealKey> scheduler) {
       Scheduler.Pick<RealKey> pick = scheduler.pick();
       order = pick.next();
-      Server server = service.servers.get(pick.key());
+      MemoryRealServer server = service.servers.get(pick.key());
       if (server == null || usable.test(server)) {
         return server;
       }
@@ -119,17 +130,18 @@ final class ServerPicker {
     return null;
   }
 
-  private @Nullable Server byHash(Flow flow, Predicate<Server> usable, boolean moves) {
+  private @Nullable MemoryRealServer byHash(
+      MemoryFlowKey flow, Predicate<MemoryRealServer> usable, boolean moves) {
     int[] table = slots();
     int first = slot(flow, 0);
-    Server server = server(hashed.get(table[first]));
+    MemoryRealServer server = server(hashed.get(table[first]));
     if (usable.test(server)) {
       return server;
     }
     if (!moves
         && !scheduling.fallback()
         && kind != SchedulerKind.MAGLEV
-        && server.real.lost() == ServiceTable.Lost.NO) {
+        && server.real.exclusion() == ServiceTable.Exclusion.NONE) {
       return null;
     }
     for (int attempt = 0; attempt < table.length; attempt++) {
@@ -141,19 +153,25 @@ final class ServerPicker {
     return null;
   }
 
-  /** Whether a {@code maglev} table has this server for the client. */
-  boolean isInTable(Flow flow, Server server) {
+  /**
+   * Returns whether the scheduler is {@code maglev} and its table maps the client to this server.
+   */
+  boolean isInTable(MemoryFlowKey flow, MemoryRealServer server) {
     return kind == SchedulerKind.MAGLEV
         && slots().length > 0
         && hashed.get(slots()[slot(flow, 0)]).key().equals(server.real.key());
   }
 
-  private int slot(Flow flow, int offset) {
+  /**
+   * Returns the slot of the hash table for a flow. The {@code sh} and {@code dh} schedulers use the
+   * kernel's multiplicative hash with the golden ratio constant.
+   */
+  private int slot(MemoryFlowKey flow, int offset) {
     int value = kind == SchedulerKind.DH ? fold(service.key.address()) : flow.folded();
     value += scheduling.port() ? flow.port() : 0;
     return kind == SchedulerKind.MH || kind == SchedulerKind.MAGLEV
-        ? SlotTable.maglevSlot(value + offset)
-        : (offset + ((value * 0x61c88647) >>> 24)) % SlotTable.SMALL;
+        ? HashSchedulerTable.maglevSlot(value + offset)
+        : (offset + ((value * 0x61c88647) >>> 24)) % HashSchedulerTable.SH_DH_SLOTS;
   }
 
   private int[] slots() {
@@ -161,28 +179,29 @@ final class ServerPicker {
       hashed = order.servers();
       if (kind == SchedulerKind.MAGLEV) {
         hashed = hashed.stream().filter(s -> s.weight() > 0).sorted(BY_ADDRESS).toList();
-        if (MAGLEV_TABLES.size() > MOST_CACHED) {
+        if (MAGLEV_TABLES.size() > MAX_CACHED_TABLES) {
           MAGLEV_TABLES.clear();
         }
         slots =
-            MAGLEV_TABLES.computeIfAbsent(hashed, s -> SlotTable.evenMaglev(s, ServerPicker::seed));
+            MAGLEV_TABLES.computeIfAbsent(
+                hashed, s -> HashSchedulerTable.evenMaglev(s, ServerPicker::seed));
       } else if (kind == SchedulerKind.MH) {
         hashed =
             hashed.stream()
-                .map(s -> new ServerOrder.Server<>(s.key(), server(s).lastWeight))
+                .map(s -> new SchedulerServerOrder.Server<>(s.key(), server(s).lastWeight))
                 .toList();
-        slots = SlotTable.maglev(hashed, ServerPicker::seed);
+        slots = HashSchedulerTable.maglev(hashed, ServerPicker::seed);
       } else {
         slots =
             kind == SchedulerKind.SH
-                ? SlotTable.sourceHash(hashed)
-                : SlotTable.destinationHash(hashed);
+                ? HashSchedulerTable.sourceHash(hashed)
+                : HashSchedulerTable.destinationHash(hashed);
       }
     }
     return slots;
   }
 
-  private Server server(ServerOrder.Server<RealKey> listed) {
+  private MemoryRealServer server(SchedulerServerOrder.Server<RealKey> listed) {
     return Objects.requireNonNull(service.servers.get(listed.key()));
   }
 

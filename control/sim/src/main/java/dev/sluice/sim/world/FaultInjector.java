@@ -4,91 +4,103 @@ import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.maintenance.SwitchoverOrder;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChange.Operation;
-import dev.sluice.director.port.Order;
-import dev.sluice.sim.cluster.Machine;
+import dev.sluice.director.port.HandoverCommand;
+import dev.sluice.sim.cluster.ConfigurationWithPlan;
 import dev.sluice.sim.cluster.RestartDrainFile;
-import dev.sluice.sim.cluster.Setup;
-import dev.sluice.sim.story.Configurations;
-import dev.sluice.sim.story.Fault;
-import dev.sluice.sim.story.Fault.Kind;
-import dev.sluice.sim.story.Installation;
-import dev.sluice.sim.story.Layout;
-import dev.sluice.sim.story.Story;
-import dev.sluice.sim.story.Time;
+import dev.sluice.sim.cluster.SimulatedHost;
+import dev.sluice.sim.scenario.ClusterLayout;
+import dev.sluice.sim.scenario.Fault;
+import dev.sluice.sim.scenario.Fault.Kind;
+import dev.sluice.sim.scenario.FaultScenario;
+import dev.sluice.sim.scenario.PreconfiguredCluster;
+import dev.sluice.sim.scenario.ScenarioConfigGenerator;
+import dev.sluice.sim.scenario.SimulationTime;
 import dev.sluice.vrrp.machine.EffectivePriority;
-import dev.sluice.vrrp.machine.MachineEvent;
+import dev.sluice.vrrp.machine.VrrpMachineEvent;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
 
-/** Starts the daemons, and does to the machines what the faults say. Faults may overlap. */
+/**
+ * Applies the faults of a scenario to the simulated hosts. {@link #plan} schedules the start of the
+ * daemons, and the beginning and the end of each fault. {@link #setFaultActive} then translates a
+ * fault into calls on a host, such as a kill, a reload or an operator's command.
+ *
+ * <p>Faults may overlap, so a host's state is derived from all faults that are active, not only
+ * from the one that has just changed. The {@link SimulatedWorld} owns the injector.
+ */
 final class FaultInjector {
-  private final World world;
-  private final Story story;
-  private final Configurations files;
-  private final Deployment deployment;
-  private final Rollouts rollouts;
-  private final List<Operator> operators;
-  private int orders;
+  private final SimulatedWorld world;
+  private final FaultScenario scenario;
+  private final ScenarioConfigGenerator files;
+  private final SimulatedDeploymentScript deployment;
+  private final SimulatedRolloutOperator rollouts;
+  private final List<SimulatedDrainOperator> drainOperators;
+  private int commandCount;
   private int weight = 1;
 
-  FaultInjector(World world, Configurations files) {
+  FaultInjector(SimulatedWorld world, ScenarioConfigGenerator files) {
     this.world = world;
-    this.story = world.story();
+    this.scenario = world.scenario();
     this.files = files;
-    this.deployment = new Deployment(world);
-    this.rollouts = new Rollouts(world);
-    this.operators =
-        world.machines().stream()
-            .map(one -> new Operator(one, world, (order, done) -> give(one, order, done)))
+    this.deployment = new SimulatedDeploymentScript(world);
+    this.rollouts = new SimulatedRolloutOperator(world);
+    this.drainOperators =
+        world.hosts().stream()
+            .map(one ->
+                new SimulatedDrainOperator(
+                    one, world, (command, done) -> submitCommand(one, command, done)))
             .toList();
   }
 
   void plan(SplittableRandom random) {
     rollouts.prepare();
-    for (Fault fault : story.faults()) {
-      world.cluster().at(fault.from(), () -> turn(fault, true));
+    for (Fault fault : scenario.faults()) {
+      world.cluster().at(fault.from(), () -> setFaultActive(fault, true));
       if (fault.isUpgrade()) {
-        Machine machine = world.machines().get(fault.director());
-        world.cluster().at(fault.from() - Fault.HANDOVER_NANOS, () -> handOver(machine));
+        SimulatedHost host = world.hosts().get(fault.director());
+        world.cluster().at(fault.from() - Fault.HANDOVER_NANOS, () -> handOver(host));
       }
     }
-    // Ends come second: a fault that ends as another begins leaves no gap.
-    for (Fault fault : story.faults()) {
-      if (fault.until() != Time.NEVER) {
-        world.cluster().at(fault.until(), () -> turn(fault, false));
+    // Schedule the ends after all beginnings, so that a fault which ends just as another begins
+    // leaves no gap.
+    for (Fault fault : scenario.faults()) {
+      if (fault.until() != SimulationTime.NEVER) {
+        world.cluster().at(fault.until(), () -> setFaultActive(fault, false));
       }
     }
-    Installation given = story.layout().given();
+    PreconfiguredCluster given = scenario.layout().given();
     if (given == null || given.starts()) {
-      for (Machine machine : world.machines()) {
+      for (SimulatedHost host : world.hosts()) {
         world
             .cluster()
-            .at(given == null ? 1 + random.nextLong(Story.STARTED) : 0, () -> followLife(machine));
+            .at(
+                given == null ? 1 + random.nextLong(FaultScenario.STARTUP_WINDOW_NANOS) : 0,
+                () -> updateDaemonState(host));
       }
     }
   }
 
-  void turn(Fault fault, boolean begins) {
-    Machine machine = world.machines().get(fault.director());
-    world.network().turn(fault, begins);
+  void setFaultActive(Fault fault, boolean begins) {
+    SimulatedHost host = world.hosts().get(fault.director());
+    world.network().setFaultActive(fault, begins);
     world.watchers.fault(fault, begins);
-    boolean on = world.has(fault.kind(), machine);
+    boolean on = world.has(fault.kind(), host);
     switch (fault.kind()) {
       case POWER_CUT, KILL, STOP, FREEZE -> {
         if (begins && fault.losesDisk()) {
-          machine.replace();
+          host.replace();
         }
-        followLife(machine);
-        operators.get(machine.index()).follow();
+        updateDaemonState(host);
+        drainOperators.get(host.index()).sendNextCommand();
       }
-      case SHARED_DRAIN, WEIGHT_SET, SERVER_TAKEN_OUT -> override(machine, fault, begins);
-      case SLOW_DIRECTOR -> machine.holdDirector(fault.until() - world.now());
-      case CABLE, TRACKED_LINK -> machine.device(fault.subject(), latest(fault).isEmpty());
+      case SHARED_DRAIN, WEIGHT_SET, SERVER_TAKEN_OUT -> override(host, fault, begins);
+      case SLOW_DIRECTOR -> host.stallDirector(fault.until() - world.now());
+      case CABLE, TRACKED_LINK -> host.setDeviceUp(fault.subject(), latest(fault).isEmpty());
       case TRACKER ->
-          machine.term(
+          host.setPriorityTerm(
               fault.subject(),
-              new MachineEvent.TermSet(
+              new VrrpMachineEvent.PriorityTermSet(
                   EffectivePriority.Source.SCRIPT,
                   Fault.SCRIPT,
                   latest(fault).map(Fault::detail).orElse(0)));
@@ -99,24 +111,24 @@ final class FaultInjector {
           PRIORITY_RAISED,
           SHARING_OFF,
           BLOCK_REMOVED -> {
-        Setup next = files.of(story, machine.index(), world.now());
-        if (fault.isDiscovered(story.layout())) {
-          machine.discover(next);
+        ConfigurationWithPlan next = files.of(scenario, host.index(), world.now());
+        if (fault.isDiscovered(scenario.layout())) {
+          host.discover(next);
         } else {
-          machine.reload(next);
+          host.reload(next);
         }
       }
-      case LEFT_OUT -> rollouts.turn(fault, begins);
+      case LEFT_OUT -> rollouts.setFaultActive(fault, begins);
       case API_LOST -> {}
-      case SYNC_SLOW -> machine.slowSync(on);
-      case NO_ROOM -> machine.refuseCopies(on);
-      case HOOKS_REFUSED -> machine.refuseHooks(on);
-      case TABLES_REFUSED -> machine.refuseTables(on);
-      case PLANE_REFUSED -> machine.refusePlane(on);
-      case FORWARDING_OFF -> machine.routes(!on);
-      case DISK_FULL -> machine.diskFull(on);
-      case CLOCK_STEP -> machine.stepWallClock(fault.detail() * (begins ? 1000L : -1000L));
-      case SWITCHOVER, DRAIN, DRAIN_SITE -> order(machine, fault, begins);
+      case SYNC_SLOW -> host.slowSync(on);
+      case NO_ROOM -> host.refuseSyncedConnections(on);
+      case HOOKS_REFUSED -> host.refuseHooks(on);
+      case TABLES_REFUSED -> host.refuseTables(on);
+      case PLANE_REFUSED -> host.refusePlane(on);
+      case FORWARDING_OFF -> host.ipForwarding(!on);
+      case DISK_FULL -> host.diskFull(on);
+      case CLOCK_STEP -> host.stepWallClock(fault.detail() * (begins ? 1000L : -1000L));
+      case SWITCHOVER, DRAIN, DRAIN_SITE -> issueHandover(host, fault, begins);
       case ISOLATION,
           UPLINK,
           PARTITION,
@@ -139,7 +151,7 @@ final class FaultInjector {
     }
   }
 
-  /** Of the active faults that have this one's kind, director and subject. */
+  /** Returns the most recent active fault with the same kind, director and subject. */
   private Optional<Fault> latest(Fault like) {
     return world.network().active().reversed().stream()
         .filter(fault ->
@@ -147,95 +159,101 @@ final class FaultInjector {
         .findFirst();
   }
 
-  private void followLife(Machine machine) {
-    if (world.has(Kind.POWER_CUT, machine)) {
-      machine.powerOff();
+  private void updateDaemonState(SimulatedHost host) {
+    if (world.has(Kind.POWER_CUT, host)) {
+      host.powerOff();
       return;
     }
-    machine.powerOn();
-    if (world.has(Kind.KILL, machine)) {
-      machine.kill();
+    host.powerOn();
+    if (world.has(Kind.KILL, host)) {
+      host.kill();
       return;
     }
-    if (world.has(Kind.STOP, machine)) {
-      machine.stop();
+    if (world.has(Kind.STOP, host)) {
+      host.stop();
     } else {
-      machine.start();
+      host.start();
     }
-    // A service manager follows SIGTERM with SIGCONT.
-    if (world.has(Kind.FREEZE, machine) && !world.has(Kind.STOP, machine)) {
-      machine.freeze();
+    // A service manager follows SIGTERM with SIGCONT, so a stop also ends a freeze.
+    if (world.has(Kind.FREEZE, host) && !world.has(Kind.STOP, host)) {
+      host.freeze();
     } else {
-      machine.thaw();
+      host.thaw();
     }
   }
 
-  /** Every other drain names no service, and so is one for all. */
-  private void override(Machine machine, Fault fault, boolean begins) {
+  /**
+   * Applies a shared runtime override. About half of the drains name no service, and so apply to
+   * all services.
+   */
+  private void override(SimulatedHost host, Fault fault, boolean begins) {
     Operation operation =
         switch (fault.kind()) {
           case SHARED_DRAIN -> begins ? Operation.DRAIN : Operation.UNDRAIN;
           case WEIGHT_SET -> begins ? Operation.SET : Operation.RESET;
           default -> begins ? Operation.REMOVE : Operation.ADD;
         };
-    boolean anyService = fault.kind() == Kind.SHARED_DRAIN && world.now() / Time.MILLI % 2 == 0;
+    boolean anyService =
+        fault.kind() == Kind.SHARED_DRAIN && world.now() / SimulationTime.MILLI % 2 == 0;
     var change =
         new ServiceChange(
             operation,
-            anyService ? null : Layout.MANAGED.toString(),
-            Layout.managed(story.layout().servers().get(fault.detail())),
+            anyService ? null : ClusterLayout.MANAGED.toString(),
+            ClusterLayout.managed(scenario.layout().servers().get(fault.detail())),
             operation == Operation.SET ? ++weight : null,
             /* deadlineSeconds= */ null,
             /* then= */ null,
             /* block= */ null);
-    // Without the line it would stay on this director, and rightly differ.
-    if (!world.has(Kind.SHARING_OFF, machine)) {
-      machine.change(change, false, _ -> {});
+    // Without share_changes, the change would stay on this director, and the directors would
+    // legitimately differ.
+    if (!world.has(Kind.SHARING_OFF, host)) {
+      host.change(change, false, _ -> {});
     }
   }
 
-  private void handOver(Machine machine) {
-    int number = orders;
-    if (machine
-        .restartDrain()
-        .drain(outcome -> world.watchers.answered(machine, number, outcome))) {
-      world.watchers.ordered(machine, orders++, RestartDrainFile.ORDER);
+  private void handOver(SimulatedHost host) {
+    int number = commandCount;
+    if (host.restartDrain()
+        .drain(outcome -> world.watchers.commandCompleted(host, number, outcome))) {
+      world.watchers.commandSubmitted(host, commandCount++, RestartDrainFile.COMMAND);
     }
   }
 
-  private void order(Machine machine, Fault fault, boolean begins) {
-    if (story.layout().given() != null
+  private void issueHandover(SimulatedHost host, Fault fault, boolean begins) {
+    if (scenario.layout().given() != null
         && fault.kind() != Kind.SWITCHOVER
         && fault.detail() == Fault.FORCED) {
       // A user who plans a drain wants to see it, even if the daemon is down at that moment.
-      operators.get(machine.index()).drain(fault, begins);
+      drainOperators.get(host.index()).drain(fault, begins);
       return;
     }
-    if (!machine.runs()) {
+    if (!host.runs()) {
       return;
     }
     boolean force = fault.detail() == Fault.FORCED;
     var drain = new DirectorOrder(!begins, force, /* waits= */ true, /* dryRun= */ false);
-    Order order =
+    HandoverCommand command =
         switch (fault.kind()) {
           case SWITCHOVER -> {
-            String instance = machine.setup().configuration().vrrpInstances().getFirst().name();
-            yield new Order.Switchover(new SwitchoverOrder(instance, null, !begins, force), false);
+            String instance = host.setup().configuration().vrrpInstances().getFirst().name();
+            yield new HandoverCommand.Switchover(
+                new SwitchoverOrder(instance, null, !begins, force), false);
           }
-          case DRAIN_SITE -> new Order.DrainSite(story.layout().siteOf(machine.index()), drain);
-          default -> new Order.DrainDirector(drain);
+          case DRAIN_SITE ->
+              new HandoverCommand.DrainSite(scenario.layout().siteOf(host.index()), drain);
+          default -> new HandoverCommand.DrainDirector(drain);
         };
 
-    give(machine, order, () -> {});
+    submitCommand(host, command, () -> {});
   }
 
-  private void give(Machine machine, Order order, Runnable answered) {
-    int number = orders++;
-    world.watchers.ordered(machine, number, order);
-    machine.order(
-        order,
+  private void submitCommand(SimulatedHost host, HandoverCommand command, Runnable answered) {
+    int number = commandCount++;
+    world.watchers.commandSubmitted(host, number, command);
+    host.submitCommand(
+        command,
         outcome -> {
-          world.watchers.answered(machine, number, outcome);
+          world.watchers.commandCompleted(host, number, outcome);
           answered.run();
         });
   }

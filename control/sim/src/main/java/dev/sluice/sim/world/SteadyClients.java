@@ -1,76 +1,83 @@
 package dev.sluice.sim.world;
 
-import dev.sluice.sim.plane.Segment;
-import dev.sluice.sim.story.Installation;
-import dev.sluice.sim.story.Time;
+import dev.sluice.sim.plane.TcpSegmentKind;
+import dev.sluice.sim.scenario.PreconfiguredCluster;
+import dev.sluice.sim.scenario.SimulationTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalDouble;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Clients whose connections a reader can count. Each has one at a time and sends on it once a
- * second. It closes it after 20 seconds, gives it up after 30 without an answer, and then opens the
- * next.
+ * The simulated clients for given configurations, as in {@code sluice simulate}. They behave
+ * regularly, so that a reader can make sense of the connection counts.
+ *
+ * <p>Each service has ten clients. A client has one connection at a time and sends on it once a
+ * second. It closes the connection after 20 seconds, or gives up after 30 seconds without a reply,
+ * and then opens the next one.
  */
-public final class SteadyClients extends Clients {
-  /** Clients of each service. */
-  public static final int EACH = 10;
+public final class SteadyClients extends SimulatedClients {
+  public static final int CLIENTS_PER_SERVICE = 10;
 
-  public static final long PATIENCE = 30 * Time.SECOND;
+  public static final long GIVE_UP_TIMEOUT_NANOS = 30 * SimulationTime.SECOND;
 
-  private static final long LIFE = 20 * Time.SECOND;
-  private static final int MOST_REPEATED_SYNS = 4;
+  private static final long CONNECTION_LIFETIME_NANOS = 20 * SimulationTime.SECOND;
+  private static final int MAX_REPEATED_SYNS = 4;
   private static final int FIRST_PORT = 32768;
 
   private final List<Client> clients = new ArrayList<>();
 
-  SteadyClients(World world, List<Installation.Target> targets) {
+  SteadyClients(SimulatedWorld world, List<PreconfiguredCluster.Target> targets) {
     super(world);
-    for (Installation.Target target : targets) {
-      for (int number = 0; number < EACH; number++) {
+    for (PreconfiguredCluster.Target target : targets) {
+      for (int number = 0; number < CLIENTS_PER_SERVICE; number++) {
         clients.add(new Client(target, number));
       }
     }
     if (!clients.isEmpty()) {
-      world.after(Time.SECOND / EACH / 2, () -> takeTurn(0));
+      world.after(SimulationTime.SECOND / CLIENTS_PER_SERVICE / 2, () -> runClients(0));
     }
   }
 
-  /** The clients of a service take turns over the second. */
-  private void takeTurn(int number) {
-    for (int i = number; i < clients.size(); i += EACH) {
+  /**
+   * Lets the client with this number act in every service, and schedules the next number. That
+   * spreads the clients of a service over each second.
+   */
+  private void runClients(int number) {
+    for (int i = number; i < clients.size(); i += CLIENTS_PER_SERVICE) {
       clients.get(i).act();
     }
-    world.after(Time.SECOND / EACH, () -> takeTurn((number + 1) % EACH));
+    world.after(
+        SimulationTime.SECOND / CLIENTS_PER_SERVICE,
+        () -> runClients((number + 1) % CLIENTS_PER_SERVICE));
   }
 
   @Override
-  void onAnswer(Connection connection, Segment segment) {
-    if (segment == Segment.SYN) {
+  void onReply(SimulatedClientConnection connection, TcpSegmentKind segment) {
+    if (segment == TcpSegmentKind.SYN) {
       send(connection);
     }
   }
 
   @Override
-  boolean repeatsSyn(Connection connection) {
-    return connection.repeatedSyns++ < MOST_REPEATED_SYNS;
+  boolean repeatsSyn(SimulatedClientConnection connection) {
+    return connection.repeatedSyns++ < MAX_REPEATED_SYNS;
   }
 
   @Override
-  boolean retries(Connection connection) {
-    return !connection.isNew() && world.now() - connection.answeredAt < PATIENCE;
+  boolean retries(SimulatedClientConnection connection) {
+    return !connection.isNew() && world.now() - connection.answeredAt < GIVE_UP_TIMEOUT_NANOS;
   }
 
   private final class Client {
-    private final Installation.Target target;
+    private final PreconfiguredCluster.Target target;
     private final int number;
     private int port = FIRST_PORT;
 
-    /** The last one that a server answered, or whose SYN is being repeated. */
-    private @Nullable Connection last;
+    /** The last connection that a server answered, or whose SYN is being repeated. */
+    private @Nullable SimulatedClientConnection last;
 
-    Client(Installation.Target target, int number) {
+    Client(PreconfiguredCluster.Target target, int number) {
       this.target = target;
       this.number = number;
     }
@@ -86,10 +93,14 @@ public final class SteadyClients extends Clients {
 
     private void connect() {
       int nextPort = port == 65535 ? FIRST_PORT : port + 1;
-      var next = new Connection(nextNumber(), 0, target, number + 1, nextPort);
-      next.position = OptionalDouble.of((number + 0.5) / EACH);
+      var next = new SimulatedClientConnection(nextNumber(), 0, target, number + 1, nextPort);
+      next.flowHash = OptionalDouble.of((number + 0.5) / CLIENTS_PER_SERVICE);
       // The first connections differ in length, so that all ages are present later.
-      next.closesAt = world.now() + (last == null ? LIFE * (number + 1) / EACH : LIFE);
+      next.closesAt =
+          world.now()
+              + (last == null
+                  ? CONNECTION_LIFETIME_NANOS * (number + 1) / CLIENTS_PER_SERVICE
+                  : CONNECTION_LIFETIME_NANOS);
       begin(next);
       port = next.via == null ? port : nextPort;
       last = next.isNew() && !open().contains(next) ? last : next;

@@ -1,8 +1,8 @@
 package dev.sluice.sim.cluster;
 
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.director.port.Input;
-import dev.sluice.director.port.MachineFault;
+import dev.sluice.director.port.DirectorInput;
+import dev.sluice.director.port.HostFault;
 import dev.sluice.linux.Diagnosis;
 import java.util.Objects;
 import java.util.stream.Collectors;
@@ -14,16 +14,16 @@ public final class MachineFaults {
 
   /** Replaces the faults of a machine by one that these services have. */
   public static void report(
-      Machine machine, MachineFault.Kind kind, VirtualServer.Key... services) {
-    report(machine, new MachineFault(kind, Diagnosis.of(kind.name())), services);
+      SimulatedHost host, HostFault.Kind kind, VirtualServer.Key... services) {
+    report(host, new HostFault(kind, Diagnosis.of(kind.name())), services);
   }
 
   /** The same for any fault. */
-  public static void report(Machine machine, MachineFault fault, VirtualServer.Key... services) {
-    Objects.requireNonNull(machine.daemon())
+  public static void report(SimulatedHost host, HostFault fault, VirtualServer.Key... services) {
+    Objects.requireNonNull(host.daemon())
         .director
         .send(
-            new Input.Obstacles(
+            new DirectorInput.HostFaults(
                 Stream.of(services).collect(Collectors.toMap(key -> key, _ -> fault))));
   }
 }

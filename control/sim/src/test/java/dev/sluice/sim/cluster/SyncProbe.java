@@ -1,6 +1,6 @@
 package dev.sluice.sim.cluster;
 
-import dev.sluice.lvs.connection.SharedConnection;
+import dev.sluice.lvs.connection.SyncedConnection;
 import java.util.List;
 import java.util.Objects;
 
@@ -9,7 +9,7 @@ public final class SyncProbe {
   private SyncProbe() {}
 
   /** The servers that the peers' connections use and this machine lacks. */
-  public static List<SharedConnection.Server> missingServers(Machine machine) {
-    return Objects.requireNonNull(machine.daemon()).sync.missingServers();
+  public static List<SyncedConnection.Server> missingServers(SimulatedHost host) {
+    return Objects.requireNonNull(host.daemon()).sync.missingServers();
   }
 }

@@ -8,7 +8,7 @@ import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.LvsSetting;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.lvs.Plane;
+import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.ServiceTable;
@@ -57,11 +57,15 @@ class MemoryPlaneTest {
     var _ = plane.apply(new ServiceTable(List.of(SERVICE)));
     plane.refuseTables(true);
     assertThatThrownBy(() -> plane.apply(ServiceTable.empty())).isInstanceOf(PlaneException.class);
-    assertThat(plane.packet(WEB, CLIENT, 1, Segment.SYN)).isEqualTo(new Verdict.Forwarded(SERVER));
+    assertThat(plane.packet(WEB, CLIENT, 1, TcpSegmentKind.SYN))
+        .isEqualTo(new MemoryPlaneVerdict.Forwarded(SERVER));
 
     plane.refuseHooks(true);
-    assertThat(plane.packet(WEB, CLIENT, 1, Segment.DATA)).isEqualTo(new Verdict.Passed());
-    assertThat(plane.placement().interfaces()).singleElement().matches(Plane.Attachment::refused);
+    assertThat(plane.packet(WEB, CLIENT, 1, TcpSegmentKind.DATA))
+        .isEqualTo(new MemoryPlaneVerdict.Passed());
+    assertThat(plane.attachmentStatus().interfaces())
+        .singleElement()
+        .matches(DataPlane.Attachment::refused);
   }
 
   @Test
@@ -72,25 +76,30 @@ class MemoryPlaneTest {
     var _ =
         winner.apply(
             new ServiceTable(List.of(new ServiceTable.Service(WEB, "rr", List.of(server)))));
-    var _ = winner.packet(WEB, CLIENT, 1, Segment.SYN);
+    var _ = winner.packet(WEB, CLIENT, 1, TcpSegmentKind.SYN);
     now.set(1_000_000_000L);
-    var _ = winner.packet(WEB, CLIENT, 2, Segment.SYN);
+    var _ = winner.packet(WEB, CLIENT, 2, TcpSegmentKind.SYN);
 
     winner.awaitConnections(true);
-    assertThat(winner.packet(WEB, CLIENT, 1, Segment.DATA)).isEqualTo(new Verdict.Dropped());
-    assertThat(winner.packet(WEB, CLIENT, 2, Segment.DATA))
-        .isEqualTo(new Verdict.Forwarded(SERVER));
+    assertThat(winner.packet(WEB, CLIENT, 1, TcpSegmentKind.DATA))
+        .isEqualTo(new MemoryPlaneVerdict.Dropped());
+    assertThat(winner.packet(WEB, CLIENT, 2, TcpSegmentKind.DATA))
+        .isEqualTo(new MemoryPlaneVerdict.Forwarded(SERVER));
     winner.awaitConnections(false);
-    assertThat(winner.packet(WEB, CLIENT, 1, Segment.DATA))
-        .isEqualTo(new Verdict.Forwarded(SERVER));
+    assertThat(winner.packet(WEB, CLIENT, 1, TcpSegmentKind.DATA))
+        .isEqualTo(new MemoryPlaneVerdict.Forwarded(SERVER));
   }
 
   @Test
   void aServiceByRouteIsActiveWhileItsAddressIsLocal() {
-    var _ = plane.apply(new ServiceTable(List.of(SERVICE.in(ServiceTable.Force.BY_ROUTE))));
-    assertThat(plane.packet(WEB, CLIENT, 1, Segment.SYN)).isEqualTo(new Verdict.Passed());
+    var _ =
+        plane.apply(
+            new ServiceTable(List.of(SERVICE.withActivation(ServiceTable.Activation.BY_ROUTE))));
+    assertThat(plane.packet(WEB, CLIENT, 1, TcpSegmentKind.SYN))
+        .isEqualTo(new MemoryPlaneVerdict.Passed());
     plane.local(VIP::equals);
-    assertThat(plane.packet(WEB, CLIENT, 1, Segment.SYN)).isEqualTo(new Verdict.Forwarded(SERVER));
+    assertThat(plane.packet(WEB, CLIENT, 1, TcpSegmentKind.SYN))
+        .isEqualTo(new MemoryPlaneVerdict.Forwarded(SERVER));
   }
 
   @Test
@@ -98,17 +107,17 @@ class MemoryPlaneTest {
     var _ = plane.apply(new ServiceTable(List.of(SERVICE)));
     List<String> calls = new ArrayList<>();
     plane.onChange(() -> calls.add("changed"));
-    var _ = plane.packet(WEB, CLIENT, 1, Segment.SYN);
-    var _ = plane.packet(WEB, CLIENT, 1, Segment.DATA);
+    var _ = plane.packet(WEB, CLIENT, 1, TcpSegmentKind.SYN);
+    var _ = plane.packet(WEB, CLIENT, 1, TcpSegmentKind.DATA);
     long before = plane.connectionStore().table();
-    long _ = plane.connectionStore().look();
-    var _ = plane.packet(WEB, CLIENT, 1, Segment.DATA);
+    long _ = plane.connectionStore().scan();
+    var _ = plane.packet(WEB, CLIENT, 1, TcpSegmentKind.DATA);
     assertThat(calls).hasSize(2);
 
     plane.adopt();
     assertThat(plane.connectionStore().table()).isNotEqualTo(before);
-    assertThat(plane.connectionStore().look()).isEqualTo(1);
-    assertThat(plane.connectionStore().changed(0, 0).connections()).hasSize(1);
+    assertThat(plane.connectionStore().scan()).isEqualTo(1);
+    assertThat(plane.connectionStore().readChanges(0, 0).connections()).hasSize(1);
   }
 
   private static final class InMemory implements PlaneContract.Subject {
@@ -126,18 +135,18 @@ class MemoryPlaneTest {
     }
 
     @Override
-    public List<Plane.Connection> connections(int limit) {
-      ConnectionTable table = plane.entries();
+    public List<DataPlane.Connection> connections(int limit) {
+      MemoryConnectionTable table = plane.entries();
       return table.all().stream()
           .limit(limit)
           .map(e ->
-              new Plane.Connection(
+              new DataPlane.Connection(
                   e.flow.service(),
                   CLIENT,
                   e.flow.port(),
                   e.server.real.key(),
-                  e.state.shown(),
-                  (e.seen + table.lifeNanos(e) - now) / 1_000_000_000,
+                  e.state.displayName(),
+                  (e.lastSeenNanos + table.idleTimeoutNanos(e) - now) / 1_000_000_000,
                   null))
           .toList();
     }
@@ -149,29 +158,29 @@ class MemoryPlaneTest {
 
     @Override
     public int tcp(int clientPort, int flags) {
-      Segment segment =
+      TcpSegmentKind segment =
           switch (flags & 7) {
-            case 0 -> Segment.DATA;
-            case 1 -> Segment.FIN;
-            case 2 -> Segment.SYN;
-            default -> Segment.RST;
+            case 0 -> TcpSegmentKind.DATA;
+            case 1 -> TcpSegmentKind.FIN;
+            case 2 -> TcpSegmentKind.SYN;
+            default -> TcpSegmentKind.RST;
           };
       return send(WEB, clientPort, segment);
     }
 
     @Override
     public int udp(int clientPort) {
-      return send(DNS, clientPort, Segment.SYN);
+      return send(DNS, clientPort, TcpSegmentKind.SYN);
     }
 
-    private int send(VirtualServer.Key service, int port, Segment segment) {
+    private int send(VirtualServer.Key service, int port, TcpSegmentKind segment) {
       return switch (plane.packet(service, CLIENT, port, segment)) {
-        case Verdict.Forwarded(var server) -> server.address().getAddress()[3];
-        case Verdict.Dropped _ -> PlaneContract.DROPPED;
-        case Verdict.Passed _ -> PlaneContract.PASSED;
+        case MemoryPlaneVerdict.Forwarded(var server) -> server.address().getAddress()[3];
+        case MemoryPlaneVerdict.Dropped _ -> PlaneContract.DROPPED;
+        case MemoryPlaneVerdict.Passed _ -> PlaneContract.PASSED;
         // A real plane leaves the reset of an unknown segment to the machine.
-        case Verdict.Reset _ ->
-            segment == Segment.SYN ? PlaneContract.REFUSED : PlaneContract.PASSED;
+        case MemoryPlaneVerdict.Reset _ ->
+            segment == TcpSegmentKind.SYN ? PlaneContract.REFUSED : PlaneContract.PASSED;
       };
     }
 

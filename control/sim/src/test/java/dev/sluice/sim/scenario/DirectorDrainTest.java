@@ -12,7 +12,7 @@ import dev.sluice.api.maintenance.DirectorAnswer;
 import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.maintenance.SwitchoverAnswer;
-import dev.sluice.sim.cluster.Machine;
+import dev.sluice.sim.cluster.SimulatedHost;
 import java.util.List;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.RepetitionInfo;
@@ -40,8 +40,8 @@ class DirectorDrainTest {
     var pair =
         new ScriptedPair(seed.getCurrentRepetition(), both(150), SYNC + SERVICE + web(100, ""))
             .start();
-    Machine a = pair.a;
-    Machine b = pair.b;
+    SimulatedHost a = pair.a;
+    SimulatedHost b = pair.b;
     pair.connect(a, 3);
 
     DirectorAnswer refused = pair.order(a, DRAIN);
@@ -76,7 +76,7 @@ class DirectorDrainTest {
   }
 
   @RepeatedTest(3)
-  void aDryRunOfTheWayBackIsJudgedLikeTheOrder(RepetitionInfo seed) {
+  void anUndrainDryRunIsEvaluatedLikeTheCommand(RepetitionInfo seed) {
     var pair = new ScriptedPair(seed.getCurrentRepetition(), both(150), both(100)).start();
     assertThat(pair.order(pair.a, DRAIN).result()).isEqualTo(MoveResult.DONE);
     pair.connect(pair.b, 4);

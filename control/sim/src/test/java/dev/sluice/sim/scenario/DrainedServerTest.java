@@ -18,11 +18,10 @@ import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.DirectorView;
 import dev.sluice.lvs.ServiceTable.RealKey;
-import dev.sluice.sim.cluster.Machine;
-import dev.sluice.sim.plane.Segment;
-import dev.sluice.sim.plane.Verdict;
-import dev.sluice.sim.story.Layout;
-import dev.sluice.sync.ServerUse;
+import dev.sluice.sim.cluster.SimulatedHost;
+import dev.sluice.sim.plane.MemoryPlaneVerdict;
+import dev.sluice.sim.plane.TcpSegmentKind;
+import dev.sluice.sync.DrainedServerUsage;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,7 +32,7 @@ import org.junit.jupiter.api.RepetitionInfo;
 
 /** Drains of real servers on a pair with {@code share_changes}. */
 class DrainedServerTest {
-  private static final VirtualServer.Key KEY = Layout.service(WEB);
+  private static final VirtualServer.Key KEY = ClusterLayout.service(WEB);
   private static final RealKey FIRST = new RealKey(InetAddress.ofLiteral("10.98.0.11"), 80);
   private static final String CHECKED =
       SERVICE
@@ -50,17 +49,17 @@ class DrainedServerTest {
     return ServiceChange.of(operation, null, FIRST.toString());
   }
 
-  private static DirectorView view(Machine of) {
+  private static DirectorView view(SimulatedHost of) {
     return Objects.requireNonNull(of.view());
   }
 
-  private static String state(Machine on) {
-    return Objects.requireNonNull(view(on).drain(KEY, FIRST)).state().word();
+  private static String state(SimulatedHost on) {
+    return Objects.requireNonNull(view(on).serverDrain(KEY, FIRST)).state().wireName();
   }
 
-  private static ServerWaitAnswer ask(ScriptedPair pair, Machine on, ServerWait.Until until) {
+  private static ServerWaitAnswer ask(ScriptedPair pair, SimulatedHost on, ServerWait.Until until) {
     List<ServerWaitAnswer> answers = new ArrayList<>();
-    on.await(until, new ServerUse.ServerId(KEY, FIRST), answers::add);
+    on.await(until, new DrainedServerUsage.ServerId(KEY, FIRST), answers::add);
     pair.pass(1);
     return answers.getFirst();
   }
@@ -123,7 +122,7 @@ class DrainedServerTest {
     ScriptedPair pair = pair(seed, CHECKED);
     for (Operation operation :
         List.of(Operation.DRAIN, Operation.UNDRAIN, Operation.REMOVE, Operation.RESET)) {
-      for (Machine on : List.of(pair.a, pair.b)) {
+      for (SimulatedHost on : List.of(pair.a, pair.b)) {
         assertThat(pair.change(on, first(operation), false))
             .map(PeerResult::state)
             .containsExactly(PeerResult.State.APPLIED);
@@ -160,19 +159,19 @@ class DrainedServerTest {
   /** Of four, by a drain on the backup. */
   private static long flowsThatMove(ScriptedPair pair) {
     datagrams(pair.a);
-    List<Verdict> before = datagrams(pair.a);
+    List<MemoryPlaneVerdict> before = datagrams(pair.a);
     pair.change(pair.b, first(Operation.DRAIN), false);
     pair.pass(2);
-    List<Verdict> after = datagrams(pair.a);
+    List<MemoryPlaneVerdict> after = datagrams(pair.a);
     return IntStream.range(0, 4).filter(i -> !before.get(i).equals(after.get(i))).count();
   }
 
-  private static List<Verdict> datagrams(Machine via) {
+  private static List<MemoryPlaneVerdict> datagrams(SimulatedHost via) {
     var key = new VirtualServer.Key(WEB, 80, Protocol.UDP);
     InetAddress client = InetAddress.ofLiteral("10.98.0.9");
     return IntStream.range(0, 4)
-        .mapToObj(
-            i -> Objects.requireNonNull(via.plane()).packet(key, client, 1024 + i, Segment.DATA))
+        .mapToObj(i ->
+            Objects.requireNonNull(via.plane()).packet(key, client, 1024 + i, TcpSegmentKind.DATA))
         .toList();
   }
 }

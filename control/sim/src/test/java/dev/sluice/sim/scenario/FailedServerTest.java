@@ -4,7 +4,7 @@ import static dev.sluice.sim.scenario.ScriptedPair.web;
 import static dev.sluice.sim.scenario.ScriptedPair.weights;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.sim.cluster.Machine;
+import dev.sluice.sim.cluster.SimulatedHost;
 import java.net.InetAddress;
 import java.util.Map;
 import java.util.Objects;
@@ -26,13 +26,13 @@ class FailedServerTest {
         .start();
   }
 
-  private static boolean probesIdleClients(Machine director) {
+  private static boolean probesIdleClients(SimulatedHost director) {
     return Objects.requireNonNull(director.plane())
         .table()
         .services()
         .getFirst()
         .features()
-        .probesIdle();
+        .probesIdleClients();
   }
 
   @RepeatedTest(3)

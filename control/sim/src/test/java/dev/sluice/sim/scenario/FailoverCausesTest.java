@@ -9,8 +9,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.maintenance.SwitchoverOrder;
-import dev.sluice.director.port.Order;
-import dev.sluice.sim.cluster.Physics;
+import dev.sluice.director.port.HandoverCommand;
+import dev.sluice.sim.cluster.SimulatedDelaysAndLoss;
 import java.util.List;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.RepetitionInfo;
@@ -21,7 +21,8 @@ class FailoverCausesTest {
   private static final String GROUP = "vrrp_sync_group both {\ngroup {\nweb\nmail\n}\n}\n";
 
   /** A stalled VRRP thread reads adverts first, and then logs the cause without who asked. */
-  private static final Physics NO_STALLS = new Physics(200_000, 200_000, 0, 0, 0, 0);
+  private static final SimulatedDelaysAndLoss NO_STALLS =
+      new SimulatedDelaysAndLoss(200_000, 200_000, 0, 0, 0, 0);
 
   private static ScriptedPair pair(long seed, String sync) {
     return new ScriptedPair(
@@ -39,7 +40,7 @@ class FailoverCausesTest {
 
   private static void switchOver(ScriptedPair pair, boolean back, boolean force) {
     var order = new SwitchoverOrder("web", null, back, force, "alice");
-    pair.a.order(new Order.Switchover(order, false), _ -> {});
+    pair.a.submitCommand(new HandoverCommand.Switchover(order, false), _ -> {});
   }
 
   @Test

@@ -15,9 +15,9 @@ import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.maintenance.SwitchoverOrder;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.testing.ProblemLifecycle;
-import dev.sluice.director.port.Order;
+import dev.sluice.director.port.HandoverCommand;
 import dev.sluice.vrrp.machine.EffectivePriority;
-import dev.sluice.vrrp.machine.MachineEvent;
+import dev.sluice.vrrp.machine.VrrpMachineEvent;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -44,8 +44,8 @@ class FitnessTest {
     return pair;
   }
 
-  private static MachineEvent.TermSet tracker(int weight) {
-    return new MachineEvent.TermSet(EffectivePriority.Source.SCRIPT, "uplink", weight);
+  private static VrrpMachineEvent.PriorityTermSet tracker(int weight) {
+    return new VrrpMachineEvent.PriorityTermSet(EffectivePriority.Source.SCRIPT, "uplink", weight);
   }
 
   @ParameterizedTest
@@ -101,9 +101,9 @@ class FitnessTest {
         () ->
             pair.a.announced().get(WEB) == RouteClass.UP
                 && pair.b.announced().get(WEB) == RouteClass.UP);
-    pair.a.routes(false);
+    pair.a.ipForwarding(false);
     pair.await("a to step back", () -> pair.a.announced().get(WEB) == RouteClass.DRAIN);
-    pair.a.routes(true);
+    pair.a.ipForwarding(true);
     pair.pass(2);
 
     pair.b.reload(setup(file + SERVICE.replace(" 80 ", " 443 ")));
@@ -131,9 +131,9 @@ class FitnessTest {
   @ValueSource(ints = {0, 10})
   void aMasterThatATrackerLowersLosesTheAddress(int healthy) {
     ScriptedPair pair = withOldFile("");
-    pair.b.term("web", tracker(healthy));
+    pair.b.setPriorityTerm("web", tracker(healthy));
     pair.stays("b keeps the address", 10, () -> !pair.a.holds(WEB));
-    pair.b.term("web", tracker(healthy - 10));
+    pair.b.setPriorityTerm("web", tracker(healthy - 10));
     pair.pass(5);
     assertThat(pair.holders(WEB)).containsExactly(pair.a);
   }
@@ -149,7 +149,7 @@ class FitnessTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "nopreempt", "version 3\nadvert_int 0.05"})
-  void anOldFileThatWinsASplitGivesWay(String line) {
+  void anOldFileThatWinsASplitStepsDown(String line) {
     ScriptedPair pair = returning(OLD + web(150, line), NEW + web(100, line));
     pair.connected = false;
     pair.pass(40);
@@ -173,8 +173,8 @@ class FitnessTest {
   @Test
   void aTrackerThatFailsOnBothIsNoReasonToPreempt() {
     ScriptedPair pair = withOldFile("");
-    pair.a.term("web", tracker(-10));
-    pair.b.term("web", tracker(-10));
+    pair.a.setPriorityTerm("web", tracker(-10));
+    pair.b.setPriorityTerm("web", tracker(-10));
     pair.stays("b keeps the address", 20, () -> !pair.a.holds(WEB));
   }
 
@@ -182,9 +182,9 @@ class FitnessTest {
   void aSettingThatAllLackLowersNoRoute() {
     String file = NAT + "announce {\nvirtual_ipaddress {\n10.98.0.100\n}\n}\n";
     var pair = new ScriptedPair(1, file, file).start();
-    pair.a.routes(false);
+    pair.a.ipForwarding(false);
     pair.await("a to step back", () -> pair.a.announced().get(WEB) == RouteClass.DRAIN);
-    pair.b.routes(false);
+    pair.b.ipForwarding(false);
     pair.await("a to announce", () -> pair.a.announced().get(WEB) == RouteClass.UP);
   }
 
@@ -206,24 +206,24 @@ class FitnessTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void forwardingOffDoesNotPreemptEvenALoweredMaster(boolean sync) {
+  void forwardingOffDoesNotPreemptEvenADegradedMaster(boolean sync) {
     String services = sync ? NAT : NAT.replace(SYNC, "");
     ScriptedPair pair = returning(services + web(150, ""), services + web(100, ""));
-    pair.a.routes(false);
-    pair.b.term("web", tracker(-10));
+    pair.a.ipForwarding(false);
+    pair.b.setPriorityTerm("web", tracker(-10));
     pair.stays("b keeps the address", 40, () -> !pair.a.holds(WEB));
-    pair.a.routes(true);
+    pair.a.ipForwarding(true);
     pair.await("a to preempt", () -> pair.a.holds(WEB));
   }
 
   @Test
   void aSettingThatBothLackHoldsNobodyBack() {
     ScriptedPair pair = returning(NAT + web(150, ""), NAT + web(100, ""));
-    pair.a.routes(false);
-    pair.b.routes(false);
+    pair.a.ipForwarding(false);
+    pair.b.ipForwarding(false);
     pair.await("a to preempt", () -> pair.a.holds(WEB));
     pair.stays("a keeps the address", 30, () -> pair.a.holds(WEB));
-    pair.b.routes(true);
+    pair.b.ipForwarding(true);
     pair.await("a to give way", () -> !pair.a.holds(WEB));
   }
 
@@ -250,8 +250,9 @@ class FitnessTest {
         new ScriptedPair(1, OLD + web(150, line) + mail(150), OLD + web(100, line) + mail(100))
             .start();
     pair.connect(pair.a, 3);
-    pair.a.order(
-        new Order.Switchover(new SwitchoverOrder("mail", null, false, false), false), _ -> {});
+    pair.a.submitCommand(
+        new HandoverCommand.Switchover(new SwitchoverOrder("mail", null, false, false), false),
+        _ -> {});
     pair.await("mail to move", () -> !pair.a.holds(MAIL) && !pair.a.view().isHandingOver());
     assertThat(pair.a.restartDrain().drain(_ -> {})).isTrue();
     pair.await("web to move", () -> !pair.a.holds(WEB));
@@ -273,12 +274,12 @@ class FitnessTest {
   }
 
   @Test
-  void anUnfitUpgradedDirectorRelievesALoweredMaster() {
+  void anIncapableUpgradedDirectorRelievesADegradedMaster() {
     ScriptedPair pair = upgrading("");
     pair.b.reload(setup(NEW + web(100, "") + mail(100)));
     pair.a.start();
     pair.stays("b keeps the address", 30, () -> !pair.a.holds(WEB));
-    pair.b.term("web", tracker(-10));
+    pair.b.setPriorityTerm("web", tracker(-10));
     pair.await("a to come back", () -> pair.a.holds(WEB));
   }
 

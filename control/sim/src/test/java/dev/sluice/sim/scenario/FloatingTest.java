@@ -1,10 +1,10 @@
 package dev.sluice.sim.scenario;
 
-import static dev.sluice.announce.provider.ProviderAnswer.Reason.DENIED;
-import static dev.sluice.announce.provider.ProviderAnswer.Reason.UNAVAILABLE;
-import static dev.sluice.announce.provider.ProviderCall.CHECK;
-import static dev.sluice.announce.provider.ProviderCall.READ;
-import static dev.sluice.announce.provider.ProviderCall.TAKE;
+import static dev.sluice.announce.provider.FloatingIpOperation.CHECK;
+import static dev.sluice.announce.provider.FloatingIpOperation.READ;
+import static dev.sluice.announce.provider.FloatingIpOperation.TAKE;
+import static dev.sluice.announce.provider.FloatingIpResponse.Reason.DENIED;
+import static dev.sluice.announce.provider.FloatingIpResponse.Reason.UNAVAILABLE;
 import static dev.sluice.sim.scenario.ScriptedPair.MAIL;
 import static dev.sluice.sim.scenario.ScriptedPair.SERVICE;
 import static dev.sluice.sim.scenario.ScriptedPair.SYNC;
@@ -15,7 +15,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.problem.Problem;
-import dev.sluice.sim.cluster.Machine;
+import dev.sluice.sim.cluster.SimulatedHost;
 import dev.sluice.vrrp.VrrpState;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -50,7 +50,7 @@ class FloatingTest {
         () -> pair.provider().holder().holds(WEB));
   }
 
-  private void assertAt(Machine master) {
+  private void assertAt(SimulatedHost master) {
     assertThat(master.vrrp(WEB).kind()).isEqualTo(VrrpState.MASTER);
     assertThat(pair.provider().holder()).isEqualTo(master);
     assertThat(pair.holders(WEB)).containsExactly(master);
@@ -125,7 +125,7 @@ class FloatingTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", SYNC + SERVICE})
-  void oneThatFindsOutByTryingGivesWayUntilAReload(String rest) {
+  void oneThatFindsOutByTryingStepsDownUntilAReload(String rest) {
     startB(BLOCK + rest);
     pair.provider().refuse(pair.a, DENIED, TAKE);
     pair.a.start();
@@ -206,7 +206,7 @@ class FloatingTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", SYNC + SERVICE})
-  void aFormerHolderWithARevokedTokenGivesWayAfterEachRestartOfItsPeer(String rest) {
+  void aFormerHolderWithARevokedTokenStepsDownAfterEachRestartOfItsPeer(String rest) {
     startBoth(BLOCK + rest);
     pair.provider().refuse(pair.a, DENIED, READ, CHECK, TAKE);
     pair.order(pair.a, new DirectorOrder(false, true, true, false, "me"));

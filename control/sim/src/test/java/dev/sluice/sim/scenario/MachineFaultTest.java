@@ -10,12 +10,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.testing.ProblemLifecycle;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.director.port.MachineFault;
-import dev.sluice.director.port.MachineFault.Kind;
+import dev.sluice.director.port.HostFault;
+import dev.sluice.director.port.HostFault.Kind;
 import dev.sluice.linux.Diagnosis;
-import dev.sluice.sim.story.Layout;
 import dev.sluice.vrrp.machine.EffectivePriority;
-import dev.sluice.vrrp.machine.MachineEvent;
+import dev.sluice.vrrp.machine.VrrpMachineEvent;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -24,10 +23,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A fault of the machine moves an address only to a director that is better off. */
 class MachineFaultTest {
   private static final String SERVICES = SERVICE + SERVICE.replace(" 80 ", " 443 ");
-  private static final VirtualServer.Key HTTP = Layout.service(WEB);
+  private static final VirtualServer.Key HTTP = ClusterLayout.service(WEB);
   private static final VirtualServer.Key HTTPS = new VirtualServer.Key(WEB, 443, HTTP.protocol());
-  private static final MachineEvent.TermSet UPLINK_DOWN =
-      new MachineEvent.TermSet(EffectivePriority.Source.SCRIPT, "uplink", -100);
+  private static final VrrpMachineEvent.PriorityTermSet UPLINK_DOWN =
+      new VrrpMachineEvent.PriorityTermSet(EffectivePriority.Source.SCRIPT, "uplink", -100);
 
   private static ScriptedPair pair(String sync, String line) {
     return new ScriptedPair(1, sync + SERVICES + web(150, line), sync + SERVICES + web(100, line));
@@ -58,7 +57,7 @@ class MachineFaultTest {
   void withoutSyncADeadGatewayLeavesTrackersWorkingForOtherServices() {
     ScriptedPair pair = pair("", "").start();
     report(pair.b, Kind.GATEWAY, HTTP, HTTPS);
-    pair.a.term("web", UPLINK_DOWN);
+    pair.a.setPriorityTerm("web", UPLINK_DOWN);
     pair.stays("b can forward nothing", 20, () -> !pair.b.holds(WEB));
     report(pair.b, Kind.GATEWAY, HTTP);
     pair.pass(6);
@@ -77,7 +76,7 @@ class MachineFaultTest {
   }
 
   @Test
-  void withoutSyncAMachineMayHaveNoDefaultRoute() {
+  void withoutSyncAHostMayHaveNoDefaultRoute() {
     ScriptedPair pair = returningWith(Kind.NO_DEFAULT_ROUTE, "");
     pair.await("a to preempt", () -> pair.a.holds(WEB));
   }
@@ -96,7 +95,7 @@ class MachineFaultTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "version 3\nadvert_int 0.05"})
-  void aMasterGivesWayToABackupWithASmallerFault(String line) {
+  void aMasterStepsDownForABackupWithASmallerFault(String line) {
     ScriptedPair pair = pair(SYNC, line).start();
     report(pair.b, Kind.SETTING, HTTP);
     report(pair.a, Kind.SETTING, HTTPS);
@@ -109,7 +108,7 @@ class MachineFaultTest {
   @Test
   void withoutSyncAMasterOffersNothingWhileSomeServersWork() {
     ScriptedPair pair = pair("", "").start();
-    report(pair.a, new MachineFault(Kind.SETTING, Diagnosis.of("eth1"), true), HTTP, HTTPS);
+    report(pair.a, new HostFault(Kind.SETTING, Diagnosis.of("eth1"), true), HTTP, HTTPS);
     pair.stays("a keeps the address", 40, () -> !pair.b.holds(WEB));
     report(pair.a, Kind.SETTING, HTTP, HTTPS);
     pair.await("a to give way", () -> !pair.a.holds(WEB));
@@ -132,7 +131,7 @@ class MachineFaultTest {
     ScriptedPair pair = pair(SYNC, "").start();
     report(pair.b, Kind.SETTING, HTTP, HTTPS);
     report(pair.a, Kind.SETTING, HTTP);
-    pair.a.term("web", UPLINK_DOWN);
+    pair.a.setPriorityTerm("web", UPLINK_DOWN);
     pair.stays("a keeps the address", 40, () -> !pair.b.holds(WEB));
     report(pair.b, Kind.SETTING, HTTP);
     pair.await("b to take over", () -> pair.b.holds(WEB));

@@ -1,10 +1,10 @@
 package dev.sluice.sim.scenario;
 
-import static dev.sluice.announce.provider.ProviderAnswer.Reason.DENIED;
-import static dev.sluice.announce.provider.ProviderCall.CHECK;
-import static dev.sluice.announce.provider.ProviderCall.READ;
-import static dev.sluice.announce.provider.ProviderCall.TAKE;
-import static dev.sluice.director.port.MachineFault.Kind.SETTING;
+import static dev.sluice.announce.provider.FloatingIpOperation.CHECK;
+import static dev.sluice.announce.provider.FloatingIpOperation.READ;
+import static dev.sluice.announce.provider.FloatingIpOperation.TAKE;
+import static dev.sluice.announce.provider.FloatingIpResponse.Reason.DENIED;
+import static dev.sluice.director.port.HostFault.Kind.SETTING;
 import static dev.sluice.sim.cluster.MachineFaults.report;
 import static dev.sluice.sim.scenario.ScriptedPair.SYNC;
 import static dev.sluice.sim.scenario.ScriptedPair.WEB;
@@ -18,12 +18,11 @@ import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.maintenance.SwitchoverAnswer;
 import dev.sluice.api.maintenance.SwitchoverOrder;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.director.port.Order;
-import dev.sluice.sim.cluster.Machine;
-import dev.sluice.sim.story.Layout;
+import dev.sluice.director.port.HandoverCommand;
+import dev.sluice.sim.cluster.SimulatedHost;
 import dev.sluice.vrrp.VrrpState;
 import dev.sluice.vrrp.machine.EffectivePriority;
-import dev.sluice.vrrp.machine.MachineEvent;
+import dev.sluice.vrrp.machine.VrrpMachineEvent;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,7 +39,7 @@ class MoveRulesTest {
   private static final String ANNOUNCE = "announce {\nvirtual_ipaddress {\n10.98.0.100\n}\n}\n";
   private static final String ONE = SYNC + service(80, 11);
   private static final String TWO = ONE + service(443, 11);
-  private static final VirtualServer.Key HTTP = Layout.service(WEB);
+  private static final VirtualServer.Key HTTP = ClusterLayout.service(WEB);
   private static final VirtualServer.Key HTTPS = new VirtualServer.Key(WEB, 443, HTTP.protocol());
   private static final InetAddress THIRTEEN = InetAddress.ofLiteral("10.98.0.13");
 
@@ -67,24 +66,25 @@ class MoveRulesTest {
     pair.a.start();
   }
 
-  private static boolean isMaster(Machine machine) {
+  private static boolean isMaster(SimulatedHost machine) {
     return machine.vrrp(WEB).kind() == VrrpState.MASTER;
   }
 
-  private void staysWith(Machine master) {
+  private void staysWith(SimulatedHost master) {
     pair.stays(master + " is MASTER", 40, () -> isMaster(master));
   }
 
-  private void movesTo(Machine master) {
+  private void movesTo(SimulatedHost master) {
     pair.await(master + " to be MASTER", () -> isMaster(master));
   }
 
-  private SwitchoverAnswer switchOver(Machine on) {
-    List<Order.Outcome> answers = new ArrayList<>();
-    on.order(
-        new Order.Switchover(new SwitchoverOrder("web", null, false, false), false), answers::add);
+  private SwitchoverAnswer switchOver(SimulatedHost on) {
+    List<HandoverCommand.Outcome> answers = new ArrayList<>();
+    on.submitCommand(
+        new HandoverCommand.Switchover(new SwitchoverOrder("web", null, false, false), false),
+        answers::add);
     pair.await("an answer", () -> !answers.isEmpty());
-    return ((Order.Switched) answers.getFirst()).answer();
+    return ((HandoverCommand.Switched) answers.getFirst()).response();
   }
 
   @Test
@@ -134,11 +134,13 @@ class MoveRulesTest {
   }
 
   @Test
-  void aLoweredMasterIsRelievedByAnyBackupThatForwardsAsMuch() {
+  void aDegradedMasterIsRelievedByAnyBackupThatForwardsAsMuch() {
     start(TWO + service(8080, 11) + web(150, ""), TWO + web(100, ""));
     report(pair.b, SETTING, HTTP, HTTPS);
     report(pair.a, SETTING, HTTP);
-    pair.a.term("web", new MachineEvent.TermSet(EffectivePriority.Source.SCRIPT, "uplink", -100));
+    pair.a.setPriorityTerm(
+        "web",
+        new VrrpMachineEvent.PriorityTermSet(EffectivePriority.Source.SCRIPT, "uplink", -100));
     pair.stays("b is BACKUP", 40, () -> !isMaster(pair.b));
     report(pair.b, SETTING, HTTP);
     movesTo(pair.b);
@@ -150,13 +152,15 @@ class MoveRulesTest {
         + web(priority, "track_program {\nnginx\n}");
   }
 
-  private void nginx(Machine on, int weight) {
-    on.term("web", new MachineEvent.TermSet(EffectivePriority.Source.PROGRAM, "nginx", weight));
+  private void nginx(SimulatedHost on, int weight) {
+    on.setPriorityTerm(
+        "web",
+        new VrrpMachineEvent.PriorityTermSet(EffectivePriority.Source.PROGRAM, "nginx", weight));
     pair.pass(2);
   }
 
   @Test
-  void noOrderSendsClientsToAProgramThatIsDownOnlyThere() {
+  void noHandoverSendsClientsToAProgramThatIsDownOnlyThere() {
     start(proxy(150), proxy(100));
     nginx(pair.b, -100);
     assertThat(switchOver(pair.a).reason()).contains("shows that nginx is down there");
@@ -178,18 +182,19 @@ class MoveRulesTest {
     assertThat(siteState(pair.a)).isEqualTo("serving");
   }
 
-  private static String siteState(Machine on) {
+  private static String siteState(SimulatedHost on) {
     return Objects.requireNonNull(Objects.requireNonNull(on.view()).site())
         .sites()
         .getFirst()
         .state()
-        .word();
+        .wireName();
   }
 
   @Test
   void anotherTrackerStopsNoOrderAndEndsNoStandby() {
     start(proxy(150), proxy(100));
-    pair.b.term("web", new MachineEvent.TermSet(EffectivePriority.Source.SCRIPT, "disk", -20));
+    pair.b.setPriorityTerm(
+        "web", new VrrpMachineEvent.PriorityTermSet(EffectivePriority.Source.SCRIPT, "disk", -20));
     pair.pass(2);
     assertThat(switchOver(pair.a).result()).isEqualTo(MoveResult.DONE);
     staysWith(pair.b);
@@ -246,7 +251,7 @@ class MoveRulesTest {
   }
 
   @Test
-  void theWinnerOfASplitGivesWayOnlyIfNoServiceIsLost() {
+  void theWinnerOfASplitStepsDownOnlyIfNoServiceIsLost() {
     winSplit(ONE + service(8080, 11));
     staysWith(pair.a);
     winSplit(ONE);
@@ -272,8 +277,9 @@ class MoveRulesTest {
     pair.provider().refuse(pair.b, DENIED, READ, CHECK, TAKE);
     pair.start().refusing.add(THIRTEEN);
     pair.pass(15);
-    pair.a.order(
-        new Order.Switchover(new SwitchoverOrder("web", null, false, true), false), _ -> {});
+    pair.a.submitCommand(
+        new HandoverCommand.Switchover(new SwitchoverOrder("web", null, false, true), false),
+        _ -> {});
     movesTo(pair.b);
     staysWith(pair.b);
     pair.refusing.clear();

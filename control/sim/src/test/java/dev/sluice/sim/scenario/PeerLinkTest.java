@@ -6,7 +6,7 @@ import static dev.sluice.sim.scenario.ScriptedPair.WEB;
 import static dev.sluice.sim.scenario.ScriptedPair.web;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.sim.cluster.Machine;
+import dev.sluice.sim.cluster.SimulatedHost;
 import dev.sluice.sim.cluster.SyncProbe;
 import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.sync.SyncSnapshot.Stage;
@@ -22,19 +22,19 @@ class PeerLinkTest {
     return new ScriptedPair(seed.getCurrentRepetition(), fileOfA, fileOfB).start();
   }
 
-  private static SyncSnapshot.Peer peerOf(Machine machine) {
+  private static SyncSnapshot.Peer peerOf(SimulatedHost machine) {
     return machine.peers().getFirst();
   }
 
   @RepeatedTest(5)
   void aBackupThatWasCutOffForLongCatchesUpWithinSeconds(RepetitionInfo seed) {
     ScriptedPair pair = start(seed, MASTER + SERVICE, BACKUP + SERVICE);
-    pair.b.device("eth0", false);
+    pair.b.setDeviceUp("eth0", false);
     pair.connect(pair.a, 5);
     pair.pass(120);
-    assertThat(peerOf(pair.b).taking().stage()).isEqualTo(Stage.APART);
+    assertThat(peerOf(pair.b).inbound().stage()).isEqualTo(Stage.APART);
 
-    pair.b.device("eth0", true);
+    pair.b.setDeviceUp("eth0", true);
     // The rest of a failing attempt, the longest pause, and a round.
     pair.pass(4);
     pair.a.powerOff();
@@ -65,17 +65,17 @@ class PeerLinkTest {
     pair.await("the gap", () -> bothKnowOfAGap(pair));
 
     pair.a.reload(ScriptedPair.setup(MASTER + smaller));
-    pair.stays("the link", 3, () -> peerOf(pair.a).taking().stage() == Stage.IN_STEP);
+    pair.stays("the link", 3, () -> peerOf(pair.a).inbound().stage() == Stage.IN_STEP);
     assertThat(SyncProbe.missingServers(pair.b)).isEmpty();
     assertThat(isInSync(pair)).isTrue();
   }
 
   @RepeatedTest(3)
-  void aMasterThatCannotForwardGivesWayToABackupWithoutRoom(RepetitionInfo seed) {
+  void aMasterThatCannotForwardStepsDownForABackupWithoutCapacity(RepetitionInfo seed) {
     ScriptedPair pair = start(seed, MASTER + SERVICE, BACKUP + SERVICE);
-    pair.b.refuseCopies(true);
+    pair.b.refuseSyncedConnections(true);
     pair.connect(pair.a, 5);
-    pair.await("a to hear of it", () -> peerOf(pair.a).giving().withoutRoom() > 0);
+    pair.await("a to hear of it", () -> peerOf(pair.a).outbound().overflowCount() > 0);
 
     pair.a.refuseHooks(true);
 
@@ -83,15 +83,15 @@ class PeerLinkTest {
   }
 
   @RepeatedTest(3)
-  void idleConnectionsThatFoundNoRoomAreCopiedLater(RepetitionInfo seed) {
+  void idleConnectionsThatFoundNoCapacityAreCopiedLater(RepetitionInfo seed) {
     ScriptedPair pair = start(seed, MASTER + SERVICE, BACKUP + SERVICE);
-    pair.b.refuseCopies(true);
+    pair.b.refuseSyncedConnections(true);
     pair.connect(pair.a, 5);
     pair.pass(1);
-    pair.stays("the shortage", 20, () -> !peerOf(pair.a).giving().isInSync());
+    pair.stays("the shortage", 20, () -> !peerOf(pair.a).outbound().isInSync());
 
-    pair.b.refuseCopies(false);
-    pair.await("a full copy", () -> peerOf(pair.a).giving().isInSync());
+    pair.b.refuseSyncedConnections(false);
+    pair.await("a full copy", () -> peerOf(pair.a).outbound().isInSync());
     pair.a.powerOff();
 
     pair.await("b to take over", () -> pair.b.holds(WEB));
@@ -99,11 +99,11 @@ class PeerLinkTest {
   }
 
   private static boolean isInSync(ScriptedPair pair) {
-    return peerOf(pair.a).giving().isInSync() && peerOf(pair.b).taking().isInSync();
+    return peerOf(pair.a).outbound().isInSync() && peerOf(pair.b).inbound().isInSync();
   }
 
   private static boolean bothKnowOfAGap(ScriptedPair pair) {
-    return !peerOf(pair.a).giving().isInSync() && !peerOf(pair.b).taking().isInSync();
+    return !peerOf(pair.a).outbound().isInSync() && !peerOf(pair.b).inbound().isInSync();
   }
 
   private static ScriptedPair startWithoutTheService(RepetitionInfo seed) {
@@ -170,7 +170,7 @@ class PeerLinkTest {
 
       pair.await("a to preempt", () -> pair.a.holds(WEB));
 
-      assertThat(peerOf(pair.a).taking().connections()).isLessThan(4_000);
+      assertThat(peerOf(pair.a).inbound().connections()).isLessThan(4_000);
     }
   }
 

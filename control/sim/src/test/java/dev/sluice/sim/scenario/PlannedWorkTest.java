@@ -12,7 +12,7 @@ import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.maintenance.SwitchoverAnswer;
 import dev.sluice.api.maintenance.SwitchoverOrder;
-import dev.sluice.director.port.Order;
+import dev.sluice.director.port.HandoverCommand;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.RepeatedTest;
@@ -30,11 +30,11 @@ class PlannedWorkTest {
 
   private static SwitchoverAnswer order(
       ScriptedPair pair, SwitchoverOrder order, Runnable meanwhile) {
-    List<Order.Outcome> answers = new ArrayList<>();
-    pair.a.order(new Order.Switchover(order, false), answers::add);
+    List<HandoverCommand.Outcome> answers = new ArrayList<>();
+    pair.a.submitCommand(new HandoverCommand.Switchover(order, false), answers::add);
     meanwhile.run();
     pair.await("an answer", () -> !answers.isEmpty());
-    return ((Order.Switched) answers.getFirst()).answer();
+    return ((HandoverCommand.Switched) answers.getFirst()).response();
   }
 
   @RepeatedTest(5)

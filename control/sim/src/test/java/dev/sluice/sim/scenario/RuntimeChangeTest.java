@@ -12,7 +12,7 @@ import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChanges;
 import dev.sluice.api.override.ServiceChangesAnswer;
 import dev.sluice.api.problem.ProblemCode;
-import dev.sluice.sim.cluster.Machine;
+import dev.sluice.sim.cluster.SimulatedHost;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -35,7 +35,8 @@ class RuntimeChangeTest {
     return new ScriptedPair(seed.getCurrentRepetition(), file(150), file(100)).start();
   }
 
-  private static ServiceChangesAnswer order(ScriptedPair pair, Machine on, ServiceChange change) {
+  private static ServiceChangesAnswer order(
+      ScriptedPair pair, SimulatedHost on, ServiceChange change) {
     List<ServiceChangesAnswer> answers = new ArrayList<>();
     on.change(new ServiceChanges(List.of(change), false, null, "ann"), answers::add);
     pair.await("an answer", () -> !answers.isEmpty());
@@ -43,7 +44,7 @@ class RuntimeChangeTest {
   }
 
   /** The servers that get new clients. */
-  private static List<String> used(Machine by) {
+  private static List<String> used(SimulatedHost by) {
     return by.plane().table().services().stream()
         .flatMap(service -> service.reals().stream())
         .filter(real -> real.weight() > 0)
@@ -74,7 +75,7 @@ class RuntimeChangeTest {
   @RepeatedTest(10)
   void drainsThatMeetAfterAPartitionLeaveAServerAtEveryMoment(RepetitionInfo seed) {
     ScriptedPair pair = pair(seed);
-    List<Machine> both =
+    List<SimulatedHost> both =
         seed.getCurrentRepetition() % 2 == 0 ? List.of(pair.a, pair.b) : List.of(pair.b, pair.a);
     pair.connected = false;
     assertThat(order(pair, both.getFirst(), FIRST.keeping(1)).refused()).isNull();
@@ -84,14 +85,14 @@ class RuntimeChangeTest {
 
     pair.connected = true;
     pair.stays("a server", 30, () -> both.stream().noneMatch(one -> used(one).isEmpty()));
-    for (Machine one : both) {
+    for (SimulatedHost one : both) {
       assertThat(used(one)).containsExactly("10.98.0.12:80");
       assertThat(one.view().problems()).anyMatch(p -> p.is(ProblemCode.CHANGE_SET_ASIDE));
     }
   }
 
   @RepeatedTest(5)
-  void aDrainedMachineGetsNoClientOfANewService(RepetitionInfo seed) {
+  void aDrainedHostGetsNoClientOfANewService(RepetitionInfo seed) {
     ScriptedPair pair = pair(seed);
     order(pair, pair.a, FIRST);
     pair.b.kill();

@@ -9,27 +9,20 @@ import dev.sluice.api.override.ServiceChange;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.LoadResult;
-import dev.sluice.director.port.Order;
+import dev.sluice.director.port.HandoverCommand;
 import dev.sluice.lvs.ServiceTable;
-import dev.sluice.sim.cluster.Cluster;
-import dev.sluice.sim.cluster.Machine;
-import dev.sluice.sim.cluster.MachineSpec;
-import dev.sluice.sim.cluster.Physics;
-import dev.sluice.sim.cluster.Setup;
+import dev.sluice.sim.cluster.ConfigurationWithPlan;
+import dev.sluice.sim.cluster.HostSpec;
+import dev.sluice.sim.cluster.SimulatedCluster;
+import dev.sluice.sim.cluster.SimulatedDelaysAndLoss;
+import dev.sluice.sim.cluster.SimulatedHost;
 import dev.sluice.sim.plane.MemoryPlane;
-import dev.sluice.sim.plane.Segment;
-import dev.sluice.sim.plane.Verdict;
-import dev.sluice.sim.story.Bgp;
-import dev.sluice.sim.story.Configurations;
-import dev.sluice.sim.story.Fault;
-import dev.sluice.sim.story.Installation;
-import dev.sluice.sim.story.Layout;
-import dev.sluice.sim.story.Story;
-import dev.sluice.sim.story.Time;
-import dev.sluice.sim.world.Provider;
-import dev.sluice.sim.world.Watcher;
-import dev.sluice.sim.world.World;
-import dev.sluice.vrrp.machine.Action;
+import dev.sluice.sim.plane.MemoryPlaneVerdict;
+import dev.sluice.sim.plane.TcpSegmentKind;
+import dev.sluice.sim.world.SimulatedCloudProvider;
+import dev.sluice.sim.world.SimulatedWorld;
+import dev.sluice.sim.world.SimulationWatcher;
+import dev.sluice.vrrp.machine.VrrpAction;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -62,14 +55,15 @@ final class ScriptedPair {
   private static final InetAddress CLIENT = InetAddress.ofLiteral("10.98.0.9");
   private static final List<InetAddress> SERVERS =
       IntStream.range(11, 100).mapToObj(host -> InetAddress.ofLiteral("10.98.0." + host)).toList();
-  private static final Physics DELAYS =
-      new Physics(200_000, 200_000, 0, 50 * Time.MILLI, 500 * Time.MILLI, 0.0001);
+  private static final SimulatedDelaysAndLoss DELAYS =
+      new SimulatedDelaysAndLoss(
+          200_000, 200_000, 0, 50 * SimulationTime.MILLI, 500 * SimulationTime.MILLI, 0.0001);
 
   /** At 10.98.0.1. */
-  final Machine a;
+  final SimulatedHost a;
 
   /** At 10.98.0.2. */
-  final Machine b;
+  final SimulatedHost b;
 
   /** Whether the two hear each other. */
   boolean connected = true;
@@ -85,10 +79,10 @@ final class ScriptedPair {
   /** The changes of state so far, as "a web MASTER: CAUSE". */
   final List<String> changes = new ArrayList<>();
 
-  private final World world;
-  private final Cluster cluster;
+  private final SimulatedWorld world;
+  private final SimulatedCluster cluster;
   private List<Fault> faults = List.of();
-  private final List<Verdict> firstVerdicts = new ArrayList<>();
+  private final List<MemoryPlaneVerdict> firstVerdicts = new ArrayList<>();
 
   /** No daemon runs yet. */
   ScriptedPair(long seed, String fileOfA, String fileOfB) {
@@ -96,35 +90,39 @@ final class ScriptedPair {
   }
 
   /** The same with other delays. */
-  ScriptedPair(long seed, String fileOfA, String fileOfB, Physics delays) {
+  ScriptedPair(long seed, String fileOfA, String fileOfB, SimulatedDelaysAndLoss delays) {
 
-    List<MachineSpec> specs = List.of(spec("a", 1, fileOfA), spec("b", 2, fileOfB));
-    Layout layout = Layout.of(new Installation(specs, List.of(), SERVERS, Bgp.USUAL, false));
-    world = new World(new Story(seed, layout, delays, 0, List.of()), new Configurations());
+    List<HostSpec> specs = List.of(spec("a", 1, fileOfA), spec("b", 2, fileOfB));
+    ClusterLayout layout =
+        ClusterLayout.of(
+            new PreconfiguredCluster(specs, List.of(), SERVERS, BgpTiming.DEFAULT, false));
+    world =
+        new SimulatedWorld(
+            new FaultScenario(seed, layout, delays, 0, List.of()), new ScenarioConfigGenerator());
     cluster = world.cluster();
     world.watch(
-        new Watcher() {
+        new SimulationWatcher() {
           @Override
-          public void vrrp(Machine machine, String instance, Action action) {
-            if (action instanceof Action.StateChanged changed) {
+          public void onVrrpAction(SimulatedHost machine, String instance, VrrpAction action) {
+            if (action instanceof VrrpAction.StateChanged changed) {
               changes.add(
                   "%s %s %s: %s".formatted(machine, instance, changed.to(), changed.cause()));
             }
           }
         });
-    a = cluster.machines().getFirst();
-    b = cluster.machines().getLast();
+    a = cluster.hosts().getFirst();
+    b = cluster.hosts().getLast();
   }
 
-  private static MachineSpec spec(String name, int number, String file) {
-    var port = new MachineSpec.Port("lan", InetAddress.ofLiteral("10.98.0." + number));
-    return new MachineSpec(name, setup(file), List.of(port.source()), List.of("eth0"), _ -> port);
+  private static HostSpec spec(String name, int number, String file) {
+    var port = new HostSpec.Port("lan", InetAddress.ofLiteral("10.98.0." + number));
+    return new HostSpec(name, setup(file), List.of(port.source()), List.of("eth0"), _ -> port);
   }
 
-  static Setup setup(String file) {
+  static ConfigurationWithPlan setup(String file) {
     LoadResult loaded = ConfigLoader.parse("test.conf", file, ConfigEnvironment.simulated());
     assertThat(loaded.losses()).isEmpty();
-    return Setup.of(loaded.configuration());
+    return ConfigurationWithPlan.of(loaded.configuration());
   }
 
   /** The instance of {@link #WEB}. */
@@ -151,81 +149,87 @@ final class ScriptedPair {
   }
 
   void pass(int seconds) {
-    underFaults().runUntil(cluster.now() + seconds * Time.SECOND);
+    underFaults().runUntil(cluster.now() + seconds * SimulationTime.SECOND);
   }
 
   void millis(int millis) {
-    underFaults().runUntil(cluster.now() + millis * Time.MILLI);
+    underFaults().runUntil(cluster.now() + millis * SimulationTime.MILLI);
   }
 
   /** Lets time pass; the condition must hold at every moment. */
   void stays(String what, int seconds, BooleanSupplier condition) {
     underFaults()
         .runUntil(
-            cluster.now() + seconds * Time.SECOND,
+            cluster.now() + seconds * SimulationTime.SECOND,
             () -> assertThat(condition.getAsBoolean()).as("%s at %s", what, now()).isTrue());
   }
 
   /** Lets time pass until the condition holds, a minute at most. */
   void await(String what, BooleanSupplier condition) {
-    long end = cluster.now() + 60 * Time.SECOND;
+    long end = cluster.now() + 60 * SimulationTime.SECOND;
     while (!condition.getAsBoolean()) {
       assertThat(cluster.now()).as("%s by %s", what, now()).isLessThan(end);
-      underFaults().runUntil(cluster.now() + Time.MILLI);
+      underFaults().runUntil(cluster.now() + SimulationTime.MILLI);
     }
   }
 
   /** The cluster, under the faults that the test has set since time last passed. */
-  private Cluster underFaults() {
+  private SimulatedCluster underFaults() {
     List<Fault> wanted = new ArrayList<>();
     if (!connected) {
-      wanted.add(new Fault(Fault.Kind.PARTITION, 0, 0, 0, Time.NEVER));
+      wanted.add(new Fault(Fault.Kind.PARTITION, 0, 0, 0, SimulationTime.NEVER));
     }
     for (InetAddress server : shuttingDown) {
       wanted.add(
-          new Fault(Fault.Kind.SERVER_SHUTS_DOWN, 0, SERVERS.indexOf(server), 0, Time.NEVER));
+          new Fault(
+              Fault.Kind.SERVER_SHUTS_DOWN, 0, SERVERS.indexOf(server), 0, SimulationTime.NEVER));
     }
     for (InetAddress server : refusing) {
       int index = SERVERS.indexOf(server);
-      wanted.add(new Fault(Fault.Kind.SERVER_DIES, 0, index, 0, Time.NEVER).refusing());
+      wanted.add(new Fault(Fault.Kind.SERVER_DIES, 0, index, 0, SimulationTime.NEVER).refusing());
     }
     for (InetAddress server : dead) {
-      wanted.add(new Fault(Fault.Kind.SERVER_DIES, 0, SERVERS.indexOf(server), 0, Time.NEVER));
+      wanted.add(
+          new Fault(Fault.Kind.SERVER_DIES, 0, SERVERS.indexOf(server), 0, SimulationTime.NEVER));
     }
-    wanted.stream().filter(one -> !faults.contains(one)).forEach(one -> world.turn(one, true));
-    faults.stream().filter(one -> !wanted.contains(one)).forEach(one -> world.turn(one, false));
+    wanted.stream()
+        .filter(one -> !faults.contains(one))
+        .forEach(one -> world.setFaultActive(one, true));
+    faults.stream()
+        .filter(one -> !wanted.contains(one))
+        .forEach(one -> world.setFaultActive(one, false));
     faults = wanted;
     return cluster;
   }
 
   private String now() {
-    return Time.text(cluster.now());
+    return SimulationTime.text(cluster.now());
   }
 
-  Provider provider() {
+  SimulatedCloudProvider provider() {
     return world.provider();
   }
 
   /** The machines that have an address. */
-  List<Machine> holders(InetAddress address) {
-    return cluster.machines().stream().filter(machine -> machine.holds(address)).toList();
+  List<SimulatedHost> holders(InetAddress address) {
+    return cluster.hosts().stream().filter(machine -> machine.holds(address)).toList();
   }
 
   /** Runs {@code drain director} or {@code undrain director}, and waits for its answer. */
-  DirectorAnswer order(Machine on, DirectorOrder order) {
-    return order(on, new Order.DrainDirector(order));
+  DirectorAnswer order(SimulatedHost on, DirectorOrder order) {
+    return order(on, new HandoverCommand.DrainDirector(order));
   }
 
   /** The same for any drain of directors. */
-  DirectorAnswer order(Machine on, Order order) {
-    List<Order.Outcome> answers = new ArrayList<>();
-    on.order(order, answers::add);
+  DirectorAnswer order(SimulatedHost on, HandoverCommand order) {
+    List<HandoverCommand.Outcome> answers = new ArrayList<>();
+    on.submitCommand(order, answers::add);
     await("an answer to " + order, () -> !answers.isEmpty());
-    return ((Order.Drained) answers.getFirst()).answer();
+    return ((HandoverCommand.Drained) answers.getFirst()).response();
   }
 
   /** Makes a runtime override, and waits for the results of the peers. */
-  List<PeerResult> change(Machine on, ServiceChange change, boolean local) {
+  List<PeerResult> change(SimulatedHost on, ServiceChange change, boolean local) {
     List<List<PeerResult>> answers = new ArrayList<>();
     on.change(change, local, answers::add);
     await("an answer to " + change, () -> !answers.isEmpty());
@@ -233,7 +237,7 @@ final class ScriptedPair {
   }
 
   /** The weights in a director's plane, by the last byte of the servers' addresses. */
-  static Map<Integer, Integer> weights(Machine of) {
+  static Map<Integer, Integer> weights(SimulatedHost of) {
     MemoryPlane plane = Objects.requireNonNull(of.plane(), "a plane");
     return plane.table().services().getFirst().reals().stream()
         .collect(
@@ -242,39 +246,40 @@ final class ScriptedPair {
   }
 
   /** Establishes more connections to {@link #WEB} through a director. */
-  void connect(Machine via, int connections) {
+  void connect(SimulatedHost via, int connections) {
     for (int i = 0; i < connections; i++) {
       int number = firstVerdicts.size();
-      assertThat(send(via, number, Segment.SYN)).isInstanceOf(Verdict.Forwarded.class);
-      firstVerdicts.add(send(via, number, Segment.DATA));
+      assertThat(send(via, number, TcpSegmentKind.SYN))
+          .isInstanceOf(MemoryPlaneVerdict.Forwarded.class);
+      firstVerdicts.add(send(via, number, TcpSegmentKind.DATA));
     }
   }
 
   /** A packet of each connection so far reaches its server through this director. */
-  void assertConnectionsGoOn(Machine via) {
+  void assertConnectionsGoOn(SimulatedHost via) {
     for (int i = 0; i < firstVerdicts.size(); i++) {
-      assertThat(send(via, i, Segment.DATA))
+      assertThat(send(via, i, TcpSegmentKind.DATA))
           .as("connection %d through %s at %s", i, via, now())
           .isEqualTo(firstVerdicts.get(i));
     }
   }
 
   /** Each connection so far sends a packet; returns how many no longer reach their server. */
-  long broken(Machine via) {
+  long broken(SimulatedHost via) {
     return IntStream.range(0, firstVerdicts.size())
-        .filter(i -> !send(via, i, Segment.DATA).equals(firstVerdicts.get(i)))
+        .filter(i -> !send(via, i, TcpSegmentKind.DATA).equals(firstVerdicts.get(i)))
         .count();
   }
 
   /** Each connection so far ends. */
-  void close(Machine via) {
+  void close(SimulatedHost via) {
     for (int i = 0; i < firstVerdicts.size(); i++) {
-      Verdict _ = send(via, i, Segment.FIN);
+      MemoryPlaneVerdict _ = send(via, i, TcpSegmentKind.FIN);
     }
   }
 
-  private static Verdict send(Machine via, int number, Segment segment) {
+  private static MemoryPlaneVerdict send(SimulatedHost via, int number, TcpSegmentKind segment) {
     return Objects.requireNonNull(via.plane(), "a plane")
-        .packet(Layout.service(WEB), CLIENT, 1024 + number, segment);
+        .packet(ClusterLayout.service(WEB), CLIENT, 1024 + number, segment);
   }
 }

@@ -11,8 +11,8 @@ import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChange.Operation;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.director.DirectorView;
-import dev.sluice.director.port.Order;
-import dev.sluice.sim.cluster.Machine;
+import dev.sluice.director.port.HandoverCommand;
+import dev.sluice.sim.cluster.SimulatedHost;
 import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.RepeatedTest;
@@ -31,15 +31,15 @@ class SiteDrainTest {
         .formatted(name, number, number);
   }
 
-  private static Order drain(boolean force) {
-    return new Order.DrainSite("north", new DirectorOrder(false, force, false, false));
+  private static HandoverCommand drain(boolean force) {
+    return new HandoverCommand.DrainSite("north", new DirectorOrder(false, force, false, false));
   }
 
-  private static Order undrain() {
-    return new Order.DrainSite("north", new DirectorOrder(true, false, false, false));
+  private static HandoverCommand undrain() {
+    return new HandoverCommand.DrainSite("north", new DirectorOrder(true, false, false, false));
   }
 
-  private static DirectorView view(Machine of) {
+  private static DirectorView view(SimulatedHost of) {
     return Objects.requireNonNull(of.view());
   }
 
@@ -65,15 +65,15 @@ class SiteDrainTest {
     pair.connect(pair.a, 3);
     assertThat(pair.order(pair.b, drain(true)).result()).isEqualTo(MoveResult.DONE);
     for (int i = 0; i < 3; i++) {
-      pair.stays("b waits", 40, () -> !view(pair.b).awaitedSite("north").done());
+      pair.stays("b waits", 40, () -> !view(pair.b).siteWaitStatus("north").done());
       pair.assertConnectionsGoOn(pair.a);
     }
-    assertThat(view(pair.b).awaitedSite("north").waitingFor())
+    assertThat(view(pair.b).siteWaitStatus("north").waitingFor())
         .containsExactly("a of site north still has 3 connections");
 
     pair.close(pair.a);
     pair.pass(6);
-    assertThat(view(pair.b).awaitedSite("north").done()).isTrue();
+    assertThat(view(pair.b).siteWaitStatus("north").done()).isTrue();
   }
 
   @RepeatedTest(5)

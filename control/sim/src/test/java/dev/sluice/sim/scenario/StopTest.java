@@ -7,8 +7,8 @@ import static dev.sluice.sim.scenario.ScriptedPair.mail;
 import static dev.sluice.sim.scenario.ScriptedPair.web;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.sim.cluster.Machine;
-import dev.sluice.sim.cluster.Physics;
+import dev.sluice.sim.cluster.SimulatedDelaysAndLoss;
+import dev.sluice.sim.cluster.SimulatedHost;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,11 +18,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 class StopTest {
   private static ScriptedPair pair(String sync, String serviceOfB) {
     return new ScriptedPair(
-            1, sync + web(150, "") + SERVICE, sync + web(100, "") + serviceOfB, Physics.EXACT)
+            1,
+            sync + web(150, "") + SERVICE,
+            sync + web(100, "") + serviceOfB,
+            SimulatedDelaysAndLoss.EXACT)
         .start();
   }
 
-  private static int millisToEnd(ScriptedPair pair, Machine stopping) {
+  private static int millisToEnd(ScriptedPair pair, SimulatedHost stopping) {
     int millis = 0;
     for (; stopping.runs() && millis < 10_000; millis += 10) {
       pair.millis(10);
@@ -58,7 +61,7 @@ class StopTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 150, 300, 450, 900, 1_100})
-  void aPeerThatFreezesMeanwhileCostsThreeSecondsAtMost(int afterMillis) {
+  void aPeerThatFreezesMeanwhileCostsUpToThreeSeconds(int afterMillis) {
     ScriptedPair pair = pair(SYNC, SERVICE);
 
     pair.a.stop();
@@ -69,7 +72,7 @@ class StopTest {
   }
 
   @Test
-  void anUnfitPeerCostsOnlyItsAnswer() {
+  void anIncapablePeerCostsOnlyItsAnswer() {
     ScriptedPair pair = pair(SYNC, "");
 
     pair.a.stop();
@@ -95,7 +98,7 @@ class StopTest {
         instances -> SYNC + instances.replace("eth0", "eth0\nfast_release on") + SERVICE;
     String a = file.apply(web(150, "") + mail(100));
     String b = file.apply(web(100, "") + mail(150));
-    return new ScriptedPair(1, a, b, Physics.EXACT).start();
+    return new ScriptedPair(1, a, b, SimulatedDelaysAndLoss.EXACT).start();
   }
 
   @ParameterizedTest

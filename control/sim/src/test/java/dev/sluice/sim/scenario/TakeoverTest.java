@@ -6,7 +6,7 @@ import static dev.sluice.sim.scenario.ScriptedPair.WEB;
 import static dev.sluice.sim.scenario.ScriptedPair.web;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.sim.cluster.Machine;
+import dev.sluice.sim.cluster.SimulatedHost;
 import dev.sluice.vrrp.VrrpState;
 import java.util.List;
 import java.util.Objects;
@@ -24,8 +24,9 @@ class TakeoverTest {
                 SYNC + SERVICE + web(150, ""),
                 SYNC + SERVICE + web(100, ""))
             .start();
-    for (Consumer<Machine> end :
-        List.<Consumer<Machine>>of(Machine::powerOff, Machine::kill, Machine::stop)) {
+    for (Consumer<SimulatedHost> end :
+        List.<Consumer<SimulatedHost>>of(
+            SimulatedHost::powerOff, SimulatedHost::kill, SimulatedHost::stop)) {
       pair.connect(pair.a, 5);
       pair.pass(1);
       end.accept(pair.a);
@@ -56,7 +57,7 @@ class TakeoverTest {
 
     pair.connected = true;
     pair.await("one to yield", () -> pair.holders(WEB).size() == 1);
-    List<Machine> winner = pair.holders(WEB);
+    List<SimulatedHost> winner = pair.holders(WEB);
     pair.stays("one master", 30, () -> pair.holders(WEB).equals(winner));
   }
 

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChange.Operation;
-import dev.sluice.sim.cluster.Machine;
+import dev.sluice.sim.cluster.SimulatedHost;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -35,7 +35,7 @@ class UnverifiedServerTest {
     pair.change(pair.b, ServiceChange.of(operation, null, "10.98.0.11"), false);
   }
 
-  private static boolean usesFirst(Machine director) {
+  private static boolean usesFirst(SimulatedHost director) {
     return ScriptedPair.weights(director).getOrDefault(11, 0) > 0;
   }
 

@@ -1,17 +1,19 @@
 package dev.sluice.bfd.codec;
 
-import dev.sluice.linux.ByteText;
+import dev.sluice.linux.LosslessUtf8;
 import java.util.List;
 
 /**
- * How control packets prove their sender (RFC 5880 4.2 to 4.4, 6.7).
+ * The authentication settings of a BFD session: the type and the keys (RFC 5880 4.2 to 4.4, 6.7).
+ * {@link BfdAuthenticator} applies them to packets.
  *
- * @param keys the first is used for sending, every one accepted: so keys are changed without a gap
+ * @param keys all keys that are accepted. The first is used for sending, so keys can be rotated
+ *     without an interruption
  */
 public record BfdAuthentication(Kind kind, List<Key> keys) {
   private static final BfdAuthentication NONE = new BfdAuthentication(Kind.NONE, List.of());
 
-  /** The kinds. */
+  /** The authentication types of RFC 5880 4.1. */
   public enum Kind {
     NONE(0, 0, ""),
     SIMPLE(1, 16, ""),
@@ -30,31 +32,31 @@ public record BfdAuthentication(Kind kind, List<Key> keys) {
       this.algorithm = algorithm;
     }
 
-    /** The most bytes that a secret can have; also the length of a digest. */
+    /** Returns the maximum length of a secret in bytes, which is also the length of a digest. */
     public int secretBytes() {
       return secretBytes;
     }
 
-    /** Whether packets carry a digest and a sequence number. */
+    /** Returns whether packets carry a digest and a sequence number. */
     public boolean digests() {
       return !algorithm.isEmpty();
     }
 
-    /** Whether each packet must have another sequence number than the one before. */
+    /** Returns whether the sequence number must increase with every packet. */
     public boolean meticulous() {
       return this == METICULOUS_MD5 || this == METICULOUS_SHA1;
     }
   }
 
   /**
-   * A key.
+   * An authentication key.
    *
-   * @param id 0 to 255
-   * @param secret 1 to 16 bytes in UTF-8, with SHA1 to 20
+   * @param id the key ID, 0 to 255
+   * @param secret 1 to 16 bytes in UTF-8, or up to 20 with SHA1
    */
   public record Key(int id, String secret) {
     byte[] bytes() {
-      return ByteText.bytes(secret);
+      return LosslessUtf8.bytes(secret);
     }
 
     @Override
@@ -64,9 +66,9 @@ public record BfdAuthentication(Kind kind, List<Key> keys) {
   }
 
   /**
-   * Checks the keys.
+   * Validates the keys.
    *
-   * @throws IllegalArgumentException no key, or one that the kind cannot carry
+   * @throws IllegalArgumentException if a key is missing, or does not fit the authentication type
    */
   public BfdAuthentication {
     keys = List.copyOf(keys);
@@ -87,12 +89,12 @@ public record BfdAuthentication(Kind kind, List<Key> keys) {
     }
   }
 
-  /** No authentication. */
+  /** Returns the settings that turn authentication off. */
   public static BfdAuthentication none() {
     return NONE;
   }
 
-  /** With a single key. */
+  /** Returns settings with a single key. */
   public static BfdAuthentication of(Kind kind, int keyId, String secret) {
     return new BfdAuthentication(kind, List.of(new Key(keyId, secret)));
   }

@@ -1,4 +1,7 @@
-/** BFD control packets: bytes to values and back, nothing else. */
+/**
+ * Encodes, decodes and authenticates BFD control packets (RFC 5880 4 and 6.7). The classes work on
+ * memory buffers, and use no sockets or clocks.
+ */
 @NullMarked
 package dev.sluice.bfd.codec;
 

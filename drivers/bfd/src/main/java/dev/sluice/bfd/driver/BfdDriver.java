@@ -1,10 +1,10 @@
 package dev.sluice.bfd.driver;
 
-import dev.sluice.bfd.BfdDesired;
+import dev.sluice.bfd.BfdDesiredState;
 import dev.sluice.bfd.BfdListener;
 import dev.sluice.bfd.BfdSnapshot;
 import dev.sluice.linux.loop.EventLoop;
-import dev.sluice.linux.thread.Supervisor;
+import dev.sluice.linux.thread.ThreadSupervisor;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -15,26 +15,31 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs BFD: one thread with one event loop for all sessions, in the network namespace of the thread
- * that calls {@link #start}. Every method may be called from any thread.
+ * The entry point of the BFD driver, which detects failed neighbors by exchanging UDP packets with
+ * them (RFC 5880). The daemon's {@code BfdService} starts it, passes the desired sessions to {@link
+ * #apply}, and receives events through a {@link BfdListener}.
+ *
+ * <p>All sessions run in a {@link BfdEngine}, on one event loop thread named {@code bfd}, in the
+ * network namespace of the thread that calls {@link #start}. Every method may be called from any
+ * thread.
  */
 public final class BfdDriver implements AutoCloseable {
   private static final long STOP_SECONDS = 5;
 
   /**
-   * With hundreds of sessions packets come all the time: taken together once a millisecond they
-   * cost less, and detection is later by no more than that.
+   * The minimum duration of a loop iteration under load. With hundreds of sessions, handling the
+   * packets in one batch per millisecond costs less, and delays detection by no more than that.
    */
-  private static final long TURN_NANOS = 1_000_000;
+  private static final long MIN_ITERATION_NANOS = 1_000_000;
 
-  /** So many turns need no rest. */
-  private static final int TURNS_WITHOUT_REST = 32;
+  /** The number of iterations that may run before the loop is rate-limited. */
+  private static final int BURST_ITERATIONS = 32;
 
   private final EventLoop loop;
   private final BfdEngine engine;
   private final AtomicBoolean stopping = new AtomicBoolean();
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
-  private volatile BfdSnapshot last = BfdSnapshot.empty();
+  private volatile BfdSnapshot lastSnapshot = BfdSnapshot.empty();
 
   private BfdDriver(EventLoop loop, BfdEngine engine) {
     this.loop = loop;
@@ -42,14 +47,14 @@ public final class BfdDriver implements AutoCloseable {
   }
 
   /**
-   * Starts the thread, with nothing to do yet: no port is taken before a session needs it.
+   * Starts the BFD thread without sessions. No port is bound until a session needs it.
    *
-   * @param listener hears everything, on the BFD thread
-   * @throws dev.sluice.linux.SyscallException no descriptor left
+   * @param listener receives all events, on the BFD thread
+   * @throws dev.sluice.linux.SyscallException if no file descriptor is left
    */
   public static BfdDriver start(BfdListener listener) {
     EventLoop loop = EventLoop.open("bfd");
-    loop.pace(TURNS_WITHOUT_REST, TURN_NANOS);
+    loop.rateLimit(BURST_ITERATIONS, MIN_ITERATION_NANOS);
     BfdEngine engine;
     try {
       engine = BfdEngine.open(loop, listener);
@@ -59,7 +64,7 @@ public final class BfdDriver implements AutoCloseable {
     }
     BfdDriver driver = new BfdDriver(loop, engine);
     Thread thread = new Thread(driver::run, "bfd");
-    // A forgotten driver must not hold up an exit.
+    // A driver that was never stopped must not keep the JVM from exiting.
     thread.setDaemon(true);
     thread.start();
     return driver;
@@ -67,7 +72,7 @@ public final class BfdDriver implements AutoCloseable {
 
   private void run() {
     try {
-      Supervisor.vital(() -> {
+      ThreadSupervisor.vital(() -> {
         engine.enterThread();
         loop.run();
       });
@@ -82,13 +87,13 @@ public final class BfdDriver implements AutoCloseable {
   }
 
   /**
-   * Makes these the running sessions. A session between the same ends goes on with its state and
-   * discriminators, even if all else changes; one that is no longer wanted sends AdminDown to its
-   * peer.
+   * Starts, updates and ends sessions to match the desired state. A session with unchanged
+   * endpoints keeps its state and discriminators, even if all other settings change. A removed
+   * session sends AdminDown to its peer.
    *
-   * @return completes when done
+   * @return a future that completes when the BFD thread has applied the state
    */
-  public CompletableFuture<Void> apply(BfdDesired desired) {
+  public CompletableFuture<Void> apply(BfdDesiredState desired) {
     return inLoop(() -> {
       engine.apply(desired);
       return null;
@@ -96,34 +101,35 @@ public final class BfdDriver implements AutoCloseable {
   }
 
   /**
-   * Gives the state of all sessions to {@code to}, on the BFD thread: between the events that came
-   * before and those that come after. Nothing after the stop.
+   * Passes a snapshot to {@code to} on the BFD thread, so that the snapshot is ordered with the
+   * events. Does nothing after {@link #stop}.
    */
-  public void states(Consumer<BfdSnapshot> to) {
+  public void requestSnapshot(Consumer<BfdSnapshot> to) {
     if (!stopping.get()) {
       loop.execute(() -> to.accept(engine.snapshot()));
     }
   }
 
   /**
-   * The state of all sessions; after the stop, or when the thread is held up, the last known one.
+   * Returns the state of all sessions. Returns the last known state if the driver has stopped, or
+   * if the BFD thread does not respond within a second.
    */
   public BfdSnapshot snapshot() {
     if (loop.inLoop()) {
       return engine.snapshot();
     }
     if (stopping.get()) {
-      return last;
+      return lastSnapshot;
     }
     try {
-      BfdSnapshot now = inLoop(engine::snapshot).get(1, TimeUnit.SECONDS);
-      last = now;
-      return now;
+      BfdSnapshot current = inLoop(engine::snapshot).get(1, TimeUnit.SECONDS);
+      lastSnapshot = current;
+      return current;
     } catch (TimeoutException | ExecutionException e) {
-      return last;
+      return lastSnapshot;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return last;
+      return lastSnapshot;
     }
   }
 
@@ -145,15 +151,16 @@ public final class BfdDriver implements AutoCloseable {
   }
 
   /**
-   * Ends all sessions: their peers get AdminDown, which is no failure.
+   * Ends all sessions and the BFD thread. The peers receive AdminDown, which they do not treat as a
+   * failure.
    *
-   * @return completes when all that is done
+   * @return a future that completes when the thread has ended
    */
   public CompletableFuture<Void> stop() {
     if (stopping.compareAndSet(false, true)) {
       loop.execute(() -> {
         try {
-          last = engine.snapshot();
+          lastSnapshot = engine.snapshot();
           engine.stopAll(loop::stop);
         } catch (RuntimeException e) {
           loop.stop();
@@ -164,7 +171,7 @@ public final class BfdDriver implements AutoCloseable {
     return ended.copy();
   }
 
-  /** Stops and waits. */
+  /** Calls {@link #stop}, and waits for the BFD thread to end. */
   @Override
   public void close() {
     try {

@@ -1,76 +1,88 @@
 package dev.sluice.bfd.driver;
 
 import dev.sluice.bfd.BfdCounter;
-import dev.sluice.bfd.BfdDesired;
+import dev.sluice.bfd.BfdDesiredState;
 import dev.sluice.bfd.BfdListener;
 import dev.sluice.bfd.BfdSettings;
 import dev.sluice.bfd.BfdSnapshot;
-import dev.sluice.bfd.codec.ControlPacket;
-import dev.sluice.bfd.machine.Session;
-import dev.sluice.bfd.machine.SessionAction;
-import dev.sluice.bfd.machine.SessionEvent;
-import dev.sluice.bfd.machine.SessionHost;
-import dev.sluice.bfd.machine.SessionTable;
+import dev.sluice.bfd.codec.BfdControlPacket;
+import dev.sluice.bfd.machine.BfdSessionAction;
+import dev.sluice.bfd.machine.BfdSessionEnvironment;
+import dev.sluice.bfd.machine.BfdSessionInput;
+import dev.sluice.bfd.machine.BfdSessionTable;
+import dev.sluice.bfd.machine.BfdSessionVariables;
 import dev.sluice.linux.loop.EventLoop;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.security.SecureRandom;
 
-/** The engine of the BFD thread: packets and timers go in, packets and events come out. */
-final class BfdEngine implements SessionHost<RunningSession>, AutoCloseable {
-  private static final SessionEvent.TimerExpired TICK = new SessionEvent.TimerExpired();
-  private static final SessionEvent.PacketsLost LOST = new SessionEvent.PacketsLost();
+/**
+ * Connects the BFD sessions to real sockets and timers. {@link BfdSessionTable} has the protocol
+ * logic, and the engine is its {@link BfdSessionEnvironment}: it sends the packets and runs the
+ * timers that the table requests. {@link BfdPacketReceiver} handles incoming packets, and {@link
+ * BfdSocketManager} opens the sockets.
+ *
+ * <p>{@link BfdDriver} creates the engine. After that, only the BFD thread uses it.
+ */
+final class BfdEngine implements BfdSessionEnvironment<RunningBfdSession>, AutoCloseable {
+  private static final BfdSessionInput.TimerExpired TICK = new BfdSessionInput.TimerExpired();
+  private static final BfdSessionInput.PacketsLost LOST = new BfdSessionInput.PacketsLost();
 
-  /** A timer that is so late may have been overtaken by packets. */
+  /**
+   * If a timer fires this late, the socket is read first, because packets may have arrived
+   * meanwhile.
+   */
   private static final long LATE_NANOS = 1_000_000L;
 
   final EventLoop loop;
   final BfdListener listener;
-  final SessionTable<RunningSession> table;
-  final Discriminators discriminators = new Discriminators();
+  final BfdSessionTable<RunningBfdSession> table;
+  final DiscriminatorTable discriminators = new DiscriminatorTable();
   final SecureRandom random = new SecureRandom();
 
   private final Arena arena = Arena.ofShared();
-  private final MemorySegment out = arena.allocate(ControlPacket.MOST);
-  private final PacketReceiver receiver;
-  final SessionSockets sockets;
+  private final MemorySegment out = arena.allocate(BfdControlPacket.MAX_LENGTH);
+  private final BfdPacketReceiver receiver;
+  final BfdSocketManager sockets;
   private final EventLoop.Timer adminDownTimer;
   private boolean realTime;
 
   private BfdEngine(EventLoop loop, BfdListener listener) {
     this.loop = loop;
     this.listener = listener;
-    this.receiver = new PacketReceiver(this, arena);
-    this.table = new SessionTable<>(this, listener);
+    this.receiver = new BfdPacketReceiver(this, arena);
+    this.table = new BfdSessionTable<>(this, listener);
     this.adminDownTimer = loop.timer(table::repeatAdminDown);
     try {
-      this.sockets = new SessionSockets(this, receiver);
+      this.sockets = new BfdSocketManager(this, receiver);
     } catch (RuntimeException e) {
       arena.close();
       throw e;
     }
   }
 
-  /** Opens what the thread needs, in the calling thread's namespace. */
+  /**
+   * Creates an engine, whose netlink socket belongs to the network namespace of the calling thread.
+   */
   static BfdEngine open(EventLoop loop, BfdListener listener) {
     return new BfdEngine(loop, listener);
   }
 
-  /** To be called first in the thread. */
+  /** Raises the priority of the BFD thread, which must call this method before any other. */
   void enterThread() {
-    realTime = BfdThreadPriority.realTime(listener);
+    realTime = BfdThreadPriority.raise(listener);
   }
 
-  // --- what is wanted ---------------------------------------------------------------------------
+  // --- configuration ----------------------------------------------------------------------------
 
-  void apply(BfdDesired desired) {
+  void apply(BfdDesiredState desired) {
     sockets.forgetSubnets();
-    receiver.tellAgain();
+    receiver.resetReported();
     table.apply(desired);
     sockets.closeUnused();
   }
 
-  /** Ends all sessions; {@code then} runs when AdminDown was sent to their peers. */
+  /** Ends all sessions, and runs {@code then} once AdminDown has been sent to their peers. */
   void stopAll(Runnable then) {
     table.stopAll(then);
     sockets.closeUnused();
@@ -82,25 +94,27 @@ final class BfdEngine implements SessionHost<RunningSession>, AutoCloseable {
   }
 
   @Override
-  public RunningSession create(BfdSettings settings, boolean caller) {
+  public RunningBfdSession create(BfdSettings settings, boolean caller) {
     long now = loop.nowNanos();
-    Session session = new Session(settings, discriminators.fresh(random), random.nextLong(), now);
-    return new RunningSession(session, caller, random.nextInt(), loop, this::onTimer);
+    BfdSessionVariables session =
+        new BfdSessionVariables(
+            settings, discriminators.newDiscriminator(random), random.nextLong(), now);
+    return new RunningBfdSession(session, caller, random.nextInt(), loop, this::onTimer);
   }
 
   @Override
-  public void start(RunningSession running) {
+  public void start(RunningBfdSession running) {
     discriminators.add(running);
-    sockets.give(running);
+    sockets.assignSockets(running);
   }
 
   @Override
-  public boolean returnsEcho(BfdSettings.Ends ends) {
+  public boolean returnsEcho(BfdSettings.Endpoints ends) {
     return InterfaceLookup.forwards(ends.peer(), ends.device());
   }
 
   @Override
-  public void detach(RunningSession running) {
+  public void detach(RunningBfdSession running) {
     running.timer.cancel();
     discriminators.remove(running);
   }
@@ -110,18 +124,20 @@ final class BfdEngine implements SessionHost<RunningSession>, AutoCloseable {
     adminDownTimer.after(nanos);
   }
 
-  // --- what happens -----------------------------------------------------------------------------
+  // --- timers and sending -----------------------------------------------------------------------
 
-  private void onTimer(RunningSession running) {
+  private void onTimer(RunningBfdSession running) {
     long now = loop.nowNanos();
     long deadline = running.session.deadlineNanos();
-    ControlPort port = running.port;
+    BfdReceiveSocket port = running.port;
     if (port != null && deadline <= now) {
-      boolean silent = running.session.silenceEndsNanos() <= now;
+      // Before the peer is declared down, read the queued packets, and check whether the socket has
+      // dropped any.
+      boolean silent = running.session.detectionDeadlineNanos() <= now;
       if (silent || now - deadline >= LATE_NANOS) {
         receiver.drain(port);
       }
-      if (silent && port.socket.dropped() != running.dropped) {
+      if (silent && port.socket.dropped() != running.socketDropCount) {
         table.dispatch(running, LOST, now, now);
       }
       table.dispatch(running, TICK, now, now);
@@ -130,31 +146,31 @@ final class BfdEngine implements SessionHost<RunningSession>, AutoCloseable {
   }
 
   /**
-   * Sets the timer. A deadline that has moved away is noticed when the timer expires, which is
-   * cheaper.
+   * Sets the session's timer, but only ever moves it earlier. If the deadline has moved later, the
+   * timer fires early and is set again, which is cheaper than resetting it for every packet.
    */
   @Override
-  public void arm(RunningSession running) {
+  public void arm(RunningBfdSession running) {
     long deadline = running.session.deadlineNanos();
     if (running.port != null
-        && deadline != Session.NONE
+        && deadline != BfdSessionVariables.NO_DEADLINE
         && (!running.timer.armed() || running.timer.deadlineNanos() > deadline)) {
       running.timer.at(deadline);
     }
   }
 
   @Override
-  public void send(RunningSession running, SessionAction.Send as) {
-    PacketSender sender = running.sender;
+  public void send(RunningBfdSession running, BfdSessionAction.Send as) {
+    BfdSendSocket sender = running.sender;
     if (sender == null) {
       return;
     }
     int _ = running.session.packet(as).write(out);
-    boolean sent = sender.send(out, running.association.seal(out)) > 0;
+    boolean sent = sender.send(out, running.authenticator.sign(out)) > 0;
     running.counters.add(sent ? BfdCounter.SENT : BfdCounter.SEND_FAILED);
     if (!sent && !running.sendFailed) {
       running.sendFailed = true;
-      sockets.lookAgain();
+      sockets.scheduleRetry();
     }
   }
 
@@ -168,7 +184,7 @@ final class BfdEngine implements SessionHost<RunningSession>, AutoCloseable {
   }
 
   @Override
-  public void close(RunningSession running) {
+  public void close(RunningBfdSession running) {
     running.close();
   }
 

@@ -3,9 +3,13 @@ package dev.sluice.bfd.driver;
 import dev.sluice.bfd.BfdEvent;
 import dev.sluice.bfd.BfdListener;
 import dev.sluice.linux.SyscallException;
-import dev.sluice.linux.process.RealTime;
+import dev.sluice.linux.process.ThreadScheduling;
 
-/** Puts the BFD thread into the real-time class where that is permitted. */
+/**
+ * Raises the scheduling priority of the BFD thread, so that a busy host does not delay packets and
+ * make peers declare it down. It uses real-time scheduling where that is safe and permitted. {@link
+ * BfdEngine} calls it once, on the BFD thread.
+ */
 final class BfdThreadPriority {
   /** The priority is above that of VRRP, whose intervals are longer. */
   private static final int PRIORITY = 11;
@@ -13,13 +17,14 @@ final class BfdThreadPriority {
   private BfdThreadPriority() {}
 
   /**
-   * Returns whether it is real-time now; if that is refused, the listener hears what that means.
+   * Raises the calling thread's priority, and returns whether the thread is real-time. Sends a
+   * warning to the listener if the kernel refuses.
    */
-  static boolean realTime(BfdListener listener) {
+  static boolean raise(BfdListener listener) {
     String reason = "it needs CAP_SYS_NICE or an rtprio limit";
     try {
-      if (!RealTime.isSafe()) {
-        if (!RealTime.lowestNice()) {
+      if (!ThreadScheduling.isSafe()) {
+        if (!ThreadScheduling.lowestNice()) {
           listener.on(
               new BfdEvent.Warning(
                   "the BFD thread runs without raised priority (it needs CAP_SYS_NICE): on a busy"
@@ -27,8 +32,8 @@ final class BfdThreadPriority {
         }
         return false;
       }
-      RealTime.timerSlack(1);
-      if (RealTime.roundRobin(PRIORITY)) {
+      ThreadScheduling.timerSlack(1);
+      if (ThreadScheduling.roundRobin(PRIORITY)) {
         return true;
       }
     } catch (SyscallException e) {

@@ -6,7 +6,7 @@ import dev.sluice.linux.Sysctl;
 import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.linux.netlink.Link;
 import dev.sluice.linux.netlink.Route;
-import dev.sluice.linux.netlink.RouteNetlink;
+import dev.sluice.linux.netlink.RtnetlinkClient;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -15,33 +15,40 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Looks up interfaces and their subnets when a session begins or an unknown peer calls. */
+/**
+ * Looks up interfaces, subnets and routes through netlink for BFD. {@link BfdSocketManager} uses it
+ * on the BFD thread, to open a session's sockets and to check that a packet came from a directly
+ * connected neighbor.
+ */
 final class InterfaceLookup implements AutoCloseable {
-  /** Answers are kept for so long, for packets could make us ask again and again. */
-  private static final long KEPT_NANOS = 1_000_000_000L;
+  /**
+   * How long addresses and subnets are cached, so that incoming packets cannot cause a netlink
+   * request each.
+   */
+  private static final long CACHE_NANOS = 1_000_000_000L;
 
-  private final RouteNetlink netlink = RouteNetlink.open();
+  private final RtnetlinkClient netlink = RtnetlinkClient.open();
   private List<InterfaceAddress> addresses = List.of();
-  private long readNanos = System.nanoTime() - KEPT_NANOS;
+  private long readNanos = System.nanoTime() - CACHE_NANOS;
   private List<Subnet> subnets = List.of();
-  private long askedNanos = System.nanoTime() - KEPT_NANOS;
+  private long subnetsReadNanos = System.nanoTime() - CACHE_NANOS;
 
   /**
-   * An interface.
+   * A network interface.
    *
-   * @param vrf the VRF device it belongs to; empty: none
+   * @param vrf the VRF device that the interface belongs to, or empty if there is none
    */
-  record Place(int ifindex, String vrf) {}
+  record InterfaceInfo(int ifindex, String vrf) {}
 
   private record Subnet(int ifindex, String device, InterfaceAddress address) {
-    boolean has(InetAddress other) {
-      byte[] ours = address.address().getAddress();
-      byte[] theirs = other.getAddress();
-      if (ours.length != theirs.length) {
+    boolean contains(InetAddress other) {
+      byte[] local = address.address().getAddress();
+      byte[] remote = other.getAddress();
+      if (local.length != remote.length) {
         return false;
       }
       for (int bit = 0; bit < address.prefixLength(); bit++) {
-        if (((ours[bit / 8] ^ theirs[bit / 8]) & 0x80 >>> bit % 8) != 0) {
+        if (((local[bit / 8] ^ remote[bit / 8]) & 0x80 >>> bit % 8) != 0) {
           return false;
         }
       }
@@ -49,10 +56,10 @@ final class InterfaceLookup implements AutoCloseable {
     }
   }
 
-  /** The interface of this name; null: there is none. */
-  @Nullable Place find(String device) {
+  /** Returns the interface with this name, or null if there is none. */
+  @Nullable InterfaceInfo find(String device) {
     Link link = netlink.link(device).orElse(null);
-    return link == null ? null : new Place(link.index(), vrf(link));
+    return link == null ? null : new InterfaceInfo(link.index(), vrf(link));
   }
 
   private String vrf(Link link) {
@@ -65,14 +72,17 @@ final class InterfaceLookup implements AutoCloseable {
             .orElse("");
   }
 
-  /** The name of the interface if it is one of these and has a subnet with this address. */
-  @Nullable String near(InetAddress address, int ifindex, Set<String> devices) {
-    if (System.nanoTime() - askedNanos >= KEPT_NANOS) {
-      askedNanos = System.nanoTime();
-      subnets = ask(devices);
+  /**
+   * Returns the name of the interface {@code ifindex} if it is one of {@code devices} and has a
+   * subnet that contains the address. Otherwise returns null.
+   */
+  @Nullable String onLinkDevice(InetAddress address, int ifindex, Set<String> devices) {
+    if (System.nanoTime() - subnetsReadNanos >= CACHE_NANOS) {
+      subnetsReadNanos = System.nanoTime();
+      subnets = readSubnets(devices);
     }
     for (Subnet subnet : subnets) {
-      if (subnet.ifindex() == ifindex && subnet.has(address)) {
+      if (subnet.ifindex() == ifindex && subnet.contains(address)) {
         return subnet.device();
       }
     }
@@ -80,53 +90,58 @@ final class InterfaceLookup implements AutoCloseable {
   }
 
   /**
-   * The interfaces by which a neighbour on a link of ours may speak: those with a subnet that has
-   * it, and the one that leads to it.
+   * Returns the interfaces on which packets from a directly connected neighbor may arrive. These
+   * are the interfaces whose subnet contains the neighbor, and the outgoing interface of the route
+   * to it, if that route has no gateway.
    *
-   * @return empty: it is on none, as between addresses of {@code lo}, and may come by any
+   * @return an empty set if the neighbor is not directly connected, for example if the session runs
+   *     between loopback addresses; its packets may then arrive on any interface
    */
-  Set<Integer> towards(InetAddress neighbour) {
+  Set<Integer> interfacesTowards(InetAddress neighbour) {
     Set<Integer> found = new HashSet<>();
     Optional<Route> route = netlink.routeTo(neighbour);
     route
         .filter(r -> r.gateway() == null && r.outInterface() != 0)
         .ifPresent(r -> found.add(r.outInterface()));
     for (InterfaceAddress address : addresses()) {
-      if (new Subnet(address.ifindex(), "", address).has(neighbour)) {
+      if (new Subnet(address.ifindex(), "", address).contains(neighbour)) {
         found.add(address.ifindex());
       }
     }
     return found;
   }
 
-  /** The addresses of this machine, which may have thousands; read once for several questions. */
+  /** Returns the host's addresses. They are cached, because there may be thousands. */
   private List<InterfaceAddress> addresses() {
-    if (System.nanoTime() - readNanos >= KEPT_NANOS) {
+    if (System.nanoTime() - readNanos >= CACHE_NANOS) {
       addresses = netlink.addresses();
       readNanos = System.nanoTime();
     }
     return addresses;
   }
 
-  /** The next question may be about other devices. */
-  void forget() {
-    askedNanos = System.nanoTime() - KEPT_NANOS;
+  /** Discards the cached subnets, because the set of devices may have changed. */
+  void invalidateSubnets() {
+    subnetsReadNanos = System.nanoTime() - CACHE_NANOS;
   }
 
-  private List<Subnet> ask(Set<String> devices) {
+  private List<Subnet> readSubnets(Set<String> devices) {
     List<Subnet> found = new ArrayList<>();
     for (String device : devices) {
-      Place place = find(device);
+      InterfaceInfo info = find(device);
       for (InterfaceAddress address : addresses()) {
-        if (place != null && address.ifindex() == place.ifindex()) {
-          found.add(new Subnet(place.ifindex(), device, address));
+        if (info != null && address.ifindex() == info.ifindex()) {
+          found.add(new Subnet(info.ifindex(), device, address));
         }
       }
     }
     return found;
   }
 
-  /** Whether the kernel forwards what comes by a device: so echo packets are returned. */
+  /**
+   * Returns whether the kernel forwards packets that arrive on a device, which is how BFD echo
+   * packets are returned.
+   */
   static boolean forwards(InetAddress peer, @Nullable String device) {
     String family = Addresses.width(peer) == 32 ? "ipv4" : "ipv6";
     try {

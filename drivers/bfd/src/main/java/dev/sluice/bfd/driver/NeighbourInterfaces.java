@@ -2,11 +2,18 @@ package dev.sluice.bfd.driver;
 
 import java.util.Set;
 
-/** The interfaces by which a neighbour may speak, as the kernel's tables had them at one moment. */
+/**
+ * The cached, immutable set of interfaces on which packets from a single-hop neighbor are accepted.
+ * It applies to sessions that are not bound to an interface. {@link BfdSocketManager} builds it
+ * from the kernel's addresses and routes, and replaces it when it is stale.
+ */
 final class NeighbourInterfaces {
   private static final long SECOND = 1_000_000_000L;
 
-  /** A neighbour that is on none of our links may be moved to one. */
+  /**
+   * How long the result "any interface" is cached. It expires because the neighbor may move onto
+   * one of our links.
+   */
   private static final long ANY_NANOS = 60 * SECOND;
 
   private static final int NONE = -1;
@@ -15,21 +22,21 @@ final class NeighbourInterfaces {
   private final long foundNanos;
 
   /**
-   * The result of a look at the kernel's tables.
+   * Stores the result of a lookup.
    *
-   * @param interfaces empty: any
+   * @param interfaces the interface indexes, or empty to accept any interface
    */
   NeighbourInterfaces(Set<Integer> interfaces, long foundNanos) {
     this.interfaces = interfaces.stream().mapToInt(Integer::intValue).toArray();
     this.foundNanos = foundNanos;
   }
 
-  /** Nothing is known yet. */
+  /** Returns an entry that accepts no interface and is already stale. */
   static NeighbourInterfaces unknown(long now) {
     return new NeighbourInterfaces(Set.of(NONE), now - ANY_NANOS);
   }
 
-  boolean mayBe(int ifindex) {
+  boolean accepts(int ifindex) {
     for (int each : interfaces) {
       if (each == ifindex) {
         return true;
@@ -39,12 +46,12 @@ final class NeighbourInterfaces {
   }
 
   /**
-   * Whether to look again because of a packet by this interface. A sender that makes us look again
-   * and again gets the old answer.
+   * Returns whether a packet on this interface should trigger a new lookup. Unexpected packets
+   * trigger at most one lookup a second.
    */
-  boolean old(int ifindex, long now) {
+  boolean isStale(int ifindex, long now) {
     return interfaces.length == 0
         ? now - foundNanos >= ANY_NANOS
-        : !mayBe(ifindex) && now - foundNanos >= SECOND;
+        : !accepts(ifindex) && now - foundNanos >= SECOND;
   }
 }

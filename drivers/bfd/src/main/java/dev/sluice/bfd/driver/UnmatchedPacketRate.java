@@ -1,24 +1,27 @@
 package dev.sluice.bfd.driver;
 
-/** Counts packets that belong to no session, so that a flood of them is noticed. */
+/**
+ * Detects a flood on one {@link BfdReceiveSocket}, by counting the packets that no session accepts
+ * in windows of one second. Used only by the BFD thread.
+ */
 final class UnmatchedPacketRate {
   /**
-   * The most in a second that are still read. A neighbour that is set up wrongly sends fewer, and
-   * has to be reported.
+   * A higher rate is a flood. A misconfigured neighbor sends less, so its packets are still read
+   * and reported.
    */
-  static final int MOST = 200;
+  static final int MAX_PER_SECOND = 200;
 
   private static final long SECOND = 1_000_000_000L;
 
   private int count;
   private long beganNanos;
 
-  /** Another one came; answers whether they are too many. */
-  boolean another(long now) {
+  /** Counts one packet, and returns whether the limit is exceeded. */
+  boolean countAndCheckFlood(long now) {
     if (now - beganNanos >= SECOND) {
       beganNanos = now;
       count = 0;
     }
-    return ++count > MOST;
+    return ++count > MAX_PER_SECOND;
   }
 }

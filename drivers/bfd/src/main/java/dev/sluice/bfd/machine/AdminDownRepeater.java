@@ -1,60 +1,65 @@
 package dev.sluice.bfd.machine;
 
-import dev.sluice.bfd.BfdSettings.Ends;
+import dev.sluice.bfd.BfdSettings.Endpoints;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
 /**
- * Repeats AdminDown for sessions that have ended: if the first packet is lost, our end must not
- * look like a failure.
+ * Sends AdminDown two more times for each session that was removed, and then closes the session. If
+ * the only AdminDown packet were lost, the peer would time out and treat a planned shutdown as a
+ * failure. {@link BfdSessionTable} owns the repeater, and uses it on its thread.
  */
-final class AdminDownRepeater<S extends ManagedSession> {
+final class AdminDownRepeater<S extends ManagedBfdSession> {
   private static final int REPEATS = 2;
 
-  /** Short, as a peer may wait for no more than some 30 ms, and a stop waits for us. */
-  private static final long PAUSE_NANOS = 10_000_000L;
+  /**
+   * The interval is short, because a peer's detection time may be only about 30 ms, and a stopping
+   * daemon waits for the repeats.
+   */
+  private static final long INTERVAL_NANOS = 10_000_000L;
 
-  private final SessionHost<S> host;
+  private final BfdSessionEnvironment<S> host;
   private final List<S> sessions;
 
   /** The number of packets that each session still sends. */
-  private final Map<S, Integer> left = new LinkedHashMap<>();
+  private final Map<S, Integer> remainingRepeats = new LinkedHashMap<>();
 
-  private Runnable then = () -> {};
+  private Runnable onDone = () -> {};
 
-  /** {@code sessions} are those that run at each moment. */
-  AdminDownRepeater(SessionHost<S> host, List<S> sessions) {
+  /** Creates a repeater. {@code sessions} is a live view of the running sessions. */
+  AdminDownRepeater(BfdSessionEnvironment<S> host, List<S> sessions) {
     this.host = host;
     this.sessions = sessions;
   }
 
   /** Takes over a session that is in AdminDown and no longer wanted. */
   void add(S running) {
-    if (left.isEmpty()) {
-      host.scheduleAdminDown(PAUSE_NANOS);
+    if (remainingRepeats.isEmpty()) {
+      host.scheduleAdminDown(INTERVAL_NANOS);
     }
-    left.put(running, REPEATS);
+    remainingRepeats.put(running, REPEATS);
   }
 
-  /** Runs something when all packets are sent. */
+  /** Runs the callback once all pending AdminDown packets have been sent. */
   void whenDone(Runnable next) {
-    if (left.isEmpty()) {
+    if (remainingRepeats.isEmpty()) {
       next.run();
     } else {
-      then = next;
+      onDone = next;
     }
   }
 
   void repeat() {
-    left.replaceAll((running, times) -> {
-      if (isSucceeded(running.settings().ends())) {
+    remainingRepeats.replaceAll((running, times) -> {
+      if (hasSuccessor(running.settings().ends())) {
         return 0;
       }
-      host.send(running, SessionAction.Send.PLAIN);
+      host.send(running, BfdSessionAction.Send.PLAIN);
       return times - 1;
     });
-    left.entrySet()
+    remainingRepeats
+        .entrySet()
         .removeIf(entry -> {
           boolean done = entry.getValue() == 0;
           if (done) {
@@ -62,21 +67,24 @@ final class AdminDownRepeater<S extends ManagedSession> {
           }
           return done;
         });
-    if (left.isEmpty()) {
-      then.run();
+    if (remainingRepeats.isEmpty()) {
+      onDone.run();
     } else {
-      host.scheduleAdminDown(PAUSE_NANOS);
+      host.scheduleAdminDown(INTERVAL_NANOS);
     }
   }
 
-  /** Whether the peer has another session with us by now, which it would take down. */
-  private boolean isSucceeded(Ends ends) {
+  /**
+   * Returns whether a new session with the same peer exists, which another AdminDown would take
+   * down.
+   */
+  private boolean hasSuccessor(Endpoints ends) {
     return sessions.stream()
         .map(running -> running.settings().ends())
         .anyMatch(o -> o.peer().equals(ends.peer()) && o.multihop() == ends.multihop());
   }
 
   void close() {
-    left.keySet().forEach(host::close);
+    remainingRepeats.keySet().forEach(host::close);
   }
 }

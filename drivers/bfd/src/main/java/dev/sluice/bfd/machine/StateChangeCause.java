@@ -1,19 +1,22 @@
 package dev.sluice.bfd.machine;
 
-/** Why a session changed its state. */
+/**
+ * Why {@link BfdStateMachine} changed a session's state. {@link BfdSessionTable} uses the cause to
+ * choose the event that it reports.
+ */
 public enum StateChangeCause {
-  /** The peer's packet says that it is there, or that it hears us. */
-  PEER_HEARD,
+  /** A packet from the peer has advanced the handshake to Init or Up. */
+  PACKET_RECEIVED,
   /** The peer was silent for the detection time: it or the path has failed. */
   TIMED_OUT,
-  /** The peer says Down: it does not hear us, or it has restarted. */
+  /** The peer has signaled Down: our packets do not reach it, or it has restarted. */
   PEER_DOWN,
-  /** The peer's administrator holds the session down: no failure. */
+  /** The peer's administrator has taken the session down. This is not a failure. */
   PEER_ADMIN_DOWN,
-  /** We stood still for longer than the peer waits: no failure of the peer's. */
-  STOOD_STILL,
-  /** Our settings hold the session down. */
+  /** This daemon stalled for longer than the peer's detection time. The peer has not failed. */
+  LOCAL_STALL,
+  /** The local settings have disabled the session. */
   ADMIN_DOWN,
-  /** Our settings no longer hold it down. */
+  /** The local settings have enabled the session again. */
   ENABLED
 }

@@ -47,7 +47,7 @@ class GoldenTest {
   Stream<DynamicNode> recordings() {
     return GoldenFrames.byFile("bfd-").entrySet().stream()
         .map(file -> {
-          Map<String, Association> receivers = new HashMap<>();
+          Map<String, BfdAuthenticator> receivers = new HashMap<>();
           return DynamicContainer.dynamicContainer(
               file.getKey(),
               file.getValue().stream()
@@ -56,7 +56,7 @@ class GoldenTest {
         });
   }
 
-  private static void replay(GoldenFrames.Frame frame, Map<String, Association> receivers) {
+  private static void replay(GoldenFrames.Frame frame, Map<String, BfdAuthenticator> receivers) {
     byte[] payload = frame.payload();
     Matcher echo = ECHO.matcher(frame.comment());
     if (echo.matches()) {
@@ -76,15 +76,18 @@ class GoldenTest {
     assertThat(m.group(2)).as("to its sender").isEqualTo(m.group(3));
     byte[] bytes = frame.bytes();
     assertThat((bytes[36] & 0xff) << 8 | (bytes[37] & 0xff)).as("port").isEqualTo(3785);
-    assertThat(new ControlDecoder().load(MemorySegment.ofArray(payload), payload.length))
+    assertThat(new ControlPacketDecoder().load(MemorySegment.ofArray(payload), payload.length))
         .isEqualTo(BfdCounter.VERSION);
   }
 
   private static void control(
-      GoldenFrames.Frame frame, Matcher m, byte[] payload, Map<String, Association> receivers) {
+      GoldenFrames.Frame frame,
+      Matcher m,
+      byte[] payload,
+      Map<String, BfdAuthenticator> receivers) {
     String flags = m.group(6);
-    ControlPacket wanted =
-        new ControlPacket(
+    BfdControlPacket wanted =
+        new BfdControlPacket(
             Integer.parseInt(m.group(7)),
             state(m.group(5)),
             flags.contains("P"),
@@ -97,30 +100,30 @@ class GoldenTest {
             Long.parseLong(m.group(11)),
             Long.parseLong(m.group(12)),
             Long.parseLong(m.group(13)));
-    ControlDecoder decoder = new ControlDecoder();
+    ControlPacketDecoder decoder = new ControlPacketDecoder();
     assertThat(decoder.load(MemorySegment.ofArray(payload), payload.length)).isNull();
     assertThat(decoder.packet()).isEqualTo(wanted);
 
     BfdAuthentication authentication = authentication(frame.file());
-    Association receiver =
-        receivers.computeIfAbsent(m.group(1), _ -> new Association(authentication, 0));
+    BfdAuthenticator receiver =
+        receivers.computeIfAbsent(m.group(1), _ -> new BfdAuthenticator(authentication, 0));
     long detection = 150_000_000;
     assertThat(receiver.verify(decoder, frame.micros() * 1_000, detection))
         .as("authentication")
         .isNull();
 
     int sequence =
-        payload.length < 32 ? 0 : MemorySegment.ofArray(payload).get(ControlPacket.INT, 28);
-    byte[] out = new byte[ControlPacket.MOST];
+        payload.length < 32 ? 0 : MemorySegment.ofArray(payload).get(BfdControlPacket.INT, 28);
+    byte[] out = new byte[BfdControlPacket.MAX_LENGTH];
     MemorySegment packet = MemorySegment.ofArray(out);
     int _ = wanted.write(packet);
-    int length = new Association(authentication, sequence).seal(packet);
+    int length = new BfdAuthenticator(authentication, sequence).sign(packet);
     assertThat(Arrays.copyOf(out, length)).isEqualTo(payload);
   }
 
   private static BfdState state(String word) {
     return Stream.of(BfdState.values())
-        .filter(s -> s.words().equals(word))
+        .filter(s -> s.label().equals(word))
         .findFirst()
         .orElseThrow();
   }

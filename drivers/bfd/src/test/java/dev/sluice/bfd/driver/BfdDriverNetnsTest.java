@@ -8,9 +8,9 @@ import dev.sluice.bfd.BfdCounter;
 import dev.sluice.bfd.BfdDiagnostic;
 import dev.sluice.bfd.BfdEvent;
 import dev.sluice.bfd.BfdSettings;
-import dev.sluice.bfd.BfdSettings.Ends;
+import dev.sluice.bfd.BfdSettings.Endpoints;
 import dev.sluice.bfd.BfdSettings.Hops;
-import dev.sluice.bfd.BfdSettings.Pace;
+import dev.sluice.bfd.BfdSettings.Timing;
 import dev.sluice.bfd.BfdState;
 import dev.sluice.bfd.codec.BfdAuthentication;
 import dev.sluice.bfd.driver.RealPeer.Kind;
@@ -51,7 +51,7 @@ class BfdDriverNetnsTest {
   private static final Duration DETECTION = Duration.ofMillis(50).multipliedBy(PATIENT);
 
   @Test
-  void aCutIsToldToTheOneWhoStillHears() {
+  void aOneWayFailureIsSignaledToTheSideThatStillReceives() {
     try (TestNet net = TestNet.dualStack();
         TestSpeaker a = new TestSpeaker(net.host(1));
         TestSpeaker b = new TestSpeaker(net.host(2))) {
@@ -70,7 +70,7 @@ class BfdDriverNetnsTest {
   }
 
   @Test
-  void whoStopsSaysThatItIsNoFailure() {
+  void aStopIsNotSignaledAsAFailure() {
     try (TestNet net = TestNet.dualStack();
         TestSpeaker a = new TestSpeaker(net.host(1));
         TestSpeaker b = new TestSpeaker(net.host(2))) {
@@ -132,7 +132,7 @@ class BfdDriverNetnsTest {
       BfdSettings was = to(B, 50, PATIENT);
       a.apply(
           to("10.77.0.9", 50, PATIENT),
-          BfdSettings.of("other", was.ends(), Pace.every(Duration.ofMillis(70), PATIENT)));
+          BfdSettings.of("other", was.ends(), Timing.every(Duration.ofMillis(70), PATIENT)));
       a.await(
           "the new pace",
           s -> s.party().name().equals("other") && s.txInterval().equals(Duration.ofMillis(70)));
@@ -146,7 +146,7 @@ class BfdDriverNetnsTest {
   }
 
   @Test
-  void linkLocalNeighboursAreToldApartByTheirInterface() {
+  void linkLocalNeighborsAreDistinguishedByInterface() {
     try (TestNet net = TestNet.dualStack();
         TestSpeaker a = new TestSpeaker(net.host(1));
         TestSpeaker b = new TestSpeaker(net.host(2))) {
@@ -162,8 +162,8 @@ class BfdDriverNetnsTest {
     InetAddress own = InetAddress.ofLiteral(ours);
     return BfdSettings.of(
         theirs,
-        new Ends(InetAddress.ofLiteral(theirs), own, "eth0", null, false),
-        Pace.every(Duration.ofMillis(50), PATIENT));
+        new Endpoints(InetAddress.ofLiteral(theirs), own, "eth0", null, false),
+        Timing.every(Duration.ofMillis(50), PATIENT));
   }
 
   /** B-20: what waited in the socket was no silence. */
@@ -177,7 +177,7 @@ class BfdDriverNetnsTest {
       a.await("fast", s -> s.detection().equals(Duration.ofMillis(400)));
       for (int i = 0; i < 3; i++) {
         CompletableFuture<Void> stalled = new CompletableFuture<>();
-        a.driver.states(_ -> {
+        a.driver.requestSnapshot(_ -> {
           long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(500);
           while (end - System.nanoTime() > 0) {
             LockSupport.parkNanos(end - System.nanoTime());
@@ -185,7 +185,9 @@ class BfdDriverNetnsTest {
           stalled.complete(null);
         });
         stalled.join();
-        a.await("heard since", s -> s.heardAgo() != null && s.heardAgo().toMillis() < 100);
+        a.await(
+            "heard since",
+            s -> s.sinceLastPacket() != null && s.sinceLastPacket().toMillis() < 100);
       }
       assertThat(a.events).hasOnlyElementsOfType(BfdEvent.Up.class).hasSize(1);
     }
@@ -232,7 +234,7 @@ class BfdDriverNetnsTest {
 
   /** B-11. */
   @Test
-  void whatCrossedARouterIsNotHeard() {
+  void routedPacketsAreIgnored() {
     try (TestNet net = TestNet.dualStack();
         TestSpeaker a = new TestSpeaker(net.host(1));
         TestSpeaker b = new TestSpeaker(net.host(2))) {
@@ -244,7 +246,7 @@ class BfdDriverNetnsTest {
   }
 
   @Test
-  void anotherPasswordIsToldAsLongAsItsPacketsCome() {
+  void aWrongPasswordIsReportedWhileItsPacketsArrive() {
     try (TestNet net = TestNet.dualStack();
         TestSpeaker a = new TestSpeaker(net.host(1));
         TestSpeaker b = new TestSpeaker(net.host(2))) {
@@ -264,7 +266,7 @@ class BfdDriverNetnsTest {
 
   /** B-26. */
   @Test
-  void aPortOfAnotherProgramIsToldAndTakenWhenItIsFree() {
+  void aPortInUseIsReportedAndBoundWhenFree() {
     for (Kind kind : Kind.values()) {
       try (TestNet net = TestNet.dualStack();
           TestSpeaker a = new TestSpeaker(net.host(1));
@@ -290,7 +292,7 @@ class BfdDriverNetnsTest {
   }
 
   @Test
-  void anInterfaceMayComeLaterAndBeMadeAnew() {
+  void anInterfaceMayAppearLaterAndBeRecreated() {
     try (TestNet net = TestNet.dualStack();
         TestSpeaker a = new TestSpeaker(net.host(1));
         TestSpeaker b = new TestSpeaker(net.host(2))) {
@@ -312,7 +314,7 @@ class BfdDriverNetnsTest {
 
   /** Two sockets of one port. Where the kernel has no VRF, an interface stands for it. */
   @Test
-  void aVrfAndTheRestHearEachTheirOwn() {
+  void eachVrfReceivesOnlyItsPackets() {
     try (TestNet net = TestNet.dualStack();
         TestSpeaker a = new TestSpeaker(net.host(1));
         TestSpeaker b = new TestSpeaker(net.host(2));
@@ -342,10 +344,10 @@ class BfdDriverNetnsTest {
       TestNet.ip("-n", c.namespace, "link", "set", "eth1", "up");
       TestNet.ip("-n", a.namespace, "address", "add", "10.79.0.1/24", "dev", "eth1");
       TestNet.ip("-n", c.namespace, "address", "add", "10.79.0.3/24", "dev", "eth1");
-      Pace pace = Pace.every(Duration.ofMillis(50), PATIENT);
+      Timing pace = Timing.every(Duration.ofMillis(50), PATIENT);
       b.apply(to(A, 50, PATIENT));
-      c.apply(BfdSettings.of("a", Ends.to(InetAddress.ofLiteral("10.79.0.1")), pace));
-      Ends blue = new Ends(InetAddress.ofLiteral("10.79.0.3"), null, "eth1", vrf, false);
+      c.apply(BfdSettings.of("a", Endpoints.to(InetAddress.ofLiteral("10.79.0.1")), pace));
+      Endpoints blue = new Endpoints(InetAddress.ofLiteral("10.79.0.3"), null, "eth1", vrf, false);
       a.apply(to(B, 50, PATIENT), BfdSettings.of("blue", blue, pace));
       a.await("blue Up", s -> s.party().name().equals("blue") && s.state() == BfdState.UP);
       a.await("the other Up", s -> s.party().name().equals(B) && s.state() == BfdState.UP);
@@ -369,8 +371,8 @@ class BfdDriverNetnsTest {
                 "sysctl",
                 "-qw",
                 "net.ipv4.conf.eth0.forwarding=" + (forwards ? 1 : 0)));
-        Pace pace =
-            new Pace(
+        Timing pace =
+            new Timing(
                 Duration.ofMillis(50),
                 Duration.ofMillis(50),
                 Duration.ofSeconds(1),

@@ -4,13 +4,13 @@ import static dev.sluice.bfd.driver.TestSpeaker.to;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.bfd.BfdCounter;
-import dev.sluice.bfd.BfdDesired;
-import dev.sluice.bfd.BfdDesired.Callers;
+import dev.sluice.bfd.BfdDesiredState;
+import dev.sluice.bfd.BfdDesiredState.UnsolicitedPolicy;
 import dev.sluice.bfd.BfdEvent;
 import dev.sluice.bfd.BfdSettings;
-import dev.sluice.bfd.BfdSettings.Ends;
+import dev.sluice.bfd.BfdSettings.Endpoints;
 import dev.sluice.bfd.BfdSettings.Hops;
-import dev.sluice.bfd.BfdSettings.Pace;
+import dev.sluice.bfd.BfdSettings.Timing;
 import dev.sluice.bfd.BfdState;
 import dev.sluice.linux.testing.TestNet;
 import java.net.InetAddress;
@@ -25,12 +25,12 @@ import org.junit.jupiter.api.Test;
 @Tag("netns")
 class CallersNetnsTest {
   /** A second of patience: a busy machine stops a JVM for longer than 150 ms. */
-  private static final Pace PACE = Pace.every(Duration.ofMillis(50), 20);
+  private static final Timing PACE = Timing.every(Duration.ofMillis(50), 20);
 
-  private static final Callers ALL = new Callers(Set.of("eth0"), PACE);
+  private static final UnsolicitedPolicy ALL = new UnsolicitedPolicy(Set.of("eth0"), PACE);
 
   private static void answerAll(TestSpeaker speaker) {
-    speaker.driver.apply(new BfdDesired(List.of(), ALL)).join();
+    speaker.driver.apply(new BfdDesiredState(List.of(), ALL)).join();
   }
 
   @Test
@@ -61,16 +61,16 @@ class CallersNetnsTest {
   /** The caller becomes the configured end, and the session stays Up. */
   @Test
   void rolesAreExchangedWithoutAFlap() {
-    var patient = new Callers(Set.of("eth0"), Pace.every(Duration.ofMillis(50), 100));
+    var patient = new UnsolicitedPolicy(Set.of("eth0"), Timing.every(Duration.ofMillis(50), 100));
     try (TestNet net = TestNet.dualStack();
         TestSpeaker a = new TestSpeaker(net.host(1));
         TestSpeaker b = new TestSpeaker(net.host(2))) {
-      a.driver.apply(new BfdDesired(List.of(), patient)).join();
-      b.driver.apply(new BfdDesired(List.of(to("10.77.0.1", 50, 100)), patient)).join();
+      a.driver.apply(new BfdDesiredState(List.of(), patient)).join();
+      b.driver.apply(new BfdDesiredState(List.of(to("10.77.0.1", 50, 100)), patient)).join();
       a.await(BfdState.UP);
       b.await(BfdState.UP);
-      a.driver.apply(new BfdDesired(List.of(to("10.77.0.2", 50, 100)), patient)).join();
-      b.driver.apply(new BfdDesired(List.of(), patient)).join();
+      a.driver.apply(new BfdDesiredState(List.of(to("10.77.0.2", 50, 100)), patient)).join();
+      b.driver.apply(new BfdDesiredState(List.of(), patient)).join();
       a.await("is configured", s -> !s.party().caller());
       b.await("is a caller", s -> s.party().caller());
       long heard = b.counter(BfdCounter.RECEIVED);
@@ -90,14 +90,18 @@ class CallersNetnsTest {
       InetAddress us = InetAddress.ofLiteral("10.77.0.1");
       BfdSettings stranger =
           BfdSettings.of(
-              "s", new Ends(us, InetAddress.ofLiteral("10.99.0.2"), "eth0", null, false), PACE);
+              "s",
+              new Endpoints(us, InetAddress.ofLiteral("10.99.0.2"), "eth0", null, false),
+              PACE);
       far.apply(stranger);
       rejected(called, BfdCounter.STRANGER);
       far.apply(to("10.77.0.1", 50, 20).with(new Hops(254, 0)));
       rejected(called, BfdCounter.TTL);
 
       List<String> crowd =
-          IntStream.range(0, Callers.MOST + 1).mapToObj(i -> "10.77.0." + (100 + i)).toList();
+          IntStream.range(0, UnsolicitedPolicy.MAX_UNSOLICITED_PEERS + 1)
+              .mapToObj(i -> "10.77.0." + (100 + i))
+              .toList();
       TestNet.all(
           far.namespace,
           crowd.stream()
@@ -105,10 +109,10 @@ class CallersNetnsTest {
               .toArray(String[]::new));
       far.driver
           .apply(
-              BfdDesired.of(
+              BfdDesiredState.of(
                   crowd.stream()
                       .map(InetAddress::ofLiteral)
-                      .map(own -> new Ends(us, own, "eth0", null, false))
+                      .map(own -> new Endpoints(us, own, "eth0", null, false))
                       .map(ends -> BfdSettings.of(String.valueOf(ends.local()), ends, PACE))
                       .toList()))
           .join();
@@ -119,7 +123,7 @@ class CallersNetnsTest {
               called.driver.snapshot().sessions().stream()
                       .filter(s -> s.state() == BfdState.UP)
                       .count()
-                  == Callers.MOST,
+                  == UnsolicitedPolicy.MAX_UNSOLICITED_PEERS,
           called.driver::snapshot);
     }
   }

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.ThreadMXBean;
 import dev.sluice.bfd.BfdCounter;
-import dev.sluice.bfd.BfdDesired;
+import dev.sluice.bfd.BfdDesiredState;
 import dev.sluice.bfd.BfdEvent;
 import dev.sluice.bfd.BfdSettings;
-import dev.sluice.bfd.BfdSettings.Ends;
-import dev.sluice.bfd.BfdSettings.Pace;
+import dev.sluice.bfd.BfdSettings.Endpoints;
+import dev.sluice.bfd.BfdSettings.Timing;
 import dev.sluice.bfd.BfdState;
 import dev.sluice.bfd.codec.BfdAuthentication;
 import dev.sluice.bfd.driver.RealPeer.Kind;
@@ -69,8 +69,8 @@ class FastNetnsTest {
     try (TestNet net = TestNet.dualStack();
         TestSpeaker a = new TestSpeaker(net.host(1));
         TestSpeaker b = new TestSpeaker(net.host(2))) {
-      a.driver.apply(BfdDesired.of(many(a, 1, 2))).join();
-      b.driver.apply(BfdDesired.of(many(b, 2, 1))).join();
+      a.driver.apply(BfdDesiredState.of(many(a, 1, 2))).join();
+      b.driver.apply(BfdDesiredState.of(many(b, 2, 1))).join();
       TestNet.await("all to be Up", () -> up(a) == MANY && up(b) == MANY, a.driver::snapshot);
       // While the compiler works something is made.
       double[] bytes = {Double.MAX_VALUE};
@@ -124,14 +124,14 @@ class FastNetnsTest {
     return IntStream.range(0, MANY)
         .mapToObj(i -> {
           String own = "10.88." + ours + "." + i;
-          Ends ends =
-              new Ends(
+          Endpoints ends =
+              new Endpoints(
                   InetAddress.ofLiteral("10.88." + theirs + "." + i),
                   InetAddress.ofLiteral(own),
                   "eth0",
                   null,
                   false);
-          BfdSettings plain = BfdSettings.of(own, ends, Pace.every(Duration.ofMillis(10), 250));
+          BfdSettings plain = BfdSettings.of(own, ends, Timing.every(Duration.ofMillis(10), 250));
           return i % 2 == 0
               ? plain
               : plain.with(

@@ -13,27 +13,29 @@ class NeighbourInterfacesTest {
   }
 
   @Test
-  void nothingIsTakenBeforeItWasLookedFor() {
+  void nothingIsAcceptedBeforeItsLookup() {
     NeighbourInterfaces unknown = NeighbourInterfaces.unknown(0);
-    assertThat(unknown.mayBe(2)).isFalse();
-    assertThat(unknown.old(2, 0)).isTrue();
+    assertThat(unknown.accepts(2)).isFalse();
+    assertThat(unknown.isStale(2, 0)).isTrue();
   }
 
   @Test
   void anotherInterfaceIsAskedAboutOnceASecond() {
     NeighbourInterfaces known = new NeighbourInterfaces(Set.of(2, 3), 0);
-    assertThat(known.mayBe(2)).isTrue();
-    assertThat(known.mayBe(4)).isFalse();
-    assertThat(known.old(2, seconds(100))).as("the neighbour speaks from where it was").isFalse();
-    assertThat(known.old(4, seconds(1) - 1)).isFalse();
-    assertThat(known.old(4, seconds(1))).isTrue();
+    assertThat(known.accepts(2)).isTrue();
+    assertThat(known.accepts(4)).isFalse();
+    assertThat(known.isStale(2, seconds(100)))
+        .as("the neighbour speaks from where it was")
+        .isFalse();
+    assertThat(known.isStale(4, seconds(1) - 1)).isFalse();
+    assertThat(known.isStale(4, seconds(1))).isTrue();
   }
 
   @Test
   void whoIsOnNoLinkMayGetOne() {
     NeighbourInterfaces known = new NeighbourInterfaces(Set.of(), 0);
-    assertThat(known.mayBe(4)).isTrue();
-    assertThat(known.old(4, seconds(59))).isFalse();
-    assertThat(known.old(4, seconds(60))).isTrue();
+    assertThat(known.accepts(4)).isTrue();
+    assertThat(known.isStale(4, seconds(59))).isFalse();
+    assertThat(known.isStale(4, seconds(60))).isTrue();
   }
 }

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.bfd.BfdCounter;
 import dev.sluice.bfd.BfdEvent;
 import dev.sluice.bfd.BfdSettings;
-import dev.sluice.bfd.BfdSettings.Ends;
-import dev.sluice.bfd.BfdSettings.Pace;
+import dev.sluice.bfd.BfdSettings.Endpoints;
+import dev.sluice.bfd.BfdSettings.Timing;
 import dev.sluice.bfd.BfdState;
 import dev.sluice.bfd.codec.BfdAuthentication;
 import dev.sluice.bfd.driver.RealPeer.Kind;
@@ -74,7 +74,7 @@ class RealPeersTest {
   @ParameterizedTest
   @Tag("rest")
   @EnumSource(names = "FRR", mode = EnumSource.Mode.EXCLUDE)
-  void soAreTheOtherPeers(Kind kind) {
+  void otherPeersThatDieAreNoticedAndComeBack(Kind kind) {
     aPeerThatDiesIsNoticedAndComesBack(kind);
   }
 
@@ -192,13 +192,13 @@ class RealPeersTest {
         BfdSettings settings =
             BfdSettings.of(
                 "far",
-                new Ends(
+                new Endpoints(
                     InetAddress.ofLiteral("10.78.0.2"),
                     InetAddress.ofLiteral("10.77.0.1"),
                     null,
                     null,
                     true),
-                Pace.every(FIFTY, PATIENT));
+                Timing.every(FIFTY, PATIENT));
         speaker.apply(settings).awaitUp(DETECTION);
         peer.kill();
         BfdEvent.TimedOut _ = speaker.awaitEvent(BfdEvent.TimedOut.class);

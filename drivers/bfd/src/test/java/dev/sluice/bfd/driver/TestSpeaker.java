@@ -1,11 +1,11 @@
 package dev.sluice.bfd.driver;
 
 import dev.sluice.bfd.BfdCounter;
-import dev.sluice.bfd.BfdDesired;
+import dev.sluice.bfd.BfdDesiredState;
 import dev.sluice.bfd.BfdEvent;
 import dev.sluice.bfd.BfdSettings;
-import dev.sluice.bfd.BfdSettings.Ends;
-import dev.sluice.bfd.BfdSettings.Pace;
+import dev.sluice.bfd.BfdSettings.Endpoints;
+import dev.sluice.bfd.BfdSettings.Timing;
 import dev.sluice.bfd.BfdSnapshot;
 import dev.sluice.bfd.BfdState;
 import dev.sluice.linux.testing.TestNet;
@@ -30,12 +30,12 @@ final class TestSpeaker implements AutoCloseable {
   static BfdSettings to(String peer, int millis, int multiplier) {
     return BfdSettings.of(
         peer,
-        new Ends(InetAddress.ofLiteral(peer), null, "eth0", null, false),
-        Pace.every(Duration.ofMillis(millis), multiplier));
+        new Endpoints(InetAddress.ofLiteral(peer), null, "eth0", null, false),
+        Timing.every(Duration.ofMillis(millis), multiplier));
   }
 
   TestSpeaker apply(BfdSettings... sessions) {
-    driver.apply(BfdDesired.of(List.of(sessions))).join();
+    driver.apply(BfdDesiredState.of(List.of(sessions))).join();
     return this;
   }
 

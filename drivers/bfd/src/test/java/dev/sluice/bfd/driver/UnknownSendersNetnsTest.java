@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.bfd.BfdCounter;
 import dev.sluice.bfd.BfdEvent;
 import dev.sluice.bfd.BfdSettings;
-import dev.sluice.bfd.BfdSettings.Ends;
-import dev.sluice.bfd.BfdSettings.Pace;
+import dev.sluice.bfd.BfdSettings.Endpoints;
+import dev.sluice.bfd.BfdSettings.Timing;
 import dev.sluice.bfd.BfdState;
 import dev.sluice.linux.socket.PacketDestination;
 import dev.sluice.linux.socket.RawIpSocket.Family;
@@ -35,7 +35,9 @@ class UnknownSendersNetnsTest {
   /** As a {@code bfd_instance} has it: no interface is named. */
   private static BfdSettings session(String peer) {
     return BfdSettings.of(
-        peer, Ends.to(InetAddress.ofLiteral(peer)), Pace.every(Duration.ofMillis(50), PATIENT));
+        peer,
+        Endpoints.to(InetAddress.ofLiteral(peer)),
+        Timing.every(Duration.ofMillis(50), PATIENT));
   }
 
   private static void reversePathFilterOff(String namespace) {
@@ -186,7 +188,7 @@ class UnknownSendersNetnsTest {
   private static BfdSettings far(String peer) {
     return BfdSettings.of(
         "far",
-        new Ends(InetAddress.ofLiteral(peer), null, null, null, true),
-        Pace.every(Duration.ofMillis(50), PATIENT));
+        new Endpoints(InetAddress.ofLiteral(peer), null, null, null, true),
+        Timing.every(Duration.ofMillis(50), PATIENT));
   }
 }

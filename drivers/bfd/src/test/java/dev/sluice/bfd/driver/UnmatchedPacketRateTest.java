@@ -10,7 +10,7 @@ class UnmatchedPacketRateTest {
   private final UnmatchedPacketRate rate = new UnmatchedPacketRate();
 
   private long tooMany(int number, long now) {
-    return IntStream.range(0, number).filter(_ -> rate.another(now)).count();
+    return IntStream.range(0, number).filter(_ -> rate.countAndCheckFlood(now)).count();
   }
 
   @Test

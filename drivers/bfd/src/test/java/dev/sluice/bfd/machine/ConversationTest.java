@@ -2,10 +2,10 @@ package dev.sluice.bfd.machine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.bfd.BfdSettings.Pace;
+import dev.sluice.bfd.BfdSettings.Timing;
 import dev.sluice.bfd.BfdState;
-import dev.sluice.bfd.codec.ControlDecoder;
-import dev.sluice.bfd.codec.ControlPacket;
+import dev.sluice.bfd.codec.BfdControlPacket;
+import dev.sluice.bfd.codec.ControlPacketDecoder;
 import dev.sluice.bfd.codec.GoldenFrames;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -27,9 +27,9 @@ class ConversationTest {
   private static final long CROSSING_NANOS = 5_000_000;
 
   /** A control packet of a recording. */
-  private record Said(GoldenFrames.Frame frame, ControlPacket packet, boolean ours) {
+  private record Said(GoldenFrames.Frame frame, BfdControlPacket packet, boolean ours) {
     static Said of(GoldenFrames.Frame frame, String mac) {
-      ControlDecoder decoder = new ControlDecoder();
+      ControlPacketDecoder decoder = new ControlPacketDecoder();
       byte[] payload = frame.payload();
       assertThat(decoder.load(MemorySegment.ofArray(payload), payload.length)).isNull();
       boolean ours = frame.comment().contains(" " + mac + " > ");
@@ -54,7 +54,7 @@ class ConversationTest {
   /** As the side was configured: what it tells when it is Up, or at the end. */
   private static SessionTester inPlaceOf(List<Said> all) {
     List<Said> ours = all.stream().filter(Said::ours).toList();
-    ControlPacket packet =
+    BfdControlPacket packet =
         ours.stream()
             .map(Said::packet)
             .filter(p -> p.state() == BfdState.UP)
@@ -63,7 +63,7 @@ class ConversationTest {
     return new SessionTester(
         SessionTester.settings(50, 3)
             .with(
-                new Pace(
+                new Timing(
                     Duration.of(packet.minTxMicros(), ChronoUnit.MICROS),
                     Duration.of(packet.minRxMicros(), ChronoUnit.MICROS),
                     Duration.ofSeconds(1),
@@ -76,14 +76,14 @@ class ConversationTest {
     long start = trial.now;
     long changed = start;
     BfdState before = trial.session.state();
-    @Nullable ControlPacket unheard = null;
+    @Nullable BfdControlPacket unheard = null;
     boolean spoke = false;
     for (Said said : conversation) {
       long at = start + said.frame().micros() * 1_000;
       trial.waits(Math.max(0, (at - trial.now) / SessionTester.MILLI));
       trial.now = Math.max(trial.now, at);
       BfdState state = trial.session.state();
-      ControlPacket packet = said.packet();
+      BfdControlPacket packet = said.packet();
       if (said.ours()) {
         if (!spoke && unheard != null && packet.yours() != 0) {
           state = trial.hears(unheard).session.state();

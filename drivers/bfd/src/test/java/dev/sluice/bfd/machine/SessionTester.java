@@ -1,10 +1,10 @@
 package dev.sluice.bfd.machine;
 
 import dev.sluice.bfd.BfdSettings;
-import dev.sluice.bfd.BfdSettings.Ends;
-import dev.sluice.bfd.BfdSettings.Pace;
+import dev.sluice.bfd.BfdSettings.Endpoints;
+import dev.sluice.bfd.BfdSettings.Timing;
 import dev.sluice.bfd.BfdState;
-import dev.sluice.bfd.codec.ControlPacket;
+import dev.sluice.bfd.codec.BfdControlPacket;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -15,28 +15,28 @@ final class SessionTester {
   static final long MILLI = 1_000_000;
   static final int THEIRS = 0xbeef;
 
-  final Session session;
+  final BfdSessionVariables session;
   long now = 1_000 * MILLI;
-  private List<SessionAction> done = new ArrayList<>();
+  private List<BfdSessionAction> done = new ArrayList<>();
 
   SessionTester(BfdSettings settings) {
-    session = new Session(settings, 0xcafe, 7, now);
+    session = new BfdSessionVariables(settings, 0xcafe, 7, now);
   }
 
   static BfdSettings settings(long millis, int multiplier) {
     return BfdSettings.of(
         "peer",
-        Ends.to(InetAddress.ofLiteral("10.77.0.2")),
-        Pace.every(Duration.ofMillis(millis), multiplier));
+        Endpoints.to(InetAddress.ofLiteral("10.77.0.2")),
+        Timing.every(Duration.ofMillis(millis), multiplier));
   }
 
   /** A peer's packet with 50 ms and multiplier 3. */
-  static ControlPacket says(BfdState state) {
+  static BfdControlPacket says(BfdState state) {
     return says(state, 50, 50, 3);
   }
 
-  static ControlPacket says(BfdState state, long txMillis, long rxMillis, int multiplier) {
-    return new ControlPacket(
+  static BfdControlPacket says(BfdState state, long txMillis, long rxMillis, int multiplier) {
+    return new BfdControlPacket(
         0,
         state,
         false,
@@ -51,20 +51,21 @@ final class SessionTester {
         0);
   }
 
-  static ControlPacket poll(ControlPacket p) {
+  static BfdControlPacket poll(BfdControlPacket p) {
     return flags(p, true, false, p.demand());
   }
 
-  static ControlPacket fin(ControlPacket p) {
+  static BfdControlPacket fin(BfdControlPacket p) {
     return flags(p, false, true, p.demand());
   }
 
-  static ControlPacket demand(ControlPacket p) {
+  static BfdControlPacket demand(BfdControlPacket p) {
     return flags(p, p.poll(), p.fin(), true);
   }
 
-  private static ControlPacket flags(ControlPacket p, boolean poll, boolean fin, boolean demand) {
-    return new ControlPacket(
+  private static BfdControlPacket flags(
+      BfdControlPacket p, boolean poll, boolean fin, boolean demand) {
+    return new BfdControlPacket(
         p.diagnostic(),
         p.state(),
         poll,
@@ -79,19 +80,19 @@ final class SessionTester {
         p.minEchoMicros());
   }
 
-  SessionTester hears(ControlPacket packet) {
-    return on(new SessionEvent.Heard(packet), now);
+  SessionTester hears(BfdControlPacket packet) {
+    return on(new BfdSessionInput.PacketReceived(packet), now);
   }
 
-  SessionTester on(SessionEvent event, long at) {
-    BfdMachine.on(session, event, at, now, done);
+  SessionTester on(BfdSessionInput event, long at) {
+    BfdStateMachine.on(session, event, at, now, done);
     return this;
   }
 
   /** Time passes in one leap; the machine hears of it at its end. */
   SessionTester leaps(long millis) {
     now += millis * MILLI;
-    return on(new SessionEvent.TimerExpired(), now);
+    return on(new BfdSessionInput.TimerExpired(), now);
   }
 
   /** Time passes, and the machine is woken whenever it wants to be. */
@@ -99,7 +100,7 @@ final class SessionTester {
     long end = now + millis * MILLI;
     while (session.deadlineNanos() <= end) {
       now = Math.max(now, session.deadlineNanos());
-      on(new SessionEvent.TimerExpired(), now);
+      on(new BfdSessionInput.TimerExpired(), now);
     }
     now = end;
     return this;
@@ -113,14 +114,14 @@ final class SessionTester {
   }
 
   /** The actions since the last call. */
-  List<SessionAction> done() {
-    List<SessionAction> all = done;
+  List<BfdSessionAction> done() {
+    List<BfdSessionAction> all = done;
     done = new ArrayList<>();
     return all;
   }
 
   /** The packets among the actions since the last call. */
-  List<SessionAction> sent() {
-    return done().stream().filter(a -> a instanceof SessionAction.Send).toList();
+  List<BfdSessionAction> sent() {
+    return done().stream().filter(a -> a instanceof BfdSessionAction.Send).toList();
   }
 }

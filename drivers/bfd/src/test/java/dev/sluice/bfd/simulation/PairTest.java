@@ -4,8 +4,8 @@ import static dev.sluice.bfd.simulation.SimulatedClock.MILLI;
 import static dev.sluice.bfd.simulation.SimulatedClock.SECOND;
 
 import dev.sluice.bfd.BfdSettings;
-import dev.sluice.bfd.BfdSettings.Ends;
-import dev.sluice.bfd.BfdSettings.Pace;
+import dev.sluice.bfd.BfdSettings.Endpoints;
+import dev.sluice.bfd.BfdSettings.Timing;
 import dev.sluice.bfd.BfdState;
 import dev.sluice.bfd.codec.BfdAuthentication;
 import dev.sluice.bfd.codec.BfdAuthentication.Kind;
@@ -57,12 +57,12 @@ class PairTest {
 
     private BfdSettings settings(int leastMultiplier) {
       return BfdSettings.of(
-          "peer", Ends.to(InetAddress.ofLiteral("10.0.0.1")), pace(leastMultiplier));
+          "peer", Endpoints.to(InetAddress.ofLiteral("10.0.0.1")), pace(leastMultiplier));
     }
 
-    Pace pace(int leastMultiplier) {
+    Timing pace(int leastMultiplier) {
       int multiplier = leastMultiplier + world.random.nextInt(4);
-      return new Pace(interval(), interval(), Duration.ofSeconds(1), multiplier, Duration.ZERO);
+      return new Timing(interval(), interval(), Duration.ofSeconds(1), multiplier, Duration.ZERO);
     }
 
     private Duration interval() {
@@ -185,8 +185,8 @@ class PairTest {
           pair.comeUp();
           int before = pair.a.changes.size() + pair.b.changes.size();
           SimulatedClock world = pair.world;
-          pair.there.mostLostInRow = pair.a.settings().pace().multiplier() - 2;
-          pair.back.mostLostInRow = pair.b.settings().pace().multiplier() - 2;
+          pair.there.mostLostInRow = pair.a.settings().timing().multiplier() - 2;
+          pair.back.mostLostInRow = pair.b.settings().timing().multiplier() - 2;
           if (world.chance(0.5)) {
             pair.there.loss = world.random.nextDouble();
             pair.back.loss = world.random.nextDouble();
@@ -195,7 +195,7 @@ class PairTest {
           } else {
             for (int i = 0; i < 10; i++) {
               SimulatedPeer side = world.chance(0.5) ? pair.a : pair.b;
-              int multiplier = side.settings().pace().multiplier();
+              int multiplier = side.settings().timing().multiplier();
               long nanos = (multiplier - 2) * side.session().txInterval();
               side.freeze(nanos, world.chance(0.5) && harmless(side, nanos));
               world.pass(3 * SECOND);

@@ -1,18 +1,18 @@
 package dev.sluice.bfd.simulation;
 
-import dev.sluice.bfd.BfdDesired;
+import dev.sluice.bfd.BfdDesiredState;
 import dev.sluice.bfd.BfdSettings;
 import dev.sluice.bfd.BfdState;
-import dev.sluice.bfd.codec.Association;
-import dev.sluice.bfd.codec.ControlDecoder;
-import dev.sluice.bfd.codec.ControlPacket;
-import dev.sluice.bfd.codec.LastPacket;
-import dev.sluice.bfd.machine.ManagedSession;
-import dev.sluice.bfd.machine.Session;
-import dev.sluice.bfd.machine.SessionAction;
-import dev.sluice.bfd.machine.SessionEvent;
-import dev.sluice.bfd.machine.SessionHost;
-import dev.sluice.bfd.machine.SessionTable;
+import dev.sluice.bfd.codec.BfdAuthenticator;
+import dev.sluice.bfd.codec.BfdControlPacket;
+import dev.sluice.bfd.codec.ControlPacketDecoder;
+import dev.sluice.bfd.codec.LastPacketCache;
+import dev.sluice.bfd.machine.BfdSessionAction;
+import dev.sluice.bfd.machine.BfdSessionEnvironment;
+import dev.sluice.bfd.machine.BfdSessionInput;
+import dev.sluice.bfd.machine.BfdSessionTable;
+import dev.sluice.bfd.machine.BfdSessionVariables;
+import dev.sluice.bfd.machine.ManagedBfdSession;
 import dev.sluice.bfd.machine.StateChangeCause;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayDeque;
@@ -22,7 +22,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** One end of a session, with its socket, on a machine that may stand still. */
-final class SimulatedPeer implements SessionHost<ManagedSession> {
+final class SimulatedPeer implements BfdSessionEnvironment<ManagedBfdSession> {
   /** A change of a session's state. */
   record Change(long at, BfdState to, StateChangeCause cause) {}
 
@@ -32,11 +32,11 @@ final class SimulatedPeer implements SessionHost<ManagedSession> {
   private final SimulatedWire out;
   private @Nullable SimulatedPeer peer;
   private BfdSettings settings;
-  private SessionTable<ManagedSession> table;
-  private Association association;
+  private BfdSessionTable<ManagedBfdSession> table;
+  private BfdAuthenticator association;
   private final ArrayDeque<Arrival> socket = new ArrayDeque<>();
-  private final ControlDecoder decoder = new ControlDecoder();
-  private final LastPacket last = new LastPacket();
+  private final ControlPacketDecoder decoder = new ControlPacketDecoder();
+  private final LastPacketCache last = new LastPacketCache();
   final List<Change> changes = new ArrayList<>();
 
   private long frozenUntil;
@@ -61,8 +61,8 @@ final class SimulatedPeer implements SessionHost<ManagedSession> {
   }
 
   private void boot() {
-    table = new SessionTable<>(this, _ -> {});
-    table.apply(BfdDesired.of(List.of(settings)));
+    table = new BfdSessionTable<>(this, _ -> {});
+    table.apply(BfdDesiredState.of(List.of(settings)));
   }
 
   @Override
@@ -71,13 +71,14 @@ final class SimulatedPeer implements SessionHost<ManagedSession> {
   }
 
   @Override
-  public ManagedSession create(BfdSettings wanted, boolean caller) {
+  public ManagedBfdSession create(BfdSettings wanted, boolean caller) {
     var fresh =
-        new Session(wanted, world.random.nextInt() | 1, world.random.nextLong(), world.now());
-    association = new Association(wanted.authentication(), world.random.nextInt());
-    return new ManagedSession(fresh, caller) {
+        new BfdSessionVariables(
+            wanted, world.random.nextInt() | 1, world.random.nextLong(), world.now());
+    association = new BfdAuthenticator(wanted.authentication(), world.random.nextInt());
+    return new ManagedBfdSession(fresh, caller) {
       @Override
-      protected void onStateChange(SessionAction.StateChanged change) {
+      protected void onStateChange(BfdSessionAction.StateChanged change) {
         changes.add(new Change(world.now(), change.to(), change.cause()));
       }
     };
@@ -85,10 +86,10 @@ final class SimulatedPeer implements SessionHost<ManagedSession> {
 
   /** Each turn of {@link #wake} ends by setting the timer. */
   @Override
-  public void arm(ManagedSession running) {}
+  public void arm(ManagedBfdSession running) {}
 
   @Override
-  public void detach(ManagedSession running) {
+  public void detach(ManagedBfdSession running) {
     throw new AssertionError("a session between the same ends has ended");
   }
 
@@ -97,7 +98,7 @@ final class SimulatedPeer implements SessionHost<ManagedSession> {
     world.at(world.now() + nanos, table::repeatAdminDown);
   }
 
-  Session session() {
+  BfdSessionVariables session() {
     return table.sessions().getFirst().session;
   }
 
@@ -122,7 +123,7 @@ final class SimulatedPeer implements SessionHost<ManagedSession> {
     world.at(
         frozenUntil,
         () -> {
-          table.apply(BfdDesired.of(List.of(other)));
+          table.apply(BfdDesiredState.of(List.of(other)));
           wake();
         });
   }
@@ -167,8 +168,8 @@ final class SimulatedPeer implements SessionHost<ManagedSession> {
     while ((next = socket.poll()) != null) {
       reads(next);
     }
-    on(new SessionEvent.TimerExpired(), world.now());
-    if (session().deadlineNanos() != Session.NONE) {
+    on(new BfdSessionInput.TimerExpired(), world.now());
+    if (session().deadlineNanos() != BfdSessionVariables.NO_DEADLINE) {
       world.at(session().deadlineNanos(), this::wakeIfDue);
     }
   }
@@ -183,16 +184,17 @@ final class SimulatedPeer implements SessionHost<ManagedSession> {
     MemorySegment packet = arrival.packet();
     boolean ours =
         decoder.load(packet, (int) packet.byteSize()) == null
-            && (decoder.yours() == 0 || decoder.yours() == session().discriminator())
+            && (decoder.yourDiscriminator() == 0
+                || decoder.yourDiscriminator() == session().discriminator())
             && association.verify(decoder, arrival.at(), session().detectionNanos()) == null;
     if (ours) {
       received = arrival.at();
       standstills.clear();
-      on(new SessionEvent.Heard(last.of(decoder)), arrival.at());
+      on(new BfdSessionInput.PacketReceived(last.of(decoder)), arrival.at());
     }
   }
 
-  private void on(SessionEvent event, long at) {
+  private void on(BfdSessionInput event, long at) {
     long detection = session().detectionNanos();
     // It cannot notice this standstill: until its next deadline it would have slept anyway.
     long slept = session().txInterval() + session().rxInterval();
@@ -210,11 +212,11 @@ final class SimulatedPeer implements SessionHost<ManagedSession> {
   }
 
   @Override
-  public void send(ManagedSession running, SessionAction.Send send) {
-    byte[] bytes = new byte[ControlPacket.MOST];
+  public void send(ManagedBfdSession running, BfdSessionAction.Send send) {
+    byte[] bytes = new byte[BfdControlPacket.MAX_LENGTH];
     MemorySegment packet = MemorySegment.ofArray(bytes);
     int _ = session().packet(send).write(packet);
-    int length = association.seal(packet);
+    int length = association.sign(packet);
     if (peer != null) {
       out.carry(Arrays.copyOf(bytes, length), peer);
     }

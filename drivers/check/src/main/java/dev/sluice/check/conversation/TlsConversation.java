@@ -1,8 +1,8 @@
 package dev.sluice.check.conversation;
 
-import dev.sluice.check.tls.TlsAlgorithms;
-import dev.sluice.check.tls.TlsContexts;
-import dev.sluice.check.tls.TlsName;
+import dev.sluice.check.tls.CheckTlsContextCache;
+import dev.sluice.check.tls.LegacyTlsAlgorithms;
+import dev.sluice.check.tls.SniName;
 import dev.sluice.check.tls.TlsOptions;
 import dev.sluice.linux.TlsError;
 import java.nio.ByteBuffer;
@@ -14,17 +14,19 @@ import javax.net.ssl.SSLParameters;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wraps another conversation in TLS; {@link TlsContexts} decides which certificates are valid.
+ * Runs another {@link CheckConversation} inside TLS, with an {@link SSLEngine} as the client.
+ * {@link CheckTlsContextCache} decides which certificates are valid.
  *
- * <p>The costly parts of the handshake run outside the loop: its beginning, which makes keys, and
- * the engine's delegated tasks. While one runs ({@code busy}), the engine belongs to that thread;
- * received bytes wait in {@code netIn}.
+ * <p>The methods are called on the check thread. The costly parts of the handshake are offloaded to
+ * a worker thread: its start, which generates keys, and the engine's delegated tasks. While such
+ * work runs, {@code busy} is true, only the worker touches the engine, and received bytes wait in
+ * {@code netIn}.
  */
-public final class TlsConversation implements Conversation {
+public final class TlsConversation implements CheckConversation {
   private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
 
   private final SSLEngine engine;
-  private final Conversation inner;
+  private final CheckConversation inner;
   private final TlsOptions options;
   private final @Nullable Offload offload;
   private Runnable progressed = () -> {};
@@ -35,47 +37,51 @@ public final class TlsConversation implements Conversation {
   private ByteBuffer plain;
   private boolean innerBegun;
   private boolean innerClosed;
-  private @Nullable AnswerVerdict broken;
+  private @Nullable ResponseEvaluation tlsFailure;
 
-  /** An exception from outside the loop. */
+  /** The exception that offloaded work has thrown, or null. */
   private @Nullable Throwable thrown;
 
-  /** Whether the answer is no longer needed; also read outside the loop. */
-  private volatile boolean abandoned;
+  /** Whether the attempt is over, so that worker threads can skip their work. */
+  private volatile boolean onAttemptEnded;
 
-  /** Runs work outside the loop, then a continuation in the loop. */
+  /** Runs work on a worker thread, and then a continuation on the check thread. */
   @FunctionalInterface
   public interface Offload {
     void run(Runnable work, Runnable then);
   }
 
   /**
-   * Creates a client that does all work in the calling thread.
+   * Creates a client that does all work on the calling thread.
    *
-   * @param serverName for SNI; null: none is sent
+   * @param serverName the name for SNI, or null to send none
    */
-  public TlsConversation(Conversation inner, @Nullable TlsName serverName) {
-    this(inner, new TlsOptions(TlsContexts.plain(), serverName, false, "", null), null);
+  public TlsConversation(CheckConversation inner, @Nullable SniName serverName) {
+    this(inner, new TlsOptions(CheckTlsContextCache.plain(), serverName, false, "", null), null);
   }
 
   /**
    * Creates a client.
    *
-   * @param offload where the costly parts of the handshake run; null: here
+   * @param offload runs the costly parts of the handshake, or null to run them on the calling
+   *     thread
    */
-  public TlsConversation(Conversation inner, TlsOptions options, @Nullable Offload offload) {
+  public TlsConversation(CheckConversation inner, TlsOptions options, @Nullable Offload offload) {
     this.inner = inner;
     this.options = options;
     this.offload = offload;
-    TlsName name = options.serverName();
+    SniName name = options.serverName();
     String host = name == null ? "" : name.name();
-    // The engine looks for a session under this host and port, and sends the host as server name.
+    // The engine looks up a resumable session by this host and port, and sends the host as the
+    // server name.
     engine =
         options.session() == null
             ? options.context().createSSLEngine()
-            : options.context().createSSLEngine(host, options.session().number(System.nanoTime()));
+            : options
+                .context()
+                .createSSLEngine(host, options.session().cacheKey(System.nanoTime()));
     engine.setUseClientMode(true);
-    TlsAlgorithms.offerAll(engine);
+    LegacyTlsAlgorithms.offerAll(engine);
     if (name != null) {
       SSLParameters parameters = engine.getSSLParameters();
       parameters.setServerNames(List.of(name));
@@ -86,31 +92,31 @@ public final class TlsConversation implements Conversation {
       parameters.setApplicationProtocols(new String[] {options.protocol()});
       engine.setSSLParameters(parameters);
     }
-    // Small until something is received: thousands may wait for a silent server.
+    // The buffers start small, because thousands of checks may be waiting for silent servers.
     netIn = ByteBuffer.allocate(1024);
     netOut = NOTHING;
     plain = NOTHING;
   }
 
   @Override
-  public void whenProgressed(Runnable callback) {
+  public void setProgressCallback(Runnable callback) {
     progressed = callback;
   }
 
   @Override
   public void begin() {
     if (offload == null) {
-      kickOff();
-      goOn();
+      startHandshake();
+      advanceOrFail();
     } else {
       busy = true;
-      offload.run(this::kickOff, this::resume);
+      offload.run(this::startHandshake, this::resume);
     }
   }
 
-  private void kickOff() {
+  private void startHandshake() {
     try {
-      if (!abandoned) {
+      if (!onAttemptEnded) {
         engine.beginHandshake();
       }
     } catch (SSLException | RuntimeException | Error e) {
@@ -119,20 +125,20 @@ public final class TlsConversation implements Conversation {
   }
 
   @Override
-  public void abandoned() {
-    abandoned = true;
-    inner.abandoned();
+  public void onAttemptEnded() {
+    onAttemptEnded = true;
+    inner.onAttemptEnded();
   }
 
   @Override
-  public boolean sendsFirst() {
-    return inner.sendsFirst();
+  public boolean pausesReadingToSend() {
+    return inner.pausesReadingToSend();
   }
 
   @Override
   public void received(ByteBuffer bytes) {
     try {
-      while (bytes.hasRemaining() && verdict() == null) {
+      while (bytes.hasRemaining() && result() == null) {
         int n = Math.min(bytes.remaining(), netIn.remaining());
         if (n == 0) {
           netIn = enlarged(netIn);
@@ -144,30 +150,32 @@ public final class TlsConversation implements Conversation {
       }
       bytes.position(bytes.limit());
     } catch (SSLException | RuntimeException e) {
-      broke(e);
+      failWith(e);
     }
   }
 
   @Override
-  public void closed() {
+  public void onEndOfStream() {
     peerClosed = true;
     if (busy) {
-      return; // what came before the end is still to be read
+      // The bytes that arrived before the end are still unprocessed, so resume() handles the end
+      // later.
+      return;
     }
     if (innerBegun) {
-      if (options.compliant() && !innerClosed && verdict() == null) {
-        broken = new AnswerVerdict(false, "TLS: closed without close_notify");
+      if (options.compliant() && !innerClosed && result() == null) {
+        tlsFailure = new ResponseEvaluation(false, "TLS: closed without close_notify");
       } else {
         closeInner();
       }
-    } else if (broken == null) {
-      broken = new AnswerVerdict(false, "closed during the TLS handshake");
+    } else if (tlsFailure == null) {
+      tlsFailure = new ResponseEvaluation(false, "closed during the TLS handshake");
     }
   }
 
   @Override
-  public @Nullable AnswerVerdict late() {
-    return inner.late();
+  public @Nullable ResponseEvaluation resultOnTimeout() {
+    return inner.resultOnTimeout();
   }
 
   @Override
@@ -179,35 +187,35 @@ public final class TlsConversation implements Conversation {
   }
 
   @Override
-  public @Nullable AnswerVerdict verdict() {
-    AnswerVerdict verdict = inner.verdict();
-    return verdict != null ? verdict : broken;
+  public @Nullable ResponseEvaluation result() {
+    ResponseEvaluation innerResult = inner.result();
+    return innerResult != null ? innerResult : tlsFailure;
   }
 
   @Override
-  public long pageBytes() {
-    return inner.pageBytes();
+  public long bodyBytes() {
+    return inner.bodyBytes();
   }
 
   @Override
-  public boolean working() {
+  public boolean hasBackgroundWork() {
     return busy;
   }
 
   @Override
-  public boolean answering() {
-    return inner.answering();
+  public boolean hasResponseStarted() {
+    return inner.hasResponseStarted();
   }
 
   @Override
-  public String awaited() {
-    return innerBegun ? inner.awaited() : "TLS handshake";
+  public String describeExpected() {
+    return innerBegun ? inner.describeExpected() : "TLS handshake";
   }
 
-  /** Goes on until the engine waits for the network. */
+  /** Drives the engine until it needs data from the network, or has offloaded a task. */
   private void advance() throws SSLException {
     boolean goOn = !busy;
-    while (goOn && verdict() == null) {
+    while (goOn && result() == null) {
       goOn =
           switch (engine.getHandshakeStatus()) {
             case NEED_TASK -> {
@@ -228,14 +236,14 @@ public final class TlsConversation implements Conversation {
               if (!innerBegun) {
                 String wanted = options.protocol();
                 if (!wanted.isEmpty() && !wanted.equals(engine.getApplicationProtocol())) {
-                  broken =
-                      new AnswerVerdict(
+                  tlsFailure =
+                      new ResponseEvaluation(
                           false, "the server does not agree to " + wanted + " (ALPN)");
                   yield false;
                 }
                 innerBegun = true;
                 if (options.session() != null) {
-                  options.session().took(engine.getSession());
+                  options.session().onHandshakeComplete(engine.getSession());
                 }
                 inner.begin();
               }
@@ -247,7 +255,7 @@ public final class TlsConversation implements Conversation {
 
   private void unlessAbandoned(Runnable task) {
     try {
-      if (!abandoned) {
+      if (!onAttemptEnded) {
         task.run();
       }
     } catch (RuntimeException | Error e) {
@@ -255,26 +263,26 @@ public final class TlsConversation implements Conversation {
     }
   }
 
-  private void goOn() {
+  private void advanceOrFail() {
     if (thrown != null) {
-      broke(thrown);
+      failWith(thrown);
       return;
     }
     try {
       advance();
     } catch (SSLException | RuntimeException e) {
-      broke(e);
+      failWith(e);
     }
   }
 
   private void resume() {
     busy = false;
-    if (abandoned) {
+    if (onAttemptEnded) {
       return;
     }
-    goOn();
-    if (peerClosed && !busy && verdict() == null) {
-      closed();
+    advanceOrFail();
+    if (peerClosed && !busy && result() == null) {
+      onEndOfStream();
     }
     progressed.run();
   }
@@ -341,13 +349,13 @@ public final class TlsConversation implements Conversation {
   private void closeInner() {
     if (!innerClosed) {
       innerClosed = true;
-      inner.closed();
+      inner.onEndOfStream();
     }
   }
 
-  private void broke(Throwable e) {
-    broken =
-        new AnswerVerdict(
+  private void failWith(Throwable e) {
+    tlsFailure =
+        new ResponseEvaluation(
             false, (innerBegun ? "TLS: " : "TLS handshake failed: ") + TlsError.reason(e));
   }
 

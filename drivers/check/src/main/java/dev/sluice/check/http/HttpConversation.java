@@ -1,40 +1,48 @@
 package dev.sluice.check.http;
 
-import dev.sluice.check.conversation.AnswerVerdict;
-import dev.sluice.check.conversation.Conversation;
+import dev.sluice.check.conversation.CheckConversation;
+import dev.sluice.check.conversation.ResponseEvaluation;
 import dev.sluice.config.model.check.Checker;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** One request and its answer. */
-public final class HttpConversation implements Conversation {
+/**
+ * The HTTP/1.x protocol of {@code HTTP_GET} and {@code SSL_GET}: one request and its response.
+ * {@link HttpCheckRequestBuilder} builds the request, {@link HttpResponseParser} parses the
+ * response, and {@link HttpResponseValidator} decides whether it passes.
+ */
+public final class HttpConversation implements CheckConversation {
 
-  /** With a digest, a longer body is a failure; without one, reading stops here and it passes. */
+  /** The maximum size of a body whose digest is checked. A longer body fails the check. */
   private static final long MAX_HASHED_BODY = 256L << 20;
 
+  /**
+   * The maximum size that is read of a body without a digest. Reading stops there, which is not a
+   * failure.
+   */
   private static final long MAX_UNREAD_BODY = 1L << 20;
 
   private final Checker.Url url;
-  private final HttpResponse response;
+  private final HttpResponseParser response;
   private final ByteBuffer request;
   private boolean begun;
 
   public HttpConversation(Checker.Http check, Checker.Url url) {
     this.url = url;
-    this.response = reader(url);
-    this.request = ByteBuffer.wrap(HttpRequests.get(check, url));
+    this.response = newParser(url);
+    this.request = ByteBuffer.wrap(HttpCheckRequestBuilder.encode(check, url));
   }
 
-  /** Creates a reader for the answer of this URL. */
-  public static HttpResponse reader(Checker.Url url) {
+  /** Creates a parser for the response to this URL. */
+  public static HttpResponseParser newParser(Checker.Url url) {
     boolean hash = url.digest() != null;
     var response =
-        new HttpResponse(hash, hash ? MAX_HASHED_BODY : MAX_UNREAD_BODY, BodyJudge.of(url));
-    return HttpRequests.method(url).equals("HEAD") ? response.withoutBody() : response;
+        new HttpResponseParser(hash, hash ? MAX_HASHED_BODY : MAX_UNREAD_BODY, BodyMatcher.of(url));
+    return HttpCheckRequestBuilder.method(url).equals("HEAD") ? response.withoutBody() : response;
   }
 
-  /** The response. */
-  public HttpResponse response() {
+  /** Returns the parser that holds the response. */
+  public HttpResponseParser response() {
     return response;
   }
 
@@ -44,7 +52,7 @@ public final class HttpConversation implements Conversation {
   }
 
   @Override
-  public boolean speakFirst() {
+  public boolean canSendEarly() {
     return true;
   }
 
@@ -54,7 +62,7 @@ public final class HttpConversation implements Conversation {
   }
 
   @Override
-  public void closed() {
+  public void onEndOfStream() {
     response.endOfStream();
   }
 
@@ -64,24 +72,24 @@ public final class HttpConversation implements Conversation {
   }
 
   @Override
-  public long pageBytes() {
+  public long bodyBytes() {
     return response.bodyLength();
   }
 
   private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
 
   @Override
-  public @Nullable AnswerVerdict verdict() {
-    return response.finished() ? HttpJudge.judge(url, response) : null;
+  public @Nullable ResponseEvaluation result() {
+    return response.finished() ? HttpResponseValidator.validate(url, response) : null;
   }
 
   @Override
-  public boolean answering() {
+  public boolean hasResponseStarted() {
     return response.sawBytes();
   }
 
   @Override
-  public String awaited() {
+  public String describeExpected() {
     return "answer";
   }
 }

@@ -14,22 +14,29 @@ import tools.jackson.core.exc.UnexpectedEndOfInputException;
 import tools.jackson.core.json.JsonFactory;
 import tools.jackson.core.json.JsonReadFeature;
 
-/** Finds a value in the JSON of a server's answer. */
+/**
+ * Extracts one value from a JSON response body, for {@link TextBodyMatcher}. It supports the subset
+ * of JSONPath that consists of member names and array indexes, such as {@code $.checks[0].status}.
+ */
 final class JsonPath {
   private static final int MAX_DEPTH = 64;
   private static final Pattern INDEX = Pattern.compile("\\d{1,6}");
 
-  /** Tolerates the slips of health pages that are put together from strings. */
+  /**
+   * A lenient parser, because health pages are often built by string concatenation and contain
+   * small syntax errors.
+   */
   private static final JsonFactory FACTORY =
       JsonFactory.builder()
           .enable(JsonReadFeature.ALLOW_UNESCAPED_CONTROL_CHARS)
           .enable(JsonReadFeature.ALLOW_BACKSLASH_ESCAPING_ANY_CHARACTER)
           .enable(JsonReadFeature.ALLOW_LEADING_ZEROS_FOR_NUMBERS)
-          // Else the field names of all servers' answers stay in one table.
+          // Otherwise the field names of all servers' responses would accumulate in one shared
+          // table.
           .disable(JsonFactory.Feature.CANONICALIZE_PROPERTY_NAMES)
           .build();
 
-  /** Thrown when the text is no JSON. */
+  /** Thrown if the text is not JSON. */
   static final class NotJson extends Exception {
     private static final long serialVersionUID = 1;
 
@@ -41,9 +48,8 @@ final class JsonPath {
   private JsonPath() {}
 
   /**
-   * The value at a path such as {@code $.checks[0].status}, as it is written in the configuration;
-   * null: it is not there. The leading {@code $.} may be left out; a name in {@code ['…']} may hold
-   * dots.
+   * Returns the value at a path such as {@code $.checks[0].status} as text, or null if there is
+   * none. The leading {@code $.} is optional, and a name in {@code ['…']} may contain dots.
    */
   static @Nullable String find(String json, String path) throws NotJson {
     Object here = parse(json);
@@ -108,7 +114,7 @@ final class JsonPath {
       } catch (UnexpectedEndOfInputException _) {
         throw new NotJson("it ends", json.length());
       } catch (JacksonException e) {
-        // The library's messages quote the server's text.
+        // Do not pass on the library's message, because it quotes the server's text.
         var at = e.getLocation() == null ? parser.currentLocation() : e.getLocation();
         long offset = at.getCharOffset();
         throw new NotJson(offset == 0 ? "no value" : "unexpected text", offset);
@@ -116,7 +122,7 @@ final class JsonPath {
     }
   }
 
-  /** Objects as maps, arrays as lists, and everything else as its text. */
+  /** Parses a value. Objects become maps, arrays become lists, and scalars become their text. */
   private static Object value(JsonParser parser, int depth) throws NotJson {
     if (depth > MAX_DEPTH) {
       throw new NotJson(

@@ -1,14 +1,16 @@
 package dev.sluice.check.protocol;
 
-import dev.sluice.check.conversation.AnswerVerdict;
+import dev.sluice.check.conversation.ResponseEvaluation;
 import dev.sluice.config.model.check.WeightReport;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * HAProxy's agent protocol: the agent sends one line, which ends at the first CR or LF. A line
- * without its end may have been cut, so it says nothing.
+ * The client of HAProxy's agent protocol, in which an agent on the server reports the server's
+ * weight and state. The client optionally sends a line, and the agent responds with one line that
+ * ends at the first CR or LF. {@link HaproxyAgentResponse} parses it. A line without a terminator
+ * may be truncated, so it is ignored.
  */
 public final class AgentConversation extends BufferedConversation {
   private final @Nullable String request;
@@ -17,7 +19,7 @@ public final class AgentConversation extends BufferedConversation {
   /**
    * Creates the client.
    *
-   * @param request a line to send, without its end; null: none
+   * @param request the line to send, without its terminator, or null to send nothing
    */
   public AgentConversation(@Nullable String request) {
     this.request = request;
@@ -26,12 +28,12 @@ public final class AgentConversation extends BufferedConversation {
   @Override
   public void begin() {
     if (request != null) {
-      say(request + "\n");
+      send(request + "\n");
     }
   }
 
   @Override
-  protected void hear(ByteBuffer all) {
+  protected void parse(ByteBuffer all) {
     for (int i = all.position(); i < all.limit(); i++) {
       byte b = all.get(i);
       if (b == 0) {
@@ -48,21 +50,24 @@ public final class AgentConversation extends BufferedConversation {
   }
 
   private void onLine(String line) {
-    AgentAnswer answer = AgentAnswer.of(line);
-    String quoted = "'" + shown(line) + "'";
+    HaproxyAgentResponse answer = HaproxyAgentResponse.of(line);
+    String quoted = "'" + abbreviate(line) + "'";
     String ignored = answer.ignored();
     report = answer.report();
     if (report.isEmpty()) {
       fail(quoted + " has no percentage, ready, drain, maint, up or down");
     } else {
-      pass(ignored == null ? quoted : quoted + ", of which '" + shown(ignored) + "' is ignored");
+      pass(
+          ignored == null
+              ? quoted
+              : quoted + ", of which '" + abbreviate(ignored) + "' is ignored");
     }
   }
 
   @Override
-  protected AnswerVerdict hungUp() {
-    return new AnswerVerdict(
-        false, answering() ? "the answer has no line end" : "closed without an answer");
+  protected ResponseEvaluation resultOnClose() {
+    return new ResponseEvaluation(
+        false, hasResponseStarted() ? "the answer has no line end" : "closed without an answer");
   }
 
   @Override
@@ -71,7 +76,7 @@ public final class AgentConversation extends BufferedConversation {
   }
 
   @Override
-  public String awaited() {
+  public String describeExpected() {
     return "answer";
   }
 }

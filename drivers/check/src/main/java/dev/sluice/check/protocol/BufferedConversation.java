@@ -1,72 +1,74 @@
 package dev.sluice.check.protocol;
 
-import dev.sluice.check.conversation.AnswerVerdict;
-import dev.sluice.check.conversation.Conversation;
-import dev.sluice.linux.ByteText;
+import dev.sluice.check.conversation.CheckConversation;
+import dev.sluice.check.conversation.ResponseEvaluation;
+import dev.sluice.linux.LosslessUtf8;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A conversation that keeps incomplete input, up to {@link #MAX_ANSWER} bytes; more than that is
- * not a valid answer.
+ * The base class of the conversations that parse complete messages. It buffers incomplete input up
+ * to {@link #MAX_RESPONSE_BYTES} bytes, and fails the check beyond that. A subclass implements
+ * {@link #parse}, queues output with {@code send}, and finishes with {@link #pass} or {@link
+ * #fail}. An instance serves one connection, on the check thread.
  */
-public abstract class BufferedConversation implements Conversation {
-  /** Limit of incomplete input, in bytes. */
-  static final int MAX_ANSWER = 32 * 1024;
+public abstract class BufferedConversation implements CheckConversation {
+  /** The maximum amount of unparsed input. */
+  static final int MAX_RESPONSE_BYTES = 32 * 1024;
 
   private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
 
-  private ByteBuffer heard = ByteBuffer.allocate(512);
+  private ByteBuffer input = ByteBuffer.allocate(512);
   private ByteBuffer out = NOTHING;
-  private boolean answering;
-  private @Nullable AnswerVerdict verdict;
+  private boolean hasResponseStarted;
+  private @Nullable ResponseEvaluation result;
 
   /**
-   * Parses the input. The bytes that it does not consume are passed again together with the next
-   * ones; if it consumes nothing, the rest of a message is missing.
+   * Parses the buffered input. Bytes that it does not consume are passed again together with the
+   * next ones. An implementation consumes nothing while a message is incomplete.
    */
-  protected abstract void hear(ByteBuffer all);
+  protected abstract void parse(ByteBuffer all);
 
-  /** The verdict when the server closes the connection before there is one. */
-  protected AnswerVerdict hungUp() {
-    return new AnswerVerdict(false, "closed before the " + awaited());
+  /** Returns the result if the server closes the connection before the conversation is complete. */
+  protected ResponseEvaluation resultOnClose() {
+    return new ResponseEvaluation(false, "closed before the " + describeExpected());
   }
 
   @Override
-  public final boolean sendsFirst() {
+  public final boolean pausesReadingToSend() {
     return true;
   }
 
   @Override
   public final void received(ByteBuffer bytes) {
-    answering |= bytes.hasRemaining();
-    while (bytes.hasRemaining() && verdict == null) {
-      if (!heard.hasRemaining()) {
-        if (heard.capacity() >= MAX_ANSWER) {
-          fail("the " + awaited() + " is longer than " + MAX_ANSWER + " bytes");
+    hasResponseStarted |= bytes.hasRemaining();
+    while (bytes.hasRemaining() && result == null) {
+      if (!input.hasRemaining()) {
+        if (input.capacity() >= MAX_RESPONSE_BYTES) {
+          fail("the " + describeExpected() + " is longer than " + MAX_RESPONSE_BYTES + " bytes");
           break;
         }
-        heard = ByteBuffer.allocate(2 * heard.capacity()).put(heard.flip());
+        input = ByteBuffer.allocate(2 * input.capacity()).put(input.flip());
       }
-      int n = Math.min(bytes.remaining(), heard.remaining());
-      heard.put(bytes.slice(bytes.position(), n));
+      int n = Math.min(bytes.remaining(), input.remaining());
+      input.put(bytes.slice(bytes.position(), n));
       bytes.position(bytes.position() + n);
-      heard.flip();
+      input.flip();
       int before = -1;
-      while (verdict == null && heard.hasRemaining() && heard.position() != before) {
-        before = heard.position();
-        hear(heard);
+      while (result == null && input.hasRemaining() && input.position() != before) {
+        before = input.position();
+        parse(input);
       }
-      heard.compact();
+      input.compact();
     }
     bytes.position(bytes.limit());
   }
 
   @Override
-  public final void closed() {
-    if (verdict == null) {
-      verdict = hungUp();
+  public final void onEndOfStream() {
+    if (result == null) {
+      result = resultOnClose();
     }
   }
 
@@ -76,16 +78,16 @@ public abstract class BufferedConversation implements Conversation {
   }
 
   @Override
-  public final @Nullable AnswerVerdict verdict() {
-    return verdict;
+  public final @Nullable ResponseEvaluation result() {
+    return result;
   }
 
   @Override
-  public final boolean answering() {
-    return answering;
+  public final boolean hasResponseStarted() {
+    return hasResponseStarted;
   }
 
-  protected final void say(byte[] bytes) {
+  protected final void send(byte[] bytes) {
     if (out.capacity() - out.limit() < bytes.length) {
       out = ByteBuffer.allocate(2 * out.remaining() + bytes.length).put(out).flip();
     }
@@ -93,19 +95,22 @@ public abstract class BufferedConversation implements Conversation {
     out.limit(end + bytes.length).put(end, bytes);
   }
 
-  protected final void say(String text) {
-    say(ByteText.bytes(text));
+  protected final void send(String text) {
+    send(LosslessUtf8.bytes(text));
   }
 
   protected final void pass(String evidence) {
-    verdict = new AnswerVerdict(true, evidence);
+    result = new ResponseEvaluation(true, evidence);
   }
 
   protected final void fail(String evidence) {
-    verdict = new AnswerVerdict(false, evidence);
+    result = new ResponseEvaluation(false, evidence);
   }
 
-  /** The next line without its end; null: it is not whole yet. */
+  /**
+   * Consumes and returns the next line without its terminator, or returns null if the line is
+   * incomplete.
+   */
   protected static @Nullable String line(ByteBuffer all) {
     for (int i = all.position(); i < all.limit(); i++) {
       if (all.get(i) == '\n') {
@@ -117,8 +122,8 @@ public abstract class BufferedConversation implements Conversation {
     return null;
   }
 
-  /** The beginning of a server's text, for a message. */
-  protected static String shown(String text) {
+  /** Shortens a server's text to 80 characters, for a message. */
+  protected static String abbreviate(String text) {
     return text.length() > 80 ? text.substring(0, 79) + "…" : text;
   }
 }

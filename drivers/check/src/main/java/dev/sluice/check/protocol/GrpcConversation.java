@@ -1,14 +1,15 @@
 package dev.sluice.check.protocol;
 
-import dev.sluice.check.protocol.Hpack.Header;
+import dev.sluice.check.protocol.HpackCodec.Header;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * gRPC's health protocol: {@code grpc.health.v1.Health/Check} must answer SERVING. The request is
- * one message with the service's name in field 1, the answer one with the status in field 1.
+ * The client of gRPC's health checking protocol. It calls {@code grpc.health.v1.Health/Check} over
+ * HTTP/2, and passes if the status is SERVING. The two protobuf messages are coded by hand: field 1
+ * of the request is the service's name, and field 1 of the response is the status.
  */
 public final class GrpcConversation extends Http2Conversation {
   private static final int MAX_MESSAGE = 4096;
@@ -20,9 +21,9 @@ public final class GrpcConversation extends Http2Conversation {
   private String grpcMessage = "";
 
   /**
-   * Creates a request.
+   * Creates the client.
    *
-   * @param service empty: the server as a whole
+   * @param service the name of the service to check, or empty for the server as a whole
    */
   public GrpcConversation(String authority, boolean tls, String service) {
     super(
@@ -43,20 +44,21 @@ public final class GrpcConversation extends Http2Conversation {
       return new byte[5];
     }
     var field = new ByteArrayOutputStream();
-    field.write(1 << 3 | 2); // field 1, a string
+    field.write(1 << 3 | 2); // The protobuf tag of field 1, with the wire type of a string.
     int length = name.length;
     for (; length >= 128; length >>= 7) {
       field.write((length & 127) | 128);
     }
     field.write(length);
     field.writeBytes(name);
+    // A gRPC message has a 5-byte prefix: the compression flag and the length.
     ByteBuffer all = ByteBuffer.allocate(5 + field.size());
     all.put((byte) 0).putInt(field.size()).put(field.toByteArray());
     return all.array();
   }
 
   @Override
-  protected void headers(List<Header> headers, boolean last) {
+  protected void onHeaders(List<Header> headers, boolean last) {
     for (Header h : headers) {
       switch (h.name()) {
         case ":status" -> httpStatus = h.value();
@@ -66,12 +68,12 @@ public final class GrpcConversation extends Http2Conversation {
       }
     }
     if (!httpStatus.isEmpty() && !httpStatus.startsWith("1") && !httpStatus.equals("200")) {
-      fail("HTTP " + shown(httpStatus) + ", expected 200");
+      fail("HTTP " + abbreviate(httpStatus) + ", expected 200");
     }
   }
 
   @Override
-  protected void data(ByteBuffer part) {
+  protected void onData(ByteBuffer part) {
     if (message.size() + part.remaining() > MAX_MESSAGE) {
       fail("the answer is longer than " + MAX_MESSAGE + " bytes");
       return;
@@ -82,17 +84,17 @@ public final class GrpcConversation extends Http2Conversation {
   }
 
   @Override
-  protected void ended() {
+  protected void onResponseEnd() {
     if (!grpcStatus.equals("0")) {
-      String text = grpcMessage.isEmpty() ? "" : ": " + shown(grpcMessage);
+      String text = grpcMessage.isEmpty() ? "" : ": " + abbreviate(grpcMessage);
       fail(
           grpcStatus.isEmpty()
               ? "no gRPC status in the answer"
-              : "gRPC status " + shown(grpcStatus) + name(grpcStatus) + text);
+              : "gRPC status " + abbreviate(grpcStatus) + name(grpcStatus) + text);
       return;
     }
     int status = status(message.toByteArray());
-    String word =
+    String statusName =
         switch (status) {
           case 0 -> "UNKNOWN";
           case SERVING -> "SERVING";
@@ -101,13 +103,16 @@ public final class GrpcConversation extends Http2Conversation {
           default -> "no health status";
         };
     if (status == SERVING) {
-      pass(word);
+      pass(statusName);
     } else {
-      fail(word + ", expected SERVING");
+      fail(statusName + ", expected SERVING");
     }
   }
 
-  /** The status of a message; −1: it is none. */
+  /**
+   * Returns the status in a length-prefixed response message, or -1 if the message is not a valid
+   * response.
+   */
   private static int status(byte[] framed) {
     if (framed.length < 5 || framed[0] != 0) {
       return -1;
@@ -117,7 +122,7 @@ public final class GrpcConversation extends Http2Conversation {
       return -1;
     }
     if (!in.hasRemaining()) {
-      return 0; // the default value is not sent
+      return 0; // Protobuf omits a field that has its default value, here UNKNOWN.
     }
     return in.remaining() == 2 && in.get() == 1 << 3 ? in.get() : -1;
   }

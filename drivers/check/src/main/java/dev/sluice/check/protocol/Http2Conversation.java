@@ -1,6 +1,6 @@
 package dev.sluice.check.protocol;
 
-import dev.sluice.check.protocol.Hpack.Header;
+import dev.sluice.check.protocol.HpackCodec.Header;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -8,18 +8,22 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One request on a connection of HTTP/2 (RFC 9113), begun with the client's preface: on a plain
- * connection that is prior knowledge, inside TLS the server has agreed to {@code h2} by ALPN.
- * Memory is bounded by the largest frame and {@link #MAX_HEAD}.
+ * A minimal HTTP/2 client (RFC 9113) that makes one request on stream 1. It handles the framing,
+ * settings and flow control, and passes the response's headers and data to a subclass: the HTTP
+ * check or the gRPC check.
+ *
+ * <p>It starts with the client preface, by prior knowledge on a plain connection, or after ALPN has
+ * selected {@code h2} in TLS. Memory is bounded by the largest frame and {@link #MAX_HEAD}. An
+ * instance serves one connection, on the check thread.
  */
 abstract class Http2Conversation extends BufferedConversation {
   private static final String PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
-  private static final int MAX_FRAME = Http2Request.MAX_FRAME;
+  private static final int MAX_FRAME = Http2RequestWriter.MAX_FRAME;
 
-  /** Limit of a block of headers, in bytes. */
+  /** The maximum size of a header block, in bytes. */
   private static final int MAX_HEAD = 64 * 1024;
 
-  /** Bytes of the answer after which the server's window is enlarged again: half of it. */
+  /** The number of received body bytes, half the window, after which a WINDOW_UPDATE is sent. */
   private static final int WINDOW_STEP = 32 * 1024;
 
   static final int DATA = 0;
@@ -39,51 +43,53 @@ abstract class Http2Conversation extends BufferedConversation {
   private static final int PADDED = 8;
   private static final int PRIORITY = 32;
 
-  private final Http2Request request;
+  private final Http2RequestWriter request;
   private final ByteArrayOutputStream block = new ByteArrayOutputStream();
   private boolean inBlock;
   private boolean lastBlock;
-  private boolean answers;
-  private int taken;
+  private boolean settingsReceived;
+  private int bytesSinceWindowUpdate;
 
   /**
    * Creates a client with one request.
    *
-   * @param body sent after the headers; empty: none
+   * @param body the request's body, which may be empty
    */
   Http2Conversation(List<Header> request, byte[] body) {
     this.request =
-        new Http2Request(request, body, (type, flags, payload) -> frame(type, flags, 1, payload));
+        new Http2RequestWriter(
+            request, body, (type, flags, payload) -> frame(type, flags, 1, payload));
   }
 
-  /** Takes a block of headers or trailers. */
-  protected abstract void headers(List<Header> headers, boolean last);
+  /** Receives the response's headers or trailers. {@code last} is true if they end the stream. */
+  protected abstract void onHeaders(List<Header> headers, boolean last);
 
-  /** Takes a portion of the answer's body. */
-  protected abstract void data(ByteBuffer part);
+  /** Receives a part of the response's body. */
+  protected abstract void onData(ByteBuffer part);
 
-  /** Called when the answer is complete. */
-  protected abstract void ended();
+  /** Called when the response is complete. */
+  protected abstract void onResponseEnd();
 
   @Override
   public final void begin() {
-    say(PREFACE.getBytes(StandardCharsets.US_ASCII));
-    // HEADER_TABLE_SIZE 0, ENABLE_PUSH 0
+    send(PREFACE.getBytes(StandardCharsets.US_ASCII));
+    // The two settings are HEADER_TABLE_SIZE = 0 and ENABLE_PUSH = 0.
     frame(SETTINGS, 0, 0, new byte[] {0, 1, 0, 0, 0, 0, 0, 2, 0, 0, 0, 0});
-    request.connected();
+    request.onConnected();
   }
 
   private void frame(int type, int flags, int stream, byte[] payload) {
     ByteBuffer all = ByteBuffer.allocate(9 + payload.length);
     all.put((byte) (payload.length >> 16)).putShort((short) payload.length);
     all.put((byte) type).put((byte) flags).putInt(stream).put(payload);
-    say(all.array());
+    send(all.array());
   }
 
   @Override
-  protected final void hear(ByteBuffer all) {
+  protected final void parse(ByteBuffer all) {
+    // Every frame begins with a 9-byte header: length, type, flags and stream ID.
     if (all.remaining() < 9) {
-      if (!answers && all.remaining() >= 5 && http1(all)) {
+      if (!settingsReceived && all.remaining() >= 5 && http1(all)) {
         fail("answers in HTTP/1, not in HTTP/2");
       }
       return;
@@ -91,7 +97,7 @@ abstract class Http2Conversation extends BufferedConversation {
     int at = all.position();
     int length = ((all.get(at) & 0xff) << 16) | (all.getShort(at + 1) & 0xffff);
     int type = all.get(at + 3) & 0xff;
-    if (!answers && type != SETTINGS) {
+    if (!settingsReceived && type != SETTINGS) {
       fail(http1(all) ? "answers in HTTP/1, not in HTTP/2" : "not an HTTP/2 answer");
       return;
     }
@@ -106,7 +112,7 @@ abstract class Http2Conversation extends BufferedConversation {
     int stream = all.getInt(at + 5) & 0x7fffffff;
     ByteBuffer payload = all.slice(at + 9, length);
     all.position(at + 9 + length);
-    answers = true;
+    settingsReceived = true;
     frame(type, flags, stream, payload);
   }
 
@@ -143,7 +149,7 @@ abstract class Http2Conversation extends BufferedConversation {
           body(flags, payload);
         }
       }
-      default -> {} // priorities, what came after this was written
+      default -> {} // PRIORITY and unknown frame types are ignored.
     }
   }
 
@@ -164,7 +170,7 @@ abstract class Http2Conversation extends BufferedConversation {
       }
     }
     frame(SETTINGS, ACK, 0, new byte[0]);
-    request.settled();
+    request.onServerSettings();
   }
 
   private void ping(int flags, ByteBuffer payload) {
@@ -180,7 +186,7 @@ abstract class Http2Conversation extends BufferedConversation {
   private void window(int stream, ByteBuffer payload) {
     if (stream <= 1
         && (payload.remaining() != 4
-            || !request.opened(stream == 0, payload.getInt() & 0x7fffffff))) {
+            || !request.onWindowUpdate(stream == 0, payload.getInt() & 0x7fffffff))) {
       fail("the server sent an invalid WINDOW_UPDATE");
     }
   }
@@ -207,18 +213,18 @@ abstract class Http2Conversation extends BufferedConversation {
       return;
     }
     inBlock = false;
-    byte[] whole = block.toByteArray();
+    byte[] headerBlock = block.toByteArray();
     block.reset();
     List<Header> headers = new ArrayList<>();
     try {
-      headers.addAll(Hpack.decode(whole));
-    } catch (Hpack.BadBlock e) {
+      headers.addAll(HpackCodec.decode(headerBlock));
+    } catch (HpackCodec.BadBlock e) {
       fail("a block of headers " + e.getMessage());
       return;
     }
-    headers(headers, lastBlock);
-    if (lastBlock && verdict() == null) {
-      ended();
+    onHeaders(headers, lastBlock);
+    if (lastBlock && result() == null) {
+      onResponseEnd();
     }
   }
 
@@ -228,16 +234,16 @@ abstract class Http2Conversation extends BufferedConversation {
       return;
     }
     boolean last = (flags & END_STREAM) != 0;
-    taken += length;
-    if (taken >= WINDOW_STEP && !last) {
-      byte[] window = ByteBuffer.allocate(4).putInt(taken).array();
+    bytesSinceWindowUpdate += length;
+    if (bytesSinceWindowUpdate >= WINDOW_STEP && !last) {
+      byte[] window = ByteBuffer.allocate(4).putInt(bytesSinceWindowUpdate).array();
       frame(WINDOW_UPDATE, 0, 0, window);
       frame(WINDOW_UPDATE, 0, 1, window);
-      taken = 0;
+      bytesSinceWindowUpdate = 0;
     }
-    data(payload);
-    if (last && verdict() == null) {
-      ended();
+    onData(payload);
+    if (last && result() == null) {
+      onResponseEnd();
     }
   }
 
@@ -270,7 +276,7 @@ abstract class Http2Conversation extends BufferedConversation {
   }
 
   @Override
-  public String awaited() {
-    return request.waits() ? "window for the request's body" : "answer";
+  public String describeExpected() {
+    return request.hasUnsentBody() ? "window for the request's body" : "answer";
   }
 }

@@ -1,10 +1,10 @@
 package dev.sluice.check.protocol;
 
-import dev.sluice.check.conversation.AnswerVerdict;
-import dev.sluice.check.http.HttpJudge;
-import dev.sluice.check.http.HttpRequests;
-import dev.sluice.check.http.HttpResponse;
-import dev.sluice.check.protocol.Hpack.Header;
+import dev.sluice.check.conversation.ResponseEvaluation;
+import dev.sluice.check.http.HttpCheckRequestBuilder;
+import dev.sluice.check.http.HttpResponseParser;
+import dev.sluice.check.http.HttpResponseValidator;
+import dev.sluice.check.protocol.HpackCodec.Header;
 import dev.sluice.config.model.check.Checker;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -13,32 +13,33 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Requests a URL over HTTP/2. The answer is rewritten as HTTP/1 for {@link
- * dev.sluice.check.http.HttpResponse}, so that both are judged by the same criteria.
+ * The HTTP/2 protocol of {@code HTTP_GET} and {@code SSL_GET}, for one URL. It rewrites the
+ * response as HTTP/1.1 for {@link dev.sluice.check.http.HttpResponseParser}, so that both versions
+ * are validated by the same code.
  */
 public final class Http2UrlConversation extends Http2Conversation {
   private final Checker.Url url;
-  private final HttpResponse response;
-  private boolean headed;
+  private final HttpResponseParser response;
+  private boolean headersReceived;
 
-  public Http2UrlConversation(Checker.Http check, Checker.Url url, HttpResponse response) {
-    super(request(check, url), HttpRequests.body(url));
+  public Http2UrlConversation(Checker.Http check, Checker.Url url, HttpResponseParser response) {
+    super(request(check, url), HttpCheckRequestBuilder.body(url));
     this.url = url;
     this.response = response;
   }
 
   private static List<Header> request(Checker.Http check, Checker.Url url) {
     var headers = new ArrayList<Header>();
-    headers.add(new Header(":method", HttpRequests.method(url)));
+    headers.add(new Header(":method", HttpCheckRequestBuilder.method(url)));
     headers.add(new Header(":scheme", check.tls() == null ? "http" : "https"));
-    headers.add(new Header(":authority", HttpRequests.host(check, url)));
+    headers.add(new Header(":authority", HttpCheckRequestBuilder.host(check, url)));
     headers.add(new Header(":path", url.path()));
-    headers.add(new Header("user-agent", HttpRequests.USER_AGENT));
-    int body = HttpRequests.body(url).length;
+    headers.add(new Header("user-agent", HttpCheckRequestBuilder.USER_AGENT));
+    int body = HttpCheckRequestBuilder.body(url).length;
     if (body > 0) {
       headers.add(new Header("content-length", Integer.toString(body)));
     }
-    for (String line : HttpRequests.headers(url)) {
+    for (String line : HttpCheckRequestBuilder.headers(url)) {
       int colon = line.indexOf(':');
       String name = line.substring(0, colon).strip().toLowerCase(Locale.ROOT);
       if (!name.equals("host") && !name.equals("connection")) {
@@ -49,54 +50,54 @@ public final class Http2UrlConversation extends Http2Conversation {
   }
 
   @Override
-  protected void headers(List<Header> headers, boolean last) {
-    if (headed) {
-      return; // trailers
+  protected void onHeaders(List<Header> headers, boolean last) {
+    if (headersReceived) {
+      return; // These are trailers, which the check ignores.
     }
     String status = "";
     var head = new StringBuilder();
     for (Header h : headers) {
       if (h.name().equals(":status")) {
         if (h.value().startsWith("1")) {
-          return; // 100 and its like: the answer follows
+          return; // This is an interim 1xx response, and the final one follows.
         }
         status = h.value();
       } else if (h.name().equals("content-length")
           || h.name().equals("location")
-          || response.keeps(h.name())) {
+          || response.isCapturedHeader(h.name())) {
         head.append(h.name()).append(": ").append(h.value()).append("\r\n");
       }
     }
-    headed = true;
+    headersReceived = true;
     String all = "HTTP/1.1 " + status + " \r\n" + head + "\r\n";
     response.feed(ByteBuffer.wrap(all.getBytes(StandardCharsets.ISO_8859_1)));
-    judge();
+    evaluateIfFinished();
   }
 
   @Override
-  protected void data(ByteBuffer part) {
+  protected void onData(ByteBuffer part) {
     response.feed(part);
-    judge();
+    evaluateIfFinished();
   }
 
   @Override
-  protected void ended() {
+  protected void onResponseEnd() {
     response.endOfStream();
-    judge();
+    evaluateIfFinished();
   }
 
   @Override
-  public long pageBytes() {
+  public long bodyBytes() {
     return response.bodyLength();
   }
 
-  private void judge() {
+  private void evaluateIfFinished() {
     if (response.finished()) {
-      AnswerVerdict verdict = HttpJudge.judge(url, response);
-      if (verdict.passed()) {
-        pass(verdict.evidence());
+      ResponseEvaluation result = HttpResponseValidator.validate(url, response);
+      if (result.passed()) {
+        pass(result.evidence());
       } else {
-        fail(verdict.evidence());
+        fail(result.evidence());
       }
     }
   }

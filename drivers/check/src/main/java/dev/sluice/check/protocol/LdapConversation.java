@@ -3,29 +3,31 @@ package dev.sluice.check.protocol;
 import java.nio.ByteBuffer;
 
 /**
- * LDAP (RFC 4511): an anonymous simple bind must be answered by resultCode success (0). The answer
- * is {@code 30 LEN 02 01 01 61 LEN 0a 01 CODE …}, BER.
+ * The health check of an LDAP server (RFC 4511). It sends an anonymous simple bind, and passes if
+ * the resultCode is success (0). The expected response, in BER, is {@code 30 LEN 02 01 01 61 LEN 0a
+ * 01 CODE …}.
  */
 public final class LdapConversation extends BufferedConversation {
   private static final int BIND_RESPONSE = 0x61;
 
-  // LDAPMessage { messageID 1, BindRequest { version 3, name "", simple "" } }
+  // The anonymous bind in BER: {@code LDAPMessage { messageID 1, BindRequest { version 3, name "",
+  // simple "" } }}.
   private static final byte[] BIND = {0x30, 12, 2, 1, 1, 0x60, 7, 2, 1, 3, 4, 0, (byte) 0x80, 0};
 
   @Override
   public void begin() {
-    say(BIND.clone());
+    send(BIND.clone());
   }
 
   @Override
-  protected void hear(ByteBuffer all) {
+  protected void parse(ByteBuffer all) {
     ByteBuffer b = all.duplicate();
     if ((b.get() & 0xff) != 0x30) {
       fail("not an LDAP answer");
       return;
     }
     int length = length(b);
-    if (length == MORE || (length >= 0 && b.remaining() < length)) {
+    if (length == INCOMPLETE || (length >= 0 && b.remaining() < length)) {
       return;
     }
     if (length < 0) {
@@ -43,7 +45,7 @@ public final class LdapConversation extends BufferedConversation {
     }
   }
 
-  /** The result code of an answer; −1: it is something else. */
+  /** Returns the result code of a bind response, or -1 if the message is something else. */
   private static int resultCode(ByteBuffer b) {
     if (!skip(b, 0x02) || !b.hasRemaining() || (b.get() & 0xff) != BIND_RESPONSE || length(b) < 0) {
       return -1;
@@ -66,12 +68,15 @@ public final class LdapConversation extends BufferedConversation {
     return true;
   }
 
-  private static final int MORE = -2;
+  private static final int INCOMPLETE = -2;
 
-  /** A BER length; −1: too long for an answer to us, {@link #MORE}: incomplete. */
+  /**
+   * Reads a BER length. Returns {@link #INCOMPLETE} if bytes are missing, and -1 if the length is
+   * invalid or too large.
+   */
   private static int length(ByteBuffer b) {
     if (!b.hasRemaining()) {
-      return MORE;
+      return INCOMPLETE;
     }
     int first = b.get() & 0xff;
     if (first < 0x80) {
@@ -82,13 +87,13 @@ public final class LdapConversation extends BufferedConversation {
       return -1;
     }
     if (b.remaining() < bytes) {
-      return MORE;
+      return INCOMPLETE;
     }
     long length = 0;
     for (int i = 0; i < bytes; i++) {
       length = length << 8 | (b.get() & 0xff);
     }
-    return length > MAX_ANSWER ? -1 : (int) length;
+    return length > MAX_RESPONSE_BYTES ? -1 : (int) length;
   }
 
   private static String name(int code) {
@@ -105,7 +110,7 @@ public final class LdapConversation extends BufferedConversation {
   }
 
   @Override
-  public String awaited() {
+  public String describeExpected() {
     return "answer to the bind";
   }
 }

@@ -2,28 +2,31 @@ package dev.sluice.check.protocol;
 
 import java.nio.ByteBuffer;
 
-/** memcached's text protocol: {@code version} is answered by {@code VERSION …}. */
+/**
+ * The health check of a memcached server. It sends the text command {@code version}, and passes if
+ * the response begins with {@code VERSION}.
+ */
 public final class MemcachedConversation extends BufferedConversation {
   @Override
   public void begin() {
-    say("version\r\n");
+    send("version\r\n");
   }
 
   @Override
-  protected void hear(ByteBuffer all) {
+  protected void parse(ByteBuffer all) {
     String line = line(all);
     if (line == null) {
       return;
     }
     if (line.startsWith("VERSION ")) {
-      pass(shown(line));
+      pass(abbreviate(line));
     } else {
-      fail("not memcached's version: '" + shown(line) + "'");
+      fail("not memcached's version: '" + abbreviate(line) + "'");
     }
   }
 
   @Override
-  public String awaited() {
+  public String describeExpected() {
     return "version";
   }
 }

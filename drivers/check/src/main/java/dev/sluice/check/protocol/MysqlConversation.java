@@ -1,28 +1,32 @@
 package dev.sluice.check.protocol;
 
-import dev.sluice.check.conversation.AnswerVerdict;
+import dev.sluice.check.conversation.ResponseEvaluation;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * MySQL's and MariaDB's log-in (protocol 10), without a password. A client that only reads the
- * greeting is an interrupted connection to them: it is logged, and after {@code max_connect_errors}
- * of them the server locks this machine out. So every check goes through the log-in, and leaves
- * with COM_QUIT. Without a configured user it logs in as {@link #GUEST}, which need not exist: a
- * server that refuses it serves others. MariaDB treats an unknown user like some existing account,
- * with its method of authentication and its blocks ({@code find_mpvio_user}).
+ * The health check of a MySQL or MariaDB server (protocol 10), which logs in without a password.
+ *
+ * <p>Reading only the greeting is not an option. The server logs that as an interrupted connection,
+ * and blocks this host after {@code max_connect_errors} of them. Every check therefore completes
+ * the login, and leaves with COM_QUIT.
+ *
+ * <p>Without a configured user, the check logs in as {@link #GUEST}. That user need not exist,
+ * because a server that refuses it still serves others. MariaDB treats an unknown user like some
+ * existing account, with that account's authentication method and blocks ({@code find_mpvio_user}).
  *
  * <pre>
- *   GREETING --protocol 10--> (sends the log-in) LOGIN --OK--> (says COM_QUIT) LEAVING --closed--> passed
- *                                                      --other method--> (empty password) LOGIN
- *                                                      --refused--> a guest: passed; else: failed
- *   any      --error packet--> failed
+ *   GREETING  protocol 10         sends the login; LOGIN
+ *   LOGIN     OK                  sends COM_QUIT; LEAVING
+ *   LOGIN     another method      sends an empty password; LOGIN
+ *   LEAVING   connection closed   passes
+ *   any       error packet        fails, unless it merely refuses the guest or this host
  * </pre>
  */
 public final class MysqlConversation extends BufferedConversation {
-  /** The user when none is configured. */
+  /** The user name if none is configured. Such a check is called a guest. */
   static final String GUEST = "sluice";
 
   private static final int LONG_PASSWORD = 1;
@@ -33,17 +37,23 @@ public final class MysqlConversation extends BufferedConversation {
   private static final String NATIVE = "mysql_native_password";
   private static final byte[] QUIT = {1, 0, 0, 0, 1};
 
-  /** Limit of changes of the authentication method: MariaDB tries all that an account has. */
+  /**
+   * Limits the switches of the authentication method. MariaDB tries every method that an account
+   * has.
+   */
   private static final int MAX_SWITCHES = 16;
 
   /**
-   * The account has had too many wrong passwords (ER_USER_IS_BLOCKED). MariaDB counts such an
-   * answer for {@code max_connect_errors}, whatever we do.
+   * The error ER_USER_IS_BLOCKED, for an account with too many wrong passwords. MariaDB counts such
+   * a login toward {@code max_connect_errors}, whatever the client does.
    */
   private static final int USER_BLOCKED = 4150;
 
-  /** Whether an error concerns the user or this machine, not the server. */
-  private static boolean personal(int code) {
+  /**
+   * Returns whether a MySQL error code rejects only this user or this host, such as 1045 (access
+   * denied) or 1129 (host blocked). The server itself then works.
+   */
+  private static boolean isClientSpecific(int code) {
     return switch (code) {
       case 1044,
           1045,
@@ -66,14 +76,14 @@ public final class MysqlConversation extends BufferedConversation {
     };
   }
 
-  private enum At {
+  private enum Stage {
     GREETING("greeting"),
     LOGIN("answer to the login"),
     LEAVING("end of the connection");
 
     final String awaited;
 
-    At(String awaited) {
+    Stage(String awaited) {
       this.awaited = awaited;
     }
   }
@@ -81,13 +91,14 @@ public final class MysqlConversation extends BufferedConversation {
   private final String user;
   private final boolean guest;
   private String version = "";
-  private At at = At.GREETING;
+  private Stage stage = Stage.GREETING;
   private int switches;
 
   /**
    * Creates a client.
    *
-   * @param user null: none that must exist
+   * @param user the user that must be able to log in, or null to log in as a guest that need not
+   *     exist
    */
   public MysqlConversation(@Nullable String user) {
     this.user = user == null ? GUEST : user;
@@ -98,7 +109,7 @@ public final class MysqlConversation extends BufferedConversation {
   public void begin() {}
 
   @Override
-  protected void hear(ByteBuffer all) {
+  protected void parse(ByteBuffer all) {
     if (all.remaining() < 5) {
       return;
     }
@@ -108,7 +119,7 @@ public final class MysqlConversation extends BufferedConversation {
             | ((all.get(from + 1) & 0xff) << 8)
             | ((all.get(from + 2) & 0xff) << 16);
     int sequence = all.get(from + 3) & 0xff;
-    if (length == 0 || length > MAX_ANSWER) {
+    if (length == 0 || length > MAX_RESPONSE_BYTES) {
       fail("not a MySQL packet");
       return;
     }
@@ -119,13 +130,13 @@ public final class MysqlConversation extends BufferedConversation {
     all.position(from + 4 + length);
     int first = body.get() & 0xff;
     if (first == 0xff) {
-      refused(body);
+      onErrorPacket(body);
       return;
     }
-    switch (at) {
+    switch (stage) {
       case GREETING -> greeting(first, body, sequence);
-      case LOGIN -> answer(first, body, sequence);
-      case LEAVING -> {} // whatever it has to add
+      case LOGIN -> onLoginResponse(first, body, sequence);
+      case LEAVING -> {} // Packets after COM_QUIT are ignored.
     }
   }
 
@@ -134,8 +145,8 @@ public final class MysqlConversation extends BufferedConversation {
       fail("not a MySQL greeting");
       return;
     }
-    version = shown(text(body));
-    at = At.LOGIN;
+    version = abbreviate(text(body));
+    stage = Stage.LOGIN;
     var login = new ByteArrayOutputStream();
     ByteBuffer head = ByteBuffer.allocate(32).order(java.nio.ByteOrder.LITTLE_ENDIAN);
     head.putInt(LONG_PASSWORD | PROTOCOL_41 | SECURE_CONNECTION | PLUGIN_AUTH);
@@ -143,29 +154,29 @@ public final class MysqlConversation extends BufferedConversation {
     login.writeBytes(head.array());
     login.writeBytes(user.getBytes(StandardCharsets.UTF_8));
     login.write(0);
-    login.write(0); // no password
+    login.write(0); // The password has length 0.
     login.writeBytes(NATIVE.getBytes(StandardCharsets.US_ASCII));
     login.write(0);
     packet(sequence + 1, login.toByteArray());
   }
 
-  private void answer(int first, ByteBuffer body, int sequence) {
+  private void onLoginResponse(int first, ByteBuffer body, int sequence) {
     if (first == 0) {
-      at = At.LEAVING;
-      say(QUIT);
+      stage = Stage.LEAVING;
+      send(QUIT);
     } else if (first == 0xfe && ++switches <= MAX_SWITCHES) {
-      packet(sequence + 1, new byte[emptyPassword(text(body))]);
+      packet(sequence + 1, new byte[emptyPasswordLength(text(body))]);
     } else if (first != 1) {
       fail("not an answer to a login");
     }
   }
 
   /**
-   * Number of zeros that mean "no password" with another method. Ed25519 requires a signature: a
-   * wrong one is a wrong password, but an answer of another length is a broken connection, and
-   * counts for {@code max_connect_errors}.
+   * Returns the number of zero bytes that mean "no password" for an authentication method. Ed25519
+   * requires a 64-byte signature. A wrong signature is merely a wrong password, but another length
+   * is a broken connection, which counts toward {@code max_connect_errors}.
    */
-  private static int emptyPassword(String method) {
+  private static int emptyPasswordLength(String method) {
     return switch (method) {
       case NATIVE -> 0;
       case "client_ed25519" -> 64;
@@ -179,15 +190,15 @@ public final class MysqlConversation extends BufferedConversation {
     all[1] = (byte) (body.length >> 8);
     all[3] = (byte) sequence;
     System.arraycopy(body, 0, all, 4, body.length);
-    say(all);
+    send(all);
   }
 
-  private void refused(ByteBuffer body) {
+  private void onErrorPacket(ByteBuffer body) {
     int code = body.remaining() < 2 ? 0 : (body.get() & 0xff) | ((body.get() & 0xff) << 8);
     String text = StandardCharsets.UTF_8.decode(body).toString();
-    // From protocol 4.1 on: #SQLSTATE before the text.
+    // Since protocol 4.1, '#' and a five-character SQLSTATE precede the text.
     String message = text.startsWith("#") && text.length() >= 6 ? text.substring(6) : text;
-    if (guest && personal(code)) {
+    if (guest && isClientSpecific(code)) {
       String what = version.isEmpty() ? "MySQL" : "MySQL " + version;
       String remedy =
           code == USER_BLOCKED
@@ -200,10 +211,10 @@ public final class MysqlConversation extends BufferedConversation {
               + ": "
               + code
               + " "
-              + shown(message)
+              + abbreviate(message)
               + remedy);
     } else {
-      fail("MySQL says " + code + " " + shown(message));
+      fail("MySQL says " + code + " " + abbreviate(message));
     }
   }
 
@@ -220,27 +231,24 @@ public final class MysqlConversation extends BufferedConversation {
   }
 
   @Override
-  protected AnswerVerdict hungUp() {
-    return at == At.LEAVING
-        ? new AnswerVerdict(true, "MySQL " + version + " lets " + user + " in")
-        : super.hungUp();
+  protected ResponseEvaluation resultOnClose() {
+    return stage == Stage.LEAVING
+        ? new ResponseEvaluation(true, "MySQL " + version + " lets " + user + " in")
+        : super.resultOnClose();
   }
 
-  /**
-   * Plugins that delay failed log-ins keep a guest waiting, too: silence after the greeting is no
-   * failure.
-   */
+  /** Passes a guest that times out after the greeting, because some plugins delay failed logins. */
   @Override
-  public @Nullable AnswerVerdict late() {
-    return switch (at) {
+  public @Nullable ResponseEvaluation resultOnTimeout() {
+    return switch (stage) {
       case GREETING -> null;
-      case LOGIN -> guest ? new AnswerVerdict(true, "MySQL " + version + " greets") : null;
-      case LEAVING -> hungUp();
+      case LOGIN -> guest ? new ResponseEvaluation(true, "MySQL " + version + " greets") : null;
+      case LEAVING -> resultOnClose();
     };
   }
 
   @Override
-  public String awaited() {
-    return at.awaited;
+  public String describeExpected() {
+    return stage.awaited;
   }
 }

@@ -1,6 +1,6 @@
 package dev.sluice.check.protocol;
 
-import dev.sluice.check.conversation.AnswerVerdict;
+import dev.sluice.check.conversation.ResponseEvaluation;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -8,20 +8,24 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * PostgreSQL's start-up (protocol 3.0). The check never gives a password: a server that asks for
- * one accepts connections, and the check asks no more.
+ * The health check of a PostgreSQL server, which sends the startup message of protocol 3.0. The
+ * check never sends a password, because a server that asks for one evidently accepts connections.
  *
  * <pre>
- *   STARTUP --R, wants a password-->              passed
- *           --R, let in--> Z --> (sends X) closed passed
- *           --E--> without a configured user an error about the user, the database or the way of asking passes, as with pg_isready: the server serves others. An error about the server fails (57P03 starting up, 53300 too many connections)
+ *   R (authentication), requests a password    passes
+ *   R (authentication OK), then Z (ready)      sends X (terminate), and passes on close
+ *   E (error)                                  fails, except as described below
  * </pre>
+ *
+ * <p>Without a configured user, an error about the user, the database or the request passes, as
+ * with pg_isready, because the server still serves others. An error about the server itself always
+ * fails, such as 57P03 (starting up) or 53300 (too many connections).
  */
 public final class PostgresConversation extends BufferedConversation {
   private static final int PROTOCOL_3 = 3 << 16;
 
-  /** Messages of PgBouncer when it is full, stops, or finds no server behind it. */
-  private static final Pattern BOUNCER_UNABLE =
+  /** Matches the messages of a PgBouncer that is full, is stopping, or cannot reach its server. */
+  private static final Pattern PGBOUNCER_UNAVAILABLE =
       Pattern.compile("no more connections|shut|server (down|login|conn)|connect failed");
 
   private final String user;
@@ -32,8 +36,8 @@ public final class PostgresConversation extends BufferedConversation {
   /**
    * Creates a client.
    *
-   * @param user null: a name that need not exist
-   * @param database null: the server's choice, the one named as the user
+   * @param user the user that must be accepted, or null to use a name that need not exist
+   * @param database the database, or null for the server's default, which is named after the user
    */
   public PostgresConversation(@Nullable String user, @Nullable String database) {
     this.user = user == null ? "sluice" : user;
@@ -43,32 +47,32 @@ public final class PostgresConversation extends BufferedConversation {
 
   @Override
   public void begin() {
-    var words = new ByteArrayOutputStream();
-    word(words, "user");
-    word(words, user);
+    var parameters = new ByteArrayOutputStream();
+    writeString(parameters, "user");
+    writeString(parameters, user);
     if (database != null) {
-      word(words, "database");
-      word(words, database);
+      writeString(parameters, "database");
+      writeString(parameters, database);
     }
-    words.write(0);
-    ByteBuffer all = ByteBuffer.allocate(8 + words.size());
-    all.putInt(all.capacity()).putInt(PROTOCOL_3).put(words.toByteArray());
-    say(all.array());
+    parameters.write(0);
+    ByteBuffer all = ByteBuffer.allocate(8 + parameters.size());
+    all.putInt(all.capacity()).putInt(PROTOCOL_3).put(parameters.toByteArray());
+    send(all.array());
   }
 
-  private static void word(ByteArrayOutputStream to, String text) {
+  private static void writeString(ByteArrayOutputStream to, String text) {
     to.writeBytes(text.getBytes(StandardCharsets.UTF_8));
     to.write(0);
   }
 
   @Override
-  protected void hear(ByteBuffer all) {
+  protected void parse(ByteBuffer all) {
     if (all.remaining() < 5) {
       return;
     }
     char type = (char) (all.get(all.position()) & 0xff);
     int length = all.getInt(all.position() + 1);
-    if (length < 4 || length > MAX_ANSWER || "RESKZNv".indexOf(type) < 0) {
+    if (length < 4 || length > MAX_RESPONSE_BYTES || "RESKZNv".indexOf(type) < 0) {
       fail("not a PostgreSQL answer");
       return;
     }
@@ -83,16 +87,16 @@ public final class PostgresConversation extends BufferedConversation {
           pass("asks for a password");
         }
       }
-      case 'E' -> refused(body);
+      case 'E' -> onErrorResponse(body);
       case 'Z' -> {
         leaving = true;
-        say(new byte[] {'X', 0, 0, 0, 4});
+        send(new byte[] {'X', 0, 0, 0, 4});
       }
-      default -> {} // parameters, notices, the cancellation key
+      default -> {} // Parameters, notices and the cancellation key are ignored.
     }
   }
 
-  private void refused(ByteBuffer fields) {
+  private void onErrorResponse(ByteBuffer fields) {
     String code = "";
     String message = "";
     for (String field : StandardCharsets.UTF_8.decode(fields).toString().split("\0", -1)) {
@@ -102,8 +106,8 @@ public final class PostgresConversation extends BufferedConversation {
         message = field.substring(1);
       }
     }
-    String text = shown(code + " " + message);
-    if (guest && !unable(code, message)) {
+    String text = abbreviate(code + " " + message);
+    if (guest && !isServerUnavailable(code, message)) {
       pass("is up, but refuses the user " + user + ": " + text);
     } else {
       fail("PostgreSQL says " + text);
@@ -111,29 +115,30 @@ public final class PostgresConversation extends BufferedConversation {
   }
 
   /**
-   * Whether the server says that it cannot serve. PgBouncer uses the code 08P01 for nearly every
-   * refusal, so its text decides.
+   * Returns whether an error, given by its SQLSTATE, means that the server cannot serve anybody.
+   * PgBouncer uses the code 08P01 for nearly every refusal, so its message decides.
    */
-  private static boolean unable(String code, String message) {
+  private static boolean isServerUnavailable(String code, String message) {
     return switch (code.length() == 5 ? code.substring(0, 2) : "") {
-      case "08" -> BOUNCER_UNABLE.matcher(message).find();
+      case "08" -> PGBOUNCER_UNAVAILABLE.matcher(message).find();
       case "0A", "22", "28", "3D", "42" -> false;
-      default -> true; // 53: no resources, 57: starting or stopping, 58 and XX: faults
+      // For example, class 53 (no resources), 57 (starting or stopping), 58 and XX (faults).
+      default -> true;
     };
   }
 
   @Override
-  public @Nullable AnswerVerdict late() {
-    return leaving ? hungUp() : null;
+  public @Nullable ResponseEvaluation resultOnTimeout() {
+    return leaving ? resultOnClose() : null;
   }
 
   @Override
-  protected AnswerVerdict hungUp() {
-    return leaving ? new AnswerVerdict(true, "lets " + user + " in") : super.hungUp();
+  protected ResponseEvaluation resultOnClose() {
+    return leaving ? new ResponseEvaluation(true, "lets " + user + " in") : super.resultOnClose();
   }
 
   @Override
-  public String awaited() {
+  public String describeExpected() {
     return leaving ? "end of the connection" : "answer to the start-up";
   }
 }

@@ -1,13 +1,14 @@
 package dev.sluice.check.protocol;
 
 import dev.sluice.config.model.script.Secrecy;
-import dev.sluice.linux.ByteText;
+import dev.sluice.linux.LosslessUtf8;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Redis (RESP2): PING is answered by PONG. A server that loads its data set or has lost its master
- * answers with an error, as does one that requires a password.
+ * The health check of a Redis server (RESP2). It sends PING, and passes on PONG. A server that is
+ * loading its data set, has lost its master, or requires a password responds with an error, which
+ * fails the check.
  *
  * <pre>
  *   with a password:  AUTH --+OK--> PING --+PONG--> passed
@@ -36,17 +37,17 @@ public final class RedisConversation extends BufferedConversation {
     authenticating = password != null;
   }
 
-  private void command(String... words) {
-    var text = new StringBuilder("*").append(words.length).append("\r\n");
-    for (String word : words) {
-      text.append('$').append(ByteText.bytes(word).length);
-      text.append("\r\n").append(word).append("\r\n");
+  private void command(String... arguments) {
+    var text = new StringBuilder("*").append(arguments.length).append("\r\n");
+    for (String argument : arguments) {
+      text.append('$').append(LosslessUtf8.bytes(argument).length);
+      text.append("\r\n").append(argument).append("\r\n");
     }
-    say(text.toString());
+    send(text.toString());
   }
 
   @Override
-  protected void hear(ByteBuffer all) {
+  protected void parse(ByteBuffer all) {
     String line = line(all);
     if (line == null) {
       return;
@@ -63,14 +64,17 @@ public final class RedisConversation extends BufferedConversation {
     }
   }
 
-  /** Redis repeats the arguments of a command that it does not know, such as a renamed AUTH. */
+  /**
+   * Masks the password in a response, because Redis echoes the arguments of an unknown command,
+   * such as a renamed AUTH.
+   */
   private String quoted(String answer) {
-    return shown(
+    return abbreviate(
         password == null || password.isEmpty() ? answer : answer.replace(password, Secrecy.MASK));
   }
 
   @Override
-  public String awaited() {
+  public String describeExpected() {
     return authenticating ? "answer to AUTH" : "answer to PING";
   }
 }

@@ -1,26 +1,33 @@
 package dev.sluice.check.protocol;
 
-import dev.sluice.check.conversation.AnswerVerdict;
-import dev.sluice.check.conversation.Conversation;
-import dev.sluice.linux.ByteText;
+import dev.sluice.check.conversation.CheckConversation;
+import dev.sluice.check.conversation.ResponseEvaluation;
+import dev.sluice.linux.LosslessUtf8;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Greets a mail server as keepalived's SMTP_CHECK does (RFC 5321 section 4).
+ * The health check of a mail server, as in keepalived's {@code SMTP_CHECK} (RFC 5321 section 4). It
+ * reads the greeting, sends HELO, and quits.
  *
  * <pre>
- *   GREETING --220--> HELO (sends HELO) --250--> QUIT (sends QUIT) --any answer, or closed--> passed
- *   any      --another code, a line too long, closed--> failed
+ *   GREETING  220                            sends HELO; HELO
+ *   HELO      250                            sends QUIT; QUIT
+ *   QUIT      any reply code, or closed      passes
+ *   others    another code, or closed        fails
+ *   any       a malformed or overlong line   fails
  * </pre>
  */
-public final class SmtpConversation implements Conversation {
-  /** Limit of a line: RFC 5321 allows 512, and mail servers send somewhat longer ones. */
+public final class SmtpConversation implements CheckConversation {
+  /**
+   * The maximum length of a line. RFC 5321 allows 512 bytes, but mail servers send somewhat longer
+   * lines.
+   */
   private static final int MAX_LINE = 1024;
 
   private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
 
-  private enum At {
+  private enum Stage {
     GREETING("greeting", 220),
     HELO("answer to HELO", 250),
     QUIT("answer to QUIT", 221);
@@ -28,7 +35,7 @@ public final class SmtpConversation implements Conversation {
     final String awaited;
     final int code;
 
-    At(String awaited, int code) {
+    Stage(String awaited, int code) {
       this.awaited = awaited;
       this.code = code;
     }
@@ -37,10 +44,10 @@ public final class SmtpConversation implements Conversation {
   private final String heloName;
   private final StringBuilder line = new StringBuilder();
   private ByteBuffer out = NOTHING;
-  private At at = At.GREETING;
-  private boolean answering;
+  private Stage stage = Stage.GREETING;
+  private boolean hasResponseStarted;
   private String greeting = "";
-  private @Nullable AnswerVerdict verdict;
+  private @Nullable ResponseEvaluation result;
 
   public SmtpConversation(String heloName) {
     this.heloName = heloName;
@@ -51,15 +58,15 @@ public final class SmtpConversation implements Conversation {
 
   @Override
   public void received(ByteBuffer bytes) {
-    answering |= bytes.hasRemaining();
-    while (bytes.hasRemaining() && verdict == null) {
+    hasResponseStarted |= bytes.hasRemaining();
+    while (bytes.hasRemaining() && result == null) {
       char c = (char) (bytes.get() & 0xff);
       if (c == '\n') {
         String text = line.toString().stripTrailing();
         line.setLength(0);
         line(text);
       } else if (line.length() == MAX_LINE) {
-        fail("a line of the " + at.awaited + " is longer than " + MAX_LINE + " bytes");
+        fail("a line of the " + stage.awaited + " is longer than " + MAX_LINE + " bytes");
       } else {
         line.append(c);
       }
@@ -72,47 +79,47 @@ public final class SmtpConversation implements Conversation {
         text.length() >= 3 && text.chars().limit(3).allMatch(c -> c >= '0' && c <= '9');
     boolean more = text.length() > 3 && text.charAt(3) == '-';
     if (!number || (text.length() > 3 && text.charAt(3) != ' ' && !more)) {
-      fail("the " + at.awaited + " is not an SMTP reply: '" + shown(text) + "'");
+      fail("the " + stage.awaited + " is not an SMTP reply: '" + abbreviate(text) + "'");
     } else if (!more) {
       reply(Integer.parseInt(text.substring(0, 3)), text);
     }
   }
 
   private void reply(int code, String text) {
-    if (at == At.QUIT) {
-      verdict = new AnswerVerdict(true, greeting);
-    } else if (code != at.code) {
-      fail("the " + at.awaited + " is '" + shown(text) + "', expected " + at.code);
-    } else if (at == At.GREETING) {
-      greeting = shown(text);
-      say("HELO " + heloName);
-      at = At.HELO;
+    if (stage == Stage.QUIT) {
+      result = new ResponseEvaluation(true, greeting);
+    } else if (code != stage.code) {
+      fail("the " + stage.awaited + " is '" + abbreviate(text) + "', expected " + stage.code);
+    } else if (stage == Stage.GREETING) {
+      greeting = abbreviate(text);
+      send("HELO " + heloName);
+      stage = Stage.HELO;
     } else {
-      say("QUIT");
-      at = At.QUIT;
+      send("QUIT");
+      stage = Stage.QUIT;
     }
   }
 
-  private void say(String command) {
-    out = ByteBuffer.wrap(ByteText.bytes(command + "\r\n"));
+  private void send(String command) {
+    out = ByteBuffer.wrap(LosslessUtf8.bytes(command + "\r\n"));
   }
 
-  /** The beginning of a server's text, for a message. */
-  private static String shown(String text) {
+  /** Shortens a server's text to 80 characters, for a message. */
+  private static String abbreviate(String text) {
     return text.length() > 80 ? text.substring(0, 79) + "…" : text;
   }
 
   private void fail(String why) {
-    verdict = new AnswerVerdict(false, why);
+    result = new ResponseEvaluation(false, why);
   }
 
   @Override
-  public void closed() {
-    if (verdict == null) {
-      if (at == At.QUIT) {
-        verdict = new AnswerVerdict(true, greeting);
+  public void onEndOfStream() {
+    if (result == null) {
+      if (stage == Stage.QUIT) {
+        result = new ResponseEvaluation(true, greeting);
       } else {
-        fail("closed before the " + at.awaited);
+        fail("closed before the " + stage.awaited);
       }
     }
   }
@@ -123,17 +130,17 @@ public final class SmtpConversation implements Conversation {
   }
 
   @Override
-  public @Nullable AnswerVerdict verdict() {
-    return verdict;
+  public @Nullable ResponseEvaluation result() {
+    return result;
   }
 
   @Override
-  public boolean answering() {
-    return answering;
+  public boolean hasResponseStarted() {
+    return hasResponseStarted;
   }
 
   @Override
-  public String awaited() {
-    return at.awaited;
+  public String describeExpected() {
+    return stage.awaited;
   }
 }

@@ -3,12 +3,13 @@ package dev.sluice.check.protocol;
 import java.nio.ByteBuffer;
 
 /**
- * SSH's identification strings (RFC 4253 section 4.2): we send ours, because a server logs clients
- * that send nothing; the server's must be of version 2. Lines before it are allowed.
+ * The health check of an SSH server, which exchanges identification strings (RFC 4253 section 4.2).
+ * It passes if the server supports version 2; lines before the identification are allowed. The
+ * check sends its own identification, because servers log clients that send nothing.
  *
- * <p>OpenSSH may close the connection with {@link #NOT_NOW} instead: it runs, but refuses this
- * machine (PerSourcePenalties) or all new connections (MaxStartups) for the moment. Before version
- * 9.8 it had only the latter, and sent {@link #CROWDED}.
+ * <p>The check also passes if OpenSSH sends {@link #NOT_NOW} and closes the connection. The server
+ * is then running, but temporarily refuses this host (PerSourcePenalties) or all new connections
+ * (MaxStartups). Before version 9.8, OpenSSH had only the latter limit, and sent {@link #CROWDED}.
  */
 public final class SshConversation extends BufferedConversation {
   private static final String NOT_NOW = "Not allowed at this time";
@@ -16,20 +17,20 @@ public final class SshConversation extends BufferedConversation {
 
   @Override
   public void begin() {
-    say("SSH-2.0-sluice\r\n");
+    send("SSH-2.0-sluice\r\n");
   }
 
   @Override
-  protected void hear(ByteBuffer all) {
+  protected void parse(ByteBuffer all) {
     String line = line(all);
     if (line == null) {
       return;
     }
     if (line.startsWith("SSH-")) {
       if (line.startsWith("SSH-2.0-") || line.startsWith("SSH-1.99-")) {
-        pass(shown(line));
+        pass(abbreviate(line));
       } else {
-        fail("'" + shown(line) + "' is not version 2 of SSH");
+        fail("'" + abbreviate(line) + "' is not version 2 of SSH");
       }
     } else if (line.equals(NOT_NOW)) {
       pass(
@@ -42,7 +43,7 @@ public final class SshConversation extends BufferedConversation {
   }
 
   @Override
-  public String awaited() {
+  public String describeExpected() {
     return "SSH identification";
   }
 }

@@ -4,19 +4,20 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The TLS options of a check.
+ * The TLS settings for one connection of a health check, which {@code TlsConversation} applies.
  *
- * @param context has our certificate, and decides which certificates are valid
- * @param serverName for SNI, and the name that the certificate must be valid for where the context
- *     verifies; null: none is sent
- * @param compliant whether an end without close_notify is a failure, as it might be an attacker's
- * @param protocol the protocol that the server must agree to by ALPN (RFC 7301); empty: nothing is
- *     offered
- * @param session the session that may be resumed; null: none
+ * @param context supplies the client certificate, and decides which server certificates are valid
+ * @param serverName the name for SNI, which the certificate must match if the context verifies it;
+ *     null sends no name
+ * @param compliant whether a close without close_notify is a failure, because an attacker might
+ *     have truncated the data
+ * @param protocol the protocol that the server must select by ALPN (RFC 7301), or empty to offer
+ *     none
+ * @param session the session to resume, or null
  */
 public record TlsOptions(
     SSLContext context,
-    @Nullable TlsName serverName,
+    @Nullable SniName serverName,
     boolean compliant,
     String protocol,
-    @Nullable TlsSession session) {}
+    @Nullable TlsResumptionState session) {}

@@ -3,8 +3,8 @@ package dev.sluice.check.protocol;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.sluice.check.conversation.AnswerVerdict;
-import dev.sluice.check.http.HttpResponse;
+import dev.sluice.check.conversation.ResponseEvaluation;
+import dev.sluice.check.http.HttpResponseParser;
 import dev.sluice.config.model.check.Checker;
 import java.io.ByteArrayOutputStream;
 import java.net.InetAddress;
@@ -34,34 +34,36 @@ class Http2Test {
   /** RFC 7541 appendix C.4.1 and C.6.1. */
   @Test
   void readsTheExamplesOfTheRfc() throws Exception {
-    assertThat(Hpack.huffman(hex("f1e3 c2e5 f23a 6ba0 ab90 f4ff"))).isEqualTo("www.example.com");
+    assertThat(HpackCodec.huffman(hex("f1e3 c2e5 f23a 6ba0 ab90 f4ff")))
+        .isEqualTo("www.example.com");
     assertThat(
-            Hpack.decode(
+            HpackCodec.decode(
                 hex(
                     """
                     4882 6402 5885 aec3 771a 4b61 96d0 7abe 9410 54d4 44a8 2005 9504 0b81 66e0 82a6
                     2d1b ff6e 919d 29ad 1718 63c7 8f0b 97c8 e9ae 82ae 43d3
                     """)))
         .containsExactly(
-            new Hpack.Header(":status", "302"),
-            new Hpack.Header("cache-control", "private"),
-            new Hpack.Header("date", "Mon, 21 Oct 2013 20:13:21 GMT"),
-            new Hpack.Header("location", "https://www.example.com"));
+            new HpackCodec.Header(":status", "302"),
+            new HpackCodec.Header("cache-control", "private"),
+            new HpackCodec.Header("date", "Mon, 21 Oct 2013 20:13:21 GMT"),
+            new HpackCodec.Header("location", "https://www.example.com"));
   }
 
   @Test
   void readsWhatItWrites() throws Exception {
     var headers =
-        List.of(new Hpack.Header(":path", "/x".repeat(200)), new Hpack.Header("a", "ä b"));
-    assertThat(Hpack.decode(Hpack.encode(headers))).isEqualTo(headers);
+        List.of(
+            new HpackCodec.Header(":path", "/x".repeat(200)), new HpackCodec.Header("a", "ä b"));
+    assertThat(HpackCodec.decode(HpackCodec.encode(headers))).isEqualTo(headers);
   }
 
   @Test
   void refusesBrokenBlocks() {
     for (String block : List.of("be", "00", "00ff", "0083ffffff01", "0085", "ffffffffff7f")) {
-      assertThatThrownBy(() -> Hpack.decode(hex(block)))
+      assertThatThrownBy(() -> HpackCodec.decode(hex(block)))
           .as(block)
-          .isInstanceOf(Hpack.BadBlock.class);
+          .isInstanceOf(HpackCodec.BadBlock.class);
     }
   }
 
@@ -90,11 +92,11 @@ class Http2Test {
   }
 
   private static byte[] headers(int flags, String... namesAndValues) {
-    var list = new java.util.ArrayList<Hpack.Header>();
+    var list = new java.util.ArrayList<HpackCodec.Header>();
     for (int i = 0; i < namesAndValues.length; i += 2) {
-      list.add(new Hpack.Header(namesAndValues[i], namesAndValues[i + 1]));
+      list.add(new HpackCodec.Header(namesAndValues[i], namesAndValues[i + 1]));
     }
-    return frame(1, 4 | flags, 1, HexFormat.of().formatHex(Hpack.encode(list)));
+    return frame(1, 4 | flags, 1, HexFormat.of().formatHex(HpackCodec.encode(list)));
   }
 
   @Test
@@ -109,7 +111,7 @@ class Http2Test {
         headers(0, ":status", "200", "content-type", "application/grpc"),
         frame(0, 8, 1, "02 00 00000002 0801 ffff"), // padded
         headers(1, "grpc-status", "0"));
-    assertThat(talk.verdict()).isEqualTo(new AnswerVerdict(true, "SERVING"));
+    assertThat(talk.result()).isEqualTo(new ResponseEvaluation(true, "SERVING"));
     assertThat(sent(talk)).isZero();
   }
 
@@ -131,21 +133,21 @@ class Http2Test {
     var pace = new Checker.Pace(Duration.ZERO, 0, Duration.ZERO, Duration.ZERO, false);
     var check =
         new Checker.Http(to, pace, null, null, Checker.HttpVersion.HTTP_2, false, List.of(url));
-    var talk = new Http2UrlConversation(check, url, new HttpResponse(false, 1000));
+    var talk = new Http2UrlConversation(check, url, new HttpResponseParser(false, 1000));
     talk.begin();
     assertThat(data(talk)).as("before the settings").isZero();
     hear(talk, frame(4, 0, 0, "0004 0000000a"));
     assertThat(data(talk)).isEqualTo(10);
-    assertThat(talk.awaited()).isEqualTo("window for the request's body");
+    assertThat(talk.describeExpected()).isEqualTo("window for the request's body");
     hear(talk, frame(8, 0, 1, "00000005"));
     assertThat(data(talk)).isEqualTo(5);
     hear(talk, frame(8, 0, 1, "00100000"));
     assertThat(data(talk)).as("the connection's own window").isEqualTo(65_535 - 15);
     hear(talk, frame(8, 0, 0, "00100000"));
     assertThat(data(talk)).isEqualTo(100_000 - 65_535);
-    assertThat(talk.awaited()).isEqualTo("answer");
+    assertThat(talk.describeExpected()).isEqualTo("answer");
     hear(talk, frame(8, 0, 0, "7fffffff"));
-    assertThat(talk.verdict()).extracting(AnswerVerdict::passed).isEqualTo(false);
+    assertThat(talk.result()).extracting(ResponseEvaluation::passed).isEqualTo(false);
   }
 
   /** Takes the bytes that it wants to send, and returns the number of those in DATA frames. */
@@ -172,33 +174,35 @@ class Http2Test {
         headers(0, ":status", "200"),
         frame(0, 0, 1, "00 00000002 0802"),
         headers(1, "grpc-status", "0"));
-    assertThat(notServing.verdict())
-        .isEqualTo(new AnswerVerdict(false, "NOT_SERVING, expected SERVING"));
+    assertThat(notServing.result())
+        .isEqualTo(new ResponseEvaluation(false, "NOT_SERVING, expected SERVING"));
     GrpcConversation unimplemented = grpc("");
     hear(unimplemented, SETTINGS, headers(1, ":status", "200", "grpc-status", "12"));
-    assertThat(unimplemented.verdict())
+    assertThat(unimplemented.result())
         .isEqualTo(
-            new AnswerVerdict(false, "gRPC status 12 (UNIMPLEMENTED: it has no health service)"));
+            new ResponseEvaluation(
+                false, "gRPC status 12 (UNIMPLEMENTED: it has no health service)"));
     GrpcConversation web = grpc("");
     web.received(ByteBuffer.wrap("HTTP/1.1 400 Bad\r\n".getBytes(StandardCharsets.US_ASCII)));
-    assertThat(web.verdict())
-        .isEqualTo(new AnswerVerdict(false, "answers in HTTP/1, not in HTTP/2"));
+    assertThat(web.result())
+        .isEqualTo(new ResponseEvaluation(false, "answers in HTTP/1, not in HTTP/2"));
   }
 
   @Test
   void theServerEndsIt() {
     GrpcConversation reset = grpc("");
     hear(reset, SETTINGS, frame(3, 0, 1, "00000007"));
-    assertThat(reset.verdict())
-        .isEqualTo(new AnswerVerdict(false, "the server resets the request: REFUSED_STREAM"));
+    assertThat(reset.result())
+        .isEqualTo(new ResponseEvaluation(false, "the server resets the request: REFUSED_STREAM"));
     GrpcConversation away = grpc("");
     hear(away, SETTINGS, frame(7, 0, 0, "00000000 0000000b"));
-    assertThat(away.verdict())
-        .isEqualTo(new AnswerVerdict(false, "the server ends the connection: ENHANCE_YOUR_CALM"));
+    assertThat(away.result())
+        .isEqualTo(
+            new ResponseEvaluation(false, "the server ends the connection: ENHANCE_YOUR_CALM"));
     GrpcConversation huge = grpc("");
     hear(huge, SETTINGS);
     huge.received(ByteBuffer.wrap(hex("7fffff 00 00 00000001")));
-    assertThat(huge.verdict())
-        .isEqualTo(new AnswerVerdict(false, "a frame of 8388607 bytes, longer than allowed"));
+    assertThat(huge.result())
+        .isEqualTo(new ResponseEvaluation(false, "a frame of 8388607 bytes, longer than allowed"));
   }
 }

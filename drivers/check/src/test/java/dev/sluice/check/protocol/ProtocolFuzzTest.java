@@ -2,9 +2,9 @@ package dev.sluice.check.protocol;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.check.conversation.AnswerVerdict;
-import dev.sluice.check.conversation.Conversation;
-import dev.sluice.check.conversation.DnsExchange;
+import dev.sluice.check.conversation.CheckConversation;
+import dev.sluice.check.conversation.DnsCheckProtocol;
+import dev.sluice.check.conversation.ResponseEvaluation;
 import dev.sluice.check.http.HttpConversation;
 import dev.sluice.config.model.check.Checker;
 import java.io.ByteArrayOutputStream;
@@ -42,7 +42,7 @@ class ProtocolFuzzTest {
   private static final int ROUNDS = 3000;
 
   /** Limit of sent bytes, more than an honest exchange needs: an endless echo exceeds it. */
-  private static final int MOST_SENT = 100_000;
+  private static final int MAX_SENT_BYTES = 100_000;
 
   private static final Checker.Connection TO =
       new Checker.Connection(InetAddress.getLoopbackAddress(), 1, null, 0, null, 0, Duration.ZERO);
@@ -51,8 +51,8 @@ class ProtocolFuzzTest {
       new Checker.Pace(Duration.ZERO, 0, Duration.ZERO, Duration.ZERO, false);
 
   /** A protocol's client, and the answers of a working server. */
-  record Protocol(String name, Supplier<Conversation> client, List<byte[]> answers) {
-    static Protocol of(String name, Supplier<Conversation> client, String... answers) {
+  record Protocol(String name, Supplier<CheckConversation> client, List<byte[]> answers) {
+    static Protocol of(String name, Supplier<CheckConversation> client, String... answers) {
       return new Protocol(name, client, Arrays.stream(answers).map(ProtocolFuzzTest::hex).toList());
     }
 
@@ -102,28 +102,29 @@ class ProtocolFuzzTest {
     return HexFormat.of().parseHex(text.replace(" ", ""));
   }
 
-  private static Conversation http2Url() {
+  private static CheckConversation http2Url() {
     var codes = new BitSet();
     codes.set(200);
     var url = new Checker.Url("/", null, codes, null);
     var check =
         new Checker.Http(TO, PACE, null, null, Checker.HttpVersion.HTTP_2, false, List.of(url));
-    return new Http2UrlConversation(check, url, HttpConversation.reader(url));
+    return new Http2UrlConversation(check, url, HttpConversation.newParser(url));
   }
 
   /** Settings, a ping, a larger window, headers, a body, trailers. */
   private static String http2(String body) {
-    String head = block(new Hpack.Header(":status", "200"), new Hpack.Header("server", "x"));
+    String head =
+        block(new HpackCodec.Header(":status", "200"), new HpackCodec.Header("server", "x"));
     return frame(4, 0, 0, "0004 0000ffff")
         + frame(6, 0, 0, "0102030405060708")
         + frame(8, 0, 0, "00010000")
         + frame(1, 4, 1, head)
         + frame(0, 0, 1, body)
-        + frame(1, 5, 1, block(new Hpack.Header("grpc-status", "0")));
+        + frame(1, 5, 1, block(new HpackCodec.Header("grpc-status", "0")));
   }
 
-  private static String block(Hpack.Header... headers) {
-    return HexFormat.of().formatHex(Hpack.encode(List.of(headers)));
+  private static String block(HpackCodec.Header... headers) {
+    return HexFormat.of().formatHex(HpackCodec.encode(List.of(headers)));
   }
 
   private static String frame(int type, int flags, int stream, String payload) {
@@ -151,28 +152,28 @@ class ProtocolFuzzTest {
             byte[] bytes = mutated(join(protocol.answers()), random);
             String name =
                 "-Dsluice.check.seed=%d: %s".formatted(seed, HexFormat.of().formatHex(bytes));
-            AnswerVerdict whole = verdict(protocol, bytes, Math.max(1, bytes.length));
+            ResponseEvaluation whole = verdict(protocol, bytes, Math.max(1, bytes.length));
             assertThat(verdict(protocol, bytes, 1 + random.nextInt(7))).as(name).isEqualTo(whole);
             assertThat(whole.evidence()).as(name).isNotBlank().hasSizeLessThan(400);
           }
         });
   }
 
-  private static AnswerVerdict verdict(Protocol protocol, byte[] answer, int portion) {
-    Conversation client = protocol.client().get();
+  private static ResponseEvaluation verdict(Protocol protocol, byte[] answer, int portion) {
+    CheckConversation client = protocol.client().get();
     client.begin();
     int sent = drain(client);
-    for (int from = 0; from < answer.length && client.verdict() == null; from += portion) {
+    for (int from = 0; from < answer.length && client.result() == null; from += portion) {
       int length = Math.min(portion, answer.length - from);
       client.received(ByteBuffer.wrap(answer, from, length).slice());
       sent += drain(client);
     }
-    assertThat(sent).isLessThan(MOST_SENT);
-    client.closed();
-    return Objects.requireNonNull(client.verdict());
+    assertThat(sent).isLessThan(MAX_SENT_BYTES);
+    client.onEndOfStream();
+    return Objects.requireNonNull(client.result());
   }
 
-  private static int drain(Conversation client) {
+  private static int drain(CheckConversation client) {
     ByteBuffer out = client.toSend();
     int n = out.remaining();
     out.position(out.limit());
@@ -216,10 +217,10 @@ class ProtocolFuzzTest {
   @Test
   void headerBlocks() {
     byte[] good =
-        Hpack.encode(
+        HpackCodec.encode(
             List.of(
-                new Hpack.Header(":status", "302"),
-                new Hpack.Header("location", "https://www.example.com/" + "x".repeat(130))));
+                new HpackCodec.Header(":status", "302"),
+                new HpackCodec.Header("location", "https://www.example.com/" + "x".repeat(130))));
     byte[] rfc = hex("4882 6402 5885 aec3 771a 4b61 96d0 7abe 9410 54d4 44a8 2005 9504 0b81 66e0");
     seeds()
         .forEach(seed -> {
@@ -227,8 +228,8 @@ class ProtocolFuzzTest {
           for (int round = 0; round < 10 * ROUNDS; round++) {
             byte[] block = mutated(random.nextBoolean() ? good : rfc, random);
             try {
-              assertThat(Hpack.decode(block)).hasSizeLessThanOrEqualTo(block.length);
-            } catch (Hpack.BadBlock e) {
+              assertThat(HpackCodec.decode(block)).hasSizeLessThanOrEqualTo(block.length);
+            } catch (HpackCodec.BadBlock e) {
               assertThat(e).as("-Dsluice.check.seed=%d", seed).hasMessageMatching("\\w.+");
             }
           }
@@ -237,7 +238,7 @@ class ProtocolFuzzTest {
 
   @Test
   void dnsAnswers() throws Exception {
-    var exchange = new DnsExchange(new Checker.Dns(TO, "A", "www.example.com", PACE), 0x1234);
+    var exchange = new DnsCheckProtocol(new Checker.Dns(TO, "A", "www.example.com", PACE), 0x1234);
     var answer = new Message(exchange.request());
     answer.getHeader().setFlag(Flags.QR);
     Name name = Name.fromString("www.example.com.");
@@ -248,7 +249,8 @@ class ProtocolFuzzTest {
             name, Type.TXT, DClass.IN, 60, "\u0005hello".getBytes(StandardCharsets.US_ASCII)),
         Section.ADDITIONAL);
     byte[] good = answer.toWire();
-    assertThat(exchange.received(good)).isEqualTo(new AnswerVerdict(true, "NOERROR, 1 records"));
+    assertThat(exchange.received(good))
+        .isEqualTo(new ResponseEvaluation(true, "NOERROR, 1 records"));
     seeds()
         .forEach(seed -> {
           var random = new Random(seed);
@@ -260,7 +262,7 @@ class ProtocolFuzzTest {
             }
             String what =
                 "-Dsluice.check.seed=%d: %s".formatted(seed, HexFormat.of().formatHex(datagram));
-            AnswerVerdict verdict = exchange.received(datagram);
+            ResponseEvaluation verdict = exchange.received(datagram);
             if (verdict != null) {
               assertThat(verdict.evidence()).as(what).isNotBlank().hasSizeLessThan(400);
             }

@@ -2,7 +2,7 @@ package dev.sluice.check.protocol;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.check.conversation.AnswerVerdict;
+import dev.sluice.check.conversation.ResponseEvaluation;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
@@ -36,16 +36,16 @@ class ProtocolsTest {
     }
   }
 
-  private static @Nullable AnswerVerdict after(BufferedConversation talk, byte[]... answers) {
+  private static @Nullable ResponseEvaluation after(BufferedConversation talk, byte[]... answers) {
     talk.begin();
     for (byte[] a : answers) {
       sent(talk);
       hear(talk, a);
     }
-    return talk.verdict();
+    return talk.result();
   }
 
-  private static AnswerVerdict verdict(BufferedConversation talk, byte[]... answers) {
+  private static ResponseEvaluation verdict(BufferedConversation talk, byte[]... answers) {
     return Objects.requireNonNull(after(talk, answers));
   }
 
@@ -55,7 +55,7 @@ class ProtocolsTest {
     talk.begin();
     assertThat(sent(talk)).isEqualTo("*1~$4~PING~");
     hear(talk, text("+PONG~"));
-    assertThat(talk.verdict()).isEqualTo(new AnswerVerdict(true, "PONG"));
+    assertThat(talk.result()).isEqualTo(new ResponseEvaluation(true, "PONG"));
   }
 
   @Test
@@ -66,7 +66,7 @@ class ProtocolsTest {
     hear(talk, text("+OK~"));
     assertThat(sent(talk)).isEqualTo("*1~$4~PING~");
     hear(talk, text("+PONG~"));
-    assertThat(talk.verdict()).isEqualTo(new AnswerVerdict(true, "PONG"));
+    assertThat(talk.result()).isEqualTo(new ResponseEvaluation(true, "PONG"));
   }
 
   @ParameterizedTest
@@ -80,13 +80,13 @@ class ProtocolsTest {
           """)
   void redisRefuses(String answer, String why) {
     assertThat(verdict(new RedisConversation(null, null), text(answer)))
-        .isEqualTo(new AnswerVerdict(false, why));
+        .isEqualTo(new ResponseEvaluation(false, why));
   }
 
   @Test
-  void memcachedTellsItsVersion() {
+  void memcachedReturnsItsVersion() {
     assertThat(verdict(new MemcachedConversation(), text("VERSION 1.6.18~")))
-        .isEqualTo(new AnswerVerdict(true, "VERSION 1.6.18"));
+        .isEqualTo(new ResponseEvaluation(true, "VERSION 1.6.18"));
     assertThat(verdict(new MemcachedConversation(), text("ERROR~")).passed()).isFalse();
   }
 
@@ -96,9 +96,9 @@ class ProtocolsTest {
     talk.begin();
     assertThat(sent(talk)).isEqualTo("SSH-2.0-sluice~");
     hear(talk, text("welcome~to this host~SSH-2.0-OpenSSH_9.2p1~"));
-    assertThat(talk.verdict()).isEqualTo(new AnswerVerdict(true, "SSH-2.0-OpenSSH_9.2p1"));
+    assertThat(talk.result()).isEqualTo(new ResponseEvaluation(true, "SSH-2.0-OpenSSH_9.2p1"));
     assertThat(verdict(new SshConversation(), text("SSH-1.5-old~")))
-        .isEqualTo(new AnswerVerdict(false, "'SSH-1.5-old' is not version 2 of SSH"));
+        .isEqualTo(new ResponseEvaluation(false, "'SSH-1.5-old' is not version 2 of SSH"));
   }
 
   /** OpenSSH sends the first since 9.8, the other one before. */
@@ -116,7 +116,7 @@ class ProtocolsTest {
         .isEqualTo(
             new String(hex("300c 020101 6007 020103 0400 8000"), StandardCharsets.ISO_8859_1));
     hear(talk, hex("300c 020101 6107 0a0100 0400 0400"));
-    assertThat(talk.verdict()).isEqualTo(new AnswerVerdict(true, "bound anonymously"));
+    assertThat(talk.result()).isEqualTo(new ResponseEvaluation(true, "bound anonymously"));
     // Active Directory writes all lengths in four bytes.
     assertThat(
             verdict(
@@ -126,7 +126,7 @@ class ProtocolsTest {
         .isTrue();
     assertThat(verdict(new LdapConversation(), hex("300c 020101 6107 0a0130 0400 0400")))
         .isEqualTo(
-            new AnswerVerdict(
+            new ResponseEvaluation(
                 false, "the bind was refused with result 48 (inappropriateAuthentication)"));
     assertThat(verdict(new LdapConversation(), text("HTTP/1.1 400")).passed()).isFalse();
     assertThat(verdict(new LdapConversation(), hex("3006 020101 640100")).passed()).isFalse();
@@ -138,7 +138,7 @@ class ProtocolsTest {
     talk.begin();
     assertThat(sent(talk)).isEqualTo("@@@ @\u0003@@user@ann@database@shop@@");
     hear(talk, hex("52 00000008 00000003"));
-    assertThat(talk.verdict()).isEqualTo(new AnswerVerdict(true, "asks for a password"));
+    assertThat(talk.result()).isEqualTo(new ResponseEvaluation(true, "asks for a password"));
   }
 
   @Test
@@ -147,11 +147,11 @@ class ProtocolsTest {
     talk.begin();
     sent(talk);
     hear(talk, hex("52 00000008 00000000  53 00000007 610062 4b 0000000c 00000001 00000002"));
-    assertThat(talk.verdict()).isNull();
+    assertThat(talk.result()).isNull();
     hear(talk, hex("5a 00000005 49"));
     assertThat(sent(talk)).isEqualTo("X@@@\u0004");
-    talk.closed();
-    assertThat(talk.verdict()).isEqualTo(new AnswerVerdict(true, "lets ann in"));
+    talk.onEndOfStream();
+    assertThat(talk.result()).isEqualTo(new ResponseEvaluation(true, "lets ann in"));
   }
 
   private static byte[] postgresError(String code, String message) {
@@ -166,7 +166,8 @@ class ProtocolsTest {
     byte[] starting = postgresError("57P03", "the database system is starting up");
     assertThat(verdict(new PostgresConversation(null, null), starting))
         .isEqualTo(
-            new AnswerVerdict(false, "PostgreSQL says 57P03 the database system is starting up"));
+            new ResponseEvaluation(
+                false, "PostgreSQL says 57P03 the database system is starting up"));
     byte[] unknown = postgresError("28000", "role \"x\" does not exist");
     assertThat(verdict(new PostgresConversation(null, null), unknown).passed()).isTrue();
     assertThat(verdict(new PostgresConversation("x", null), unknown).passed()).isFalse();
@@ -215,17 +216,18 @@ class ProtocolsTest {
     byte[] denied = packet(2, "ff 1504 233238303030 64656e696564");
     assertThat(verdict(new MysqlConversation(null), MARIADB, denied))
         .isEqualTo(
-            new AnswerVerdict(
+            new ResponseEvaluation(
                 true, "MySQL 5.5.5-10.11.6 is up, but refuses the user sluice: 1045 denied"));
     var slow = new MysqlConversation(null);
     assertThat(after(slow, MARIADB)).isNull();
-    assertThat(slow.late()).isEqualTo(new AnswerVerdict(true, "MySQL 5.5.5-10.11.6 greets"));
-    assertThat(new MysqlConversation(null).late()).isNull();
+    assertThat(slow.resultOnTimeout())
+        .isEqualTo(new ResponseEvaluation(true, "MySQL 5.5.5-10.11.6 greets"));
+    assertThat(new MysqlConversation(null).resultOnTimeout()).isNull();
     assertThat(
             verdict(
                 new MysqlConversation(null),
                 packet(0, "ff 1004 546f6f206d616e7920636f6e6e656374696f6e73")))
-        .isEqualTo(new AnswerVerdict(false, "MySQL says 1040 Too many connections"));
+        .isEqualTo(new ResponseEvaluation(false, "MySQL says 1040 Too many connections"));
     assertThat(verdict(new MysqlConversation(null), text("SSH-2.0-OpenSSH~")).passed()).isFalse();
   }
 
@@ -241,10 +243,10 @@ class ProtocolsTest {
     assertThat(new String(login, 36, 6, StandardCharsets.ISO_8859_1)).isEqualTo("probe\0");
     hear(talk, packet(2, "00 00 00 0200 0000"));
     assertThat(sent(talk)).as("COM_QUIT").isEqualTo("\u0001@@@\u0001");
-    assertThat(talk.verdict()).isNull();
-    talk.closed();
-    assertThat(talk.verdict())
-        .isEqualTo(new AnswerVerdict(true, "MySQL 5.5.5-10.11.6 lets probe in"));
+    assertThat(talk.result()).isNull();
+    talk.onEndOfStream();
+    assertThat(talk.result())
+        .isEqualTo(new ResponseEvaluation(true, "MySQL 5.5.5-10.11.6 lets probe in"));
   }
 
   @Test
@@ -259,7 +261,7 @@ class ProtocolsTest {
                 .formatHex(sent(talk).replace('@', '\0').getBytes(StandardCharsets.ISO_8859_1)))
         .isEqualTo("0100000300");
     hear(talk, packet(4, "ff 1504 233238303030 64656e696564"));
-    assertThat(talk.verdict()).isEqualTo(new AnswerVerdict(false, "MySQL says 1045 denied"));
+    assertThat(talk.result()).isEqualTo(new ResponseEvaluation(false, "MySQL says 1045 denied"));
   }
 
   @Test
@@ -267,16 +269,16 @@ class ProtocolsTest {
     var talk = new MemcachedConversation();
     talk.begin();
     talk.received(ByteBuffer.wrap(new byte[100_000]));
-    assertThat(talk.verdict())
-        .isEqualTo(new AnswerVerdict(false, "the version is longer than 32768 bytes"));
+    assertThat(talk.result())
+        .isEqualTo(new ResponseEvaluation(false, "the version is longer than 32768 bytes"));
   }
 
   @Test
-  void whoHangsUpFails() {
+  void aServerThatClosesEarlyFails() {
     var talk = new RedisConversation(null, null);
     talk.begin();
-    talk.closed();
-    assertThat(talk.verdict())
-        .isEqualTo(new AnswerVerdict(false, "closed before the answer to PING"));
+    talk.onEndOfStream();
+    assertThat(talk.result())
+        .isEqualTo(new ResponseEvaluation(false, "closed before the answer to PING"));
   }
 }

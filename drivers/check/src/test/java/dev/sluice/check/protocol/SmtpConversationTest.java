@@ -2,7 +2,7 @@ package dev.sluice.check.protocol;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.check.conversation.AnswerVerdict;
+import dev.sluice.check.conversation.ResponseEvaluation;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
@@ -24,9 +24,9 @@ class SmtpConversationTest {
     talk.begin();
     assertThat(say("220 mx.example ESMTP~")).isEqualTo("HELO check.example~");
     assertThat(say("250 hello~")).isEqualTo("QUIT~");
-    assertThat(talk.verdict()).isNull();
+    assertThat(talk.result()).isNull();
     assertThat(say("221 bye~")).isEmpty();
-    assertThat(talk.verdict()).isEqualTo(new AnswerVerdict(true, "220 mx.example ESMTP"));
+    assertThat(talk.result()).isEqualTo(new ResponseEvaluation(true, "220 mx.example ESMTP"));
   }
 
   @Test
@@ -43,8 +43,8 @@ class SmtpConversationTest {
     talk.begin();
     say("220 a~");
     say("250 b~");
-    talk.closed();
-    assertThat(talk.verdict()).isEqualTo(new AnswerVerdict(true, "220 a"));
+    talk.onEndOfStream();
+    assertThat(talk.result()).isEqualTo(new ResponseEvaluation(true, "220 a"));
   }
 
   @ParameterizedTest
@@ -60,22 +60,22 @@ class SmtpConversationTest {
   void saysWhatIsWrong(String heard, String expected) {
     talk.begin();
     say(heard);
-    assertThat(talk.verdict()).isEqualTo(new AnswerVerdict(false, expected));
+    assertThat(talk.result()).isEqualTo(new ResponseEvaluation(false, expected));
   }
 
   @Test
   void memoryIsBounded() {
     talk.begin();
     say("2".repeat(5000));
-    assertThat(talk.verdict()).isNotNull();
+    assertThat(talk.result()).isNotNull();
   }
 
   @Test
   void closedEarlyIsAFailure() {
     talk.begin();
     say("220 a~");
-    talk.closed();
-    assertThat(talk.verdict())
-        .isEqualTo(new AnswerVerdict(false, "closed before the answer to HELO"));
+    talk.onEndOfStream();
+    assertThat(talk.result())
+        .isEqualTo(new ResponseEvaluation(false, "closed before the answer to HELO"));
   }
 }

@@ -5,10 +5,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Some pods of a Service.
+ * The fields that sluice needs of a Kubernetes EndpointSlice, which lists some of a Service's pods.
  *
- * @param service its {@code namespace/name}
- * @param ports the pods' port by the name of the Service's
+ * @param service the Service's {@code namespace/name}
+ * @param ports the pods' port numbers, by the name of the Service's port
  */
 public record EndpointSlice(String service, Map<String, Integer> ports, List<Endpoint> endpoints) {
   public EndpointSlice {
@@ -17,21 +17,21 @@ public record EndpointSlice(String service, Map<String, Integer> ports, List<End
   }
 
   /**
-   * A pod, or an address that somebody entered.
+   * A pod, or an address that somebody has entered by hand.
    *
-   * @param pod its name; empty: none
-   * @param node its name; empty: unknown
+   * @param pod the pod's name, or empty if there is none
+   * @param node the node's name, or empty if it is unknown
    */
   public record Endpoint(InetAddress address, String pod, String node, State state) {}
 
-  /** The conditions of an endpoint, the best first. */
+  /** The state of an endpoint, from best to worst. */
   public enum State {
     READY,
-    /** Being deleted, and still able to serve. */
+    /** The pod is being deleted, but can still serve. */
     TERMINATING,
     NOT_READY;
 
-    /** The state that the conditions stand for. */
+    /** Returns the state that corresponds to an endpoint's conditions. */
     public static State of(boolean ready, boolean serving, boolean terminating) {
       return ready ? READY : serving && terminating ? TERMINATING : NOT_READY;
     }

@@ -10,37 +10,42 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What the director's machine knows of its networks.
+ * The subnets and occupied addresses on the director's networks. {@link KubernetesAddressPolicy}
+ * uses them to choose the interface for a Kubernetes Service's address, and to avoid allocating an
+ * address that is taken.
  *
  * @param subnets the interfaces in each subnet
- * @param occupied its own addresses and its gateways, with who has each
+ * @param occupied the addresses of directors and gateways, each with a description of its user
  */
 public record HostNetwork(Map<Net, List<String>> subnets, Map<InetAddress, String> occupied) {
-  /** Nothing is known. */
+  /** A network without any known subnet or address. */
   public static final HostNetwork UNKNOWN = new HostNetwork(Map.of(), Map.of());
 
-  /** The subnet of an interface's address. */
+  /** Returns the subnet of an interface's address. */
   static Net subnet(InetAddress address, int bits) {
     return new Net(Kubernetes.Range.of(new Net(address, bits)).first(), bits);
   }
 
-  /** With the subnets that only another one has. */
-  HostNetwork completedBy(HostNetwork other) {
+  /** Returns a copy that also has the subnets that only {@code other} knows. */
+  HostNetwork withMissingSubnetsFrom(HostNetwork other) {
 
     Map<Net, List<String>> nets = new HashMap<>(other.subnets);
     nets.putAll(subnets);
     return new HostNetwork(nets, occupied);
   }
 
-  /** Without the subnets of interfaces that no longer exist. */
-  HostNetwork on(Set<String> interfaces) {
+  /** Returns a copy without the subnets of interfaces that no longer exist. */
+  HostNetwork retainInterfaces(Set<String> interfaces) {
     Map<Net, List<String>> nets = new HashMap<>(subnets);
     nets.values().removeIf(names -> !interfaces.containsAll(names));
     return new HostNetwork(nets, occupied);
   }
 
-  /** The part that concerns the pools: a container's new interface must change no plan. */
-  HostNetwork within(Kubernetes settings) {
+  /**
+   * Returns the part that overlaps the address pools, so that an unrelated change, such as a
+   * container's new interface, does not change the plan.
+   */
+  HostNetwork restrictedToPools(Kubernetes settings) {
 
     Map<Net, List<String>> nets = new HashMap<>(subnets);
     nets.keySet()
@@ -53,7 +58,7 @@ public record HostNetwork(Map<Net, List<String>> subnets, Map<InetAddress, Strin
     return new HostNetwork(nets, taken);
   }
 
-  /** The interfaces of the smallest subnet that has an address. */
+  /** Returns the interfaces of the smallest subnet that contains the address. */
   List<String> interfacesOf(InetAddress address) {
     return subnets.entrySet().stream()
         .filter(e -> e.getKey().contains(address))

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class HostNetworkTest {
   private static final Set<InetAddress> GATEWAYS = Set.of(ip("192.0.2.3"));
   private static final HostNetwork HOST =
-      HostNetworkWatch.of(
+      HostNetworkPoller.of(
           List.of(Link.of(2).name("eth0").build(), Link.of(3).name("eth1").build()),
           List.of(
               address(2, "192.0.2.1", 24),
@@ -34,14 +34,14 @@ class HostNetworkTest {
     return new InterfaceAddress(link, ip(address), bits, null, null, 0, 0, 0);
   }
 
-  private static Scope scope(String... pools) {
-    Scope written = TestCluster.scope(pools);
-    return written.on(HOST.within(written.settings()));
+  private static KubernetesAddressPolicy scope(String... pools) {
+    KubernetesAddressPolicy written = TestCluster.scope(pools);
+    return written.withHostNetwork(HOST.restrictedToPools(written.settings()));
   }
 
   @Test
   void directorsPeersAndGatewaysKeepTheirAddresses() {
-    Scope scope = scope("pool all 192.0.2.0/24");
+    KubernetesAddressPolicy scope = scope("pool all 192.0.2.0/24");
     cluster.service("any");
     for (int n = 1; n <= 3; n++) {
       cluster.service("asks" + n).loadBalancerIp("192.0.2." + n);
@@ -60,7 +60,7 @@ class HostNetworkTest {
     cluster.service("routed").has("203.0.113.1");
     cluster.service("named").has("203.0.113.2");
 
-    ClusterPlan plan =
+    KubernetesPlan plan =
         cluster.plan(
             scope(
                 "pool a 192.0.2.100 198.51.100.100 2001:db8:2::100 203.0.113.1",
@@ -87,7 +87,7 @@ class HostNetworkTest {
             neighbour(5, 5, Neighbour.REACHABLE),
             neighbour(6, 6, Neighbour.FAILED));
     assertThat(
-            ConflictProbe.answering(
+            AddressConflictProbe.responders(
                 table.stream().skip(1).map(Neighbour::address).toList(), table, GATEWAYS))
         .containsExactly(ip("192.0.2.5"));
   }

@@ -5,10 +5,10 @@ import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.model.forwarding.ConnectionLimits;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.Kubernetes;
-import dev.sluice.discovery.kubernetes.ClusterService.Ingress;
-import dev.sluice.discovery.kubernetes.ClusterService.Port;
 import dev.sluice.discovery.kubernetes.EndpointSlice.Endpoint;
 import dev.sluice.discovery.kubernetes.EndpointSlice.State;
+import dev.sluice.discovery.kubernetes.LoadBalancerService.Ingress;
+import dev.sluice.discovery.kubernetes.LoadBalancerService.Port;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -25,9 +25,9 @@ import java.util.stream.Stream;
  * "extra" (.200).
  */
 final class TestCluster {
-  static final Scope SCOPE = scope(false);
+  static final KubernetesAddressPolicy SCOPE = scope(false);
 
-  final ClusterMirror mirror = new ClusterMirror(() -> {});
+  final KubernetesObjectCache mirror = new KubernetesObjectCache(() -> {});
   private final Map<String, Draft> drafts = new HashMap<>();
   private int services;
 
@@ -36,7 +36,7 @@ final class TestCluster {
     node("n2", "", false);
   }
 
-  static Scope scope(boolean alsoWithoutClass) {
+  static KubernetesAddressPolicy scope(boolean alsoWithoutClass) {
     var main =
         new Kubernetes.Pool(
             "main",
@@ -53,7 +53,7 @@ final class TestCluster {
             true,
             null,
             List.of());
-    return new Scope(
+    return new KubernetesAddressPolicy(
         new Kubernetes(
             Path.of("kubeconfig"),
             "web",
@@ -74,7 +74,7 @@ final class TestCluster {
   }
 
   /** The scope of a file with these lines in its block, and the unicast peer 192.0.2.2. */
-  static Scope scope(String... lines) {
+  static KubernetesAddressPolicy scope(String... lines) {
     String text =
         """
         global_defs {
@@ -96,18 +96,16 @@ final class TestCluster {
           load_balancer_class ours
         """;
     return Objects.requireNonNull(
-        Scope.of(
+        KubernetesAddressPolicy.of(
             ConfigLoader.parse(
-                    "x",
-                    text + String.join("\n", lines) + "\n}\n",
-                    ConfigEnvironment.ofThisMachine())
+                    "x", text + String.join("\n", lines) + "\n}\n", ConfigEnvironment.ofThisHost())
                 .configuration(),
             Set.of()));
   }
 
   /** Writes the statuses that are due. */
-  void record(Scope scope) {
-    for (Allocation allocation : plan(scope).allocations()) {
+  void record(KubernetesAddressPolicy scope) {
+    for (ServiceAddressAllocation allocation : plan(scope).allocations()) {
       Draft draft = drafts.get(allocation.service().name());
       draft.status = allocation.status();
       draft.grant = allocation.grant();
@@ -122,7 +120,7 @@ final class TestCluster {
   void node(String name, String exclusion, boolean cordoned) {
     mirror.setNode(
         name,
-        new ClusterNode(
+        new KubernetesNode(
             name, List.of(ip("192.0.2.1" + name.substring(1))), exclusion, cordoned, true));
   }
 
@@ -155,7 +153,7 @@ final class TestCluster {
     private int ports = 1;
     private int healthCheckPort;
     private int version;
-    private Grant grant = Grant.NONE;
+    private AddressGrant grant = AddressGrant.NONE;
 
     private Draft(String name, int created) {
       this.name = name;
@@ -211,7 +209,7 @@ final class TestCluster {
       drafts.put(name, this);
       mirror.setService(
           "ns/" + name,
-          new ClusterService(
+          new LoadBalancerService(
               "ns",
               name,
               "uid-" + name,
@@ -234,11 +232,11 @@ final class TestCluster {
     }
   }
 
-  ClusterPlan plan() {
+  KubernetesPlan plan() {
     return plan(SCOPE);
   }
 
-  ClusterPlan plan(Scope scope) {
-    return new ClusterPlan(scope, mirror.snapshot(), Set.of(), null);
+  KubernetesPlan plan(KubernetesAddressPolicy scope) {
+    return new KubernetesPlan(scope, mirror.snapshot(), Set.of(), null);
   }
 }

@@ -7,255 +7,293 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The protocol's numbers. A frame is its length (32 bits, what follows), its type (8 bits) and its
- * body, all in network order.
+ * The wire format of sluice's sync protocol: frame types, flags, sizes and limits. {@link
+ * FrameWriter} and {@link FrameReader} share these constants.
+ *
+ * <p>A frame consists of the length of what follows (32 bits), the type (8 bits) and the body, all
+ * in network byte order. A reader skips frame types that it does not know, which lets different
+ * releases work together.
+ *
+ * <p>A director's summary takes many frames. Most of its parts are sent first, and "belong to" the
+ * {@link #DIRECTOR} frame that follows them.
  */
 final class FrameFormat {
-  /** "slce": the first bytes of a hello. */
+  /** The first bytes of a hello frame's body: "slce" in ASCII. */
   static final int MAGIC = 0x736c6365;
 
-  /** A length and a type. */
-  static final int HEADER = 5;
+  /** The size of a frame's length and type fields. */
+  static final int HEADER_BYTES = 5;
 
-  /** The most that a frame's length may say. */
-  static final int MAX_FRAME = 1 << 16;
+  /** The maximum value of a frame's length field. */
+  static final int MAX_FRAME_BYTES = 1 << 16;
 
-  /** The most servers that have a number at a time. */
+  /** The maximum number of servers that have an ID on one link at the same time. */
   static final int MAX_SERVERS = 1 << 18;
 
-  /** The most characters of a reason that are shown. */
-  static final int MAX_REASON = 300;
+  /** The maximum length of a reason; a longer one is truncated. */
+  static final int MAX_REASON_CHARS = 300;
 
-  /** By their numbers in a HAVE. */
+  /** The gaps, indexed by their wire value in an {@link #ACK} frame. */
   static final List<Gap> GAPS = List.of(Gap.NONE, Gap.SERVERS, Gap.PORTS, Gap.OTHER, Gap.EVICTED);
 
   static final int HELLO = 1;
-  static final int HAVE = 2;
-  static final int NOT_YET = 3;
+  static final int ACK = 2;
+  static final int NOT_READY = 3;
   static final int ROUND = 4;
 
-  /** A server gets the next number. */
+  /**
+   * Defines a server, and implicitly assigns it the next server ID. Connection entries refer to
+   * their server by this ID.
+   */
   static final int SERVER = 5;
 
-  /** Follows a server's addresses: it was removed. Not all of version 1 say it. */
-  static final int REMOVED = 1;
+  /**
+   * An optional byte after the addresses in a server frame, which marks the server as removed. Not
+   * all releases of protocol version 1 send it.
+   */
+  static final int REMOVED_MARKER = 1;
 
-  /** All servers' numbers are forgotten. */
-  static final int AFRESH = 6;
+  /** Discards all server IDs, so that they are assigned from 0 again. */
+  static final int RESET_SERVER_IDS = 6;
 
   static final int CONNECTIONS = 7;
-  static final int END = 8;
+  static final int ROUND_END = 8;
   static final int BYE = 9;
 
   /**
-   * A server that was removed: its body is that of {@link #SERVER}, without a number. The first
-   * releases skip it.
+   * Reports a removed server. The body is that of {@link #SERVER}, but no ID is assigned. The first
+   * releases skip this frame.
    */
-  static final int GONE = 10;
+  static final int SERVER_REMOVED = 10;
 
   /**
-   * A director's word about itself: flags (8 bits), the number of its VRRP instances (16 bits), its
-   * name. So many frames of {@link #ROUTER} follow. The first releases skip both.
+   * The main frame of a director's summary: flags (8 bits), the number of its VRRP instances (16
+   * bits), and its name. One {@link #ROUTER} frame follows for each instance. The first releases
+   * skip both frame types.
    */
   static final int DIRECTOR = 11;
 
   /**
-   * A VRRP instance: its id, state and priority (8 bits each), then its addresses, each behind its
-   * length (8 bits).
+   * A VRRP instance: its ID, state and priority (8 bits each), then its addresses, each preceded by
+   * its length (8 bits).
    */
   static final int ROUTER = 12;
 
   /**
-   * An address that the director announces; it belongs to the next {@link #DIRECTOR}. Releases
-   * without {@code announce} skip it.
+   * An address that the director announces to routers. It belongs to the next {@link #DIRECTOR}.
+   * Releases without {@code announce} skip it.
    */
   static final int ANNOUNCED = 13;
 
   /**
-   * A service with {@code maglev}: three digests (64 bits each), the number of living servers (32
-   * bits), flags (8 bits), its name. It belongs to the next {@link #DIRECTOR}. Releases that
-   * compare no tables skip it.
+   * The digests of a service with {@code maglev}: three digests (64 bits each), the number of live
+   * servers (32 bits), flags (8 bits), and the service's name. It belongs to the next {@link
+   * #DIRECTOR}. Releases that do not compare tables skip it.
    */
   static final int TABLE = 14;
 
-  /** The bytes of such a frame before the name. */
-  static final int TABLE_NUMBERS = 29;
+  /** The number of bytes before the name in a {@link #TABLE} frame. */
+  static final int TABLE_HEADER_BYTES = 29;
 
-  /** Its flags: see {@code DirectorSummary.Table}. */
+  /**
+   * This flag and the next belong to a {@link #TABLE} frame; see {@code
+   * DirectorSummary.MaglevSummary}.
+   */
   static final int CHECKED = 1;
 
   static final int SUFFICIENT = 2;
 
   /**
-   * The name of the director's site; it belongs to the next {@link #DIRECTOR}. Releases without
+   * The name of the director's site. It belongs to the next {@link #DIRECTOR}. Releases without
    * sites skip it.
    */
   static final int SITE = 15;
 
   /**
-   * An order about a site: its time (64 bits), whether it drains (8 bits), the site's name. It
-   * belongs to the next {@link #DIRECTOR}, too.
+   * A drain or undrain command for a site: its time (64 bits), whether it drains (8 bits), and the
+   * site's name. It belongs to the next {@link #DIRECTOR}.
    */
-  static final int SITE_ORDER = 16;
+  static final int SITE_COMMAND = 16;
 
-  /** The bytes of such a frame before the name. */
-  static final int SITE_ORDER_NUMBERS = 9;
+  /** The number of bytes before the name in a {@link #SITE_COMMAND} frame. */
+  static final int SITE_COMMAND_HEADER_BYTES = 9;
 
   /**
-   * Why the director moves VRRP instances: whether they return to it (8 bits), a bit for each
-   * virtual router ID (256 bits), the reason. It belongs to the next {@link #DIRECTOR}. Earlier
-   * releases skip it.
+   * The reason why the director is moving VRRP instances: whether they move to this director (8
+   * bits), one bit for each virtual router ID (256 bits), and the reason's text. It belongs to the
+   * next {@link #DIRECTOR}. Older releases skip it.
    */
   static final int HANDOVER = 48;
 
   /**
-   * Begins the director's {@code ServiceHealth}: its question (64 bits), then how many unforwarded
-   * addresses, answers, services and servers follow (32 bits each). All of it belongs to the next
-   * {@link #DIRECTOR}. Releases without it skip this frame and the four below.
+   * Starts the director's health report ({@code DirectorHealthReport}): its request ID (64 bits),
+   * then the numbers of unforwarded addresses, answered requests, services and servers that follow
+   * (32 bits each). The whole report belongs to the next {@link #DIRECTOR}. Releases without health
+   * reports skip this frame type and the next four.
    */
   static final int HEALTH = 17;
 
-  /** The bytes of such a frame. */
+  /** The size of the body of a {@link #HEALTH} frame. */
   static final int HEALTH_BYTES = 24;
 
-  /** An address with a service that the director cannot forward. */
+  /** A VIP with a service that the director cannot forward. */
   static final int UNFORWARDED = 18;
 
-  /** A peer's question that the services answer (64 bits). */
-  static final int ANSWER = 19;
+  /** The ID (64 bits) of a peer's request to which the health report responds. */
+  static final int ANSWERED_REQUEST = 19;
 
   /**
-   * A service: flags, protocol and the length of its address (8 bits each), its port (16 bits), its
-   * mark (32 bits), its address.
+   * A service in a health report: flags, protocol and the length of its address (8 bits each), its
+   * port (16 bits), its firewall mark (32 bits), and its address.
    */
   static final int SERVICE = 20;
 
-  /** The bytes of such a frame before the address. */
-  static final int SERVICE_HEAD = 9;
+  /** The number of bytes before the address in a {@link #SERVICE} frame. */
+  static final int SERVICE_HEADER_BYTES = 9;
 
-  /** Flags of a service. */
+  /** This flag and the next two belong to a {@link #SERVICE} frame. */
   static final int FORWARDED = 1;
 
   static final int QUORUM = 2;
   static final int UNROUTED = 4;
 
   /**
-   * Some servers of the last {@link #SERVICE}. Each has flags and the length of its address (8 bits
-   * each), its port (16 bits) and its address.
+   * Some servers of the preceding {@link #SERVICE}. Each server has flags and the length of its
+   * address (8 bits each), its port (16 bits), and its address.
    */
   static final int SERVICE_SERVERS = 21;
 
-  /** The bytes of such a server before the address. */
-  static final int SERVICE_SERVER_HEAD = 4;
+  /** The number of bytes before each server's address in a {@link #SERVICE_SERVERS} frame. */
+  static final int SERVICE_SERVER_HEADER_BYTES = 4;
 
-  /** Flags of a server. */
+  /** This flag and the next four belong to a server in a {@link #SERVICE_SERVERS} frame. */
   static final int UP = 1;
 
   static final int BUSY = 2;
   static final int PRESUMED = 4;
   static final int SCHEDULED = 8;
 
-  /** Its checks say the opposite of {@link #UP}. */
+  /** Set if the result of the server's health checks is the opposite of {@link #UP}. */
   static final int CHECKS_DIFFER = 16;
 
   /**
-   * A part of the body of the next frame of the five types below, which releases without {@code
-   * share_changes} skip. A text in them is its length (32 bits) and UTF-8; an item is four texts:
-   * site, service, server, aspect; a version is its time and origin (64 bits each), the length of
-   * its vector (8 bits) and pairs of origin and time.
+   * A leading part of a long body. The next frame of one of the five types below completes the
+   * body. Releases without {@code share_changes} skip all these types.
+   *
+   * <p>In these frames, a text is its length (32 bits) followed by UTF-8. An item is four texts:
+   * site, service, server and aspect. A version is its time and origin (64 bits each), the length
+   * of its vector (8 bits), and that many pairs of origin and time.
    */
   static final int CHANGE_PART = 22;
 
   /**
-   * A change that is new on this link: item, version, author, whether it has a value (8 bits), the
-   * value.
+   * A change that has not been sent on this link yet: item, version, author, whether it has a value
+   * (8 bits), and the value.
    */
   static final int CHANGE = 23;
 
   /** An item whose change the sender no longer keeps. */
   static final int CHANGE_DROPPED = 24;
 
-  /** An item whose change the sender has not applied, and the reason. */
+  /** An item whose change the sender has not applied, followed by the reason. */
   static final int CHANGE_SKIPPED = 25;
 
   /**
-   * Completes the frames above: whether the sender shares changes (8 bits), its plane's fault. They
-   * apply from the next {@link #DIRECTOR} until the next such frame.
+   * Completes a sequence of the change frames above: whether the sender shares changes (8 bits),
+   * the fault of its data plane, and whether it supports client blocks (8 bits, absent in older
+   * releases). The resulting state applies to every summary from the next {@link #DIRECTOR} until
+   * the next frame of this type.
    */
   static final int CHANGES = 26;
 
-  /** The name of a site, and the version of its {@link #SITE_ORDER} before this frame. */
-  static final int SITE_ORDER_VERSION = 27;
+  /**
+   * The name of a site, and the version of the {@link #SITE_COMMAND} for that site that precedes
+   * this frame.
+   */
+  static final int SITE_COMMAND_VERSION = 27;
 
-  /** Asks for records: their channel and its clock (64 bits each). Earlier releases skip it. */
-  static final int WANT_RECORDS = 51;
+  /**
+   * Requests sync records: the channel ID and the channel's clock (64 bits each). Older releases
+   * skip it.
+   */
+  static final int SYNC_RECORD_REQUEST = 51;
 
-  /** The sender's monotonic clock in nanoseconds (64 bits). Earlier releases skip it. */
+  /** The sender's monotonic clock in nanoseconds (64 bits). Older releases skip it. */
   static final int CLOCK = 70;
 
-  /** The most services of a health report, and the most unforwarded addresses. */
+  /** The maximum number of services in a health report, and also of unforwarded addresses. */
   static final int MAX_SERVICES = 1 << 17;
 
-  /** The most servers of a health report, of all its services together. */
+  /** The maximum number of servers in a health report, over all of its services. */
   static final int MAX_SERVICE_SERVERS = 1 << 20;
 
-  /** The most questions that a health report answers. */
-  static final int MAX_ANSWERS = 1 << 10;
+  /** The maximum number of requests to which one health report responds. */
+  static final int MAX_ANSWERED_REQUESTS = 1 << 10;
 
-  /** The most announced addresses that a director tells of. */
+  /** The maximum number of announced addresses in a summary. */
   static final int MAX_ANNOUNCED = 1 << 14;
 
-  /** The most VRRP instances that a director tells of. */
+  /** The maximum number of VRRP instances in a summary. */
   static final int MAX_ROUTERS = 1 << 12;
 
-  /** The most characters of a host's name. */
-  static final int MAX_NAME = 64;
+  /** The maximum length of a host name. */
+  static final int MAX_NAME_CHARS = 64;
 
-  /** Flags of a director. */
-  static final int HANDS_OVER = 1;
+  /** This flag and the next two belong to a {@link #DIRECTOR} frame. */
+  static final int HANDING_OVER = 1;
 
-  static final int FOLLOWS = 2;
+  static final int ASSISTING_HANDOVER = 2;
 
-  /** It has told of all its tables, even if these are none. */
-  static final int TELLS_TABLES = 4;
+  /** Set if the summary lists all {@code maglev} tables of the director, even if there are none. */
+  static final int HAS_TABLES = 4;
 
-  /** Shortest entry: state, form, port, server, idle, client. */
-  static final int ENTRY = 12;
+  /**
+   * The size of the smallest connection entry: state, flags, client port, server ID, idle time and
+   * client address.
+   */
+  static final int MIN_ENTRY_BYTES = 12;
 
-  /** Longest entry without a detail. */
-  static final int LONG_ENTRY = 28;
+  /** The size of the largest connection entry, not counting a detail. */
+  static final int MAX_ENTRY_BYTES = 28;
 
-  /** Flag in an entry's form: the client's address has 128 bits. */
+  /** Entry flag: the client's address has 128 bits. */
   static final int IPV6 = 1;
 
-  /** Flag in an entry's form: a detail follows, with its length (16 bits) and its kind (8 bits). */
+  /** Entry flag: a detail follows, which starts with its length (16 bits) and its kind (8 bits). */
   static final int DETAIL = 2;
 
-  /** Flag in an entry's form: the server's number has 32 bits, else 16. */
+  /** Entry flag: the server ID has 32 bits instead of 16. */
   static final int LONG_SERVER = 4;
 
-  /** Flag in an entry's form: the idle time has 32 bits, else 16 without a sign. */
+  /** Entry flag: the idle time has 32 bits instead of 16 unsigned bits. */
   static final int LONG_IDLE = 8;
 
-  /** Highest valid form: all flags are set. */
-  static final int FORMS = 15;
+  /** The highest valid value of an entry's flags. */
+  static final int ALL_ENTRY_FLAGS = 15;
 
-  static final int CALL = 1;
+  /** Detail kind: the SIP Call-ID of a persistence template. */
+  static final int CALL_ID = 1;
+
+  /**
+   * Detail kind: the protocol, port and address to which a client of a firewall-mark service
+   * connected.
+   */
   static final int DESTINATION = 2;
 
   /**
-   * With full NAT: the protocol, the lengths of the address and of a destination (8 bits each), two
-   * ports, nine numbers of 32 bits, the address, the destination as of its own kind. The first
-   * releases skip such connections, and what a later one writes behind it is skipped.
+   * Detail kind for full NAT: the protocol, the length of the local address and the length of a
+   * destination (8 bits each), two ports, nine numbers of 32 bits, the local address, and the
+   * destination in the format of {@link #DESTINATION}. The first releases skip such connections.
+   * Anything that a later release appends is skipped.
    */
   static final int LOCAL_PORT = 3;
 
-  /** What of it comes before the address. */
-  static final int LOCAL_PORT_HEAD = 43;
+  /** The number of bytes before the address in a {@link #LOCAL_PORT} detail. */
+  static final int LOCAL_PORT_HEADER_BYTES = 43;
 
   private FrameFormat() {}
 
-  static int number(ForwardingMethod method) {
+  static int encode(ForwardingMethod method) {
     return switch (method) {
       case DR -> 1;
       case NAT -> 2;
@@ -264,7 +302,7 @@ final class FrameFormat {
     };
   }
 
-  static int number(DirectorSummary.State state) {
+  static int encode(DirectorSummary.State state) {
     return switch (state) {
       case INIT -> 0;
       case BACKUP -> 1;
@@ -273,8 +311,10 @@ final class FrameFormat {
     };
   }
 
-  /** The state with this number; null: a later version defined it. */
-  static DirectorSummary.@Nullable State state(int number) {
+  /**
+   * Returns the VRRP state with this wire value, or null if only a later release knows the value.
+   */
+  static DirectorSummary.@Nullable State decodeState(int number) {
     return switch (number) {
       case 0 -> DirectorSummary.State.INIT;
       case 1 -> DirectorSummary.State.BACKUP;
@@ -284,8 +324,11 @@ final class FrameFormat {
     };
   }
 
-  /** The method with this number; null: a later version defined it. */
-  static @Nullable ForwardingMethod method(int number) {
+  /**
+   * Returns the forwarding method with this wire value, or null if only a later release knows the
+   * value.
+   */
+  static @Nullable ForwardingMethod decodeMethod(int number) {
     return switch (number) {
       case 1 -> ForwardingMethod.DR;
       case 2 -> ForwardingMethod.NAT;

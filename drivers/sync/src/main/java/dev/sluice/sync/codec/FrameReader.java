@@ -6,13 +6,13 @@ import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.connection.ConnectionState;
-import dev.sluice.lvs.connection.SharedConnection;
-import dev.sluice.lvs.connection.SharedConnection.Call;
-import dev.sluice.lvs.connection.SharedConnection.Destination;
-import dev.sluice.lvs.connection.SharedConnection.Detail;
-import dev.sluice.lvs.connection.SharedConnection.LocalPort;
-import dev.sluice.lvs.connection.SharedConnection.Numbers;
-import dev.sluice.lvs.connection.SharedConnection.Server;
+import dev.sluice.lvs.connection.SyncedConnection;
+import dev.sluice.lvs.connection.SyncedConnection.Destination;
+import dev.sluice.lvs.connection.SyncedConnection.Detail;
+import dev.sluice.lvs.connection.SyncedConnection.LocalPort;
+import dev.sluice.lvs.connection.SyncedConnection.Server;
+import dev.sluice.lvs.connection.SyncedConnection.SipCall;
+import dev.sluice.lvs.connection.SyncedConnection.TcpOffsets;
 import dev.sluice.sync.SyncSnapshot.Gap;
 import java.io.EOFException;
 import java.io.IOException;
@@ -26,67 +26,78 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads messages out of bytes as they come. Additions of a later version are skipped: frames of
- * another type, longer ones, and connections of unknown kinds. Used by one thread.
+ * Decodes the byte stream of a sync link into {@link SyncMessage}s. The caller alternates between
+ * {@link #next}, which parses buffered frames, and {@link #fill}, which reads more bytes. {@link
+ * FrameFormat} describes the frames.
+ *
+ * <p>Additions of a later release are skipped: unknown frame types, extra bytes at the end of a
+ * frame, and connections of unknown kinds. The reader keeps state for its link, such as the server
+ * IDs. Each {@code PeerLink} owns one reader, and uses it on one thread.
  */
 public final class FrameReader {
-  private static final int STATES = ConnectionState.values().length;
+  private static final int STATE_COUNT = ConnectionState.values().length;
 
-  /** One TLS record; it grows for a large frame. */
-  private ByteBuffer bytes = ByteBuffer.allocate(1 << 14).limit(0);
+  /**
+   * The bytes that have not been parsed yet. The buffer starts with the size of one TLS record, and
+   * grows for a large frame.
+   */
+  private ByteBuffer buffer = ByteBuffer.allocate(1 << 14).limit(0);
 
-  /** Servers by their numbers; null: a kind that is not known here. */
+  /**
+   * The servers that the sender has defined, indexed by server ID. An element is null if this
+   * release does not support that kind of server.
+   */
   private final List<@Nullable Server> servers = new ArrayList<>();
 
-  private final ChangeReader changes = new ChangeReader();
-  private final TrafficFrames traffic = new TrafficFrames();
+  private final SharedChangeReader changes = new SharedChangeReader();
+  private final ConnectionAttemptFrames traffic = new ConnectionAttemptFrames();
 
-  /** The newest summary, perhaps not complete. */
-  private SummaryReader summary = new SummaryReader();
+  /** Assembles the newest summary, which may still be incomplete. */
+  private DirectorSummaryReader summary = new DirectorSummaryReader();
 
-  /** Creates a reader without input. */
+  /** Creates a reader with an empty buffer. */
   public FrameReader() {}
 
   /**
-   * Reads the bytes that are available, and waits if there are none. To be called when there is no
-   * {@link #next}.
+   * Reads the available bytes into the buffer, and blocks if there are none. Call this method when
+   * {@link #next} has returned null.
    *
-   * @throws EOFException the stream has ended
+   * @throws EOFException if the stream has ended
    */
   public void fill(InputStream in) throws IOException {
-    bytes.compact();
-    if (!bytes.hasRemaining()) {
-      bytes = ByteBuffer.allocate(2 * FrameFormat.MAX_FRAME).put(bytes.flip());
+    buffer.compact();
+    if (!buffer.hasRemaining()) {
+      buffer = ByteBuffer.allocate(2 * FrameFormat.MAX_FRAME_BYTES).put(buffer.flip());
     }
-    int read = in.read(bytes.array(), bytes.position(), bytes.remaining());
+    int read = in.read(buffer.array(), buffer.position(), buffer.remaining());
     if (read > 0) {
-      bytes.position(bytes.position() + read);
+      buffer.position(buffer.position() + read);
     }
-    bytes.flip();
+    buffer.flip();
     if (read < 0) {
       throw new EOFException("it closed the connection");
     }
   }
 
   /**
-   * The next message.
+   * Decodes the next message from the buffered bytes.
    *
-   * @return null: its end is not here yet
-   * @throws ProtocolException this is none; the connection is of no more use
+   * @return the message, or null if it has not arrived completely
+   * @throws ProtocolException if the bytes are not a valid message; the link is then unusable
    */
-  public @Nullable Message next() throws ProtocolException {
-    while (bytes.remaining() >= FrameFormat.HEADER) {
-      int length = bytes.getInt(bytes.position());
-      if (length < 1 || length > FrameFormat.MAX_FRAME) {
+  public @Nullable SyncMessage next() throws ProtocolException {
+    while (buffer.remaining() >= FrameFormat.HEADER_BYTES) {
+      int length = buffer.getInt(buffer.position());
+      if (length < 1 || length > FrameFormat.MAX_FRAME_BYTES) {
         throw new ProtocolException("it sent a frame of " + (length & 0xffff_ffffL) + " bytes");
       }
-      if (bytes.remaining() < 4 + length) {
+      if (buffer.remaining() < 4 + length) {
         return null;
       }
-      int type = bytes.get(bytes.position() + 4) & 0xff;
-      ByteBuffer body = bytes.slice(bytes.position() + FrameFormat.HEADER, length - 1);
-      bytes.position(bytes.position() + 4 + length);
-      Message message = message(type, body);
+      int type = buffer.get(buffer.position() + 4) & 0xff;
+      ByteBuffer body = buffer.slice(buffer.position() + FrameFormat.HEADER_BYTES, length - 1);
+      buffer.position(buffer.position() + 4 + length);
+      SyncMessage message = decodeFrame(type, body);
       if (message != null) {
         return message;
       }
@@ -94,64 +105,70 @@ public final class FrameReader {
     return null;
   }
 
-  private @Nullable Message message(int type, ByteBuffer body) throws ProtocolException {
+  /** Decodes one frame. Returns null if the frame is skipped, or does not complete a message. */
+  private @Nullable SyncMessage decodeFrame(int type, ByteBuffer body) throws ProtocolException {
     return switch (type) {
       case FrameFormat.HELLO -> {
-        if (need(type, body, 16).getInt() != FrameFormat.MAGIC) {
+        if (requireBytes(type, body, 16).getInt() != FrameFormat.MAGIC) {
           throw new ProtocolException("it does not speak sluice's sync protocol");
         }
-        yield new Message.Hello(body.getShort() & 0xffff, body.getShort() & 0xffff, body.getLong());
+        yield new SyncMessage.Hello(
+            body.getShort() & 0xffff, body.getShort() & 0xffff, body.getLong());
       }
-      case FrameFormat.HAVE ->
-          new Message.Have(
-              need(type, body, 16).getLong(),
+      case FrameFormat.ACK ->
+          new SyncMessage.Ack(
+              requireBytes(type, body, 16).getLong(),
               body.getLong(),
-              optionalCount(body),
-              optionalGap(body));
-      case FrameFormat.WANT_RECORDS ->
-          new Message.WantRecords(need(type, body, 16).getLong(), body.getLong());
-      case FrameFormat.CLOCK -> new Message.Clock(need(type, body, 8).getLong());
-      case FrameFormat.NOT_YET -> new Message.NotYet();
+              readOptionalCount(body),
+              readOptionalGap(body));
+      case FrameFormat.SYNC_RECORD_REQUEST ->
+          new SyncMessage.SyncRecordRequest(requireBytes(type, body, 16).getLong(), body.getLong());
+      case FrameFormat.CLOCK -> new SyncMessage.Clock(requireBytes(type, body, 8).getLong());
+      case FrameFormat.NOT_READY -> new SyncMessage.NotReady();
       case FrameFormat.ROUND ->
-          new Message.Round(
-              need(type, body, 24).getLong(), body.getLong(), body.getLong(), optionalCount(body));
+          new SyncMessage.Round(
+              requireBytes(type, body, 24).getLong(),
+              body.getLong(),
+              body.getLong(),
+              readOptionalCount(body));
       case FrameFormat.SERVER -> {
         if (servers.size() == FrameFormat.MAX_SERVERS) {
           throw new ProtocolException("it named more than " + FrameFormat.MAX_SERVERS + " servers");
         }
-        servers.add(server(need(type, body, 12)));
+        servers.add(readServer(requireBytes(type, body, 12)));
         yield null;
       }
-      case FrameFormat.GONE -> {
-        Server server = server(need(type, body, 12));
-        yield server == null ? null : new Message.Removed(server);
+      case FrameFormat.SERVER_REMOVED -> {
+        Server server = readServer(requireBytes(type, body, 12));
+        yield server == null ? null : new SyncMessage.ServerRemoved(server);
       }
-      case FrameFormat.AFRESH -> {
+      case FrameFormat.RESET_SERVER_IDS -> {
         servers.clear();
         yield null;
       }
-      case FrameFormat.CONNECTIONS -> new Message.Connections(connections(body));
+      case FrameFormat.CONNECTIONS -> new SyncMessage.Connections(readConnections(body));
       case FrameFormat.DIRECTOR -> {
-        int flags = need(type, body, 3).get();
+        int flags = requireBytes(type, body, 3).get();
         int count = body.getShort() & 0xffff;
-        nextSummary().changes(changes.complete());
-        summary.begin(flags, count, oneLine(body, FrameFormat.MAX_NAME));
-        yield summary.complete();
+        pendingSummary().changes(changes.lastComplete());
+        summary.begin(flags, count, readSanitizedLine(body, FrameFormat.MAX_NAME_CHARS));
+        yield summary.buildIfComplete();
       }
       case FrameFormat.ANNOUNCED -> {
-        nextSummary().announced(body);
+        pendingSummary().announced(body);
         yield null;
       }
       case FrameFormat.SITE -> {
-        nextSummary().site(body);
+        pendingSummary().site(body);
         yield null;
       }
       case FrameFormat.HANDOVER -> {
-        nextSummary().handover(need(type, body, HandoverFrame.HEAD));
+        pendingSummary().handover(requireBytes(type, body, HandoverFrame.HEADER_BYTES));
         yield null;
       }
-      case FrameFormat.SITE_ORDER -> {
-        nextSummary().order(need(type, body, FrameFormat.SITE_ORDER_NUMBERS));
+      case FrameFormat.SITE_COMMAND -> {
+        pendingSummary()
+            .readSiteCommand(requireBytes(type, body, FrameFormat.SITE_COMMAND_HEADER_BYTES));
         yield null;
       }
       case FrameFormat.CHANGE_PART,
@@ -159,63 +176,68 @@ public final class FrameReader {
           FrameFormat.CHANGE_DROPPED,
           FrameFormat.CHANGE_SKIPPED,
           FrameFormat.CHANGES,
-          FrameFormat.SITE_ORDER_VERSION -> {
-        changes.read(type, body, nextSummary());
+          FrameFormat.SITE_COMMAND_VERSION -> {
+        changes.read(type, body, pendingSummary());
         yield null;
       }
       case FrameFormat.TABLE -> {
-        nextSummary().table(need(type, body, FrameFormat.TABLE_NUMBERS));
+        pendingSummary().readMaglevDigest(requireBytes(type, body, FrameFormat.TABLE_HEADER_BYTES));
         yield null;
       }
       case FrameFormat.HEALTH,
           FrameFormat.UNFORWARDED,
-          FrameFormat.ANSWER,
+          FrameFormat.ANSWERED_REQUEST,
           FrameFormat.SERVICE,
           FrameFormat.SERVICE_SERVERS -> {
-        nextSummary().health(type, body);
+        pendingSummary().health(type, body);
         yield null;
       }
-      case ServerUseFrames.BEGIN, ServerUseFrames.ROW -> {
-        nextSummary().use.read(type, body);
+      case ServerUsageFrames.BEGIN, ServerUsageFrames.ROW -> {
+        pendingSummary().serverUsage.read(type, body);
         yield null;
       }
-      case DrainStandingFrames.STANDING, DrainStandingFrames.NETWORK -> {
-        nextSummary().standing.read(type, body);
+      case DrainStatusFrames.STATUS, DrainStatusFrames.NETWORK -> {
+        pendingSummary().drainStatus.read(type, body);
         yield null;
       }
       case FrameFormat.ROUTER -> {
-        if (!summary.hasBegun()) {
+        if (!summary.hasStarted()) {
           throw new ProtocolException("it reported a VRRP instance out of sequence");
         }
-        summary.add(need(type, body, 3));
-        yield summary.complete();
+        summary.readRouter(requireBytes(type, body, 3));
+        yield summary.buildIfComplete();
       }
-      case TrafficFrames.OFFER -> new Message.OffersTraffic();
-      case TrafficFrames.WANT -> new Message.WantTraffic();
-      case TrafficFrames.ROW -> {
+      case ConnectionAttemptFrames.OFFER -> new SyncMessage.TrafficOffer();
+      case ConnectionAttemptFrames.REQUEST -> new SyncMessage.TrafficRequest();
+      case ConnectionAttemptFrames.ROW -> {
         traffic.read(body);
         yield null;
       }
-      case TrafficFrames.END -> traffic.complete();
-      case FrameFormat.END -> new Message.End();
-      case FrameFormat.BYE -> new Message.Bye(oneLine(body, FrameFormat.MAX_REASON));
+      case ConnectionAttemptFrames.END -> traffic.build();
+      case FrameFormat.ROUND_END -> new SyncMessage.RoundEnd();
+      case FrameFormat.BYE ->
+          new SyncMessage.Bye(readSanitizedLine(body, FrameFormat.MAX_REASON_CHARS));
       default -> {
-        if (ReportFormat.has(type)) {
-          nextSummary().report(type, body);
+        if (PeerReportFormat.isReportFrame(type)) {
+          pendingSummary().report(type, body);
         }
         yield null;
       }
     };
   }
 
-  private SummaryReader nextSummary() {
-    if (summary.hasBegun()) {
-      summary = new SummaryReader();
+  /**
+   * Returns the reader for a summary whose {@code DIRECTOR} frame is still to come, and starts a
+   * new one if necessary.
+   */
+  private DirectorSummaryReader pendingSummary() {
+    if (summary.hasStarted()) {
+      summary = new DirectorSummaryReader();
     }
     return summary;
   }
 
-  static ByteBuffer need(int type, ByteBuffer body, int length) throws ProtocolException {
+  static ByteBuffer requireBytes(int type, ByteBuffer body, int length) throws ProtocolException {
     if (body.remaining() < length) {
       throw new ProtocolException(
           "it sent a frame of type " + type + " that ends after " + body.remaining() + " bytes");
@@ -223,17 +245,17 @@ public final class FrameReader {
     return body;
   }
 
-  private static @Nullable Server server(ByteBuffer body) throws ProtocolException {
-    Protocol protocol = protocol(body.get() & 0xff);
-    ForwardingMethod method = FrameFormat.method(body.get() & 0xff);
+  private static @Nullable Server readServer(ByteBuffer body) throws ProtocolException {
+    Protocol protocol = decodeProtocol(body.get() & 0xff);
+    ForwardingMethod method = FrameFormat.decodeMethod(body.get() & 0xff);
     int serviceBytes = body.get() & 0xff;
     int realBytes = body.get() & 0xff;
     int port = body.getShort() & 0xffff;
     int realPort = body.getShort() & 0xffff;
     long mark = body.getInt() & 0xffff_ffffL;
-    need(FrameFormat.SERVER, body, serviceBytes + realBytes);
-    InetAddress service = address(body, serviceBytes);
-    InetAddress real = address(body, realBytes);
+    requireBytes(FrameFormat.SERVER, body, serviceBytes + realBytes);
+    InetAddress service = readAddress(body, serviceBytes);
+    InetAddress real = readAddress(body, realBytes);
     if (protocol == null || method == null || service == null || real == null) {
       return null;
     }
@@ -243,10 +265,10 @@ public final class FrameReader {
             : VirtualServer.Key.ofMark(mark, serviceBytes == 16 ? 6 : 4),
         new RealKey(real, realPort),
         method,
-        body.hasRemaining() && body.get() == FrameFormat.REMOVED);
+        body.hasRemaining() && body.get() == FrameFormat.REMOVED_MARKER);
   }
 
-  static @Nullable Protocol protocol(int number) {
+  static @Nullable Protocol decodeProtocol(int number) {
     for (Protocol protocol : Protocol.values()) {
       if (protocol.number() == number) {
         return protocol;
@@ -255,83 +277,88 @@ public final class FrameReader {
     return null;
   }
 
-  /** Null: an address does not have this length. */
-  static @Nullable InetAddress address(ByteBuffer body, int length) {
+  /** Reads an IP address of the given length. Returns null if the length is neither 4 nor 16. */
+  static @Nullable InetAddress readAddress(ByteBuffer body, int length) {
     byte[] address = new byte[length];
     body.get(address);
     return length == 4 || length == 16 ? Addresses.of(address) : null;
   }
 
-  private List<SharedConnection> connections(ByteBuffer body) throws ProtocolException {
-    var found = new ArrayList<SharedConnection>(body.remaining() / FrameFormat.ENTRY);
+  private List<SyncedConnection> readConnections(ByteBuffer body) throws ProtocolException {
+    var decoded = new ArrayList<SyncedConnection>(body.remaining() / FrameFormat.MIN_ENTRY_BYTES);
     while (body.hasRemaining()) {
-      int head = need(FrameFormat.CONNECTIONS, body, FrameFormat.ENTRY).getInt();
-      int form = head >>> 16 & 0xff;
-      boolean ipv6 = (form & FrameFormat.IPV6) != 0;
-      boolean longServer = (form & FrameFormat.LONG_SERVER) != 0;
-      boolean longIdle = (form & FrameFormat.LONG_IDLE) != 0;
+      int header =
+          requireBytes(FrameFormat.CONNECTIONS, body, FrameFormat.MIN_ENTRY_BYTES).getInt();
+      int entryFlags = header >>> 16 & 0xff;
+      boolean ipv6 = (entryFlags & FrameFormat.IPV6) != 0;
+      boolean longServer = (entryFlags & FrameFormat.LONG_SERVER) != 0;
+      boolean longIdle = (entryFlags & FrameFormat.LONG_IDLE) != 0;
       ByteBuffer _ =
-          need(
+          requireBytes(
               FrameFormat.CONNECTIONS,
               body,
               (longServer ? 4 : 2) + (longIdle ? 4 : 2) + (ipv6 ? 16 : 4));
-      int number = longServer ? body.getInt() : body.getShort() & 0xffff;
+      int serverId = longServer ? body.getInt() : body.getShort() & 0xffff;
       int idle = longIdle ? body.getInt() : body.getShort() & 0xffff;
-      if (number < 0 || number >= servers.size() || form > FrameFormat.FORMS) {
+      if (serverId < 0 || serverId >= servers.size() || entryFlags > FrameFormat.ALL_ENTRY_FLAGS) {
         throw new ProtocolException("it sent an invalid connection entry");
       }
       long high = ipv6 ? body.getLong() : 0;
       long low = ipv6 ? body.getLong() : body.getInt() & 0xffff_ffffL;
       Detail detail = null;
-      boolean known = head >>> 24 < STATES;
-      if ((form & FrameFormat.DETAIL) != 0) {
-        int length = need(FrameFormat.CONNECTIONS, body, 2).getShort() & 0xffff;
-        detail = detail(need(FrameFormat.CONNECTIONS, body, length).slice(body.position(), length));
+      boolean supported = header >>> 24 < STATE_COUNT;
+      if ((entryFlags & FrameFormat.DETAIL) != 0) {
+        int length = requireBytes(FrameFormat.CONNECTIONS, body, 2).getShort() & 0xffff;
+        detail =
+            readDetail(
+                requireBytes(FrameFormat.CONNECTIONS, body, length).slice(body.position(), length));
         body.position(body.position() + length);
-        known &= detail != null;
+        supported &= detail != null;
       }
-      Server server = servers.get(number);
-      if (known && server != null) {
+      Server server = servers.get(serverId);
+      if (supported && server != null) {
         if (server.service().ipv6() != ipv6) {
           throw new ProtocolException("it sent a connection between IPv4 and IPv6");
         }
-        ConnectionState state = ConnectionState.of(head >>> 24);
-        found.add(new SharedConnection(server, high, low, head & 0xffff, state, idle, detail));
+        ConnectionState state = ConnectionState.of(header >>> 24);
+        decoded.add(new SyncedConnection(server, high, low, header & 0xffff, state, idle, detail));
       }
     }
-    return found;
+    return decoded;
   }
 
-  /** Null: the detail's kind is not known here. */
-  private static @Nullable Detail detail(ByteBuffer body) {
+  /**
+   * Reads the detail of a connection entry. Returns null if this release does not know its kind.
+   */
+  private static @Nullable Detail readDetail(ByteBuffer body) {
     int kind = body.hasRemaining() ? body.get() : 0;
-    if (kind == FrameFormat.CALL) {
-      return new Call(StandardCharsets.UTF_8.decode(body).toString());
+    if (kind == FrameFormat.CALL_ID) {
+      return new SipCall(StandardCharsets.UTF_8.decode(body).toString());
     }
-    if (kind == FrameFormat.LOCAL_PORT && body.remaining() >= FrameFormat.LOCAL_PORT_HEAD) {
-      return localPort(body);
+    if (kind == FrameFormat.LOCAL_PORT && body.remaining() >= FrameFormat.LOCAL_PORT_HEADER_BYTES) {
+      return readLocalPort(body);
     }
-    return kind == FrameFormat.DESTINATION ? destination(body) : null;
+    return kind == FrameFormat.DESTINATION ? readDestination(body) : null;
   }
 
-  private static @Nullable Destination destination(ByteBuffer body) {
+  private static @Nullable Destination readDestination(ByteBuffer body) {
     if (body.remaining() < 7) {
       return null;
     }
-    Protocol protocol = protocol(body.get() & 0xff);
+    Protocol protocol = decodeProtocol(body.get() & 0xff);
     int port = body.getShort() & 0xffff;
-    InetAddress address = address(body, body.remaining());
+    InetAddress address = readAddress(body, body.remaining());
     return protocol == null || address == null ? null : new Destination(protocol, address, port);
   }
 
-  private static @Nullable LocalPort localPort(ByteBuffer body) {
-    Protocol protocol = protocol(body.get() & 0xff);
+  private static @Nullable LocalPort readLocalPort(ByteBuffer body) {
+    Protocol protocol = decodeProtocol(body.get() & 0xff);
     int addressBytes = body.get() & 0xff;
     int destinationBytes = body.get() & 0xff;
     int port = body.getShort() & 0xffff;
     int serverPort = body.getShort() & 0xffff;
-    Numbers numbers =
-        new Numbers(
+    TcpOffsets numbers =
+        new TcpOffsets(
             body.getInt(),
             body.getInt(),
             body.getInt(),
@@ -344,26 +371,31 @@ public final class FrameReader {
     if (body.remaining() < addressBytes + destinationBytes) {
       return null;
     }
-    InetAddress address = address(body, addressBytes);
-    Destination to =
-        destinationBytes == 0 ? null : destination(body.slice(body.position(), destinationBytes));
+    InetAddress address = readAddress(body, addressBytes);
+    Destination destination =
+        destinationBytes == 0
+            ? null
+            : readDestination(body.slice(body.position(), destinationBytes));
     return protocol == null || address == null
         ? null
-        : new LocalPort(address, port, protocol, serverPort, numbers, to);
+        : new LocalPort(address, port, protocol, serverPort, numbers, destination);
   }
 
-  /** Another machine's text goes into our log: one line, without control characters. */
-  static String oneLine(ByteBuffer body, int most) {
+  /**
+   * Reads the rest of the body as text, truncates it, and replaces control characters and line
+   * breaks. Text from another host ends up in the local log, where it must stay on one line.
+   */
+  static String readSanitizedLine(ByteBuffer body, int maxChars) {
     String text = StandardCharsets.UTF_8.decode(body).toString();
-    return text.substring(0, Math.min(text.length(), most))
+    return text.substring(0, Math.min(text.length(), maxChars))
         .replaceAll("\\p{C}|\\p{Zl}|\\p{Zp}", " ");
   }
 
-  private static long optionalCount(ByteBuffer body) {
+  private static long readOptionalCount(ByteBuffer body) {
     return body.remaining() < Long.BYTES ? 0 : Math.max(0, body.getLong());
   }
 
-  private static Gap optionalGap(ByteBuffer body) {
+  private static Gap readOptionalGap(ByteBuffer body) {
     int number = body.hasRemaining() ? Byte.toUnsignedInt(body.get()) : 0;
     return number < FrameFormat.GAPS.size() ? FrameFormat.GAPS.get(number) : Gap.OTHER;
   }

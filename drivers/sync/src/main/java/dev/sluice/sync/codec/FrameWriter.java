@@ -1,11 +1,11 @@
 package dev.sluice.sync.codec;
 
-import dev.sluice.lvs.connection.SharedConnection;
-import dev.sluice.lvs.connection.SharedConnection.Call;
-import dev.sluice.lvs.connection.SharedConnection.Destination;
-import dev.sluice.lvs.connection.SharedConnection.Detail;
-import dev.sluice.lvs.connection.SharedConnection.LocalPort;
-import dev.sluice.lvs.connection.SharedConnection.Server;
+import dev.sluice.lvs.connection.SyncedConnection;
+import dev.sluice.lvs.connection.SyncedConnection.Destination;
+import dev.sluice.lvs.connection.SyncedConnection.Detail;
+import dev.sluice.lvs.connection.SyncedConnection.LocalPort;
+import dev.sluice.lvs.connection.SyncedConnection.Server;
+import dev.sluice.lvs.connection.SyncedConnection.SipCall;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SyncSnapshot.Gap;
 import java.io.IOException;
@@ -17,131 +17,146 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes messages. They are on their way after {@link #flush}; connections are gathered into large
- * frames, and go out by themselves when there are many. Used by one thread.
+ * Encodes {@link SyncMessage}s as the frames of a sync link; {@link FrameFormat} describes the
+ * frames.
+ *
+ * <p>Output is buffered until {@link #flush}. Connection entries are collected in a large frame,
+ * the <em>page</em>, which is also sent as soon as it is full. An entry refers to its server by an
+ * ID, so a server's definition is written ahead of the page that first uses it. Each {@code
+ * PeerLink} owns one writer, and uses it on one thread.
  */
 public final class FrameWriter {
-  private static final int PAGE = FrameFormat.HEADER - 1 + FrameFormat.MAX_FRAME;
+  private static final int MAX_PAGE_BYTES =
+      FrameFormat.HEADER_BYTES - 1 + FrameFormat.MAX_FRAME_BYTES;
 
-  /** One TLS record; a page grows when necessary. */
-  private static final int FIRST = 1 << 14;
+  /** The initial size of both buffers, which is one TLS record. The page grows when necessary. */
+  private static final int INITIAL_BUFFER_BYTES = 1 << 14;
 
   /**
-   * The longest frame, connections and problems aside: a reason, each character of at most three
-   * bytes.
+   * The space that is kept free for the next frame. It fits the longest frame other than
+   * connections and problems, which is a reason with three bytes per character.
    */
-  private static final int LONGEST = FrameFormat.HEADER + 3 * FrameFormat.MAX_REASON;
+  private static final int RESERVED_FRAME_BYTES =
+      FrameFormat.HEADER_BYTES + 3 * FrameFormat.MAX_REASON_CHARS;
 
   private final OutputStream out;
-  private final ServerNumbers numbers = new ServerNumbers();
-  private final ChangeWriter changes = new ChangeWriter();
+  private final ServerIdTable serverIds = new ServerIdTable();
+  private final SharedChangeWriter changes = new SharedChangeWriter();
 
-  /** Frames that go out before the page: servers must be known before their connections. */
-  private final ByteBuffer first = ByteBuffer.allocate(FIRST);
+  /**
+   * The finished frames, which are sent before the page, because the receiver must know a server
+   * before its connections.
+   */
+  private final ByteBuffer frames = ByteBuffer.allocate(INITIAL_BUFFER_BYTES);
 
-  /** A frame of connections that is being filled. */
-  private ByteBuffer page = ByteBuffer.allocate(FIRST).position(FrameFormat.HEADER);
+  /** The {@code CONNECTIONS} frame that is being filled. */
+  private ByteBuffer page =
+      ByteBuffer.allocate(INITIAL_BUFFER_BYTES).position(FrameFormat.HEADER_BYTES);
 
-  /** A writer to this stream. */
   public FrameWriter(OutputStream out) {
     this.out = out;
   }
 
-  /** Writes a message; connections one by one. */
-  public void write(Message message) throws IOException {
+  /**
+   * Buffers a message. The connections of a {@code Connections} message are appended to the page
+   * individually.
+   */
+  public void write(SyncMessage message) throws IOException {
     switch (message) {
-      case Message.Hello(int version, int oldest, long director) ->
-          begin(FrameFormat.HELLO, 16)
+      case SyncMessage.Hello(int version, int oldest, long director) ->
+          beginFrame(FrameFormat.HELLO, 16)
               .putInt(FrameFormat.MAGIC)
               .putShort((short) version)
               .putShort((short) oldest)
               .putLong(director);
-      case Message.Have(long table, long scan, long withoutRoom, Gap gap) -> {
-        boolean whole = withoutRoom == 0 && gap == Gap.NONE;
-        ByteBuffer frame = begin(FrameFormat.HAVE, whole ? 16 : 25).putLong(table).putLong(scan);
-        if (!whole) {
-          frame.putLong(withoutRoom).put((byte) FrameFormat.GAPS.indexOf(gap));
+      case SyncMessage.Ack(long table, long scan, long overflowCount, Gap gap) -> {
+        boolean hasAll = overflowCount == 0 && gap == Gap.NONE;
+        ByteBuffer frame =
+            beginFrame(FrameFormat.ACK, hasAll ? 16 : 25).putLong(table).putLong(scan);
+        if (!hasAll) {
+          frame.putLong(overflowCount).put((byte) FrameFormat.GAPS.indexOf(gap));
         }
       }
-      case Message.WantRecords(long channel, long nanos) ->
-          begin(FrameFormat.WANT_RECORDS, 16).putLong(channel).putLong(nanos);
-      case Message.Clock(long nanos) -> begin(FrameFormat.CLOCK, 8).putLong(nanos);
-      case Message.NotYet _ -> begin(FrameFormat.NOT_YET, 0);
-      case Message.Round(long table, long after, long upTo, long slots) -> {
-        ByteBuffer frame = begin(FrameFormat.ROUND, slots == 0 ? 24 : 32);
+      case SyncMessage.SyncRecordRequest(long channel, long nanos) ->
+          beginFrame(FrameFormat.SYNC_RECORD_REQUEST, 16).putLong(channel).putLong(nanos);
+      case SyncMessage.Clock(long nanos) -> beginFrame(FrameFormat.CLOCK, 8).putLong(nanos);
+      case SyncMessage.NotReady _ -> beginFrame(FrameFormat.NOT_READY, 0);
+      case SyncMessage.Round(long table, long after, long upTo, long slots) -> {
+        ByteBuffer frame = beginFrame(FrameFormat.ROUND, slots == 0 ? 24 : 32);
         frame.putLong(table).putLong(after).putLong(upTo);
         if (slots != 0) {
           frame.putLong(slots);
         }
       }
-      case Message.Connections(var connections) -> {
-        for (SharedConnection connection : connections) {
-          connection(connection);
+      case SyncMessage.Connections(var connections) -> {
+        for (SyncedConnection connection : connections) {
+          writeConnection(connection);
         }
       }
-      case Message.Removed(Server server) -> {
-        gather();
-        write(FrameFormat.GONE, server);
+      case SyncMessage.ServerRemoved(Server server) -> {
+        finishPage();
+        write(FrameFormat.SERVER_REMOVED, server);
       }
-      case Message.Summary(DirectorSummary director) -> summary(director);
-      case Message.OffersTraffic _ -> begin(TrafficFrames.OFFER, 0);
-      case Message.WantTraffic _ -> begin(TrafficFrames.WANT, 0);
-      case Message.Traffic(var counts) -> TrafficFrames.write(counts, this);
-      case Message.End _ -> begin(FrameFormat.END, 0);
-      case Message.Bye(String reason) -> {
+      case SyncMessage.Summary(DirectorSummary director) -> writeSummary(director);
+      case SyncMessage.TrafficOffer _ -> beginFrame(ConnectionAttemptFrames.OFFER, 0);
+      case SyncMessage.TrafficRequest _ -> beginFrame(ConnectionAttemptFrames.REQUEST, 0);
+      case SyncMessage.Traffic(var counts) -> ConnectionAttemptFrames.write(counts, this);
+      case SyncMessage.RoundEnd _ -> beginFrame(FrameFormat.ROUND_END, 0);
+      case SyncMessage.Bye(String reason) -> {
         byte[] text =
             reason
-                .substring(0, Math.min(reason.length(), FrameFormat.MAX_REASON))
+                .substring(0, Math.min(reason.length(), FrameFormat.MAX_REASON_CHARS))
                 .getBytes(StandardCharsets.UTF_8);
-        begin(FrameFormat.BYE, text.length).put(text);
+        beginFrame(FrameFormat.BYE, text.length).put(text);
       }
     }
   }
 
-  private void sites(DirectorSummary director) throws IOException {
+  private void writeSiteFrames(DirectorSummary director) throws IOException {
     if (director.site() != null) {
       byte[] site = director.site().getBytes(StandardCharsets.UTF_8);
-      begin(FrameFormat.SITE, site.length).put(site);
+      beginFrame(FrameFormat.SITE, site.length).put(site);
     }
-    for (var order : director.orders().bySite().entrySet()) {
-      byte[] site = order.getKey().getBytes(StandardCharsets.UTF_8);
-      begin(FrameFormat.SITE_ORDER, FrameFormat.SITE_ORDER_NUMBERS + site.length)
-          .putLong(order.getValue().millis())
-          .put((byte) (order.getValue().drained() ? 1 : 0))
+    for (var command : director.siteCommands().bySite().entrySet()) {
+      byte[] site = command.getKey().getBytes(StandardCharsets.UTF_8);
+      beginFrame(FrameFormat.SITE_COMMAND, FrameFormat.SITE_COMMAND_HEADER_BYTES + site.length)
+          .putLong(command.getValue().millis())
+          .put((byte) (command.getValue().drained() ? 1 : 0))
           .put(site);
-      changes.siteOrder(order.getKey(), order.getValue().version(), this);
+      changes.writeSiteCommandVersion(command.getKey(), command.getValue().version(), this);
     }
   }
 
-  private void summary(DirectorSummary director) throws IOException {
-    sites(director);
+  private void writeSummary(DirectorSummary director) throws IOException {
+    writeSiteFrames(director);
     if (director.changes() != null) {
       changes.write(director.changes(), this);
     }
     if (director.handover() != null) {
       HandoverFrame.write(director.handover(), this);
     }
-    ServerUseFrames.write(director.use(), this);
-    DrainStandingFrames.write(director.standing(), this);
+    ServerUsageFrames.write(director.serverUsage(), this);
+    DrainStatusFrames.write(director.drainStatus(), this);
     if (director.health() != null) {
-      HealthWriter.write(director.health(), this);
+      HealthReportWriter.write(director.health(), this);
     }
     if (director.report() != null) {
-      ReportWriter.write(director.report(), this);
+      PeerReportWriter.write(director.report(), this);
     }
     for (InetAddress address :
         director.announced().stream().limit(FrameFormat.MAX_ANNOUNCED).toList()) {
       byte[] bytes = address.getAddress();
-      begin(FrameFormat.ANNOUNCED, bytes.length).put(bytes);
+      beginFrame(FrameFormat.ANNOUNCED, bytes.length).put(bytes);
     }
-    List<DirectorSummary.Table> tables = director.tables();
-    for (DirectorSummary.Table table : tables == null ? List.<DirectorSummary.Table>of() : tables) {
+    List<DirectorSummary.MaglevSummary> tables = director.tables();
+    for (DirectorSummary.MaglevSummary table :
+        tables == null ? List.<DirectorSummary.MaglevSummary>of() : tables) {
       byte[] service = table.service().getBytes(StandardCharsets.UTF_8);
-      begin(FrameFormat.TABLE, FrameFormat.TABLE_NUMBERS + service.length)
-          .putLong(table.table())
-          .putLong(table.configured())
-          .putLong(table.living())
-          .putInt(table.count())
+      beginFrame(FrameFormat.TABLE, FrameFormat.TABLE_HEADER_BYTES + service.length)
+          .putLong(table.tableDigest())
+          .putLong(table.configuredDigest())
+          .putLong(table.liveDigest())
+          .putInt(table.liveCount())
           .put(
               (byte)
                   ((table.checked() ? FrameFormat.CHECKED : 0)
@@ -150,81 +165,86 @@ public final class FrameWriter {
     }
     String name = director.name();
     byte[] text =
-        name.substring(0, Math.min(name.length(), FrameFormat.MAX_NAME))
+        name.substring(0, Math.min(name.length(), FrameFormat.MAX_NAME_CHARS))
             .getBytes(StandardCharsets.UTF_8);
     int count = Math.min(director.routers().size(), FrameFormat.MAX_ROUTERS);
     int flags =
-        (director.handsOver() ? FrameFormat.HANDS_OVER : 0)
-            | (director.follows() ? FrameFormat.FOLLOWS : 0)
-            | (tables == null ? 0 : FrameFormat.TELLS_TABLES);
-    begin(FrameFormat.DIRECTOR, 3 + text.length)
+        (director.handingOver() ? FrameFormat.HANDING_OVER : 0)
+            | (director.assistingHandover() ? FrameFormat.ASSISTING_HANDOVER : 0)
+            | (tables == null ? 0 : FrameFormat.HAS_TABLES);
+    beginFrame(FrameFormat.DIRECTOR, 3 + text.length)
         .put((byte) flags)
         .putShort((short) count)
         .put(text);
     for (DirectorSummary.Router router : director.routers().subList(0, count)) {
       List<byte[]> addresses =
           router.addresses().stream()
-              .limit(DirectorSummary.MOST_ADDRESSES)
+              .limit(DirectorSummary.MAX_ADDRESSES)
               .map(InetAddress::getAddress)
               .toList();
       int length = addresses.stream().mapToInt(address -> 1 + address.length).sum();
       ByteBuffer frame =
-          begin(FrameFormat.ROUTER, 3 + length + (router.fullPriority() == 0 ? 0 : 2))
+          beginFrame(FrameFormat.ROUTER, 3 + length + (router.fullPriority() == 0 ? 0 : 2))
               .put((byte) router.id())
-              .put((byte) FrameFormat.number(router.state()))
+              .put((byte) FrameFormat.encode(router.state()))
               .put((byte) router.priority());
       addresses.forEach(address -> frame.put((byte) address.length).put(address));
       if (router.fullPriority() != 0) {
-        // As an address of one byte, which older versions pass over.
+        // The full priority is encoded as an address of one byte, which older releases skip.
         frame.put((byte) 1).put((byte) router.fullPriority());
       }
     }
   }
 
-  /** Writes a connection of the current round. */
-  public void connection(SharedConnection c) throws IOException {
-    byte @Nullable [] detail = c.detail() == null ? null : detail(c.detail());
-    boolean ipv6 = c.server().service().ipv6();
-    int length = FrameFormat.LONG_ENTRY + (detail == null ? 0 : 2 + detail.length);
-    if (page.remaining() < length && !room(length)) {
+  /** Appends a connection of the current round to the page. */
+  public void writeConnection(SyncedConnection connection) throws IOException {
+    byte @Nullable [] detail =
+        connection.detail() == null ? null : encodeDetail(connection.detail());
+    boolean ipv6 = connection.server().service().ipv6();
+    int length = FrameFormat.MAX_ENTRY_BYTES + (detail == null ? 0 : 2 + detail.length);
+    if (page.remaining() < length && !ensurePageCapacity(length)) {
       return;
     }
-    int server = numbers.of(c.server());
-    if (server < 0) {
-      server = announce(c.server());
+    int serverId = serverIds.idOf(connection.server());
+    if (serverId < 0) {
+      serverId = defineServer(connection.server());
     }
-    boolean longServer = server > 0xffff;
-    boolean longIdle = (c.idle() & ~0xffff) != 0;
-    int form =
+    boolean longServer = serverId > 0xffff;
+    boolean longIdle = (connection.idle() & ~0xffff) != 0;
+    int entryFlags =
         (ipv6 ? FrameFormat.IPV6 : 0)
             | (detail == null ? 0 : FrameFormat.DETAIL)
             | (longServer ? FrameFormat.LONG_SERVER : 0)
             | (longIdle ? FrameFormat.LONG_IDLE : 0);
-    page.putInt(c.state().number() << 24 | form << 16 | (c.clientPort() & 0xffff));
-    put(server, longServer);
-    put(c.idle(), longIdle);
+    page.putInt(
+        connection.state().number() << 24 | entryFlags << 16 | (connection.clientPort() & 0xffff));
+    putIntOrShort(serverId, longServer);
+    putIntOrShort(connection.idle(), longIdle);
     if (ipv6) {
-      page.putLong(c.clientHigh()).putLong(c.clientLow());
+      page.putLong(connection.clientHigh()).putLong(connection.clientLow());
     } else {
-      page.putInt((int) c.clientLow());
+      page.putInt((int) connection.clientLow());
     }
     if (detail != null) {
       page.putShort((short) detail.length).put(detail);
     }
   }
 
-  private void put(int value, boolean all) {
-    if (all) {
+  private void putIntOrShort(int value, boolean asInt) {
+    if (asInt) {
       page.putInt(value);
     } else {
       page.putShort((short) value);
     }
   }
 
-  /** Makes room in the page. False: it fits into no page, as if a call had a name of 64 KiB. */
-  private boolean room(int length) throws IOException {
-    if (page.capacity() < PAGE) {
-      page = ByteBuffer.allocate(PAGE).put(page.flip());
+  /**
+   * Grows or flushes the page so that an entry of this length fits. Returns false if the entry fits
+   * into no page, which would take something like a Call-ID of 64 KiB.
+   */
+  private boolean ensurePageCapacity(int length) throws IOException {
+    if (page.capacity() < MAX_PAGE_BYTES) {
+      page = ByteBuffer.allocate(MAX_PAGE_BYTES).put(page.flip());
     }
     if (page.remaining() < length) {
       flush();
@@ -232,24 +252,27 @@ public final class FrameWriter {
     return page.remaining() >= length;
   }
 
-  private static byte[] detail(Detail detail) {
+  private static byte[] encodeDetail(Detail detail) {
     return switch (detail) {
-      case Call(String id) -> {
+      case SipCall(String id) -> {
         byte[] text = id.getBytes(StandardCharsets.UTF_8);
-        yield ByteBuffer.allocate(1 + text.length).put((byte) FrameFormat.CALL).put(text).array();
+        yield ByteBuffer.allocate(1 + text.length)
+            .put((byte) FrameFormat.CALL_ID)
+            .put(text)
+            .array();
       }
       case Destination to -> {
-        byte[] bytes = destination(to);
+        byte[] bytes = encodeDestination(to);
         yield ByteBuffer.allocate(1 + bytes.length)
             .put((byte) FrameFormat.DESTINATION)
             .put(bytes)
             .array();
       }
-      case LocalPort port -> localPort(port);
+      case LocalPort port -> encodeLocalPort(port);
     };
   }
 
-  private static byte[] destination(Destination to) {
+  private static byte[] encodeDestination(Destination to) {
     byte[] address = to.address().getAddress();
     return ByteBuffer.allocate(3 + address.length)
         .put((byte) to.protocol().number())
@@ -258,10 +281,11 @@ public final class FrameWriter {
         .array();
   }
 
-  private static byte[] localPort(LocalPort port) {
+  private static byte[] encodeLocalPort(LocalPort port) {
     byte[] address = port.address().getAddress();
-    byte[] destination = port.destination() == null ? new byte[0] : destination(port.destination());
-    int length = 1 + FrameFormat.LOCAL_PORT_HEAD + address.length + destination.length;
+    byte[] destination =
+        port.destination() == null ? new byte[0] : encodeDestination(port.destination());
+    int length = 1 + FrameFormat.LOCAL_PORT_HEADER_BYTES + address.length + destination.length;
     return ByteBuffer.allocate(length)
         .put((byte) FrameFormat.LOCAL_PORT)
         .put((byte) port.protocol().number())
@@ -269,28 +293,32 @@ public final class FrameWriter {
         .put((byte) destination.length)
         .putShort((short) port.port())
         .putShort((short) port.serverPort())
-        .putInt(port.numbers().sequence())
-        .putInt(port.numbers().timestamp())
-        .putInt(port.numbers().answer())
-        .putInt(port.numbers().answerTimestamp())
-        .putInt(port.numbers().proxied())
-        .putInt(port.numbers().nextSequence())
-        .putInt(port.numbers().nextTimestamp())
-        .putInt(port.numbers().first())
-        .putInt(port.numbers().told())
+        .putInt(port.offsets().clientSequence())
+        .putInt(port.offsets().clientTimestamp())
+        .putInt(port.offsets().replySequence())
+        .putInt(port.offsets().replyTimestamp())
+        .putInt(port.offsets().synProxyState())
+        .putInt(port.offsets().nextSequence())
+        .putInt(port.offsets().nextTimestamp())
+        .putInt(port.offsets().headerSequence())
+        .putInt(port.offsets().headerState())
         .put(address)
         .put(destination)
         .array();
   }
 
-  private int announce(Server server) throws IOException {
-    if (numbers.full()) {
+  /**
+   * Writes the definition of a server and returns its new ID. If all IDs are in use, they are reset
+   * first.
+   */
+  private int defineServer(Server server) throws IOException {
+    if (serverIds.isFull()) {
       flush();
-      numbers.forget();
-      frame(FrameFormat.AFRESH, 0);
+      serverIds.clear();
+      beginFrameBeforePage(FrameFormat.RESET_SERVER_IDS, 0);
     }
     write(FrameFormat.SERVER, server);
-    return numbers.add(server);
+    return serverIds.add(server);
   }
 
   private void write(int type, Server server) throws IOException {
@@ -298,9 +326,9 @@ public final class FrameWriter {
     byte[] real = server.real().address().getAddress();
     boolean removed = server.removed();
     ByteBuffer frame =
-        frame(type, 12 + service.length + real.length + (removed ? 1 : 0))
+        beginFrameBeforePage(type, 12 + service.length + real.length + (removed ? 1 : 0))
             .put((byte) server.service().protocol().number())
-            .put((byte) FrameFormat.number(server.method()))
+            .put((byte) FrameFormat.encode(server.method()))
             .put((byte) service.length)
             .put((byte) real.length)
             .putShort((short) server.service().port())
@@ -309,48 +337,51 @@ public final class FrameWriter {
             .put(service)
             .put(real);
     if (removed) {
-      frame.put((byte) FrameFormat.REMOVED);
+      frame.put((byte) FrameFormat.REMOVED_MARKER);
     }
   }
 
-  /** A frame that comes after the connections so far. */
-  ByteBuffer begin(int type, int length) throws IOException {
-    gather();
-    return frame(type, length);
+  /**
+   * Starts a frame that follows all connections written so far. Returns the buffer into which the
+   * caller puts the body.
+   */
+  ByteBuffer beginFrame(int type, int length) throws IOException {
+    finishPage();
+    return beginFrameBeforePage(type, length);
   }
 
-  /** A frame that comes before the connections of the page. */
-  private ByteBuffer frame(int type, int length) throws IOException {
-    if (first.remaining() < Math.max(LONGEST, FrameFormat.HEADER + length)) {
-      out.write(first.array(), 0, first.position());
-      first.clear();
+  /** Starts a frame that is sent before the connections in the current page. */
+  private ByteBuffer beginFrameBeforePage(int type, int length) throws IOException {
+    if (frames.remaining() < Math.max(RESERVED_FRAME_BYTES, FrameFormat.HEADER_BYTES + length)) {
+      out.write(frames.array(), 0, frames.position());
+      frames.clear();
     }
-    return first.putInt(1 + length).put((byte) type);
+    return frames.putInt(1 + length).put((byte) type);
   }
 
-  /** Ends the page. */
-  private void gather() throws IOException {
+  /** Completes the page as a {@code CONNECTIONS} frame, and starts an empty page. */
+  private void finishPage() throws IOException {
     int length = page.position();
-    if (length == FrameFormat.HEADER) {
+    if (length == FrameFormat.HEADER_BYTES) {
       return;
     }
     page.putInt(0, length - 4).put(4, (byte) FrameFormat.CONNECTIONS);
-    if (first.remaining() - LONGEST >= length) {
-      first.put(page.array(), 0, length);
+    if (frames.remaining() - RESERVED_FRAME_BYTES >= length) {
+      frames.put(page.array(), 0, length);
     } else {
-      out.write(first.array(), 0, first.position());
-      first.clear();
+      out.write(frames.array(), 0, frames.position());
+      frames.clear();
       out.write(page.array(), 0, length);
     }
-    page.position(FrameFormat.HEADER);
+    page.position(FrameFormat.HEADER_BYTES);
   }
 
-  /** Sends what has been written. */
+  /** Sends everything that is buffered. */
   public void flush() throws IOException {
-    gather();
-    if (first.position() > 0) {
-      out.write(first.array(), 0, first.position());
-      first.clear();
+    finishPage();
+    if (frames.position() > 0) {
+      out.write(frames.array(), 0, frames.position());
+      frames.clear();
     }
     out.flush();
   }

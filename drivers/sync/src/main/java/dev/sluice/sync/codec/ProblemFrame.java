@@ -10,77 +10,83 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A problem: its count (32 bits) and its time (64 bits); then code, severity, the subject's kind,
- * id and name, summary and remedy, each after its length (16 bits). Later versions may append
- * fields.
+ * Encodes and decodes the frame with which a director reports one of its problems to its peers.
+ *
+ * <p>The body has the problem's count (32 bits) and start time (64 bits). Seven texts follow, each
+ * preceded by its length (16 bits): code, severity, the subject's kind, ID and name, summary, and
+ * remedy. Later releases may append fields.
  */
 final class ProblemFrame {
-  /** The most characters of a summary or a remedy. */
-  static final int LONGEST_TEXT = 1_000;
+  /** The maximum length of a summary or a remedy. */
+  static final int MAX_TEXT_CHARS = 1_000;
 
-  /** The same of a subject's id or name. */
-  static final int LONGEST_NAME = 320;
+  /** The maximum length of a subject's ID or name. */
+  static final int MAX_NAME_CHARS = 320;
 
-  private static final int HEAD = Integer.BYTES + Long.BYTES;
-  private static final Pattern WORD = Pattern.compile("[a-z0-9_]{1,64}");
+  private static final int HEADER_BYTES = Integer.BYTES + Long.BYTES;
+  private static final Pattern WIRE_NAME = Pattern.compile("[a-z0-9_]{1,64}");
 
   private ProblemFrame() {}
 
   static void write(ProblemLine line, FrameWriter out) throws IOException {
-    // Half a command may do harm.
-    String remedy = line.remedy().length() > LONGEST_TEXT ? "" : line.remedy();
+    // A long remedy is omitted instead of truncated, because half of a command may do harm.
+    String remedy = line.remedy().length() > MAX_TEXT_CHARS ? "" : line.remedy();
     List<byte[]> fields =
         Stream.of(
                 line.code(),
                 line.severity(),
                 line.subjectKind(),
-                cut(line.subjectId(), LONGEST_NAME),
-                cut(line.subjectName(), LONGEST_NAME),
-                cut(line.summary(), LONGEST_TEXT),
+                truncate(line.subjectId(), MAX_NAME_CHARS),
+                truncate(line.subjectName(), MAX_NAME_CHARS),
+                truncate(line.summary(), MAX_TEXT_CHARS),
                 remedy)
             .map(text -> text.getBytes(StandardCharsets.UTF_8))
             .toList();
-    int length = HEAD + fields.stream().mapToInt(field -> Short.BYTES + field.length).sum();
+    int length = HEADER_BYTES + fields.stream().mapToInt(field -> Short.BYTES + field.length).sum();
     ByteBuffer frame =
-        out.begin(ReportFormat.PROBLEM, length).putInt(line.count()).putLong(line.sinceMillis());
+        out.beginFrame(PeerReportFormat.PROBLEM, length)
+            .putInt(line.count())
+            .putLong(line.sinceMillis());
     fields.forEach(field -> frame.putShort((short) field.length).put(field));
   }
 
-  private static String cut(String text, int most) {
-    return text.substring(0, Math.min(text.length(), most));
+  private static String truncate(String text, int maxChars) {
+    return text.substring(0, Math.min(text.length(), maxChars));
   }
 
   static ProblemLine read(ByteBuffer body) throws ProtocolException {
-    int count = FrameReader.need(ReportFormat.PROBLEM, body, HEAD).getInt();
+    int count = FrameReader.requireBytes(PeerReportFormat.PROBLEM, body, HEADER_BYTES).getInt();
     long sinceMillis = body.getLong();
     if (count < 1) {
       throw new ProtocolException("it sent a problem with the count " + count);
     }
     return new ProblemLine(
-        word(body),
-        word(body),
-        word(body),
-        text(body, LONGEST_NAME),
-        text(body, LONGEST_NAME),
+        readWireName(body),
+        readWireName(body),
+        readWireName(body),
+        readText(body, MAX_NAME_CHARS),
+        readText(body, MAX_NAME_CHARS),
         sinceMillis,
-        text(body, LONGEST_TEXT),
-        text(body, LONGEST_TEXT),
+        readText(body, MAX_TEXT_CHARS),
+        readText(body, MAX_TEXT_CHARS),
         count);
   }
 
-  private static String word(ByteBuffer body) throws ProtocolException {
-    String word = text(body, LONGEST_NAME);
-    if (!WORD.matcher(word).matches()) {
+  private static String readWireName(ByteBuffer body) throws ProtocolException {
+    String wireName = readText(body, MAX_NAME_CHARS);
+    if (!WIRE_NAME.matcher(wireName).matches()) {
       throw new ProtocolException("it sent a problem with a malformed code, severity or kind");
     }
-    return word;
+    return wireName;
   }
 
-  private static String text(ByteBuffer body, int most) throws ProtocolException {
-    int length = FrameReader.need(ReportFormat.PROBLEM, body, Short.BYTES).getShort() & 0xffff;
+  private static String readText(ByteBuffer body, int maxChars) throws ProtocolException {
+    int length =
+        FrameReader.requireBytes(PeerReportFormat.PROBLEM, body, Short.BYTES).getShort() & 0xffff;
     ByteBuffer text =
-        FrameReader.need(ReportFormat.PROBLEM, body, length).slice(body.position(), length);
+        FrameReader.requireBytes(PeerReportFormat.PROBLEM, body, length)
+            .slice(body.position(), length);
     body.position(body.position() + length);
-    return FrameReader.oneLine(text, most);
+    return FrameReader.readSanitizedLine(text, maxChars);
   }
 }

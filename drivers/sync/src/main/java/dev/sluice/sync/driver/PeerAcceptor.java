@@ -13,39 +13,45 @@ import java.util.Objects;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/** Accepts the TCP connections of other directors. */
+/**
+ * The task of the acceptor thread, which listens on the sync port and starts a {@link
+ * SyncSenderTask} thread for each director that connects.
+ *
+ * <p>If the port cannot be opened, the acceptor reports the fault and keeps retrying. {@link
+ * SyncDriver} creates it, and calls {@link #fault} and {@link #close} from other threads.
+ */
 final class PeerAcceptor implements Runnable {
-  /** Limit of connections that have not shown the key yet. */
-  private static final int WAITING = 16;
+  /** The maximum number of accepted connections that have not been authenticated yet. */
+  private static final int MAX_PENDING_HANDSHAKES = 16;
 
-  private static final long AGAIN_NANOS = 3_000_000_000L;
+  private static final long RETRY_INTERVAL_NANOS = 3_000_000_000L;
 
   final int port;
-  private final DriverContext shared;
-  private final @Nullable InetAddress own;
-  private final PendingHandshakes<Socket> waiting =
-      new PendingHandshakes<>(WAITING, PeerLink::close);
+  private final SyncDriverContext context;
+  private final @Nullable InetAddress bindAddress;
+  private final PendingHandshakes<Socket> pendingHandshakes =
+      new PendingHandshakes<>(MAX_PENDING_HANDSHAKES, PeerLink::close);
   private volatile @Nullable ServerSocket socket;
   private volatile @Nullable Diagnosis fault;
   private volatile boolean closed;
 
   /**
-   * Opens the port, if that is possible yet.
+   * Tries to open the port. If that fails, {@link #run} retries.
    *
-   * @param own null: at all addresses
+   * @param bindAddress the address to listen on, or null for all addresses
    */
-  PeerAcceptor(DriverContext shared, @Nullable InetAddress own, int port) {
-    this.shared = shared;
-    this.own = own;
+  PeerAcceptor(SyncDriverContext context, @Nullable InetAddress bindAddress, int port) {
+    this.context = context;
+    this.bindAddress = bindAddress;
     this.port = port;
     try {
       open();
     } catch (IOException e) {
-      this.fault = why(e, "another program");
+      this.fault = diagnoseBindFailure(e, "another program");
     }
   }
 
-  /** Why nobody can connect; null: everybody can. */
+  /** Returns why peers cannot connect, or null if the port is open. */
   @Nullable Diagnosis fault() {
     return fault;
   }
@@ -54,21 +60,21 @@ final class PeerAcceptor implements Runnable {
     if (closed) {
       throw new IOException("closed");
     }
-    var made = new ServerSocket();
+    var serverSocket = new ServerSocket();
     try {
-      made.bind(new InetSocketAddress(own, port));
+      serverSocket.bind(new InetSocketAddress(bindAddress, port));
     } catch (IOException e) {
-      made.close();
+      serverSocket.close();
       throw e;
     }
-    socket = made;
+    socket = serverSocket;
     fault = null;
   }
 
-  private Diagnosis why(IOException e, String holder) {
+  private Diagnosis diagnoseBindFailure(IOException e, String portOwner) {
     return e instanceof BindException && String.valueOf(e.getMessage()).contains("in use")
         ? new Diagnosis(
-            holder
+            portOwner
                 + " has TCP port "
                 + port
                 + ", so that peers cannot receive connections from this director",
@@ -79,45 +85,48 @@ final class PeerAcceptor implements Runnable {
   @Override
   public void run() {
     if (socket == null) {
-      openLate();
+      retryOpen();
     }
     while (!closed) {
       try {
         admit(Objects.requireNonNull(socket).accept());
       } catch (IOException e) {
         if (!closed) {
-          // No descriptor left: accept would fail again at once.
-          LockSupport.parkNanos(AGAIN_NANOS / 10);
+          // If the process is out of file descriptors, accept would fail again immediately.
+          LockSupport.parkNanos(RETRY_INTERVAL_NANOS / 10);
         }
       }
     }
   }
 
-  private void openLate() {
+  private void retryOpen() {
     boolean reported = false;
     while (!closed) {
       try {
         open();
-        shared.changed.run();
+        context.onChanged.run();
         return;
       } catch (IOException e) {
         if (!reported) {
           reported = true;
-          Diagnosis found = why(e, PortOwner.ofTcp(port).orElse("another program"));
-          fault = found;
-          shared.changed.run();
-          shared.events.accept(new SyncEvent.Warning(found.sentence()));
+          Diagnosis diagnosis =
+              diagnoseBindFailure(e, PortOwner.ofTcp(port).orElse("another program"));
+          fault = diagnosis;
+          context.onChanged.run();
+          context.events.accept(new SyncEvent.Warning(diagnosis.sentence()));
         }
       }
-      LockSupport.parkNanos(AGAIN_NANOS);
+      LockSupport.parkNanos(RETRY_INTERVAL_NANOS);
     }
   }
 
-  private void admit(Socket comes) throws IOException {
-    InetAddress from = comes.getInetAddress();
-    comes.setTcpNoDelay(true);
-    if (waiting.comes(comes, shared.peers.contains(from))) {
-      DriverContext.start("sender", new SenderDriver(shared, comes, () -> waiting.leaves(comes)));
+  private void admit(Socket accepted) throws IOException {
+    InetAddress remoteAddress = accepted.getInetAddress();
+    accepted.setTcpNoDelay(true);
+    if (pendingHandshakes.tryAdd(accepted, context.peers.contains(remoteAddress))) {
+      SyncDriverContext.startThread(
+          "sender",
+          new SyncSenderTask(context, accepted, () -> pendingHandshakes.remove(accepted)));
     }
   }
 
@@ -127,12 +136,12 @@ final class PeerAcceptor implements Runnable {
 
   synchronized void close() {
     closed = true;
-    ServerSocket open = socket;
-    if (open != null) {
+    ServerSocket current = socket;
+    if (current != null) {
       try {
-        open.close();
+        current.close();
       } catch (IOException _) {
-        // It is closed all the same.
+        // The socket is closed despite the exception.
       }
     }
   }

@@ -2,8 +2,8 @@ package dev.sluice.sync.driver;
 
 import dev.sluice.sync.codec.FrameReader;
 import dev.sluice.sync.codec.FrameWriter;
-import dev.sluice.sync.codec.Message;
-import dev.sluice.sync.machine.Transport;
+import dev.sluice.sync.codec.SyncMessage;
+import dev.sluice.sync.machine.SyncMessageSink;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -11,10 +11,13 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 
 /**
- * A connection to another director. One thread reads and writes; any other may watch and close it.
+ * A TLS connection to another director, which reads and writes sync messages with blocking I/O.
+ *
+ * <p>One thread (a {@link SyncSenderTask} or a {@link SyncReceiverTask}) does all reads and writes.
+ * Any other thread may check whether a write has stalled, and may close the link.
  */
-final class PeerLink implements Transport, AutoCloseable {
-  private static final long MILLI = 1_000_000;
+final class PeerLink implements SyncMessageSink, AutoCloseable {
+  private static final long NANOS_PER_MILLI = 1_000_000;
 
   private final Socket plain;
   private final Socket secured;
@@ -22,22 +25,22 @@ final class PeerLink implements Transport, AutoCloseable {
   private final FrameReader reader = new FrameReader();
   private final FrameWriter writer;
 
-  /** Why somebody else closed it; empty: nobody did. */
-  private volatile String ended = "";
+  /** The reason for which another thread has closed the link; empty if none has. */
+  private volatile String closeReason = "";
 
-  /** When the current write began; 0: there is none. */
-  private volatile long writingSince;
+  /** The time at which the current write began; 0 if no write is in progress. */
+  private volatile long writeStartNanos;
 
   /**
-   * Wraps a connection.
+   * Wraps a connection whose TLS handshake is complete.
    *
-   * @param plain the socket below TLS
+   * @param plain the TCP socket underneath {@code secured}
    */
   PeerLink(Socket plain, Socket secured) throws IOException {
     this.plain = plain;
     this.secured = secured;
     this.in = secured.getInputStream();
-    this.writer = new FrameWriter(new Watched(secured.getOutputStream()));
+    this.writer = new FrameWriter(new TimedOutputStream(secured.getOutputStream()));
   }
 
   Socket secured() {
@@ -45,7 +48,7 @@ final class PeerLink implements Transport, AutoCloseable {
   }
 
   @Override
-  public void write(Message message) throws IOException {
+  public void write(SyncMessage message) throws IOException {
     writer.write(message);
   }
 
@@ -55,33 +58,33 @@ final class PeerLink implements Transport, AutoCloseable {
   }
 
   /**
-   * The next message.
+   * Reads the next message.
    *
-   * @throws SocketTimeoutException there is none within that time
+   * @throws SocketTimeoutException if the whole message does not arrive within the timeout
    */
-  Message read(long patienceNanos) throws IOException {
-    long until = System.nanoTime() + patienceNanos;
+  SyncMessage read(long timeoutNanos) throws IOException {
+    long deadline = System.nanoTime() + timeoutNanos;
     while (true) {
-      Message message = reader.next();
+      SyncMessage message = reader.next();
       if (message != null) {
         return message;
       }
-      long left = until - System.nanoTime();
-      if (left <= 0) {
+      long remainingNanos = deadline - System.nanoTime();
+      if (remainingNanos <= 0) {
         throw new SocketTimeoutException();
       }
-      secured.setSoTimeout((int) (left / MILLI) + 1);
+      secured.setSoTimeout((int) (remainingNanos / NANOS_PER_MILLI) + 1);
       reader.fill(in);
     }
   }
 
   /**
-   * The next message, however long it takes on a slow link, unless nothing at all comes for so
-   * long.
+   * Reads the next message, however long it takes on a slow network. Times out only if no bytes at
+   * all arrive for the given time.
    */
-  Message readUnlessSilent(long silenceNanos) throws IOException {
-    secured.setSoTimeout((int) (silenceNanos / MILLI) + 1);
-    Message message = reader.next();
+  SyncMessage readWithIdleTimeout(long idleTimeoutNanos) throws IOException {
+    secured.setSoTimeout((int) (idleTimeoutNanos / NANOS_PER_MILLI) + 1);
+    SyncMessage message = reader.next();
     while (message == null) {
       reader.fill(in);
       message = reader.next();
@@ -89,35 +92,42 @@ final class PeerLink implements Transport, AutoCloseable {
     return message;
   }
 
-  /** Says why it ends, and gives the other side a moment to hear it. */
+  /** Sends the reason for closing, and gives the other side up to a second to receive it. */
   @Override
-  public void end(String reason) throws IOException {
-    say(new Message.Bye(reason));
-    long until = System.nanoTime() + 1_000 * MILLI;
-    while (System.nanoTime() - until < 0) {
-      Message _ = read(until - System.nanoTime());
+  public void sendBye(String reason) throws IOException {
+    send(new SyncMessage.Bye(reason));
+    long deadline = System.nanoTime() + 1_000 * NANOS_PER_MILLI;
+    while (System.nanoTime() - deadline < 0) {
+      SyncMessage _ = read(deadline - System.nanoTime());
     }
   }
 
-  /** Whether the other side has taken nothing for so long, though there was something. */
-  boolean stalled(long nanos) {
-    long since = writingSince;
-    return since != 0 && System.nanoTime() - since > nanos;
+  /**
+   * Returns whether a write has been blocked for longer than the timeout, because the other side is
+   * not reading.
+   */
+  boolean isWriteStalled(long timeoutNanos) {
+    long since = writeStartNanos;
+    return since != 0 && System.nanoTime() - since > timeoutNanos;
   }
 
   @Override
   public void close(String reason) {
-    ended = reason;
+    closeReason = reason;
     close();
   }
 
-  /** Why it ended, given the exception that its thread got. */
-  String reason(IOException seen) {
-    return ended.isEmpty() ? FailureReasons.of(seen) : ended;
+  /**
+   * Returns why the link has ended: the reason that was passed to {@code close}, or else a
+   * description of the exception.
+   */
+  String failureReason(IOException failure) {
+    return closeReason.isEmpty() ? SyncLinkErrorFormatter.of(failure) : closeReason;
   }
 
   /**
-   * Closes without TLS's closing message, which would have to wait for a side that reads nothing.
+   * Closes the TCP socket without a TLS close_notify, which would block if the other side is not
+   * reading.
    */
   @Override
   public void close() {
@@ -128,36 +138,37 @@ final class PeerLink implements Transport, AutoCloseable {
     try {
       socket.close();
     } catch (IOException _) {
-      // It is closed all the same.
+      // The socket is closed despite the exception.
     }
   }
 
-  /** Records how long a write takes. */
-  private final class Watched extends OutputStream {
-    private final OutputStream to;
+  /** Records when each write begins, so that another thread can detect a stalled write. */
+  private final class TimedOutputStream extends OutputStream {
+    private final OutputStream delegate;
 
-    Watched(OutputStream to) {
-      this.to = to;
+    TimedOutputStream(OutputStream delegate) {
+      this.delegate = delegate;
     }
 
     @Override
-    public void write(int one) throws IOException {
-      write(new byte[] {(byte) one}, 0, 1);
+    public void write(int b) throws IOException {
+      write(new byte[] {(byte) b}, 0, 1);
     }
 
     @Override
-    public void write(byte[] bytes, int from, int length) throws IOException {
-      writingSince = System.nanoTime() | 1;
+    public void write(byte[] bytes, int offset, int length) throws IOException {
+      // The lowest bit is set because 0 means that no write is in progress.
+      writeStartNanos = System.nanoTime() | 1;
       try {
-        to.write(bytes, from, length);
+        delegate.write(bytes, offset, length);
       } finally {
-        writingSince = 0;
+        writeStartNanos = 0;
       }
     }
 
     @Override
     public void flush() throws IOException {
-      to.flush();
+      delegate.flush();
     }
   }
 }

@@ -1,7 +1,7 @@
 package dev.sluice.sync.driver;
 
-import dev.sluice.lvs.connection.Recording.CookieKey;
-import dev.sluice.lvs.connection.Secret;
+import dev.sluice.lvs.connection.PlaneSyncSettings.CookieKey;
+import dev.sluice.lvs.connection.SipHashKey;
 import dev.sluice.sync.key.ClusterKeys;
 import java.io.IOException;
 import java.net.Socket;
@@ -10,31 +10,44 @@ import java.util.List;
 import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
 
-/** Makes TLS connections on which both directors have proved that they have the cluster's key. */
+/**
+ * Secures sync links with TLS, so that both directors prove that they have the cluster's key. It
+ * also provides the keys that are derived from the cluster's key.
+ *
+ * <p>An instance represents one reading of the key file. {@link #of} adapts {@link ClusterKeys};
+ * tests supply their own implementations through {@link Source}.
+ */
 interface PeerTls {
   /**
-   * The connecting end.
+   * Performs the handshake as the TLS client.
    *
-   * @throws IOException the other end has not shown it; a reason in words, about "it"
+   * @throws IOException if the other side does not prove that it has the key. The message is meant
+   *     for operators, and calls the other side "it".
    */
   Socket client(Socket connected) throws IOException;
 
-  /** The accepting end; fails as {@link #client} does. */
+  /** Performs the handshake as the TLS server. It fails in the same way as {@link #client}. */
   Socket server(Socket accepted) throws IOException;
 
-  /** Whether a connection that was made with earlier keys may go on. */
+  /**
+   * Returns whether a connection that was established with an earlier version of the key file may
+   * continue.
+   */
   boolean accepts(Socket secured);
 
-  /** See {@link ClusterKeys#recordKey}. */
-  @Nullable Secret recordKey(Socket secured, long channel);
+  /** Derives the key that signs a channel's sync records; see {@link ClusterKeys#recordKey}. */
+  @Nullable SipHashKey recordKey(Socket secured, long channel);
 
-  /** See {@link ClusterKeys#cookieKeys}. */
+  /** Returns the keys for SYN cookies; see {@link ClusterKeys#cookieKeys}. */
   List<CookieKey> cookieKeys();
 
-  /** See {@link ClusterKeys#advertKeys}. */
+  /** Returns the keys for VRRP advert copies; see {@link ClusterKeys#advertKeys}. */
   List<byte[]> advertKeys();
 
-  /** A flaw of the key file that does not stop it from working; empty: none. */
+  /**
+   * Returns a warning about a key file that works but is flawed, or an empty string if there is
+   * none.
+   */
   String warning();
 
   /** Reads a key file. */
@@ -58,7 +71,7 @@ interface PeerTls {
       }
 
       @Override
-      public @Nullable Secret recordKey(Socket secured, long channel) {
+      public @Nullable SipHashKey recordKey(Socket secured, long channel) {
         return secured instanceof SSLSocket tls ? keys.recordKey(tls, channel) : null;
       }
 
@@ -79,12 +92,12 @@ interface PeerTls {
     };
   }
 
-  /** Reads a key file. */
+  /** Loads a {@link PeerTls} from a key file. */
   interface Source {
     /**
      * Reads the keys of a file.
      *
-     * @throws IOException it cannot be used; the message says why, and the remedy
+     * @throws IOException if the file is unusable; the message gives the cause and the fix
      */
     PeerTls read(Path file) throws IOException;
   }

@@ -5,39 +5,45 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Accepted connections that have not shown the key yet. When there are too many, the oldest one
- * from an unknown address is closed: however many strangers connect, a peer finds a place.
+ * A bounded set of accepted connections that have not completed their TLS handshake yet.
+ *
+ * <p>When the set is full, the oldest connection from an unknown address is closed, so a configured
+ * peer always gets a slot however many other hosts connect. The acceptor thread adds connections,
+ * and the sender threads remove them.
+ *
+ * <p>{@code T} is the type of a connection.
  */
 final class PendingHandshakes<T> {
-  private final int places;
-  private final Consumer<T> sendAway;
+  private final int capacity;
+  private final Consumer<T> closer;
   private final List<T> peers = new ArrayList<>();
-  private final List<T> strangers = new ArrayList<>();
+  private final List<T> unknownHosts = new ArrayList<>();
 
-  PendingHandshakes(int places, Consumer<T> sendAway) {
-    this.places = places;
-    this.sendAway = sendAway;
+  PendingHandshakes(int capacity, Consumer<T> closer) {
+    this.capacity = capacity;
+    this.closer = closer;
   }
 
   /**
-   * Adds a connection.
+   * Adds a connection, and closes an older one if the set is full.
    *
-   * @param peer whether it comes from the address of a peer
-   * @return whether there is a place
+   * @param fromPeer whether the connection comes from the address of a configured peer
+   * @return false if the new connection itself was closed, because it comes from an unknown address
+   *     and peers occupy all slots
    */
-  synchronized boolean comes(T who, boolean peer) {
-    if (peers.size() + strangers.size() == places) {
-      if (strangers.isEmpty() && !peer) {
-        sendAway.accept(who);
+  synchronized boolean tryAdd(T connection, boolean fromPeer) {
+    if (peers.size() + unknownHosts.size() == capacity) {
+      if (unknownHosts.isEmpty() && !fromPeer) {
+        closer.accept(connection);
         return false;
       }
-      sendAway.accept((strangers.isEmpty() ? peers : strangers).removeFirst());
+      closer.accept((unknownHosts.isEmpty() ? peers : unknownHosts).removeFirst());
     }
-    (peer ? peers : strangers).add(who);
+    (fromPeer ? peers : unknownHosts).add(connection);
     return true;
   }
 
-  synchronized void leaves(T who) {
-    boolean _ = peers.remove(who) || strangers.remove(who);
+  synchronized void remove(T connection) {
+    boolean _ = peers.remove(connection) || unknownHosts.remove(connection);
   }
 }

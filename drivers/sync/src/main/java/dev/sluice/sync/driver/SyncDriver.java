@@ -1,17 +1,17 @@
 package dev.sluice.sync.driver;
 
 import dev.sluice.linux.Diagnosis;
-import dev.sluice.linux.thread.Supervisor;
-import dev.sluice.lvs.connection.Recording;
-import dev.sluice.sync.ConnectionAccess;
+import dev.sluice.linux.thread.ThreadSupervisor;
+import dev.sluice.lvs.connection.PlaneSyncSettings;
+import dev.sluice.sync.ConnectionTableAccess;
+import dev.sluice.sync.DesiredSyncConfig;
 import dev.sluice.sync.DirectorSummary;
-import dev.sluice.sync.SyncDesired;
 import dev.sluice.sync.SyncEvent;
 import dev.sluice.sync.SyncSnapshot;
-import dev.sluice.sync.machine.Greeting;
-import dev.sluice.sync.machine.PeerTable;
+import dev.sluice.sync.machine.ConnectionAttemptExchange;
+import dev.sluice.sync.machine.InboundLinkTable;
 import dev.sluice.sync.machine.ReceivingLink;
-import dev.sluice.sync.machine.TrafficExchange;
+import dev.sluice.sync.machine.VersionNegotiation;
 import java.net.InetAddress;
 import java.security.SecureRandom;
 import java.util.List;
@@ -21,212 +21,248 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shares connections with other directors. Its threads are in the network namespace of the one that
- * calls {@link #apply}, and none of its methods waits for them.
+ * The entry point of connection sync, which copies connections between directors so that they
+ * survive a failover. The driver also carries each director's {@link DirectorSummary} to its peers.
+ *
+ * <p>The daemon's {@code ConnectionSyncService} creates the driver and passes it the desired state.
+ * The driver then runs these threads:
+ *
+ * <ul>
+ *   <li>a {@link SyncReceiverTask} for each configured peer, which pulls that peer's connections;
+ *   <li>a {@link PeerAcceptor}, which starts a {@link SyncSenderTask} for each director that
+ *       connects;
+ *   <li>a {@link ConnectionChangeScanner}, which finds the changed connections for all senders;
+ *   <li>a {@link SyncRecordListener}, which receives the peers' UDP reports of new connections.
+ * </ul>
+ *
+ * <p>The threads run in the network namespace of the thread that calls {@link #apply}. The methods
+ * are thread-safe, and none of them waits for these threads.
  */
 public final class SyncDriver implements AutoCloseable {
-  private final ConnectionAccess access;
+  private final ConnectionTableAccess access;
   private final Consumer<SyncEvent> events;
-  private final Runnable changed;
+  private final Runnable onChanged;
   private final PeerTls.Source source;
-  private final @Nullable InetAddress own;
-  private final PeerTable<ReceiverDriver> peers = new PeerTable<>(ReceiverDriver::close);
-  private @Nullable DriverContext shared;
+  private final @Nullable InetAddress bindAddress;
+  private final InboundLinkTable<SyncReceiverTask> peers =
+      new InboundLinkTable<>(SyncReceiverTask::close);
+  private @Nullable SyncDriverContext context;
   private @Nullable PeerAcceptor acceptor;
-  private @Nullable DirectorSummary told;
-  private @Nullable TrafficExchange traffic;
+  private @Nullable DirectorSummary localSummary;
+  private @Nullable ConnectionAttemptExchange traffic;
   private Consumer<List<byte[]>> advertKeys = _ -> {};
   private boolean closed;
 
-  /** For readers, who take no lock of the driver; null: nothing runs. */
+  /**
+   * The running components, published for readers that do not take the driver's lock; null while
+   * sync is off.
+   */
   private volatile @Nullable Running running;
 
-  private record Running(DriverContext shared, PeerAcceptor acceptor, List<ReceivingLink> peers) {}
+  private record Running(
+      SyncDriverContext context, PeerAcceptor acceptor, List<ReceivingLink> peers) {}
 
   /**
-   * Creates a driver.
+   * Creates a driver with a custom source of keys.
    *
-   * @param own the address that it listens at; null: all
+   * @param bindAddress the address to listen on, or null for all addresses
    */
   SyncDriver(
-      ConnectionAccess access,
+      ConnectionTableAccess access,
       Consumer<SyncEvent> events,
-      Runnable changed,
+      Runnable onChanged,
       PeerTls.Source source,
-      @Nullable InetAddress own) {
+      @Nullable InetAddress bindAddress) {
     this.access = access;
     this.events = events;
-    this.changed = changed;
+    this.onChanged = onChanged;
     this.source = source;
-    this.own = own;
+    this.bindAddress = bindAddress;
   }
 
   /**
-   * Creates a driver with nothing to do yet.
+   * Creates a driver, which is inactive until {@link #apply} is called.
    *
-   * @param events called on any thread; must not block
-   * @param changed called on any thread after each change of what {@link #snapshot} or {@link
-   *     #unnamed} shows; counters and the lag are reported only every few seconds, unless a state
-   *     has just changed or addresses are changing hands; must not block
+   * @param events receives events on any thread; must not block
+   * @param onChanged called on any thread after each change of what {@link #snapshot} or {@link
+   *     #unconfiguredReceivers} returns; must not block. Changes of counters and lag are reported
+   *     only every few seconds, unless a state has just changed or a handover is in progress.
    */
   public static SyncDriver start(
-      ConnectionAccess access, Consumer<SyncEvent> events, Runnable changed) {
-    return new SyncDriver(access, events, changed, PeerTls::of, null);
+      ConnectionTableAccess access, Consumer<SyncEvent> events, Runnable onChanged) {
+    return new SyncDriver(access, events, onChanged, PeerTls::of, null);
   }
 
   /**
-   * Applies a configuration. Connections with peers that remain go on; the key file is read again,
-   * and ends those whose key it does not have any more.
+   * Applies a configuration. Links to peers that remain configured are not interrupted. The key
+   * file is read again, and links whose key it no longer contains are closed.
    *
-   * @param desired null: nothing runs
+   * @param desired the desired state, or null to turn connection sync off
    */
-  public void apply(@Nullable SyncDesired desired) {
+  public void apply(@Nullable DesiredSyncConfig desired) {
     reconcile(desired);
-    changed.run();
+    onChanged.run();
   }
 
-  private synchronized void reconcile(@Nullable SyncDesired desired) {
+  private synchronized void reconcile(@Nullable DesiredSyncConfig desired) {
     if (closed || desired == null) {
-      if (shared != null) {
-        shared.record(Recording.OFF);
+      if (context != null) {
+        context.configureSyncRecords(PlaneSyncSettings.OFF);
       }
       stop();
       return;
     }
-    DriverContext with = shared == null ? begin() : shared;
-    with.keys.name(desired.key());
-    with.peers = Set.copyOf(desired.peers());
-    PeerAcceptor open = open(with, desired.port());
-    peers.apply(desired.peers(), peer -> connect(with, peer, desired.port()));
-    listen(with, desired.port()).peers(peers());
-    running = new Running(with, open, peers().stream().map(driver -> driver.receiving).toList());
-    DriverContext.start("key", () -> readKey(with));
+    SyncDriverContext ctx = context == null ? createContext() : context;
+    ctx.keys.setFile(desired.keyFile());
+    ctx.peers = Set.copyOf(desired.peers());
+    PeerAcceptor openAcceptor = ensureAcceptor(ctx, desired.port());
+    peers.apply(desired.peers(), peer -> startReceiver(ctx, peer, desired.port()));
+    ensureRecordListener(ctx, desired.port()).peers(peers());
+    running =
+        new Running(ctx, openAcceptor, peers().stream().map(driver -> driver.receiving).toList());
+    SyncDriverContext.startThread("key", () -> readKey(ctx));
   }
 
-  private DriverContext begin() {
-    var made =
-        new DriverContext(
-            access, events, changed, source, Greeting.of(new SecureRandom().nextLong()));
-    made.summary = told;
-    made.traffic = traffic;
-    made.keys.advertKeys = advertKeys;
-    shared = made;
-    DriverContext.start("scanner", Supervisor.restarting(made.scanner::isClosed, made.scanner));
-    return made;
+  private SyncDriverContext createContext() {
+    var created =
+        new SyncDriverContext(
+            access,
+            events,
+            onChanged,
+            source,
+            VersionNegotiation.createHello(new SecureRandom().nextLong()));
+    created.summary = localSummary;
+    created.traffic = traffic;
+    created.keys.advertKeys = advertKeys;
+    context = created;
+    SyncDriverContext.startThread(
+        "scanner", ThreadSupervisor.restarting(created.scanner::isClosed, created.scanner));
+    return created;
   }
 
-  private void readKey(DriverContext with) {
-    PeerTls _ = with.keys.latest();
-    with.receivers.links().forEach(with.keys::check);
-    peers().forEach(ReceiverDriver::checkKey);
-    with.onRecordingChanged();
+  private void readKey(SyncDriverContext ctx) {
+    PeerTls _ = ctx.keys.reloadIfNeeded();
+    ctx.receivers.links().forEach(ctx.keys::closeIfKeyDropped);
+    peers().forEach(SyncReceiverTask::checkKey);
+    ctx.onSyncRecordSettingsChanged();
   }
 
-  private RecordListener listen(DriverContext with, int port) {
-    RecordListener listener = with.listener;
+  private SyncRecordListener ensureRecordListener(SyncDriverContext ctx, int port) {
+    SyncRecordListener listener = ctx.listener;
     if (listener == null || listener.port != port) {
-      stopListening(with);
-      listener = new RecordListener(with, own, port);
-      with.listener = listener;
+      stopListening(ctx);
+      listener = new SyncRecordListener(ctx, bindAddress, port);
+      ctx.listener = listener;
     }
     return listener;
   }
 
-  private static void stopListening(DriverContext with) {
-    RecordListener listener = with.listener;
-    with.listener = null;
+  private static void stopListening(SyncDriverContext ctx) {
+    SyncRecordListener listener = ctx.listener;
+    ctx.listener = null;
     if (listener != null) {
       listener.close();
     }
   }
 
-  private synchronized List<ReceiverDriver> peers() {
+  private synchronized List<SyncReceiverTask> peers() {
     return peers.all();
   }
 
-  private PeerAcceptor open(DriverContext with, int port) {
+  private PeerAcceptor ensureAcceptor(SyncDriverContext ctx, int port) {
     if (acceptor != null && acceptor.port != port) {
       acceptor.close();
       acceptor = null;
       peers.clear();
     }
     if (acceptor == null) {
-      acceptor = new PeerAcceptor(with, own, port);
-      DriverContext.start("acceptor", Supervisor.restarting(acceptor::isClosed, acceptor));
+      acceptor = new PeerAcceptor(ctx, bindAddress, port);
+      SyncDriverContext.startThread(
+          "acceptor", ThreadSupervisor.restarting(acceptor::isClosed, acceptor));
     }
     return acceptor;
   }
 
-  private static ReceiverDriver connect(DriverContext with, InetAddress peer, int port) {
-    var driver = new ReceiverDriver(with, peer, port);
-    DriverContext.start("receiver", Supervisor.restarting(driver.receiving::isStopped, driver));
+  private static SyncReceiverTask startReceiver(SyncDriverContext ctx, InetAddress peer, int port) {
+    var driver = new SyncReceiverTask(ctx, peer, port);
+    SyncDriverContext.startThread(
+        "receiver", ThreadSupervisor.restarting(driver.receiving::isStopped, driver));
     return driver;
   }
 
-  /** Tells all directors that take our connections this of ourselves, within a moment. */
-  public synchronized void tell(DirectorSummary summary) {
-    told = summary;
-    if (shared != null) {
-      shared.summary = summary;
-      shared.scanner.wake();
+  /** Publishes this director's summary. All connected receivers get it shortly afterwards. */
+  public synchronized void publishSummary(DirectorSummary summary) {
+    localSummary = summary;
+    if (context != null) {
+      context.summary = summary;
+      context.scanner.wake();
     }
   }
 
-  /** Makes the links take part in this exchange; to be called before the first {@link #apply}. */
-  public synchronized void exchange(TrafficExchange exchange) {
+  /**
+   * Makes the links carry the messages of a traffic exchange. Call it before the first {@link
+   * #apply}.
+   */
+  public synchronized void setTrafficExchange(ConnectionAttemptExchange exchange) {
     traffic = exchange;
   }
 
   /**
-   * Has the keys for the copies of VRRP adverts passed on each time that the key file is read, on
-   * the thread that reads it; none if there is no key. To be called before the first {@link
-   * #apply}.
+   * Registers a consumer for the keys that authenticate VRRP advert copies. It is called after each
+   * read of the key file, on the reading thread, and gets an empty list if there is no key. Call
+   * this method before the first {@link #apply}.
    */
   public synchronized void onAdvertKeys(Consumer<List<byte[]>> consumer) {
     advertKeys = consumer;
   }
 
-  /** Wakes the links, because the {@link TrafficExchange} has a message for them. */
-  public void onTrafficDue() {
-    Running now = running;
-    if (now != null) {
-      now.shared.scanner.wakeSenders();
+  /**
+   * Wakes the senders, because the {@link ConnectionAttemptExchange} has a message for them to
+   * send.
+   */
+  public void onTrafficMessagePending() {
+    Running current = running;
+    if (current != null) {
+      current.context.scanner.wakeSenders();
     }
   }
 
-  /** Has the connections scanned soon, as others are to be sent now. */
+  /** Triggers a scan soon, because the rules for which connections are sent have changed. */
   public void onSharingChanged() {
-    Running now = running;
-    if (now != null) {
-      now.shared.scanner.wake();
+    Running current = running;
+    if (current != null) {
+      current.context.scanner.wake();
     }
   }
 
   /**
-   * The directors that take our connections and are no peers: anybody with the key may. A peer that
-   * connects from another address of its own is among them until it has been reached.
+   * Returns the directors that receive the local connections but are not configured as peers; any
+   * host with the key may do so. A peer that connects from another of its addresses is also listed,
+   * until the inbound link to it has identified it.
    */
-  public List<InetAddress> unnamed() {
-    Running now = running;
-    return now == null ? List.of() : now.shared.receivers.others(now.peers);
+  public List<InetAddress> unconfiguredReceivers() {
+    Running current = running;
+    return current == null
+        ? List.of()
+        : current.context.receivers.unconfiguredReceivers(current.peers);
   }
 
-  /** The state of all peers. It is cheap, and waits for no socket or file. */
+  /** Returns the current state of all peers. The call is cheap, and does no socket or file I/O. */
   public SyncSnapshot snapshot() {
-    Running now = running;
-    if (now == null) {
+    Running current = running;
+    if (current == null) {
       return new SyncSnapshot(0, null, List.of());
     }
-    String fault = now.shared.keys.fault();
-    RecordListener listener = now.shared.listener;
+    String fault = current.context.keys.fault();
+    SyncRecordListener listener = current.context.listener;
     return new SyncSnapshot(
-        now.acceptor.port,
+        current.acceptor.port,
         fault.isEmpty()
-            ? now.acceptor.fault()
+            ? current.acceptor.fault()
             : new Diagnosis(fault, "give every director a readable copy of the same key file"),
-        now.peers.stream()
-            .filter(peer -> !peer.isItself())
-            .map(peer -> peer.snapshot(now.shared.receivers))
+        current.peers.stream()
+            .filter(peer -> !peer.isSelf())
+            .map(peer -> peer.snapshot(current.context.receivers))
             .toList(),
         listener == null ? Map.of() : listener.states());
   }
@@ -238,21 +274,23 @@ public final class SyncDriver implements AutoCloseable {
       acceptor.close();
       acceptor = null;
     }
-    if (shared != null) {
-      stopListening(shared); // first, or the plane would hear that its recipients are gone
-      shared.receivers.links().forEach(PeerLink::close);
-      shared.scanner.close();
-      shared = null;
+    if (context != null) {
+      // This comes first, or the listener would remove the data plane's recipients as their links
+      // close.
+      stopListening(context);
+      context.receivers.links().forEach(PeerLink::close);
+      context.scanner.close();
+      context = null;
     }
   }
 
-  /** Ends every link. A plane that stays goes on sending records. */
+  /** Closes all links. A data plane that outlives the daemon keeps sending sync records. */
   @Override
   public void close() {
     synchronized (this) {
       closed = true;
       stop();
     }
-    changed.run();
+    onChanged.run();
   }
 }

@@ -1,6 +1,6 @@
 package dev.sluice.sync.ipvs;
 
-import dev.sluice.sync.ConnectionAccess;
+import dev.sluice.sync.ConnectionTableAccess;
 import java.net.InetAddress;
 import java.util.EnumMap;
 import java.util.List;
@@ -10,61 +10,66 @@ import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 
 /**
- * The sync daemon of IPVS: as a master it sends this director's connections, as a backup it
- * receives those of another, and it can be both at once. A role lives in the network namespace of
- * the thread that starts it. Safe to call from any thread.
+ * A user-space implementation of the IPVS sync daemon, so that sluice can sync connections with a
+ * director that runs the kernel's IPVS.
+ *
+ * <p>As a master, it multicasts the local connections. As a backup, it receives those of another
+ * director. Both roles can run at once, each on its own thread, in the network namespace of the
+ * thread that starts it. The daemon's {@code SyncDaemonManager} starts and stops the roles,
+ * following {@code lvs_sync_daemon} or ipvsadm. This class is thread-safe.
  */
 public final class IpvsSyncDaemon implements AutoCloseable {
-  private final ConnectionAccess connections;
-  private final ChangeSource changes;
-  private final ServiceSource services;
+  private final ConnectionTableAccess connections;
+  private final ConnectionChangeSource changes;
+  private final LocalServiceSupplier services;
   private final BiPredicate<SyncSettings, InetAddress> trusted;
-  private final Consumer<String> troubles;
-  private final Map<Kind, Role> roles = new EnumMap<>(Kind.class);
+  private final Consumer<String> onFault;
+  private final Map<Kind, SyncDaemonRole> roles = new EnumMap<>(Kind.class);
 
-  /** The roles. */
+  /** The two roles: the master sends connections, and the backup receives them. */
   public enum Kind {
     MASTER,
     BACKUP;
 
-    /** The name that ipvsadm uses. */
-    public String word() {
+    /** Returns the role's name as ipvsadm spells it. */
+    public String wireName() {
       return name().toLowerCase(Locale.ROOT);
     }
   }
 
   /**
-   * A role that runs.
+   * The status of a running role.
    *
-   * @param fault why it does not work at the moment, with the remedy; empty: it does
+   * @param fault why the role does not work at the moment, and how to fix that; empty if it works
    */
-  public record Running(Kind kind, SyncSettings settings, String fault, SyncCounts counts) {}
+  public record Running(
+      Kind kind, SyncSettings settings, String fault, SyncCountersSnapshot counts) {}
 
   /**
-   * Nothing runs until {@link #start}.
+   * Creates a sync daemon, which is inactive until {@link #start} is called.
    *
-   * @param trusted whether a backup with these settings takes the messages of a machine; asked for
-   *     each, on the backup's thread
-   * @param troubles gets the reason why a role does not work, each reason once, in a sentence with
-   *     the remedy
+   * @param trusted decides whether a backup with the given settings accepts messages from an
+   *     address. It is called for each message, on the backup's thread.
+   * @param onFault receives each new reason why a role does not work, as a sentence that includes
+   *     the fix
    */
   public IpvsSyncDaemon(
-      ConnectionAccess connections,
-      ChangeSource changes,
-      ServiceSource services,
+      ConnectionTableAccess connections,
+      ConnectionChangeSource changes,
+      LocalServiceSupplier services,
       BiPredicate<SyncSettings, InetAddress> trusted,
-      Consumer<String> troubles) {
+      Consumer<String> onFault) {
     this.connections = connections;
     this.changes = changes;
     this.services = services;
     this.trusted = trusted;
-    this.troubles = troubles;
+    this.onFault = onFault;
   }
 
   /**
-   * Starts a role. An interface that is not there is waited for.
+   * Starts a role. If its interface does not exist yet, the role waits for it.
    *
-   * @return false: it runs already, and goes on as it is
+   * @return false if the role is already running, in which case it continues unchanged
    */
   public synchronized boolean start(Kind kind, SyncSettings settings) {
     if (roles.containsKey(kind)) {
@@ -74,42 +79,47 @@ public final class IpvsSyncDaemon implements AutoCloseable {
         kind,
         switch (kind) {
           case MASTER ->
-              new MasterRole(
-                  settings, changes, services, MasterRole.REPEAT, why -> troubled(kind, why));
+              new IpvsSyncMaster(
+                  settings,
+                  changes,
+                  services,
+                  IpvsSyncMaster.FULL_SYNC_INTERVAL,
+                  reason -> reportFault(kind, reason));
           case BACKUP ->
-              new BackupRole(settings, connections, services, trusted, why -> troubled(kind, why));
+              new IpvsSyncBackup(
+                  settings, connections, services, trusted, reason -> reportFault(kind, reason));
         });
     return true;
   }
 
-  private void troubled(Kind kind, String why) {
-    troubles.accept("the " + kind.word() + " sync daemon waits: " + why);
+  private void reportFault(Kind kind, String reason) {
+    onFault.accept("the " + kind.wireName() + " sync daemon waits: " + reason);
   }
 
   /**
-   * Ends a role.
+   * Stops a role.
    *
-   * @return false: it did not run
+   * @return false if the role was not running
    */
   public synchronized boolean stop(Kind kind) {
-    Role role = roles.remove(kind);
+    SyncDaemonRole role = roles.remove(kind);
     if (role != null) {
       role.close();
     }
     return role != null;
   }
 
-  /** The running roles, the master first. */
+  /** Returns the status of the running roles, the master first. */
   public synchronized List<Running> running() {
     return roles.entrySet().stream()
         .map(e -> {
-          Role role = e.getValue();
-          return new Running(e.getKey(), role.settings(), role.fault(), role.tally().counts());
+          SyncDaemonRole role = e.getValue();
+          return new Running(e.getKey(), role.settings(), role.fault(), role.counters().snapshot());
         })
         .toList();
   }
 
-  /** Ends both. */
+  /** Stops both roles. */
   @Override
   public void close() {
     for (Kind kind : Kind.values()) {

@@ -5,33 +5,37 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Counts the messages and connections that a role has sent or received since it began. */
+/**
+ * Counts the messages and connections that one role of the IPVS sync daemon has sent, received or
+ * dropped since it started. The role's thread updates the counters, and any thread may read them as
+ * {@link SyncCountersSnapshot}.
+ */
 final class SyncCounters {
   private final LongAdder messages = new LongAdder();
   private final LongAdder connections = new LongAdder();
-  private final Map<Refusal, LongAdder> refused = new ConcurrentHashMap<>();
+  private final Map<SyncDropReason, LongAdder> dropped = new ConcurrentHashMap<>();
 
-  void message() {
+  void countMessage() {
     messages.increment();
   }
 
-  void connections(long more) {
-    connections.add(more);
+  void connections(long delta) {
+    connections.add(delta);
   }
 
-  void refused(Refusal reason) {
-    refused(reason, 1);
+  void dropped(SyncDropReason reason) {
+    dropped(reason, 1);
   }
 
-  void refused(Refusal reason, long more) {
-    if (more > 0) {
-      refused.computeIfAbsent(reason, _ -> new LongAdder()).add(more);
+  void dropped(SyncDropReason reason, long delta) {
+    if (delta > 0) {
+      dropped.computeIfAbsent(reason, _ -> new LongAdder()).add(delta);
     }
   }
 
-  SyncCounts counts() {
-    var reasons = new EnumMap<Refusal, Long>(Refusal.class);
-    refused.forEach((reason, number) -> reasons.put(reason, number.sum()));
-    return new SyncCounts(messages.sum(), connections.sum(), reasons);
+  SyncCountersSnapshot snapshot() {
+    var reasons = new EnumMap<SyncDropReason, Long>(SyncDropReason.class);
+    dropped.forEach((reason, counter) -> reasons.put(reason, counter.sum()));
+    return new SyncCountersSnapshot(messages.sum(), connections.sum(), reasons);
   }
 }

@@ -4,39 +4,45 @@ import java.net.Inet6Address;
 import java.net.InetAddress;
 
 /**
- * Settings of a sync daemon: {@code lvs_sync_daemon}, or the options of {@code ipvsadm
- * --start-daemon}.
+ * The settings of an IPVS sync daemon, from {@code lvs_sync_daemon} or from the options of {@code
+ * ipvsadm --start-daemon}.
  *
- * @param device the interface by which the other director is reached
- * @param syncId 0 to 255; a backup with 0 takes every master's
- * @param maxLength limit of a message, in bytes of UDP's payload
- * @param group IPv4 or IPv6
- * @param ttl TTL of sent packets
+ * @param device the interface through which the other director is reached
+ * @param syncId 0 to 255; a backup with 0 accepts the messages of every master
+ * @param maxLength the maximum length of a message, in bytes of UDP payload
+ * @param group the IPv4 or IPv6 multicast group
+ * @param ttl the TTL of sent packets
  */
 public record SyncSettings(
     String device, int syncId, int maxLength, InetAddress group, int port, int ttl) {
-  /** IPVS's group. */
-  public static final InetAddress GROUP = InetAddress.ofLiteral("224.0.0.81");
+  /** The default multicast group of IPVS. */
+  public static final InetAddress DEFAULT_GROUP = InetAddress.ofLiteral("224.0.0.81");
 
-  /** IPVS's port. */
-  public static final int PORT = 8848;
-
-  /** IPVS's limit of {@code sync_ports}: each of its threads sends to the next port. */
-  private static final int MOST_PORTS = 64;
-
-  private static final int ETHERNET_MTU = 1500;
-  private static final int UDP_HEADER = 8;
+  /** The default UDP port of IPVS. */
+  public static final int DEFAULT_PORT = 8848;
 
   /**
-   * The last port that a master may send to. How many it uses is its own setting, and the first is
-   * always among them.
+   * The limit that IPVS has for {@code sync_ports}. Each of its sync threads sends to the next
+   * higher port.
+   */
+  private static final int MAX_PORTS = 64;
+
+  private static final int ETHERNET_MTU = 1500;
+  private static final int UDP_HEADER_BYTES = 8;
+
+  /**
+   * Returns the highest port to which a master may send. The number of ports is the master's own
+   * setting, but it always uses the first port.
    */
   int lastPort() {
-    return Math.min(port + MOST_PORTS - 1, 65_535);
+    return Math.min(port + MAX_PORTS - 1, 65_535);
   }
 
-  /** The longest message that Ethernet carries whole, which is IPVS's default. */
+  /**
+   * Returns the length of the longest message that Ethernet carries without fragmentation, which is
+   * the default of IPVS.
+   */
   public static int defaultLength(InetAddress group) {
-    return ETHERNET_MTU - (group instanceof Inet6Address ? 40 : 20) - UDP_HEADER;
+    return ETHERNET_MTU - (group instanceof Inet6Address ? 40 : 20) - UDP_HEADER_BYTES;
   }
 }

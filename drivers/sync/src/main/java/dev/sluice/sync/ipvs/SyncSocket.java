@@ -2,7 +2,7 @@ package dev.sluice.sync.ipvs;
 
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.netlink.Link;
-import dev.sluice.linux.netlink.RouteNetlink;
+import dev.sluice.linux.netlink.RtnetlinkClient;
 import dev.sluice.linux.socket.PacketBuffer;
 import dev.sluice.linux.socket.RawIpSocket;
 import dev.sluice.linux.socket.RawIpSocket.Family;
@@ -14,22 +14,25 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The socket of a role, which lasts as long as the interface.
+ * The multicast socket of one role of the IPVS sync daemon. It is bound to an interface, and is
+ * valid only as long as that interface exists. The master sends through a UDP socket, and the
+ * backup receives through a raw socket. Each role uses its socket on its own thread.
  *
- * @param ifindex the interface's number, which another interface of the same name does not have
- * @param end closes the socket
+ * @param ifindex the interface's index, which distinguishes it from a later interface with the same
+ *     name
+ * @param closer closes the socket
  */
-record SyncSocket<S>(S socket, int ifindex, Runnable end) implements AutoCloseable {
+record SyncSocket<S>(S socket, int ifindex, Runnable closer) implements AutoCloseable {
   private static final int UDP = 17;
-  private static final int TO_PORT = 2;
-  private static final int UDP_LENGTH = 4;
-  private static final int UDP_CHECKSUM = 6;
-  private static final int UDP_HEADER = 8;
+  private static final int UDP_DESTINATION_PORT_OFFSET = 2;
+  private static final int UDP_LENGTH_OFFSET = 4;
+  private static final int UDP_CHECKSUM_OFFSET = 6;
+  private static final int UDP_HEADER_BYTES = 8;
 
-  /** Room for some thousand messages, which come in a burst when a master begins. */
-  private static final int RECEIVE_BUFFER = 8 << 20;
+  /** Enough for a few thousand messages, which arrive in a burst when a master starts. */
+  private static final int RECEIVE_BUFFER_BYTES = 8 << 20;
 
-  /** Why a role does not work, with the remedy. */
+  /** Signals that a role cannot work at the moment. The message gives the cause and the fix. */
   static final class NotReadyException extends Exception {
     private static final long serialVersionUID = 1;
 
@@ -43,12 +46,12 @@ record SyncSocket<S>(S socket, int ifindex, Runnable end) implements AutoCloseab
     }
   }
 
-  static SyncSocket<UdpSocket> toSend(SyncSettings settings) throws NotReadyException {
+  static SyncSocket<UdpSocket> openSender(SyncSettings settings) throws NotReadyException {
     return open(
         settings,
         ifindex -> {
           UdpSocket socket = UdpSocket.open(Family.of(settings.group()));
-          return made(
+          return configureOrClose(
               new SyncSocket<>(socket, ifindex, socket::close),
               () -> {
                 socket.bindDevice(settings.device());
@@ -58,23 +61,25 @@ record SyncSocket<S>(S socket, int ifindex, Runnable end) implements AutoCloseab
   }
 
   /**
-   * Opens a socket that receives from all ports of the group that a master may send to; {@link
-   * #message} finds the content. A socket for each port would keep other programs from these ports.
+   * Opens a raw socket that receives from all ports of the group to which a master may send. {@link
+   * #udpPayload} extracts the payload. One UDP socket for each port would keep other programs from
+   * using these ports.
    */
-  static SyncSocket<RawIpSocket> toHear(SyncSettings settings) throws NotReadyException {
+  static SyncSocket<RawIpSocket> openReceiver(SyncSettings settings) throws NotReadyException {
     return open(
         settings,
         ifindex -> {
           Family family = Family.of(settings.group());
           RawIpSocket socket = RawIpSocket.open(family, UDP);
-          return made(
+          return configureOrClose(
               new SyncSocket<>(socket, ifindex, socket::close),
               () -> {
-                socket.accept(
-                    new SocketFilter().within(TO_PORT, settings.port(), settings.lastPort()));
-                socket.forceReceiveBuffer(RECEIVE_BUFFER);
+                socket.attachFilter(
+                    new SocketFilter()
+                        .within(UDP_DESTINATION_PORT_OFFSET, settings.port(), settings.lastPort()));
+                socket.forceReceiveBuffer(RECEIVE_BUFFER_BYTES);
                 if (family == Family.IPV6) {
-                  socket.setChecksumOffset(UDP_CHECKSUM);
+                  socket.setChecksumOffset(UDP_CHECKSUM_OFFSET);
                 }
                 socket.bindDevice(settings.device());
                 socket.setMulticastAll(false);
@@ -84,21 +89,23 @@ record SyncSocket<S>(S socket, int ifindex, Runnable end) implements AutoCloseab
         });
   }
 
-  /** The content of a received packet's datagram. */
-  static ByteBuffer message(PacketBuffer in) {
+  /** Returns the UDP payload of a packet from the raw socket. */
+  static ByteBuffer udpPayload(PacketBuffer in) {
     ByteBuffer packet = in.data().asByteBuffer().limit(in.length());
-    int udp = in.ipv4() ? (packet.get(0) & 0xf) * Integer.BYTES : 0;
-    if (packet.limit() < udp + UDP_HEADER) {
+    int udpOffset = in.ipv4() ? (packet.get(0) & 0xf) * Integer.BYTES : 0;
+    if (packet.limit() < udpOffset + UDP_HEADER_BYTES) {
       return packet.slice(0, 0);
     }
-    int says = (packet.getShort(udp + UDP_LENGTH) & 0xffff) - UDP_HEADER;
-    int there = packet.limit() - udp - UDP_HEADER;
-    return packet.slice(udp + UDP_HEADER, Math.clamp(says, 0, there));
+    int declaredLength =
+        (packet.getShort(udpOffset + UDP_LENGTH_OFFSET) & 0xffff) - UDP_HEADER_BYTES;
+    int availableLength = packet.limit() - udpOffset - UDP_HEADER_BYTES;
+    return packet.slice(
+        udpOffset + UDP_HEADER_BYTES, Math.clamp(declaredLength, 0, availableLength));
   }
 
-  private static <S> SyncSocket<S> made(SyncSocket<S> socket, Runnable preparation) {
+  private static <S> SyncSocket<S> configureOrClose(SyncSocket<S> socket, Runnable setup) {
     try {
-      preparation.run();
+      setup.run();
       return socket;
     } catch (RuntimeException e) {
       socket.close();
@@ -106,10 +113,10 @@ record SyncSocket<S>(S socket, int ifindex, Runnable end) implements AutoCloseab
     }
   }
 
-  private static <S> SyncSocket<S> open(SyncSettings settings, IntFunction<SyncSocket<S>> opening)
+  private static <S> SyncSocket<S> open(SyncSettings settings, IntFunction<SyncSocket<S>> factory)
       throws NotReadyException {
     try {
-      Link link = link(settings.device()).orElse(null);
+      Link link = findLink(settings.device()).orElse(null);
       if (link == null) {
         throw new NotReadyException(
             "there is no interface "
@@ -117,30 +124,30 @@ record SyncSocket<S>(S socket, int ifindex, Runnable end) implements AutoCloseab
                 + "; it starts automatically when the interface appears",
             null);
       }
-      return opening.apply(link.index());
+      return factory.apply(link.index());
     } catch (SyscallException e) {
       throw new NotReadyException("cannot " + e.getMessage() + "; sluice will retry", e);
     }
   }
 
-  private static Optional<Link> link(String name) {
-    try (var netlink = RouteNetlink.open()) {
+  private static Optional<Link> findLink(String name) {
+    try (var netlink = RtnetlinkClient.open()) {
       return netlink.link(name);
     }
   }
 
-  /** Whether its interface is still there. */
-  boolean lasts(String device) {
+  /** Returns whether the interface to which the socket is bound still exists. */
+  boolean isInterfacePresent(String device) {
     try {
-      return link(device).filter(link -> link.index() == ifindex).isPresent();
+      return findLink(device).filter(link -> link.index() == ifindex).isPresent();
     } catch (SyscallException _) {
-      // No descriptor was left to look with; the interface most likely exists.
+      // No file descriptor was available for the query. The interface most likely still exists.
       return true;
     }
   }
 
   @Override
   public void close() {
-    end.run();
+    closer.run();
   }
 }

@@ -1,6 +1,6 @@
 package dev.sluice.sync.key;
 
-import dev.sluice.lvs.connection.Secret;
+import dev.sluice.lvs.connection.SipHashKey;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.InvalidKeyException;
@@ -14,13 +14,14 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * A key of the cluster.
+ * One key pair that all directors of a cluster share. It authenticates their TLS connections, and
+ * the keys for other purposes are derived from it.
  *
- * @param number the newer key has the higher one
- * @param id identifies the key; not secret
- * @param certificate carries the public key; names and dates in it mean nothing
+ * @param number the key's sequence number; a newer key has a higher number
+ * @param id a fingerprint of the certificate, which is not secret
+ * @param certificate carries the public key; its names and dates are ignored
  */
-record ClusterKey(int number, String id, PrivateKey secret, X509Certificate certificate) {
+record ClusterKey(int number, String id, PrivateKey privateKey, X509Certificate certificate) {
   static ClusterKey of(int number, PrivateKey secret, X509Certificate certificate) {
     try {
       byte[] digest = MessageDigest.getInstance("SHA-256").digest(certificate.getEncoded());
@@ -31,17 +32,23 @@ record ClusterKey(int number, String id, PrivateKey secret, X509Certificate cert
     }
   }
 
-  /** A key for one purpose, which reveals nothing of this one: HMAC-SHA-256 of its name. */
-  Secret derive(String purpose) {
+  /**
+   * Derives a key for one purpose, as the HMAC-SHA-256 of the purpose's name. The result reveals
+   * nothing about this key.
+   */
+  SipHashKey derive(String purpose) {
     ByteBuffer bytes = hmac(purpose, new byte[0]);
-    return new Secret(bytes.getLong(), bytes.getLong());
+    return new SipHashKey(bytes.getLong(), bytes.getLong());
   }
 
-  /** HMAC-SHA-256 of a purpose's name and some data. */
+  /**
+   * Computes the HMAC-SHA-256 of a purpose's name followed by some data, keyed with the private
+   * key.
+   */
   ByteBuffer hmac(String purpose, byte[] data) {
     try {
       Mac mac = Mac.getInstance("HmacSHA256");
-      mac.init(new SecretKeySpec(secret.getEncoded(), "HmacSHA256"));
+      mac.init(new SecretKeySpec(privateKey.getEncoded(), "HmacSHA256"));
       mac.update(purpose.getBytes(StandardCharsets.UTF_8));
       return ByteBuffer.wrap(mac.doFinal(data));
     } catch (NoSuchAlgorithmException | InvalidKeyException e) {

@@ -1,7 +1,7 @@
 package dev.sluice.sync.key;
 
-import dev.sluice.lvs.connection.Recording.CookieKey;
-import dev.sluice.lvs.connection.Secret;
+import dev.sluice.lvs.connection.PlaneSyncSettings.CookieKey;
+import dev.sluice.lvs.connection.SipHashKey;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Files;
@@ -15,62 +15,73 @@ import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys that the directors of a cluster share, and TLS connections between those that have them:
- * version 1.3, each side proves that it has one of them. Names, dates and issuers of certificates
- * mean nothing, so that neither expiry nor a wrong clock separates directors.
+ * The contents of the key file that all directors of a cluster share. This immutable class secures
+ * connections between directors, and derives the keys for sync records, SYN cookies and VRRP advert
+ * copies.
  *
- * <p>A file may hold two keys while the key is changed. The connecting side lists its keys in the
- * server name that it asks for, and the other side picks one that both have.
+ * <p>Connections use TLS 1.3, and each side proves that it has one of the keys. The names, dates
+ * and issuers of certificates are ignored, so that neither an expiry nor a wrong clock can separate
+ * directors.
+ *
+ * <p>During a key rotation, the file holds two keys. The connecting side lists its keys in the TLS
+ * server name (SNI), and the accepting side picks a key that both have.
  */
 public final class ClusterKeys {
   private final Path file;
   private final List<ClusterKey> keys;
-  private final boolean open;
+  private final boolean worldReadable;
 
-  private ClusterKeys(Path file, List<ClusterKey> keys, boolean open) {
+  private ClusterKeys(Path file, List<ClusterKey> keys, boolean worldReadable) {
     this.file = file;
     this.keys = List.copyOf(keys);
-    this.open = open;
+    this.worldReadable = worldReadable;
   }
 
-  /** Reads a key file, which {@link KeyChange} makes. */
+  /** Reads a key file, as created by {@link KeyRotation}. */
   public static ClusterKeys read(Path file) throws KeyFileException {
     List<ClusterKey> keys = KeyFile.read(file);
-    boolean open;
+    boolean worldReadable;
     try {
-      open = Files.getPosixFilePermissions(file).contains(PosixFilePermission.OTHERS_READ);
+      worldReadable = Files.getPosixFilePermissions(file).contains(PosixFilePermission.OTHERS_READ);
     } catch (IOException e) {
-      open = false; // it could be read a moment ago, so nobody needs to hear of its mode
+      worldReadable = false; // the file was just read, so its mode is not worth a warning
     }
-    return new ClusterKeys(file, keys, open);
+    return new ClusterKeys(file, keys, worldReadable);
   }
 
-  /** A flaw of the file that the operator should mend, although the keys work; empty: none. */
+  /**
+   * Returns a warning if every user may read the key file, or else an empty string. The keys work
+   * either way.
+   */
   public String warning() {
-    return open
+    return worldReadable
         ? "every user of this machine may read the key " + file + ": chmod 600 " + file
         : "";
   }
 
   /**
-   * Secures a connection that this side opened.
+   * Performs the TLS handshake on a connection that this side has opened.
    *
-   * @param connected closed when this fails
+   * @param connected the TCP socket, which is closed if the handshake fails
    * @return a socket to a director that has one of these keys
-   * @throws IOException there is none within 3 s; the message is a reason in words, about "it"
+   * @throws IOException if the handshake does not succeed within 3 s. The message is meant for
+   *     operators, and calls the other side "it".
    */
   public SSLSocket client(Socket connected) throws IOException {
-    return new Handshake(this, connected, true).run();
-  }
-
-  /** Secures a connection that was accepted; otherwise like {@link #client}. */
-  public SSLSocket server(Socket accepted) throws IOException {
-    return new Handshake(this, accepted, false).run();
+    return new ClusterTlsHandshake(this, connected, true).run();
   }
 
   /**
-   * Whether a connection may go on that was made with an earlier version of the file: the key that
-   * its other end has shown may have been dropped since.
+   * Performs the TLS handshake on an accepted connection. It otherwise behaves like {@link
+   * #client}.
+   */
+  public SSLSocket server(Socket accepted) throws IOException {
+    return new ClusterTlsHandshake(this, accepted, false).run();
+  }
+
+  /**
+   * Returns whether a connection that was established with an earlier version of the key file may
+   * continue. It may not if the key that the other side presented has been removed since.
    */
   public boolean accepts(SSLSocket connection) {
     try {
@@ -80,12 +91,15 @@ public final class ClusterKeys {
     }
   }
 
-  /** The key for a channel's records, from the one that this connection uses; null: it is gone. */
-  public @Nullable Secret recordKey(SSLSocket connection, long channel) {
+  /**
+   * Derives the key that signs a channel's sync records from the key that a connection uses.
+   * Returns null if that key is no longer in the file.
+   */
+  public @Nullable SipHashKey recordKey(SSLSocket connection, long channel) {
     try {
-      Certificate shown = connection.getSession().getPeerCertificates()[0];
+      Certificate presented = connection.getSession().getPeerCertificates()[0];
       return keys.stream()
-          .filter(key -> key.certificate().equals(shown))
+          .filter(key -> key.certificate().equals(presented))
           .findFirst()
           .map(key -> key.derive("sluice records " + channel))
           .orElse(null);
@@ -94,29 +108,33 @@ public final class ClusterKeys {
     }
   }
 
-  /** The keys for SYN cookies. The oldest comes first: during a rotation, all directors have it. */
+  /**
+   * Derives the keys for SYN cookies. The oldest key comes first, because all directors have it
+   * during a rotation.
+   */
   public List<CookieKey> cookieKeys() {
     return keys.stream()
         .map(key -> new CookieKey(key.number(), key.derive("sluice SYN cookies")))
         .toList();
   }
 
-  /** The keys for the copies of VRRP adverts, one for each key of the file. */
+  /** Derives the keys for the copies of VRRP adverts, one for each key in the file. */
   public List<byte[]> advertKeys() {
     return keys.stream().map(key -> key.hmac("sluice adverts", new byte[0]).array()).toList();
   }
 
-  /** A digest that only the holders of the oldest key can compute. */
+  /** Returns a keyed digest of the data, which only the holders of the oldest key can compute. */
   public long digest(byte[] data) {
     return keys.getFirst().hmac("sluice files ", data).getLong();
   }
 
-  /** Whether these certificates belong to one of our keys. */
-  boolean accepts(Certificate[] shown) {
-    return shown.length > 0 && keys.stream().anyMatch(k -> k.certificate().equals(shown[0]));
+  /** Returns whether the first certificate of a chain belongs to one of the keys. */
+  boolean accepts(Certificate[] presented) {
+    return presented.length > 0
+        && keys.stream().anyMatch(k -> k.certificate().equals(presented[0]));
   }
 
-  /** The keys, the newest last. */
+  /** Returns the keys, the newest last. */
   List<ClusterKey> keys() {
     return keys;
   }
@@ -125,7 +143,7 @@ public final class ClusterKeys {
     return file;
   }
 
-  /** Equal when they hold the same keys. */
+  /** Returns whether both objects hold the same keys, regardless of their files. */
   @Override
   public boolean equals(Object other) {
     return other instanceof ClusterKeys o && Arrays.equals(ids(), o.ids());

@@ -15,74 +15,87 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The certificates that both sides of one handshake show and accept. The accepting side shows a key
- * that both have, the connecting side answers with the same.
+ * The key manager and trust manager for one TLS handshake between directors.
+ *
+ * <p>The accepting side presents a key that both sides have, which it finds from the key IDs in the
+ * requested server name. The connecting side then presents the same key. Each side trusts only the
+ * certificates of its own key file. {@link ClusterTlsHandshake} creates one instance per handshake,
+ * and reads the reason for a refusal from it.
  */
 final class HandshakeCertificates {
   private final ClusterKeys keys;
-  private volatile @Nullable ClusterKey common;
-  private volatile boolean begun;
-  private volatile String refusal = "";
+  private volatile @Nullable ClusterKey commonKey;
+  private volatile boolean started;
+  private volatile String refusalReason = "";
 
   HandshakeCertificates(ClusterKeys keys) {
     this.keys = keys;
   }
 
-  /** Why the other side was refused; empty: it was not. */
-  String refusal() {
-    return refusal;
+  /** Returns why the other side was refused, or an empty string if it was not. */
+  String refusalReason() {
+    return refusalReason;
   }
 
-  /** Whether the other side has sent a valid part of a handshake. */
-  boolean begun() {
-    return begun;
+  /** Returns whether the other side has sent a valid part of a handshake. */
+  boolean started() {
+    return started;
   }
 
   X509ExtendedKeyManager keyManager() {
-    return new Shown();
+    return new ClusterKeyManager();
   }
 
   X509ExtendedTrustManager trustManager() {
-    return new Seen();
+    return new ClusterTrustManager();
   }
 
-  private String otherKey() {
+  private String differentKeyMessage() {
     return "it has a different key from "
         + keys.file()
         + ": copy one director's file to all, and reload";
   }
 
-  /** The accepting side's choice: {@code names} are what the other side asks for. */
-  private ClusterKey choose(List<SNIServerName> names) {
-    begun = true;
-    ClusterKey both = KeyNames.common(names, keys.keys());
-    if (both == null) {
-      // The other side gets an unknown key, so that its log can name the reason.
-      refusal =
-          KeyNames.askFor(names) ? otherKey() : "it is not a director: it does not request a key";
+  /**
+   * Chooses the key that the accepting side presents, given the server names that the connecting
+   * side has requested.
+   */
+  private ClusterKey chooseServerKey(List<SNIServerName> names) {
+    started = true;
+    ClusterKey shared = SniKeyIds.findCommonKey(names, keys.keys());
+    if (shared == null) {
+      // Presents a key that the other side does not know, so that its log can also name the key
+      // mismatch.
+      refusalReason =
+          SniKeyIds.isDirectorName(names)
+              ? differentKeyMessage()
+              : "it is not a director: it does not request a key";
       return keys.keys().getLast();
     }
-    return both;
+    return shared;
   }
 
-  private void judge(X509Certificate[] chain) throws CertificateException {
-    begun = true;
+  private void validateChain(X509Certificate[] chain) throws CertificateException {
+    started = true;
     if (!keys.accepts(chain)) {
-      refusal = otherKey();
-      throw new CertificateException(refusal);
+      refusalReason = differentKeyMessage();
+      throw new CertificateException(refusalReason);
     }
-    common =
+    commonKey =
         keys.keys().stream().filter(k -> k.certificate().equals(chain[0])).findFirst().orElse(null);
   }
 
-  private final class Shown extends X509ExtendedKeyManager {
+  /** Selects the key that this side presents. A key's ID serves as its alias. */
+  private final class ClusterKeyManager extends X509ExtendedKeyManager {
     private @Nullable ClusterKey chosen;
 
     @Override
     public @Nullable String chooseClientAlias(
         String[] types, Principal @Nullable [] issuers, @Nullable Socket socket) {
-      ClusterKey key = common;
-      return key != null && List.of(types).contains(key.secret().getAlgorithm()) ? key.id() : null;
+      ClusterKey key = commonKey;
+      return key != null && List.of(types).contains(key.privateKey().getAlgorithm())
+          ? key.id()
+          : null;
     }
 
     @Override
@@ -91,10 +104,10 @@ final class HandshakeCertificates {
       if (chosen == null
           && socket instanceof SSLSocket tls
           && tls.getHandshakeSession() instanceof ExtendedSSLSession session) {
-        chosen = choose(session.getRequestedServerNames());
+        chosen = chooseServerKey(session.getRequestedServerNames());
       }
       ClusterKey key = chosen;
-      return key != null && type.equals(key.secret().getAlgorithm()) ? key.id() : null;
+      return key != null && type.equals(key.privateKey().getAlgorithm()) ? key.id() : null;
     }
 
     private @Nullable ClusterKey find(String id) {
@@ -110,7 +123,7 @@ final class HandshakeCertificates {
     @Override
     public @Nullable PrivateKey getPrivateKey(String alias) {
       ClusterKey key = find(alias);
-      return key == null ? null : key.secret();
+      return key == null ? null : key.privateKey();
     }
 
     @Override
@@ -125,44 +138,44 @@ final class HandshakeCertificates {
   }
 
   /**
-   * Accepts certificates of our keys. It extends the JDK's extended trust manager, to which the JDK
-   * adds no checks of names, dates and algorithms.
+   * Trusts only the certificates of the cluster's keys. It extends the JDK's extended trust
+   * manager, because the JDK adds no checks of names, dates and algorithms to such a manager.
    */
-  private final class Seen extends X509ExtendedTrustManager {
+  private final class ClusterTrustManager extends X509ExtendedTrustManager {
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket)
         throws CertificateException {
-      judge(chain);
+      validateChain(chain);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket)
         throws CertificateException {
-      judge(chain);
+      validateChain(chain);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
         throws CertificateException {
-      judge(chain);
+      validateChain(chain);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine)
         throws CertificateException {
-      judge(chain);
+      validateChain(chain);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type)
         throws CertificateException {
-      judge(chain);
+      validateChain(chain);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type)
         throws CertificateException {
-      judge(chain);
+      validateChain(chain);
     }
 
     @Override

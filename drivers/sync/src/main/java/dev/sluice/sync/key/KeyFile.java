@@ -27,38 +27,41 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file that holds a cluster's keys: PKCS #12, their numbers as aliases. Its mode protects it;
- * the password is there because the format wants one.
+ * Reads and writes the file that holds a cluster's keys, for {@link ClusterKeys} and {@link
+ * KeyRotation}.
+ *
+ * <p>The file is a PKCS #12 key store whose aliases are the keys' sequence numbers. Only its
+ * permissions protect it; the fixed password exists because the format requires one.
  */
 final class KeyFile {
   static final String PASSWORD = "sluice";
 
-  /** Limit of keys in a file: two, while an operator changes the key. */
-  static final int MOST_KEYS = 2;
+  /** The maximum number of keys in a file: the old and the new key during a rotation. */
+  static final int MAX_KEYS = 2;
 
-  private static final int MOST_BYTES = 1 << 16;
+  private static final int MAX_FILE_BYTES = 1 << 16;
   private static final Set<PosixFilePermission> OWNER_ONLY =
       PosixFilePermissions.fromString("rw-------");
 
   private KeyFile() {}
 
-  /** Reads the keys of a file, the newest last; at least one. */
+  /** Reads the keys of a file, the newest last. The result has at least one key. */
   static List<ClusterKey> read(Path file) throws KeyFileException {
-    byte[] bytes = bytes(file);
+    byte[] bytes = readBytes(file);
     List<ClusterKey> keys;
     try {
-      keys = keys(bytes);
+      keys = parseKeys(bytes);
     } catch (IOException | GeneralSecurityException e) {
-      throw foreign(file);
+      throw invalidKeyFile(file);
     }
-    if (keys.isEmpty() || keys.size() > MOST_KEYS) {
-      throw foreign(file);
+    if (keys.isEmpty() || keys.size() > MAX_KEYS) {
+      throw invalidKeyFile(file);
     }
     return keys;
   }
 
-  /** The private keys of a store, each with its certificate. */
-  static List<ClusterKey> keys(byte[] bytes) throws IOException, GeneralSecurityException {
+  /** Parses a PKCS #12 key store into its private keys and their certificates, the newest last. */
+  static List<ClusterKey> parseKeys(byte[] bytes) throws IOException, GeneralSecurityException {
     KeyStore store = KeyStore.getInstance("PKCS12");
     store.load(new ByteArrayInputStream(bytes), PASSWORD.toCharArray());
     List<ClusterKey> keys = new ArrayList<>();
@@ -66,27 +69,27 @@ final class KeyFile {
       Key key = store.getKey(alias, PASSWORD.toCharArray());
       Certificate certificate = store.getCertificate(alias);
       if (key instanceof PrivateKey secret && certificate instanceof X509Certificate x509) {
-        keys.add(ClusterKey.of(number(alias), secret, x509));
+        keys.add(ClusterKey.of(parseNumber(alias), secret, x509));
       }
     }
     keys.sort(Comparator.comparingInt(ClusterKey::number).thenComparing(ClusterKey::id));
     return keys;
   }
 
-  private static int number(String alias) {
+  private static int parseNumber(String alias) {
     try {
       return Integer.parseInt(alias);
     } catch (NumberFormatException e) {
-      return 0; // made by another program, and older than what we add
+      return 0; // Another program created this key; it sorts before the keys that sluice adds.
     }
   }
 
-  private static byte[] bytes(Path file) throws KeyFileException {
+  private static byte[] readBytes(Path file) throws KeyFileException {
     String remedy;
     try {
       if (!Files.isDirectory(file)) {
         try (var in = Files.newInputStream(file)) {
-          return in.readNBytes(MOST_BYTES);
+          return in.readNBytes(MAX_FILE_BYTES);
         }
       }
       remedy = "it is a directory; give a file in it";
@@ -104,7 +107,7 @@ final class KeyFile {
     throw new KeyFileException("cannot read the key file " + file + ": " + remedy);
   }
 
-  private static KeyFileException foreign(Path file) {
+  private static KeyFileException invalidKeyFile(Path file) {
     return new KeyFileException(
         file
             + " is damaged, or not a key file: copy it from another director, or remove it"
@@ -114,36 +117,38 @@ final class KeyFile {
   }
 
   /**
-   * Puts a file there in one step; nobody else can read it, not even for a moment.
+   * Writes a key file atomically. Other users cannot read the file at any time, not even while it
+   * is being written.
    *
-   * @param before attributes of the file that it replaces, whose owner, group and their permissions
-   *     stay; null: there is none
+   * @param previous the attributes of the file that is replaced, whose owner, group, and
+   *     permissions for these two are preserved; null for a new file
    */
-  static void write(Path file, List<ClusterKey> keys, @Nullable PosixFileAttributes before)
+  static void write(Path file, List<ClusterKey> keys, @Nullable PosixFileAttributes previous)
       throws KeyFileException {
     try {
       AtomicFile.writeSynced(
           file,
-          store(keys),
+          serialize(keys),
           PosixFilePermissions.toString(OWNER_ONLY),
-          draft -> {
-            if (before != null) {
-              likeBefore(draft, before);
+          tempFile -> {
+            if (previous != null) {
+              copyAttributes(tempFile, previous);
             }
           });
     } catch (IOException | GeneralSecurityException e) {
       throw new KeyFileException(
-          "cannot write " + file + ": " + why(e) + "; the existing file is unchanged");
+          "cannot write " + file + ": " + describeFailure(e) + "; the existing file is unchanged");
     }
   }
 
-  private static byte[] store(List<ClusterKey> keys) throws IOException, GeneralSecurityException {
+  private static byte[] serialize(List<ClusterKey> keys)
+      throws IOException, GeneralSecurityException {
     KeyStore store = KeyStore.getInstance("PKCS12");
     store.load(null, null);
     for (ClusterKey key : keys) {
       store.setKeyEntry(
           Integer.toString(key.number()),
-          key.secret(),
+          key.privateKey(),
           PASSWORD.toCharArray(),
           new Certificate[] {key.certificate()});
     }
@@ -152,29 +157,32 @@ final class KeyFile {
     return bytes.toByteArray();
   }
 
-  private static void likeBefore(Path draft, PosixFileAttributes before) throws IOException {
-    var view = Files.getFileAttributeView(draft, PosixFileAttributeView.class);
-    PosixFileAttributes own = view.readAttributes();
-    if (!own.owner().equals(before.owner())) {
-      view.setOwner(before.owner());
+  private static void copyAttributes(Path tempFile, PosixFileAttributes previous)
+      throws IOException {
+    var view = Files.getFileAttributeView(tempFile, PosixFileAttributeView.class);
+    PosixFileAttributes current = view.readAttributes();
+    if (!current.owner().equals(previous.owner())) {
+      view.setOwner(previous.owner());
     }
-    if (!own.group().equals(before.group())) {
-      view.setGroup(before.group());
+    if (!current.group().equals(previous.group())) {
+      view.setGroup(previous.group());
     }
     Set<PosixFilePermission> permissions = EnumSet.copyOf(OWNER_ONLY);
-    permissions.addAll(before.permissions());
+    permissions.addAll(previous.permissions());
     permissions.removeAll(PosixFilePermissions.fromString("------rwx"));
     view.setPermissions(permissions);
   }
 
-  /** The folder that a file is in. */
-  static Path folder(Path file) {
+  /** Returns the directory that contains a file. */
+  static Path parentDirectory(Path file) {
     Path parent = file.toAbsolutePath().getParent();
     return parent == null ? file.toAbsolutePath() : parent;
   }
 
-  /** Says in words why a file operation failed: the exception's own message is only the path. */
-  static String why(Exception e) {
+  /**
+   * Describes why a file operation has failed. The exception's own message is often only the path.
+   */
+  static String describeFailure(Exception e) {
     return switch (e) {
       case AccessDeniedException _ -> "permission denied; run as root";
       case NoSuchFileException _ -> "the directory does not exist";

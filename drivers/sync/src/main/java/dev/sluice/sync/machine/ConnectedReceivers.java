@@ -1,8 +1,8 @@
 package dev.sluice.sync.machine;
 
+import dev.sluice.sync.SyncSnapshot.Direction;
 import dev.sluice.sync.SyncSnapshot.Stage;
-import dev.sluice.sync.SyncSnapshot.Way;
-import dev.sluice.sync.codec.Message;
+import dev.sluice.sync.codec.SyncMessage;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -13,94 +13,111 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The directors that receive our connections, and the state of each. Any thread may use it.
+ * The registry of the directors that have connected to receive the local connections (the outbound
+ * direction of connection sync).
  *
- * @param <T> a connection to one of them
+ * <p>It validates each director's hello, limits the number of receivers, and creates a {@link
+ * SendingLink} for each accepted link. It keeps a receiver's state after its link has ended, so
+ * that the status can still show the reason. All sender threads share one instance, which is
+ * thread-safe.
+ *
+ * <p>{@code T} is the type of a link to a receiver.
  */
-public final class ConnectedReceivers<T extends Transport> {
-  /** Limit of directors at a time. */
-  public static final int MOST = 16;
+public final class ConnectedReceivers<T extends SyncMessageSink> {
+  /** The maximum number of receivers at the same time. */
+  public static final int MAX_RECEIVERS = 16;
 
-  private static final int REMEMBERED = 4 * MOST;
-  private static final Way NOBODY =
-      new Way(Stage.APART, "it does not receive our connections", 0, null);
+  private static final int MAX_REMEMBERED_ADDRESSES = 4 * MAX_RECEIVERS;
+  private static final Direction NOT_CONNECTED =
+      new Direction(Stage.APART, "it does not receive our connections", 0, null);
 
   /**
-   * Connections by the number of the receiver's process: one that connects again has lost its old
-   * connection.
+   * The open links, by the incarnation ID (random process ID) of the receiver. If a process
+   * connects again, it has lost its old link, which is then closed.
    */
   private final Map<Long, T> links = new HashMap<>();
 
-  /** Receivers by the address that they connect from, the latest last. */
-  private final Map<InetAddress, Known> known =
-      new LinkedHashMap<>(REMEMBERED, 0.75f, true) {
+  /**
+   * The current and former receivers, by the address from which they connect, in
+   * least-recently-used order.
+   */
+  private final Map<InetAddress, KnownReceiver> byAddress =
+      new LinkedHashMap<>(MAX_REMEMBERED_ADDRESSES, 0.75f, true) {
         private static final long serialVersionUID = 1L;
 
         @Override
-        protected boolean removeEldestEntry(Map.Entry<InetAddress, Known> eldest) {
-          return size() > REMEMBERED;
+        protected boolean removeEldestEntry(Map.Entry<InetAddress, KnownReceiver> eldest) {
+          return size() > MAX_REMEMBERED_ADDRESSES;
         }
       };
 
-  private record Known(long director, DirectionStatus status) {}
+  private record KnownReceiver(long incarnationId, SyncDirectionTracker status) {}
 
-  private final LinkHost host;
+  private final SyncLinkEnvironment host;
 
-  /** Nobody is connected yet. */
-  public ConnectedReceivers(LinkHost host) {
+  /** Creates an empty registry. */
+  public ConnectedReceivers(SyncLinkEnvironment host) {
     this.host = host;
   }
 
   /**
-   * Answers the first message of a director that has connected.
+   * Handles the first message of a director that has connected, and responds with the local hello.
    *
-   * @return null: close the connection, as it is this director itself or one too many
-   * @throws IOException it is refused for the reason in the message, or the connection broke
+   * @return the state machine for the link, or null if the caller must close the link, because it
+   *     comes from this director itself or exceeds the limit
+   * @throws IOException if the director is refused for the reason in the message, or the link has
+   *     failed
    */
-  public @Nullable SendingLink accept(InetAddress from, Message first, T link) throws IOException {
-    if (!(first instanceof Message.Hello theirs)) {
+  public @Nullable SendingLink accept(InetAddress remoteAddress, SyncMessage first, T link)
+      throws IOException {
+    if (!(first instanceof SyncMessage.Hello remoteHello)) {
       throw new IOException("it sent no greeting");
     }
-    link.say(host.hello());
-    if (Greeting.isItself(host.hello(), theirs)) {
+    link.send(host.hello());
+    if (VersionNegotiation.isSelf(host.hello(), remoteHello)) {
       return null;
     }
-    String refusal = Greeting.refusal(host.hello(), theirs);
+    String refusal = VersionNegotiation.refusalReason(host.hello(), remoteHello);
     if (refusal != null) {
       throw new IOException(refusal);
     }
-    DirectionStatus status = comes(from, theirs.director(), link);
+    SyncDirectionTracker status = register(remoteAddress, remoteHello.incarnationId(), link);
     if (status == null) {
-      link.end(MOST + " directors already receive our connections, which is the maximum");
+      link.sendBye(
+          MAX_RECEIVERS + " directors already receive our connections, which is the maximum");
       return null;
     }
-    return new SendingLink(host, link, status, () -> leaves(theirs.director(), link));
+    return new SendingLink(host, link, status, () -> unregister(remoteHello.incarnationId(), link));
   }
 
-  /** Adds a director that has connected. Null: there are enough. */
-  private @Nullable DirectionStatus comes(InetAddress from, long director, T link) {
-    T before;
-    DirectionStatus status;
+  /**
+   * Registers a receiver, and closes its previous link if it has one. Returns null if the limit is
+   * reached.
+   */
+  private @Nullable SyncDirectionTracker register(
+      InetAddress remoteAddress, long incarnationId, T link) {
+    T replaced;
+    SyncDirectionTracker status;
     synchronized (this) {
-      if (links.size() == MOST && !links.containsKey(director)) {
+      if (links.size() == MAX_RECEIVERS && !links.containsKey(incarnationId)) {
         return null;
       }
-      before = links.put(director, link);
-      Known old = known.get(from);
-      status = old == null ? new DirectionStatus("", host) : old.status();
-      known.put(from, new Known(director, status));
+      replaced = links.put(incarnationId, link);
+      KnownReceiver old = byAddress.get(remoteAddress);
+      status = old == null ? new SyncDirectionTracker("", host) : old.status();
+      byAddress.put(remoteAddress, new KnownReceiver(incarnationId, status));
     }
-    if (before != null) {
-      before.close("it has connected again");
+    if (replaced != null) {
+      replaced.close("it has connected again");
     }
     host.onChange();
     return status;
   }
 
-  /** Removes a director whose connection ended. False: it has another one already. */
-  private boolean leaves(long director, T link) {
+  /** Removes a link that has ended. Returns false if the receiver already has a newer link. */
+  private boolean unregister(long incarnationId, T link) {
     synchronized (this) {
-      if (!links.remove(director, link)) {
+      if (!links.remove(incarnationId, link)) {
         return false;
       }
     }
@@ -109,40 +126,46 @@ public final class ConnectedReceivers<T extends Transport> {
   }
 
   /**
-   * The state of the direction to a peer.
+   * Returns the state of the outbound direction to a peer.
    *
-   * @param director by which it is known if it comes from another address of its own; 0: not known
+   * @param incarnationId identifies the peer if it connects from another of its addresses; 0 if
+   *     unknown
    */
-  synchronized Way way(InetAddress peer, long director) {
-    Known found = known.get(peer);
-    if (found == null && director != 0) {
+  synchronized Direction outboundState(InetAddress peer, long incarnationId) {
+    KnownReceiver found = byAddress.get(peer);
+    if (found == null && incarnationId != 0) {
       found =
-          known.values().stream().filter(k -> k.director() == director).findFirst().orElse(null);
+          byAddress.values().stream()
+              .filter(k -> k.incarnationId() == incarnationId)
+              .findFirst()
+              .orElse(null);
     }
-    return found == null ? NOBODY : found.status().way();
+    return found == null ? NOT_CONNECTED : found.status().snapshot();
   }
 
-  /** The directors that take our connections now, and are none of these peers. */
-  public synchronized List<InetAddress> others(List<ReceivingLink> peers) {
+  /** Returns the addresses of the connected receivers that are not among the given peers. */
+  public synchronized List<InetAddress> unconfiguredReceivers(List<ReceivingLink> peers) {
     List<InetAddress> others = new ArrayList<>();
-    known.forEach((from, one) -> {
-      if (links.containsKey(one.director()) && !isAmong(peers, from, one.director())) {
-        others.add(from);
+    byAddress.forEach((remoteAddress, receiver) -> {
+      if (links.containsKey(receiver.incarnationId())
+          && !isAmong(peers, remoteAddress, receiver.incarnationId())) {
+        others.add(remoteAddress);
       }
     });
     return List.copyOf(others);
   }
 
-  private static boolean isAmong(List<ReceivingLink> peers, InetAddress from, long director) {
+  private static boolean isAmong(
+      List<ReceivingLink> peers, InetAddress remoteAddress, long incarnationId) {
     for (ReceivingLink peer : peers) {
-      if (peer.address().equals(from) || peer.director() == director) {
+      if (peer.address().equals(remoteAddress) || peer.incarnationId() == incarnationId) {
         return true;
       }
     }
     return false;
   }
 
-  /** The open connections. */
+  /** Returns the open links. */
   public synchronized List<T> links() {
     return List.copyOf(links.values());
   }

@@ -1,16 +1,16 @@
 package dev.sluice.sync.machine;
 
 import dev.sluice.linux.Addresses;
-import dev.sluice.lvs.connection.ConnectionStore.Entered;
-import dev.sluice.lvs.connection.SharedConnection;
+import dev.sluice.lvs.connection.ConnectionStore.InsertResult;
+import dev.sluice.lvs.connection.SyncedConnection;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SyncEvent;
 import dev.sluice.sync.SyncSnapshot;
+import dev.sluice.sync.SyncSnapshot.Direction;
 import dev.sluice.sync.SyncSnapshot.Gap;
 import dev.sluice.sync.SyncSnapshot.Stage;
-import dev.sluice.sync.SyncSnapshot.Way;
-import dev.sluice.sync.codec.Message;
-import dev.sluice.sync.codec.Message.Round;
+import dev.sluice.sync.codec.SyncMessage;
+import dev.sluice.sync.codec.SyncMessage.Round;
 import dev.sluice.sync.machine.SyncReceiver.Next;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -22,15 +22,19 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The life of the link by which we receive one peer's connections, without sockets and threads:
- * what is known of the peer, and when to connect again. Its caller does this:
+ * The state machine of the inbound link from one peer, across all reconnections. It tracks what is
+ * known about the peer, tells its caller what to do next, and computes the backoff between
+ * attempts. {@link SyncReceiver} handles the protocol's sequence for it.
+ *
+ * <p>This class has no sockets or threads, so the simulator can run it, too. Its caller ({@code
+ * SyncReceiverTask} in the daemon) follows the returned {@link Step}s on one thread:
  *
  * <pre>
- * at first, after a pause  onConnecting; connects, says hello, and reads
- * Read                     reads, for Timing.SILENCE at most; onMessage
- * Enter                    enters the connections; onEntered, and reads
- * AwaitPlane               pollPlane, until that returns another step
- * Close, or any failure    closes the connection; onClosed returns the pause
+ * at the start, after a backoff  call onConnecting, connect, send the hello, and read
+ * Read                           read a message (with the silence timeout), call onMessage
+ * Insert                         insert the connections, call onInserted, and read
+ * AwaitPlane                     call pollPlane until it returns another step
+ * Close, or any failure          close the socket, call onClosed, which returns the backoff
  * </pre>
  *
  * <p>Other threads may call {@link #snapshot} and {@link #stop}.
@@ -40,225 +44,250 @@ public final class ReceivingLink {
   private static final Step AWAIT_PLANE = new Step.AwaitPlane();
 
   /**
-   * From then on, the director hears of each page at once: it waits while a copy makes progress.
+   * Once a snapshot has taken this long, the director is notified of every page immediately,
+   * because it keeps waiting only while a snapshot makes progress.
    */
-  private static final long LONG_COPY = Timing.SIGN_OF_LIFE / 2;
+  private static final long LONG_SNAPSHOT_NANOS = SyncTiming.HEARTBEAT_INTERVAL_NANOS / 2;
 
-  private final LinkHost host;
+  private final SyncLinkEnvironment host;
   private final InetAddress address;
   private final SyncReceiver receiver;
-  private final DirectionStatus status;
-  private final LongAdder unknown = new LongAdder();
-  private final LongAdder homeless = new LongAdder();
-  private final LongAdder clashed = new LongAdder();
-  private final MissingConnections missing;
-  private volatile long director;
+  private final SyncDirectionTracker status;
+  private final LongAdder unknownServiceCount = new LongAdder();
+  private final LongAdder tableFullCount = new LongAdder();
+  private final LongAdder portClashCount = new LongAdder();
+  private final MissingConnectionTracker missing;
+  private volatile long incarnationId;
   private volatile Contact contact =
-      new Contact(/* tried= */ false, /* summary= */ null, /* absence= */ null);
+      new Contact(/* connectAttempted= */ false, /* summary= */ null, /* absence= */ null);
   private volatile boolean stopped;
-  private volatile boolean itself;
+  private volatile boolean self;
 
-  /** From the peer's last summary; kept while it is absent. */
+  /** The name from the peer's last summary. Like the site, it is kept while the peer is absent. */
   private @Nullable String name;
 
   private @Nullable String site;
   private int failures;
   private Attempt attempt = new Attempt(0);
 
-  /** See {@link SyncSnapshot.Peer}. It changes as a whole, and after the stage. */
+  /**
+   * The fields of {@link SyncSnapshot.Peer} that describe the contact with the peer. They are
+   * replaced atomically, and always after the stage has been updated.
+   */
   private record Contact(
-      boolean tried, @Nullable DirectorSummary summary, SyncSnapshot.@Nullable Absence absence) {}
+      boolean connectAttempted,
+      @Nullable DirectorSummary summary,
+      SyncSnapshot.@Nullable Absence absence) {}
 
-  /** The state that ends with a connection. */
+  /** The state of one connection attempt, which is discarded when the next attempt begins. */
   private static final class Attempt {
-    final long beganNanos;
-    final SenderClock clock = new SenderClock();
-    boolean greeted;
+    final long startNanos;
+    final TransitDelayEstimator clock = new TransitDelayEstimator();
+    boolean helloReceived;
     boolean incompatible;
-    boolean itself;
+    boolean self;
 
-    /** The message that is being handled, and the stage in which it came. */
-    @Nullable Message message;
+    /**
+     * The message that is being handled. {@code previousStage} is the stage in which it arrived.
+     */
+    @Nullable SyncMessage message;
 
-    Stage before = Stage.APART;
+    Stage previousStage = Stage.APART;
 
-    /** Since when we are catching up, and the connections that have come in that time. */
-    long catchUpNanos;
+    /** When catching up began. {@code received} counts the connections that have arrived since. */
+    long catchUpStartNanos;
 
     int received;
 
     /** When the last round began. */
-    long roundNanos;
+    long roundStartNanos;
 
-    /** The last sign of life while we wait for a plane. */
-    long spokeNanos;
+    /** When the last heartbeat was sent while waiting for the local data plane. */
+    long lastHeartbeatNanos;
 
-    Attempt(long beganNanos) {
-      this.beganNanos = beganNanos;
+    Attempt(long startNanos) {
+      this.startNanos = startNanos;
     }
   }
 
-  /** What the caller does next. */
+  /** The action that the caller must perform next. */
   public sealed interface Step {
     /** Read the next message. */
     record Read() implements Step {}
 
-    /** Enter these into the plane. */
-    record Enter(List<SharedConnection> connections) implements Step {}
+    /** Insert these connections into the data plane. */
+    record Insert(List<SyncedConnection> connections) implements Step {}
 
-    /** Read nothing until something forwards here. */
+    /** Read nothing until the local data plane is loaded. */
     record AwaitPlane() implements Step {}
 
     /**
-     * Close the connection.
+     * Close the link.
      *
-     * @param refused the greeting failed, which the operator has to know
+     * @param refused whether the exchange of hellos has failed, which must be reported to the
+     *     operator
      */
     record Close(String reason, boolean refused) implements Step {}
   }
 
-  /** A link that has not tried to connect yet. */
-  public ReceivingLink(LinkHost host, InetAddress address) {
+  /** Creates a link that has not tried to connect yet. */
+  public ReceivingLink(SyncLinkEnvironment host, InetAddress address) {
     this.host = host;
     this.address = address;
     this.receiver = new SyncReceiver(host.hello());
-    this.missing = new MissingConnections(host, address);
-    this.status = new DirectionStatus("connecting to it", host);
+    this.missing = new MissingConnectionTracker(host, address);
+    this.status = new SyncDirectionTracker("connecting to it", host);
   }
 
-  /** The peer's address. */
+  /** Returns the peer's address. */
   public InetAddress address() {
     return address;
   }
 
-  /** Whether this director was the last to answer at the address, which is then no peer's. */
-  public boolean isItself() {
-    return itself;
+  /**
+   * Returns whether this director itself was the last to respond at the address, which then does
+   * not belong to a peer.
+   */
+  public boolean isSelf() {
+    return self;
   }
 
-  /** The number of the peer's process; 0: it has not answered yet. */
-  public long director() {
-    return director;
+  /** Returns the random ID of the peer's process, or 0 if the peer has not responded yet. */
+  public long incarnationId() {
+    return incarnationId;
   }
 
-  /** The peer's state, with the opposite direction from {@code receivers}. */
+  /** Returns the peer's state. The outbound direction is taken from {@code receivers}. */
   public SyncSnapshot.Peer snapshot(ConnectedReceivers<?> receivers) {
-    // Both of one moment: a peer in step without its summary would look like an old version.
-    Contact now;
-    Way taking;
+    // Retry until both values are from the same moment. A peer that is in sync but has no summary
+    // would be mistaken for an older release.
+    Contact current;
+    Direction inbound;
     do {
-      now = contact;
-      taking = status.way();
-    } while (!now.equals(contact));
+      current = contact;
+      inbound = status.snapshot();
+    } while (!current.equals(contact));
     return new SyncSnapshot.Peer(
         address,
-        now.tried(),
-        taking,
-        receivers.way(address, director),
-        unknown.sum(),
-        homeless.sum(),
-        clashed.sum(),
-        now.summary(),
-        now.absence());
+        current.connectAttempted(),
+        inbound,
+        receivers.outboundState(address, incarnationId),
+        unknownServiceCount.sum(),
+        tableFullCount.sum(),
+        portClashCount.sum(),
+        current.summary(),
+        current.absence());
   }
 
-  /** Whether we could take the peer's addresses: we have a plane, and it is of our site. */
-  public boolean wantsRecords() {
-    DirectorSummary theirs = contact.summary();
-    DirectorSummary ours = host.summary();
-    return theirs != null
-        && ours != null
-        && Objects.equals(theirs.site(), ours.site())
+  /**
+   * Returns whether this director needs the peer's sync records, because it could take over the
+   * peer's VIPs: it has a data plane, and both are in the same site.
+   */
+  public boolean wantsSyncRecords() {
+    DirectorSummary remote = contact.summary();
+    DirectorSummary local = host.summary();
+    return remote != null
+        && local != null
+        && Objects.equals(remote.site(), local.site())
         && host.reader().slots() > 0;
   }
 
-  /** An attempt to connect begins. */
+  /** Starts a new connection attempt. */
   public void onConnecting() {
     attempt = new Attempt(host.nanos());
   }
 
-  /** The attempt fails for its key, so the peer may well be alive. */
+  /**
+   * Records that the attempt is failing because of the key, in which case the peer may well be
+   * alive.
+   */
   public void onKeyRefused() {
     attempt.incompatible = true;
   }
 
-  /** Handles a message of the peer. */
-  public Step onMessage(Message message, Transport transport) throws IOException {
-    TrafficExchange traffic = host.traffic();
-    if (attempt.greeted && traffic != null && traffic.onMessage(address, message, host.nanos())) {
+  /** Handles a message from the peer, and returns the next step. */
+  public Step onMessage(SyncMessage message, SyncMessageSink transport) throws IOException {
+    ConnectionAttemptExchange traffic = host.traffic();
+    if (attempt.helloReceived
+        && traffic != null
+        && traffic.onMessage(address, message, host.nanos())) {
       return READ;
     }
-    if (!attempt.greeted) {
-      attempt.catchUpNanos = host.nanos();
-    } else if (message instanceof Message.Clock(long nanos)) {
+    if (!attempt.helloReceived) {
+      attempt.catchUpStartNanos = host.nanos();
+    } else if (message instanceof SyncMessage.Clock(long nanos)) {
       attempt.clock.onClock(nanos, host.nanos());
       return READ;
     } else if (message instanceof Round round) {
       onRound(round);
-    } else if (message instanceof Message.End) {
-      onEnd();
+    } else if (message instanceof SyncMessage.RoundEnd) {
+      onRoundEnd();
     }
     attempt.message = message;
-    attempt.before = receiver.stage();
-    // Our table matters only between pages; asking for each would wait for all other readers.
-    Long own = message instanceof Message.Connections ? null : host.reader().holding();
-    return follow(receiver.on(message, own), transport);
+    attempt.previousStage = receiver.stage();
+    // The local table ID matters only between pages. Reading it for each page would mean waiting
+    // for all other readers of the table.
+    Long localTableId =
+        message instanceof SyncMessage.Connections ? null : host.reader().localTableId();
+    return execute(receiver.onMessage(message, localTableId), transport);
   }
 
   private void onRound(Round round) {
-    attempt.roundNanos = host.nanos();
+    attempt.roundStartNanos = host.nanos();
     missing.onRound(round);
   }
 
-  private void onEnd() {
-    missing.onEnd();
-    status.lacks(missing.withoutRoom(), missing.gap());
-    if (missing.wantsCopy()) {
-      receiver.notEntered();
+  private void onRoundEnd() {
+    missing.onRoundEnd();
+    status.setMissing(missing.overflowCount(), missing.gap());
+    // An incomplete round is acknowledged as "nothing", which requests a full snapshot.
+    if (missing.shouldRequestSnapshot()) {
+      receiver.markIncomplete();
     }
   }
 
-  private Step follow(Next next, Transport transport) throws IOException {
+  private Step execute(Next next, SyncMessageSink transport) throws IOException {
     return switch (next) {
-      case Next.Listen _ -> finishMessage();
-      case Next.Enter(var connections) ->
-          new Step.Enter(attempt.clock.aged(connections, host.nanos()));
-      case Next.Removed(var server) -> {
+      case Next.Read _ -> finishMessage();
+      case Next.Insert(var connections) ->
+          new Step.Insert(attempt.clock.addTransitDelay(connections, host.nanos()));
+      case Next.ServerRemoved(var server) -> {
         host.onServerRemoved(address, server);
         yield finishMessage();
       }
-      case Next.Say(var have) -> {
+      case Next.SendAck(var ack) -> {
         attempt.clock.onRequest(host.nanos());
-        transport.say(
-            new Message.Have(have.table(), have.scan(), missing.withoutRoom(), missing.gap()));
+        transport.send(
+            new SyncMessage.Ack(ack.tableId(), ack.scan(), missing.overflowCount(), missing.gap()));
         yield finishMessage();
       }
-      case Next.Wait _ -> {
-        status.stands(Stage.SNAPSHOT, "nothing forwards here yet");
+      case Next.AwaitPlane _ -> {
+        status.setStage(Stage.SNAPSHOT, "nothing forwards here yet");
         publish(new Contact(true, contact.summary(), null));
-        attempt.spokeNanos = host.nanos();
+        attempt.lastHeartbeatNanos = host.nanos();
         yield pollPlane(transport);
       }
-      case Next.Leave(String reason, boolean own) -> {
-        attempt.incompatible = !attempt.greeted;
-        attempt.itself = own;
-        itself = own;
-        yield new Step.Close(reason, attempt.incompatible && !itself);
+      case Next.Close(String reason, boolean connectedToSelf) -> {
+        attempt.incompatible = !attempt.helloReceived;
+        attempt.self = connectedToSelf;
+        self = connectedToSelf;
+        yield new Step.Close(reason, attempt.incompatible && !self);
       }
     };
   }
 
-  /** Goes on after {@link Step.Enter}; {@code result} is null if nothing forwards here. */
-  public void onEntered(Step.Enter step, @Nullable Entered result) {
+  /** Continues after {@link Step.Insert}. The result is null if no data plane is loaded. */
+  public void onInserted(Step.Insert step, @Nullable InsertResult result) {
     if (result == null) {
-      receiver.notEntered();
+      receiver.markIncomplete();
     } else {
-      unknown.add(result.unknown());
-      homeless.add(missing.onEntered(step.connections(), result));
-      status.lacks(missing.withoutRoom(), missing.gap());
-      clashed.add(result.clashed());
-      status.count(step.connections().size());
-      if (receiver.stage() == Stage.SNAPSHOT && host.nanos() - attempt.catchUpNanos > LONG_COPY) {
+      unknownServiceCount.add(result.unknownService());
+      tableFullCount.add(missing.onInserted(step.connections(), result));
+      status.setMissing(missing.overflowCount(), missing.gap());
+      portClashCount.add(result.portConflicts());
+      status.addConnections(step.connections().size());
+      if (receiver.stage() == Stage.SNAPSHOT
+          && host.nanos() - attempt.catchUpStartNanos > LONG_SNAPSHOT_NANOS) {
         host.onChange();
       }
     }
@@ -266,30 +295,33 @@ public final class ReceivingLink {
     publishStage();
   }
 
-  /** Asks for connections if something forwards here by now, or else keeps the peer waiting. */
-  public Step pollPlane(Transport transport) throws IOException {
-    Long own = host.reader().holding();
-    if (own != null) {
-      return follow(receiver.forwards(own), transport);
+  /**
+   * Requests connections if the local data plane has been loaded meanwhile. Otherwise, it sends a
+   * heartbeat once a second, so that the peer keeps waiting.
+   */
+  public Step pollPlane(SyncMessageSink transport) throws IOException {
+    Long localTableId = host.reader().localTableId();
+    if (localTableId != null) {
+      return execute(receiver.onPlaneReady(localTableId), transport);
     }
     if (stopped) {
       return new Step.Close("synchronisation ends", false);
     }
-    if (host.nanos() - attempt.spokeNanos > Timing.SIGN_OF_LIFE) {
-      transport.say(new Message.NotYet());
-      attempt.spokeNanos = host.nanos();
+    if (host.nanos() - attempt.lastHeartbeatNanos > SyncTiming.HEARTBEAT_INTERVAL_NANOS) {
+      transport.send(new SyncMessage.NotReady());
+      attempt.lastHeartbeatNanos = host.nanos();
     }
     return AWAIT_PLANE;
   }
 
   private Step finishMessage() {
-    if (!attempt.greeted) {
-      attempt.greeted = true;
-      itself = false;
-      director = receiver.director();
-      status.stands(receiver.stage(), "");
-      publish(new Contact(/* tried= */ true, /* summary= */ null, /* absence= */ null));
-    } else if (attempt.message instanceof Message.Summary(var summary)) {
+    if (!attempt.helloReceived) {
+      attempt.helloReceived = true;
+      self = false;
+      incarnationId = receiver.incarnationId();
+      status.setStage(receiver.stage(), "");
+      publish(new Contact(/* connectAttempted= */ true, /* summary= */ null, /* absence= */ null));
+    } else if (attempt.message instanceof SyncMessage.Summary(var summary)) {
       publish(new Contact(true, summary, null));
       name = summary.name();
       site = summary.site();
@@ -300,36 +332,38 @@ public final class ReceivingLink {
   }
 
   private void publishStage() {
-    Stage now = receiver.stage();
-    boolean waits = attempt.message instanceof Message.NotYet && now != Stage.IN_STEP;
-    // Before the stage: after a long copy, the direction must not look in sync for a moment.
-    if (attempt.message instanceof Message.End && now == Stage.IN_STEP) {
-      status.known(host.nanos(), attempt.roundNanos);
+    Stage stage = receiver.stage();
+    boolean peerNotReady =
+        attempt.message instanceof SyncMessage.NotReady && stage != Stage.IN_STEP;
+    // The times are set before the stage. Otherwise, after a long snapshot, the direction would
+    // briefly appear in sync although it lags.
+    if (attempt.message instanceof SyncMessage.RoundEnd && stage == Stage.IN_STEP) {
+      status.setSyncedAt(host.nanos(), attempt.roundStartNanos);
     }
-    status.stands(now, waits ? "it forwards nothing yet" : "");
-    if (attempt.message instanceof Message.End && now != Stage.IN_STEP) {
-      status.known(null, null);
+    status.setStage(stage, peerNotReady ? "it forwards nothing yet" : "");
+    if (attempt.message instanceof SyncMessage.RoundEnd && stage != Stage.IN_STEP) {
+      status.setSyncedAt(null, null);
     }
-    if (now == Stage.IN_STEP && now != attempt.before) {
-      host.onEvent(caughtUp());
-    } else if (now != attempt.before) {
-      attempt.catchUpNanos = host.nanos();
+    if (stage == Stage.IN_STEP && stage != attempt.previousStage) {
+      host.onEvent(createCaughtUpEvent());
+    } else if (stage != attempt.previousStage) {
+      attempt.catchUpStartNanos = host.nanos();
       attempt.received = 0;
     }
   }
 
-  private SyncEvent caughtUp() {
-    if (missing.withoutRoom() == 0 && missing.gap() == Gap.NONE) {
-      Duration took = Duration.ofNanos(host.nanos() - attempt.catchUpNanos);
-      return new SyncEvent.InStep(address, attempt.received, took, receiver.snapshot());
+  private SyncEvent createCaughtUpEvent() {
+    if (missing.overflowCount() == 0 && missing.gap() == Gap.NONE) {
+      Duration took = Duration.ofNanos(host.nanos() - attempt.catchUpStartNanos);
+      return new SyncEvent.InStep(address, attempt.received, took, receiver.lastRoundWasSnapshot());
     }
-    String why =
-        missing.withoutRoom() == 0
+    String reason =
+        missing.overflowCount() == 0
             ? "this director could not take over some of them; 'sluice status' says why"
-            : missing.withoutRoom()
+            : missing.overflowCount()
                 + " did not fit into the connection table here; raise 'connections' in lvs_settings to the peer's value, and reload";
     return new SyncEvent.Warning(
-        "connections of " + Addresses.text(address) + " are not in sync: " + why);
+        "connections of " + Addresses.text(address) + " are not in sync: " + reason);
   }
 
   private void publish(Contact next) {
@@ -342,36 +376,40 @@ public final class ReceivingLink {
   /**
    * Handles the end of an attempt, whether or not it led to a connection.
    *
-   * @param chance a random number from 0 to 1
-   * @return the nanoseconds until the next attempt
+   * @param jitter a random number from 0 to 1
+   * @return the backoff until the next attempt, in nanoseconds
    */
-  public long onClosed(String reason, double chance) {
+  public long onClosed(String reason, double jitter) {
     Stage before = receiver.stage();
-    receiver.broke();
-    TrafficExchange traffic = host.traffic();
+    receiver.onDisconnected();
+    ConnectionAttemptExchange traffic = host.traffic();
     if (traffic != null) {
       traffic.onClosed(address);
     }
-    status.apart(reason);
-    SyncSnapshot.Absence known = contact.absence();
-    Instant since = known == null ? host.instant() : known.since();
-    boolean own = attempt.itself;
-    var absence = new SyncSnapshot.Absence(name, site, since, attempt.incompatible, own);
+    status.setDisconnected(reason);
+    SyncSnapshot.Absence previousAbsence = contact.absence();
+    Instant since = previousAbsence == null ? host.instant() : previousAbsence.since();
+    boolean connectedToSelf = attempt.self;
+    var absence =
+        new SyncSnapshot.Absence(name, site, since, attempt.incompatible, connectedToSelf);
     publish(new Contact(true, null, absence));
     if (!stopped && before != Stage.APART) {
       host.onEvent(new SyncEvent.PeerLost(address, reason));
     }
-    boolean worked = before == Stage.IN_STEP && Timing.lasted(host.nanos() - attempt.beganNanos);
-    failures = worked ? 0 : failures + 1;
-    return own ? Timing.BEFORE_ASKING_ITSELF : Timing.beforeAttempt(failures, chance);
+    boolean wasStable =
+        before == Stage.IN_STEP && SyncTiming.wasStable(host.nanos() - attempt.startNanos);
+    failures = wasStable ? 0 : failures + 1;
+    return connectedToSelf
+        ? SyncTiming.SELF_RETRY_DELAY_NANOS
+        : SyncTiming.reconnectBackoff(failures, jitter);
   }
 
-  /** The peer is no longer wanted, so the end of its connection is no loss. */
+  /** Marks the peer as no longer wanted, so that the end of its link is not reported as a loss. */
   public void stop() {
     stopped = true;
   }
 
-  /** Whether {@link #stop} was called. */
+  /** Returns whether {@link #stop} was called. */
   public boolean isStopped() {
     return stopped;
   }

@@ -1,12 +1,12 @@
 package dev.sluice.sync.machine;
 
-import dev.sluice.lvs.connection.SharedConnection;
+import dev.sluice.lvs.connection.SyncedConnection;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SyncSnapshot.Stage;
-import dev.sluice.sync.codec.Message;
-import dev.sluice.sync.codec.Message.Round;
-import dev.sluice.sync.machine.StoreReader.DatedPage;
-import dev.sluice.sync.machine.StoreReader.Scan;
+import dev.sluice.sync.codec.SyncMessage;
+import dev.sluice.sync.codec.SyncMessage.Round;
+import dev.sluice.sync.machine.ConnectionStoreReader.DatedPage;
+import dev.sluice.sync.machine.ConnectionStoreReader.Scan;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
@@ -14,177 +14,201 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The life of one connection by which another director receives ours, without sockets and threads.
- * {@link ConnectedReceivers#accept} creates it. After {@link #start}, its caller does this:
+ * The state machine of one outbound link, over which another director receives the local
+ * connections. It writes the local summary and the rounds of changed connections to a {@link
+ * SyncMessageSink}. {@link SyncSender} tracks the protocol's sequence for it.
+ *
+ * <p>This class has no sockets or threads, so the simulator can run it, too. {@link
+ * ConnectedReceivers#accept} creates it. After {@link #start}, its caller ({@code SyncSenderTask}
+ * in the daemon) runs this loop on one thread:
  *
  * <pre>
- * not asked  reads, for Timing.PATIENCE at most ........................ onMessage
- * asked      waits for a new scan, urgent changes or Timing.SIGN_OF_LIFE  answer
- * sending    ........................................................... sendPage
- * any        the connection fails, or a method throws .................. onClosed
+ * isSending          call sendPage
+ * hasPendingRequest  wait for a new scan, urgent changes or the next heartbeat; call respond
+ * otherwise          read a message (with the ack timeout), call onMessage
+ * on any failure     call onClosed
  * </pre>
  */
 public final class SendingLink {
-  private final LinkHost host;
-  private final Transport transport;
-  private final DirectionStatus status;
+  private final SyncLinkEnvironment host;
+  private final SyncMessageSink transport;
+  private final SyncDirectionTracker status;
 
-  /** Unregisters the connection; false: a newer one has replaced it, and owns the status. */
+  /**
+   * Unregisters the link. It returns false if a newer link has replaced this one, and now owns the
+   * status.
+   */
   private final BooleanSupplier unregister;
 
   private final SyncSender sender = new SyncSender();
-  private final TrafficExchange.@Nullable Outbox traffic;
+  private final ConnectionAttemptExchange.@Nullable Outbox traffic;
   private @Nullable DirectorSummary sentSummary;
   private long lastScan;
 
-  /** Whether the round's first message is written: an empty round may not be sent at all. */
+  /**
+   * Whether the round's first message has been written. It is written lazily, because an empty
+   * round may not be sent at all.
+   */
   private boolean roundOpened;
 
   SendingLink(
-      LinkHost host, Transport transport, DirectionStatus status, BooleanSupplier unregister) {
+      SyncLinkEnvironment host,
+      SyncMessageSink transport,
+      SyncDirectionTracker status,
+      BooleanSupplier unregister) {
     this.host = host;
     this.transport = transport;
     this.status = status;
     this.unregister = unregister;
-    TrafficExchange exchange = host.traffic();
+    ConnectionAttemptExchange exchange = host.traffic();
     this.traffic = exchange == null ? null : exchange.newOutbox();
   }
 
-  /** Begins. Scans up to this number were made before the receiver came, and may be stale. */
+  /**
+   * Starts the link. Scans up to the given number are not used, because they were made before the
+   * receiver connected and may be stale.
+   */
   public void start(long scan) {
     lastScan = scan;
-    status.stands(Stage.SNAPSHOT, "");
+    status.setStage(Stage.SNAPSHOT, "");
   }
 
   /**
-   * Handles a message of the receiver.
+   * Handles a message from the receiver.
    *
-   * @throws IOException the connection is to be closed, for the reason in the message
+   * @throws IOException if the link must be closed, for the reason in the exception's message
    */
-  public void onMessage(Message message) throws IOException {
-    String refusal = sender.receive(message);
+  public void onMessage(SyncMessage message) throws IOException {
+    String refusal = sender.onMessage(message);
     if (refusal != null) {
       throw new IOException(refusal);
     }
-    if (message instanceof Message.Have have) {
-      status.lacks(have.withoutRoom(), have.gap());
+    if (message instanceof SyncMessage.Ack ack) {
+      status.setMissing(ack.overflowCount(), ack.gap());
     }
-    status.known(sender.knownAt(), sender.knownAt());
-    status.stands(sender.stage(), "");
+    status.setSyncedAt(sender.syncedAtNanos(), sender.syncedAtNanos());
+    status.setStage(sender.stage(), "");
   }
 
-  /** The receiver's stage. */
+  /** Returns the receiver's stage. */
   public Stage stage() {
     return sender.stage();
   }
 
-  /** Whether the receiver waits for a round. */
-  public boolean isAsked() {
-    return sender.asked();
+  /** Returns whether the receiver is waiting for a round. */
+  public boolean hasPendingRequest() {
+    return sender.requested();
   }
 
-  /** Whether a round has begun and not ended. */
+  /** Returns whether a round is in progress. */
   public boolean isSending() {
     return sender.isSending();
   }
 
-  /** The next round needs a scan with a higher number than this. */
+  /**
+   * Returns the number of the last scan that was used. The next round needs a scan with a higher
+   * number.
+   */
   public long lastScan() {
     return lastScan;
   }
 
-  /** The nanoseconds until the receiver needs a round, even if nothing changes. */
-  public long untilDue() {
-    return sender.untilDue(host.nanos());
+  /** Returns the time until the receiver needs a round, even if nothing changes. */
+  public long nanosUntilRoundDue() {
+    return sender.nanosUntilRoundDue(host.nanos());
   }
 
   /**
-   * A command waits for shared changes and traffic counts, so they do not wait for the next scan.
+   * Returns whether runtime overrides or traffic messages are waiting to be sent. An operator's
+   * command is waiting for them, so they must not be delayed until the next scan.
    */
   public boolean hasUrgentChanges() {
     if (traffic != null && traffic.isUrgent()) {
       return true;
     }
-    DirectorSummary now = host.summary();
+    DirectorSummary current = host.summary();
     return sentSummary != null
-        && now != null
-        && !Objects.equals(sentSummary.changes(), now.changes());
+        && current != null
+        && !Objects.equals(sentSummary.changes(), current.changes());
   }
 
   /**
-   * Sends our summary if it has changed, and begins a round.
+   * Sends the local summary if it has changed, and any pending traffic messages, and then starts a
+   * round.
    *
-   * @param scan null: there is no new one, and the receiver only gets a sign of life
+   * @param scan the scan for the round, or null if there is no new scan. The receiver then gets a
+   *     heartbeat instead of a round, unless urgent changes were sent.
    */
-  public void answer(@Nullable Scan scan) throws IOException {
+  public void respond(@Nullable Scan scan) throws IOException {
     boolean urgent = hasUrgentChanges();
     DirectorSummary summary = host.summary();
     if (summary != null && !summary.equals(sentSummary)) {
-      transport.say(new Message.Summary(summary));
+      transport.send(new SyncMessage.Summary(summary));
       sentSummary = summary;
     }
-    for (Message message : traffic == null ? List.<Message>of() : traffic.take()) {
-      transport.say(message);
+    for (SyncMessage message : traffic == null ? List.<SyncMessage>of() : traffic.drain()) {
+      transport.send(message);
     }
     if (scan != null) {
       lastScan = scan.number();
       roundOpened = false;
-      Round round = sender.begins(scan.table(), scan.scan(), scan.atNanos());
-      for (SharedConnection.Server server : host.reader().removed(round)) {
-        writeInRound(new Message.Removed(server));
+      Round round = sender.startRound(scan.tableId(), scan.tableScan(), scan.atNanos());
+      for (SyncedConnection.Server server : host.reader().readRemovedServers(round)) {
+        writeInRound(new SyncMessage.ServerRemoved(server));
       }
     } else if (!urgent) {
-      transport.say(new Message.NotYet());
+      transport.send(new SyncMessage.NotReady());
     }
   }
 
-  /** Sends the next page of the round, or its end. */
+  /** Sends the next page of the round, or the end of the round after the last page. */
   public void sendPage() throws IOException {
-    if (sender.from() < 0) {
+    if (sender.cursor() < 0) {
       endRound();
       return;
     }
-    DatedPage read = host.reader().page(sender.round(), sender.from());
-    if (read == null) {
-      sender.lost();
+    DatedPage datedPage = host.reader().readPage(sender.round(), sender.cursor());
+    if (datedPage == null) {
+      sender.abortRound();
       return;
     }
-    write(read);
-    status.count(read.page().connections().size());
-    sender.read(read.page().next());
+    writePage(datedPage);
+    status.addConnections(datedPage.page().connections().size());
+    sender.advanceCursor(datedPage.page().next());
   }
 
   private void endRound() throws IOException {
-    write(host.reader().halfOpen(sender.round()));
-    if (sender.ends(!roundOpened, host.nanos())) {
-      writeInRound(new Message.Clock(host.nanos()));
-      writeInRound(new Message.End());
+    writePage(host.reader().readHalfOpen(sender.round()));
+    if (sender.finishRound(!roundOpened, host.nanos())) {
+      writeInRound(new SyncMessage.Clock(host.nanos()));
+      writeInRound(new SyncMessage.RoundEnd());
       transport.flush();
     }
-    status.known(sender.knownAt(), sender.knownAt());
+    status.setSyncedAt(sender.syncedAtNanos(), sender.syncedAtNanos());
   }
 
-  private void write(DatedPage read) throws IOException {
-    List<SharedConnection> connections = read.page().connections();
+  private void writePage(DatedPage datedPage) throws IOException {
+    List<SyncedConnection> connections = datedPage.page().connections();
     if (!connections.isEmpty()) {
-      writeInRound(new Message.Clock(read.atNanos()));
-      writeInRound(new Message.Connections(connections));
+      writeInRound(new SyncMessage.Clock(datedPage.atNanos()));
+      writeInRound(new SyncMessage.Connections(connections));
     }
   }
 
-  private void writeInRound(Message message) throws IOException {
+  private void writeInRound(SyncMessage message) throws IOException {
     if (!roundOpened) {
       roundOpened = true;
       Round round = sender.round();
-      transport.write(new Round(round.table(), round.after(), round.upTo(), host.reader().slots()));
+      transport.write(
+          new Round(round.tableId(), round.afterScan(), round.upToScan(), host.reader().slots()));
     }
     transport.write(message);
   }
 
-  /** Handles the end of the connection. */
+  /** Handles the end of the link. */
   public void onClosed(String reason) {
     if (unregister.getAsBoolean()) {
-      status.apart(reason);
+      status.setDisconnected(reason);
     }
   }
 }

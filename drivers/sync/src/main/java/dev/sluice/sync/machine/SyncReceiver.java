@@ -1,196 +1,214 @@
 package dev.sluice.sync.machine;
 
-import dev.sluice.lvs.connection.SharedConnection;
+import dev.sluice.lvs.connection.SyncedConnection;
 import dev.sluice.sync.SyncSnapshot.Stage;
-import dev.sluice.sync.codec.Message;
-import dev.sluice.sync.codec.Message.Have;
-import dev.sluice.sync.codec.Message.Hello;
-import dev.sluice.sync.codec.Message.Round;
+import dev.sluice.sync.codec.SyncMessage;
+import dev.sluice.sync.codec.SyncMessage.Ack;
+import dev.sluice.sync.codec.SyncMessage.Hello;
+import dev.sluice.sync.codec.SyncMessage.Round;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The receiving side of synchronisation, without sockets and clock: what we know of another
- * director's connections, and what to do next.
+ * The receiver's state machine of the sync protocol. It tracks up to which scan this director has a
+ * peer's connections, validates the sequence of messages, and returns the next action. It has no
+ * sockets or clock; {@link ReceivingLink} drives it on the link's thread.
+ *
+ * <p>The stages are APART (disconnected), SNAPSHOT (catching up) and IN_STEP (in sync):
  *
  * <pre>
- * APART     Hello .......................... SNAPSHOT, says what it has
- * SNAPSHOT  Round, Connections ............. SNAPSHOT, enters them
- * SNAPSHOT  End ............................ IN_STEP, says what it has
- * IN_STEP   Round after what it has ........ IN_STEP, enters what comes, says what it has
- * IN_STEP   Round of all ................... SNAPSHOT: the sender's tables are others
- * any       End, our own tables are others . SNAPSHOT, says that it has nothing
- * any       nothing forwards here .......... SNAPSHOT, asks for nothing until something does
- * any       Bye, nonsense, broke ........... APART, what it has is kept
+ * stage     input                           next stage and action
+ * APART     Hello                           SNAPSHOT, sends its Ack
+ * SNAPSHOT  Round, Connections              SNAPSHOT, inserts the connections
+ * SNAPSHOT  RoundEnd                        IN_STEP, sends a new Ack
+ * IN_STEP   a round that follows its Ack    IN_STEP, inserts the changes, sends a new Ack
+ * IN_STEP   a full snapshot                 SNAPSHOT (the sender's table was replaced)
+ * any       RoundEnd, local table replaced  SNAPSHOT, acknowledges nothing
+ * any       no local data plane             SNAPSHOT, requests nothing until one is loaded
+ * any       Bye, invalid message, failure   APART, keeps its position to resume later
  * </pre>
  *
- * <p>What it has is valid for one process of the sender, one of its tables and one of our own.
+ * <p>The acknowledged position is valid only for one process of the sender, one table of the
+ * sender, and one local table. If any of them changes, the receiver needs a full snapshot.
  */
 public final class SyncReceiver {
-  private static final Next LISTEN = new Next.Listen();
-  private static final Next WAIT = new Next.Wait();
+  private static final Next LISTEN = new Next.Read();
+  private static final Next WAIT = new Next.AwaitPlane();
 
-  private final Hello ours;
+  private final Hello localHello;
   private Stage stage = Stage.APART;
 
-  /** The sender's process that {@link #have} is of. */
-  private long director;
+  /** The random ID of the sender's process to which {@link #ack} refers. */
+  private long incarnationId;
 
-  private Have have = Have.NOTHING;
+  private Ack ack = Ack.NOTHING;
 
-  /** Our own table that these connections were entered into. */
-  private long into;
+  /** The ID of the local table into which the acknowledged connections were inserted. */
+  private long insertedTableId;
 
   private @Nullable Round round;
 
-  /** Some of the round was not entered. */
+  /**
+   * Whether the current round must not be acknowledged, for example because some of its connections
+   * were not inserted.
+   */
   private boolean incomplete;
 
-  private boolean snapshot;
+  private boolean lastRoundWasSnapshot;
 
-  /** Creates a receiver that knows nothing yet. */
-  public SyncReceiver(Hello ours) {
-    this.ours = ours;
+  /** Creates a receiver that has no connections yet. */
+  public SyncReceiver(Hello localHello) {
+    this.localHello = localHello;
   }
 
-  /** The next step. */
+  /** The action that the caller must perform next. */
   public sealed interface Next {
     /** Read the next message. */
-    record Listen() implements Next {}
+    record Read() implements Next {}
 
-    /** Enter these; if that fails, {@link #notEntered}. Then read the next message. */
-    record Enter(List<SharedConnection> connections) implements Next {}
+    /**
+     * Insert these connections, and call {@link #markIncomplete} if that fails. Then read the next
+     * message.
+     */
+    record Insert(List<SyncedConnection> connections) implements Next {}
 
-    /** The sender no longer uses this server. Then read the next message. */
-    record Removed(SharedConnection.Server server) implements Next {}
+    /** Note that the sender no longer uses this server. Then read the next message. */
+    record ServerRemoved(SyncedConnection.Server server) implements Next {}
 
-    /** Say this, and read the next message. */
-    record Say(Have have) implements Next {}
+    /** Send this acknowledgment, which requests the next round. Then read the next message. */
+    record SendAck(Ack ack) implements Next {}
 
-    /** Nothing forwards here: call {@link #forwards} when something does. */
-    record Wait() implements Next {}
+    /** Wait until the local data plane is loaded, and then call {@link #onPlaneReady}. */
+    record AwaitPlane() implements Next {}
 
-    /** Close the connection; {@code itself}: the other end is this director. */
-    record Leave(String reason, boolean itself) implements Next {
-      Leave(String reason) {
+    /** Close the link. {@code self} is true if the other end is this director itself. */
+    record Close(String reason, boolean self) implements Next {
+      Close(String reason) {
         this(reason, false);
       }
     }
   }
 
-  /** The present stage. */
+  /** Returns the current stage. */
   public Stage stage() {
     return stage;
   }
 
-  /** Whether the last round held everything, and not only changes. */
-  public boolean snapshot() {
-    return snapshot;
+  /** Returns whether the last completed round contained all connections, and not only changes. */
+  public boolean lastRoundWasSnapshot() {
+    return lastRoundWasSnapshot;
   }
 
-  /** The sender's process, 0: not known yet. */
-  public long director() {
-    return director;
+  /** Returns the random ID of the sender's process, or 0 if it is not known yet. */
+  public long incarnationId() {
+    return incarnationId;
   }
 
   /**
-   * Handles a message of the sender.
+   * Handles a message from the sender, and returns the next action.
    *
-   * @param own our own table; null: nothing forwards here
+   * @param localTableId the ID of the local connection table, or null if no data plane is loaded
    */
-  public Next on(Message message, @Nullable Long own) {
+  public Next onMessage(SyncMessage message, @Nullable Long localTableId) {
     return switch (message) {
-      case Hello hello -> greeted(hello, own);
-      case Message.NotYet _, Message.Summary _, Message.Clock _ -> LISTEN;
-      case Message.OffersTraffic _, Message.WantTraffic _, Message.Traffic _ -> LISTEN;
-      case Round next -> begins(next, own);
-      case Message.Connections(var connections) ->
+      case Hello hello -> onHello(hello, localTableId);
+      case SyncMessage.NotReady _, SyncMessage.Summary _, SyncMessage.Clock _ -> LISTEN;
+      case SyncMessage.TrafficOffer _, SyncMessage.TrafficRequest _, SyncMessage.Traffic _ ->
+          LISTEN;
+      case Round next -> onRoundStart(next, localTableId);
+      case SyncMessage.Connections(var connections) ->
           round == null
-              ? new Next.Leave("it sent connections out of sequence")
-              : new Next.Enter(connections);
-      case Message.Removed(var server) -> new Next.Removed(server);
-      case Message.End _ -> ends(own);
-      case Message.Bye(String reason) -> new Next.Leave("it says: " + reason);
-      case Have _, Message.WantRecords _ ->
-          new Next.Leave("it sent a request where a response was expected");
+              ? new Next.Close("it sent connections out of sequence")
+              : new Next.Insert(connections);
+      case SyncMessage.ServerRemoved(var server) -> new Next.ServerRemoved(server);
+      case SyncMessage.RoundEnd _ -> onRoundEnd(localTableId);
+      case SyncMessage.Bye(String reason) -> new Next.Close("it says: " + reason);
+      case Ack _, SyncMessage.SyncRecordRequest _ ->
+          new Next.Close("it sent a request where a response was expected");
     };
   }
 
-  private Next greeted(Hello theirs, @Nullable Long own) {
+  private Next onHello(Hello remoteHello, @Nullable Long localTableId) {
     String refusal =
-        stage == Stage.APART ? Greeting.refusal(ours, theirs) : "it sent its greeting twice";
+        stage == Stage.APART
+            ? VersionNegotiation.refusalReason(localHello, remoteHello)
+            : "it sent its greeting twice";
     if (refusal != null) {
-      return new Next.Leave(refusal, stage == Stage.APART && Greeting.isItself(ours, theirs));
+      return new Next.Close(
+          refusal, stage == Stage.APART && VersionNegotiation.isSelf(localHello, remoteHello));
     }
     stage = Stage.SNAPSHOT;
-    if (director != theirs.director()) {
-      director = theirs.director();
-      have = Have.NOTHING;
+    if (incarnationId != remoteHello.incarnationId()) {
+      incarnationId = remoteHello.incarnationId();
+      ack = Ack.NOTHING;
     }
-    return say(own);
+    return acknowledge(localTableId);
   }
 
-  /** Goes on after {@link Next.Wait}: something forwards here now. */
-  public Next forwards(long own) {
-    return say(own);
+  /** Continues after {@link Next.AwaitPlane}, once the local data plane is loaded. */
+  public Next onPlaneReady(long localTableId) {
+    return acknowledge(localTableId);
   }
 
-  private Next say(@Nullable Long own) {
-    if (own == null) {
-      have = Have.NOTHING;
+  private Next acknowledge(@Nullable Long localTableId) {
+    if (localTableId == null) {
+      ack = Ack.NOTHING;
       stage = Stage.SNAPSHOT;
       return WAIT;
     }
-    if (own != into) {
-      into = own;
-      have = Have.NOTHING;
+    if (localTableId != insertedTableId) {
+      insertedTableId = localTableId;
+      ack = Ack.NOTHING;
     }
-    if (have.equals(Have.NOTHING)) {
+    if (ack.equals(Ack.NOTHING)) {
       stage = Stage.SNAPSHOT;
     }
-    return new Next.Say(have);
+    return new Next.SendAck(ack);
   }
 
-  private Next begins(Round next, @Nullable Long own) {
+  private Next onRoundStart(Round next, @Nullable Long localTableId) {
     if (stage == Stage.APART) {
-      return new Next.Leave("it sent no greeting");
+      return new Next.Close("it sent no greeting");
     }
-    boolean goesOn = next.table() == have.table() && next.after() == have.scan();
-    if (!next.snapshot() && !goesOn) {
-      return new Next.Leave(
+    boolean resumes = next.tableId() == ack.tableId() && next.afterScan() == ack.scan();
+    if (!next.isSnapshot() && !resumes) {
+      return new Next.Close(
           "it resumed the sync from a position that this director has not reached");
     }
-    if (next.snapshot()) {
+    if (next.isSnapshot()) {
       stage = Stage.SNAPSHOT;
     }
     round = next;
-    incomplete = own == null || own != into;
+    incomplete = localTableId == null || localTableId != insertedTableId;
     return LISTEN;
   }
 
-  /** Connections of the round could not be entered. */
-  public void notEntered() {
+  /** Marks the current round as incomplete, so that a full snapshot is requested at its end. */
+  public void markIncomplete() {
     incomplete = true;
   }
 
-  private Next ends(@Nullable Long own) {
-    Round done = round;
-    if (done == null) {
-      return new Next.Leave("it ended a sync round that it had not started");
+  private Next onRoundEnd(@Nullable Long localTableId) {
+    Round finished = round;
+    if (finished == null) {
+      return new Next.Close("it ended a sync round that it had not started");
     }
     round = null;
     if (incomplete) {
-      have = Have.NOTHING;
-      return say(own);
+      ack = Ack.NOTHING;
+      return acknowledge(localTableId);
     }
-    snapshot = done.snapshot();
-    have = new Have(done.table(), done.upTo());
+    lastRoundWasSnapshot = finished.isSnapshot();
+    ack = new Ack(finished.tableId(), finished.upToScan());
     stage = Stage.IN_STEP;
-    return say(own);
+    return acknowledge(localTableId);
   }
 
-  /** Handles the end of the connection. */
-  public void broke() {
+  /**
+   * Handles the end of the link. The acknowledged position is kept, so that the next link can
+   * resume from it.
+   */
+  public void onDisconnected() {
     stage = Stage.APART;
     round = null;
   }

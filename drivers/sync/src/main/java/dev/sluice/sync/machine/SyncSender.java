@@ -1,160 +1,176 @@
 package dev.sluice.sync.machine;
 
 import dev.sluice.sync.SyncSnapshot.Stage;
-import dev.sluice.sync.codec.Message;
-import dev.sluice.sync.codec.Message.Have;
-import dev.sluice.sync.codec.Message.Round;
+import dev.sluice.sync.codec.SyncMessage;
+import dev.sluice.sync.codec.SyncMessage.Ack;
+import dev.sluice.sync.codec.SyncMessage.Round;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sending side of synchronisation, without sockets and clock: what one receiver gets next. It
- * does not remember what was sent: the receiver says where to go on.
+ * The sender's state machine of the sync protocol, which decides what one receiver gets next. It
+ * does not remember which connections were sent, because each acknowledgment says where to
+ * continue. It has no sockets or clock; {@link SendingLink} drives it on the link's thread.
  *
  * <pre>
- * LISTENS  Have ...................... ASKED
- * LISTENS  NotYet .................... LISTENS
- * ASKED    a scan was made ........... SENDS, a round begins
- * SENDS    a page .................... SENDS
- * SENDS    the last page ............. LISTENS, the round ends
- * SENDS    nothing, and it spoke just now ASKED, says nothing
- * SENDS    the tables are others ..... ASKED: that round counts for nothing
+ * state          input                              next state
+ * AWAITING_ACK   Ack                                AWAITING_SCAN
+ * AWAITING_ACK   NotReady                           AWAITING_ACK
+ * AWAITING_SCAN  a new scan                         SENDING, a round starts
+ * SENDING        a page was read                    SENDING
+ * SENDING        the last page was read             AWAITING_ACK, the round ends
+ * SENDING        empty round, no heartbeat is due   AWAITING_SCAN, nothing is sent
+ * SENDING        the table was replaced             AWAITING_SCAN, the round is abandoned
  * </pre>
  */
 public final class SyncSender {
   private enum State {
-    LISTENS,
-    ASKED,
-    SENDS
+    AWAITING_ACK,
+    AWAITING_SCAN,
+    SENDING
   }
 
-  private State state = State.LISTENS;
-  private Have asked = Have.NOTHING;
+  private State state = State.AWAITING_ACK;
+
+  /** The receiver's last acknowledgment, after which the next round begins. */
+  private Ack requested = Ack.NOTHING;
+
   private Round round = new Round(0, 0, 0);
 
-  /** When the scan of the round was made. */
-  private long lookedAt;
+  /** When the scan of the current round was made. */
+  private long scanNanos;
 
-  private @Nullable Long knownAt;
+  private @Nullable Long syncedAtNanos;
 
-  /** When the last round ended that was sent. */
-  private @Nullable Long saidAt;
+  /** When the last round ended that was actually sent; null if there was none. */
+  private @Nullable Long lastSentNanos;
 
-  private long from;
+  private long cursor;
 
-  /** Creates a sender that has not been asked yet. */
+  /** Creates a sender that waits for the first acknowledgment. */
   public SyncSender() {}
 
   /**
-   * Handles a message of the receiver.
+   * Handles a message from the receiver.
    *
-   * @return why the connection is to be closed; null: it goes on
+   * @return the reason why the link must be closed, or null if it continues
    */
-  public @Nullable String receive(Message message) {
+  public @Nullable String onMessage(SyncMessage message) {
     return switch (message) {
-      case Have have when state == State.LISTENS -> {
-        asked = have;
-        state = State.ASKED;
-        if (have.scan() == 0) {
-          knownAt = null;
-        } else if (have.table() == round.table() && have.scan() == round.upTo()) {
-          knownAt = lookedAt;
+      case Ack ack when state == State.AWAITING_ACK -> {
+        requested = ack;
+        state = State.AWAITING_SCAN;
+        if (ack.scan() == 0) {
+          syncedAtNanos = null;
+        } else if (ack.tableId() == round.tableId() && ack.scan() == round.upToScan()) {
+          syncedAtNanos = scanNanos;
         }
         yield null;
       }
-      case Message.NotYet _, Message.Summary _, Message.WantRecords _ -> null;
-      case Message.OffersTraffic _, Message.WantTraffic _, Message.Traffic _ -> null;
-      case Message.Bye(String reason) -> "it says: " + reason;
-      case Message.Hello _,
-          Have _,
+      case SyncMessage.NotReady _, SyncMessage.Summary _, SyncMessage.SyncRecordRequest _ -> null;
+      case SyncMessage.TrafficOffer _, SyncMessage.TrafficRequest _, SyncMessage.Traffic _ -> null;
+      case SyncMessage.Bye(String reason) -> "it says: " + reason;
+      case SyncMessage.Hello _,
+          Ack _,
           Round _,
-          Message.Removed _,
-          Message.Clock _,
-          Message.Connections _,
-          Message.End _ ->
+          SyncMessage.ServerRemoved _,
+          SyncMessage.Clock _,
+          SyncMessage.Connections _,
+          SyncMessage.RoundEnd _ ->
           "it sent a message out of sequence";
     };
   }
 
-  /** Whether it has been asked and not answered. */
-  public boolean asked() {
-    return state != State.LISTENS;
+  /** Returns whether the receiver has requested a round that has not been sent completely. */
+  public boolean requested() {
+    return state != State.AWAITING_ACK;
   }
 
-  /** Whether a round has begun and not ended. */
+  /** Returns whether a round is in progress. */
   public boolean isSending() {
-    return state == State.SENDS;
+    return state == State.SENDING;
   }
 
-  /** Begins the answer after a scan. */
-  public Round begins(long table, long scan, long atNanos) {
-    // If it has more than there is, it knows another table by the same number.
-    boolean goesOn = asked.table() == table && asked.scan() <= scan;
-    round = new Round(table, goesOn ? asked.scan() : 0, scan);
-    lookedAt = atNanos;
-    from = 0;
-    state = State.SENDS;
+  /**
+   * Starts a round up to the given scan. The round resumes after the acknowledged scan if possible,
+   * and is a full snapshot otherwise.
+   */
+  public Round startRound(long tableId, long scan, long atNanos) {
+    // If the receiver acknowledges a scan that does not exist yet, it means another table with the
+    // same ID.
+    boolean resumes = requested.tableId() == tableId && requested.scan() <= scan;
+    round = new Round(tableId, resumes ? requested.scan() : 0, scan);
+    scanNanos = atNanos;
+    cursor = 0;
+    state = State.SENDING;
     return round;
   }
 
-  /** The round that was begun last. */
+  /** Returns the round that was started last. */
   public Round round() {
     return round;
   }
 
-  /** The beginning of the next page; -1: there is none. */
-  public long from() {
-    return from;
+  /** Returns the position of the next page, or -1 if there is none. */
+  public long cursor() {
+    return cursor;
   }
 
-  /** A page was read; {@code next} as in {@code ConnectionStore.Page}. */
-  public void read(long next) {
-    from = next;
+  /** Records that a page was read. {@code nextCursor} comes from {@code ConnectionStore.Page}. */
+  public void advanceCursor(long nextCursor) {
+    cursor = nextCursor;
   }
 
   /**
-   * The last page was read.
+   * Finishes the round after its last page was read.
    *
-   * @param empty nothing has changed
-   * @return whether to send the round and its end: an empty one is sent only as a sign of life
+   * @param empty whether the round has no changes
+   * @return whether the round and its end must be sent. An empty round is sent only if it is a
+   *     snapshot, or if a heartbeat is due.
    */
-  public boolean ends(boolean empty, long atNanos) {
-    Long said = saidAt;
-    if (empty && !round.snapshot() && said != null && atNanos - said < Timing.SIGN_OF_LIFE) {
-      state = State.ASKED;
-      if (knownAt != null) {
-        knownAt = lookedAt;
+  public boolean finishRound(boolean empty, long atNanos) {
+    Long lastSent = lastSentNanos;
+    if (empty
+        && !round.isSnapshot()
+        && lastSent != null
+        && atNanos - lastSent < SyncTiming.HEARTBEAT_INTERVAL_NANOS) {
+      state = State.AWAITING_SCAN;
+      if (syncedAtNanos != null) {
+        syncedAtNanos = scanNanos;
       }
       return false;
     }
-    saidAt = atNanos;
-    state = State.LISTENS;
+    lastSentNanos = atNanos;
+    state = State.AWAITING_ACK;
     return true;
   }
 
   /**
-   * The nanoseconds until a round is due, as a sign of life or for a receiver that is catching up.
+   * Returns the time until a round is due, as a heartbeat or for a receiver that is catching up.
    */
-  long untilDue(long nowNanos) {
-    return saidAt == null || knownAt == null
+  long nanosUntilRoundDue(long nowNanos) {
+    return lastSentNanos == null || syncedAtNanos == null
         ? 0
-        : Math.max(0, saidAt + Timing.SIGN_OF_LIFE - nowNanos);
-  }
-
-  /** The tables were replaced while the round was read: it begins again. */
-  public void lost() {
-    state = State.ASKED;
-  }
-
-  /** The receiver's stage. */
-  public Stage stage() {
-    return knownAt == null ? Stage.SNAPSHOT : Stage.IN_STEP;
+        : Math.max(0, lastSentNanos + SyncTiming.HEARTBEAT_INTERVAL_NANOS - nowNanos);
   }
 
   /**
-   * The time up to which the receiver knows everything, on the clock of {@link #begins}; null: it
-   * does not.
+   * Abandons the round, because the table was replaced while it was read. The next scan starts a
+   * new round.
    */
-  public @Nullable Long knownAt() {
-    return knownAt;
+  public void abortRound() {
+    state = State.AWAITING_SCAN;
+  }
+
+  /** Returns the receiver's stage. */
+  public Stage stage() {
+    return syncedAtNanos == null ? Stage.SNAPSHOT : Stage.IN_STEP;
+  }
+
+  /**
+   * Returns the time up to which the receiver has all connections, on the clock that is passed to
+   * {@link #startRound}. Returns null if the receiver has not caught up.
+   */
+  public @Nullable Long syncedAtNanos() {
+    return syncedAtNanos;
   }
 }

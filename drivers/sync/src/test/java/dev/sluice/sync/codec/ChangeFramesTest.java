@@ -2,14 +2,14 @@ package dev.sluice.sync.codec;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.ServiceBlock;
-import dev.sluice.sync.ChangeSet;
+import dev.sluice.config.ParsedServiceBlock;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SharedChange;
 import dev.sluice.sync.SharedChange.Aspect;
 import dev.sluice.sync.SharedChange.Item;
-import dev.sluice.sync.SharedChanges;
-import dev.sluice.sync.SiteOrders;
+import dev.sluice.sync.SharedChangeSet;
+import dev.sluice.sync.SharedChangesReport;
+import dev.sluice.sync.SiteDrainCommands;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -29,14 +29,15 @@ class ChangeFramesTest {
 
   private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
   private final FrameWriter writer = new FrameWriter(bytes);
-  private final List<Message> sent = new ArrayList<>();
+  private final List<SyncMessage> sent = new ArrayList<>();
 
   /** Returns the bytes that it took. */
-  private int send(SharedChanges changes) throws IOException {
+  private int send(SharedChangesReport changes) throws IOException {
     int before = bytes.size();
-    SiteOrders orders = SiteOrders.NONE.with("north", true, 7, 1).with("north", false, -8, 1);
+    SiteDrainCommands orders =
+        SiteDrainCommands.NONE.with("north", true, 7, 1).with("north", false, -8, 1);
     sent.add(
-        new Message.Summary(
+        new SyncMessage.Summary(
             new DirectorSummary(
                 "a", false, false, List.of(), Set.of(), null, null, orders, null, null, null, null,
                 null, changes)));
@@ -47,24 +48,31 @@ class ChangeFramesTest {
 
   @Test
   void onlyWhatHasChangedIsSentAgain() throws IOException {
-    String longest = "\u20ac".repeat(ServiceBlock.MAX_CHARACTERS);
-    ChangeSet set = ChangeSet.EMPTY.with(Map.of(BLOCK, longest, DRAIN, "drain"), "ann", 1, 5);
-    send(new SharedChanges(true, set, Map.of(DRAIN, SharedChanges.ABSENT), "no memory"));
-    set = set.with(Collections.singletonMap(DRAIN.in(Item.ANY), null), "bob", -2, 1);
-    assertThat(send(new SharedChanges(true, set, Map.of(), ""))).isLessThan(400);
-    send(new SharedChanges(true, set, Map.of(), ""));
-    send(SharedChanges.OFF);
+    String longest = "\u20ac".repeat(ParsedServiceBlock.MAX_CHARACTERS);
+    SharedChangeSet set =
+        SharedChangeSet.EMPTY.with(Map.of(BLOCK, longest, DRAIN, "drain"), "ann", 1, 5);
+    send(
+        new SharedChangesReport(
+            true, set, Map.of(DRAIN, SharedChangesReport.REASON_NOT_CONFIGURED), "no memory"));
+    set = set.with(Collections.singletonMap(DRAIN.withService(Item.ANY), null), "bob", -2, 1);
+    assertThat(send(new SharedChangesReport(true, set, Map.of(), ""))).isLessThan(400);
+    send(new SharedChangesReport(true, set, Map.of(), ""));
+    send(SharedChangesReport.OFF);
     assertThat(CodecTest.read(new ByteArrayInputStream(bytes.toByteArray()))).isEqualTo(sent);
   }
 
   @Test
   void termsArrive() throws IOException {
     var terms = new SharedChange.Terms("web1", 2, false);
-    ChangeSet set =
-        ChangeSet.EMPTY.with(Map.of(DRAIN, "drain"), Map.of(DRAIN, terms), "ann", -1, 5);
-    send(new SharedChanges(true, set, Map.of(), ""));
+    SharedChangeSet set =
+        SharedChangeSet.EMPTY.with(Map.of(DRAIN, "drain"), Map.of(DRAIN, terms), "ann", -1, 5);
+    send(new SharedChangesReport(true, set, Map.of(), ""));
     send(
-        new SharedChanges(true, set.merged(List.of(set.decisive(DRAIN).setAside())), Map.of(), ""));
+        new SharedChangesReport(
+            true,
+            set.merged(List.of(set.effectiveChange(DRAIN).toSetAsideTombstone())),
+            Map.of(),
+            ""));
 
     assertThat(CodecTest.read(new ByteArrayInputStream(bytes.toByteArray())))
         .isEqualTo(sent)
@@ -74,17 +82,19 @@ class ChangeFramesTest {
   @Test
   void blocksOfClientsArriveAndSoDoesThatAPeerKnowsNone() throws IOException {
     var clients = new Item(Item.ANY, Item.ANY, "2001:db8::/64", Aspect.BLOCK);
-    ChangeSet set = ChangeSet.EMPTY.with(Map.of(clients, SharedChange.FOREVER), "ann", 1, 5);
-    send(new SharedChanges(true, set, Map.of(), ""));
-    send(new SharedChanges(true, set, Map.of(), "", false));
+    SharedChangeSet set =
+        SharedChangeSet.EMPTY.with(Map.of(clients, SharedChange.FOREVER), "ann", 1, 5);
+    send(new SharedChangesReport(true, set, Map.of(), ""));
+    send(new SharedChangesReport(true, set, Map.of(), "", false));
 
     assertThat(CodecTest.read(new ByteArrayInputStream(bytes.toByteArray()))).isEqualTo(sent);
   }
 
   @Test
   void damagedFramesAreRefusedWithoutACrash() throws IOException {
-    ChangeSet set = ChangeSet.EMPTY.with(Map.of(BLOCK, "removed", DRAIN, "drain"), "ann", 1, 5);
-    send(new SharedChanges(true, set, Map.of(DRAIN, "why"), ""));
+    SharedChangeSet set =
+        SharedChangeSet.EMPTY.with(Map.of(BLOCK, "removed", DRAIN, "drain"), "ann", 1, 5);
+    send(new SharedChangesReport(true, set, Map.of(DRAIN, "why"), ""));
     var random = new Random(1);
     int refused = 0;
     for (int i = 0; i < 5_000; i++) {
@@ -93,7 +103,7 @@ class ChangeFramesTest {
       var reader = new FrameReader();
       reader.fill(new ByteArrayInputStream(damaged));
       try {
-        Message _ = reader.next();
+        SyncMessage _ = reader.next();
       } catch (ProtocolException _) {
         refused++;
       }

@@ -5,14 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.lvs.connection.SharedConnection;
+import dev.sluice.lvs.connection.SyncedConnection;
+import dev.sluice.sync.ConnectionAttemptCounts;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.DirectorSummary.Router;
 import dev.sluice.sync.DirectorSummary.State;
 import dev.sluice.sync.HandoverNotice;
-import dev.sluice.sync.SiteOrders;
+import dev.sluice.sync.SiteDrainCommands;
 import dev.sluice.sync.SyncSnapshot.Gap;
-import dev.sluice.sync.TrafficCounts;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
@@ -32,21 +32,21 @@ import org.junit.jupiter.api.Test;
 class CodecTest {
   private static final HexFormat HEX = HexFormat.of();
 
-  static byte[] written(Message... messages) throws IOException {
+  static byte[] written(SyncMessage... messages) throws IOException {
     var bytes = new ByteArrayOutputStream();
     var writer = new FrameWriter(bytes);
-    for (Message message : messages) {
+    for (SyncMessage message : messages) {
       writer.write(message);
     }
     writer.flush();
     return bytes.toByteArray();
   }
 
-  static List<Message> read(InputStream in) throws IOException {
+  static List<SyncMessage> read(InputStream in) throws IOException {
     var reader = new FrameReader();
-    var messages = new ArrayList<Message>();
+    var messages = new ArrayList<SyncMessage>();
     while (true) {
-      for (Message next = reader.next(); next != null; next = reader.next()) {
+      for (SyncMessage next = reader.next(); next != null; next = reader.next()) {
         messages.add(next);
       }
       try {
@@ -57,11 +57,11 @@ class CodecTest {
     }
   }
 
-  private static List<Message> read(String hex) throws IOException {
+  private static List<SyncMessage> read(String hex) throws IOException {
     return read(new ByteArrayInputStream(HEX.parseHex(hex.replace(" ", ""))));
   }
 
-  static void same(String hex, Message... messages) throws IOException {
+  static void same(String hex, SyncMessage... messages) throws IOException {
     assertThat(HEX.formatHex(written(messages))).isEqualTo(hex.replace(" ", ""));
     assertThat(read(hex)).containsExactly(messages);
   }
@@ -71,28 +71,31 @@ class CodecTest {
   void everyFrameHasTheBytesOfVersionOne() throws IOException {
     same(
         "00000011 01 736c6365 0001 0001 0102030405060708",
-        new Message.Hello(1, 1, 0x0102030405060708L));
-    same("00000011 02 0000000000000007 0000000000000009", new Message.Have(7, 9));
-    same("00000011 33 0000000000000007 0000000000000009", new Message.WantRecords(7, 9));
-    same("00000009 46 0000000000000009", new Message.Clock(9));
+        new SyncMessage.Hello(1, 1, 0x0102030405060708L));
+    same("00000011 02 0000000000000007 0000000000000009", new SyncMessage.Ack(7, 9));
+    same("00000011 33 0000000000000007 0000000000000009", new SyncMessage.SyncRecordRequest(7, 9));
+    same("00000009 46 0000000000000009", new SyncMessage.Clock(9));
     same(
         "0000001a 02 0000000000000007 0000000000000009 0000000000000005 02",
-        new Message.Have(7, 9, 5, Gap.PORTS));
+        new SyncMessage.Ack(7, 9, 5, Gap.PORTS));
     same(
         "00000021 04 0000000000000007 0000000000000001 0000000000000009 0000000000020000",
-        new Message.Round(7, 1, 9, 1 << 17));
-    same("00000001 03", new Message.NotYet());
-    same("00000001 50 00000001 51", new Message.OffersTraffic(), new Message.WantTraffic());
+        new SyncMessage.Round(7, 1, 9, 1 << 17));
+    same("00000001 03", new SyncMessage.NotReady());
+    same(
+        "00000001 50 00000001 51",
+        new SyncMessage.TrafficOffer(),
+        new SyncMessage.TrafficRequest());
     var shop = new VirtualServer.Key(InetAddress.ofLiteral("192.0.2.10"), 80, Protocol.TCP);
     same(
         "00000015 52 06 04 0050 00000000 c000020a 00000007 00000009 00000001 53 00000001 53",
-        new Message.Traffic(new TrafficCounts(Map.of(shop, List.of(7, 9)))),
-        new Message.Traffic(new TrafficCounts(Map.of())));
+        new SyncMessage.Traffic(new ConnectionAttemptCounts(Map.of(shop, List.of(7, 9)))),
+        new SyncMessage.Traffic(new ConnectionAttemptCounts(Map.of())));
     same(
         "00000019 04 0000000000000007 0000000000000001 0000000000000009",
-        new Message.Round(7, 1, 9));
-    same("00000001 08", new Message.End());
-    same("00000005 09 6e6f2021", new Message.Bye("no !"));
+        new SyncMessage.Round(7, 1, 9));
+    same("00000001 08", new SyncMessage.RoundEnd());
+    same("00000005 09 6e6f2021", new SyncMessage.Bye("no !"));
     String web = "00000015 05 06 02 04 04 01bb 20fb 00000000 c0000201 0a00000b";
     String web6 =
         "00000021 05 06 03 10 04 01bb 01bb 00000000 20010db8000000000000000000000001 0a00000b";
@@ -104,7 +107,7 @@ class CodecTest {
             + "0e 02 0000 0000 0007 c6336407 0014 01"
             + "6138346234633736653636373130407063 3333"
             + "0b 02 ffff 0002 0000 ffffffff 0008 02 11 0035 c0000209";
-    same(web + web6 + marked + "0000006d 07" + entries, new Message.Connections(Samples.ALL));
+    same(web + web6 + marked + "0000006d 07" + entries, new SyncMessage.Connections(Samples.ALL));
   }
 
   @Test
@@ -113,13 +116,16 @@ class CodecTest {
     for (int count : new int[] {1, 100, 5_000, 30_000}) {
       var sent = Samples.random(random, count, 1 + random.nextInt(2_000));
       byte[] bytes =
-          written(new Message.Round(1, 0, 2), new Message.Connections(sent), new Message.End());
+          written(
+              new SyncMessage.Round(1, 0, 2),
+              new SyncMessage.Connections(sent),
+              new SyncMessage.RoundEnd());
       var messages = read(new Drops(bytes, random));
-      assertThat(messages.getFirst()).isEqualTo(new Message.Round(1, 0, 2));
-      assertThat(messages.getLast()).isEqualTo(new Message.End());
-      var got = new ArrayList<SharedConnection>();
-      for (Message message : messages.subList(1, messages.size() - 1)) {
-        got.addAll(((Message.Connections) message).connections());
+      assertThat(messages.getFirst()).isEqualTo(new SyncMessage.Round(1, 0, 2));
+      assertThat(messages.getLast()).isEqualTo(new SyncMessage.RoundEnd());
+      var got = new ArrayList<SyncedConnection>();
+      for (SyncMessage message : messages.subList(1, messages.size() - 1)) {
+        got.addAll(((SyncMessage.Connections) message).connections());
       }
       assertThat(got).isEqualTo(sent);
     }
@@ -131,29 +137,29 @@ class CodecTest {
     var writer = new FrameWriter(bytes);
     int count = FrameFormat.MAX_SERVERS + 10;
     for (int i = 0; i < count; i++) {
-      writer.connection(numbered(i));
+      writer.writeConnection(numbered(i));
     }
-    writer.connection(numbered(0));
+    writer.writeConnection(numbered(0));
     writer.flush();
     int[] got = {0};
-    for (Message message : read(new ByteArrayInputStream(bytes.toByteArray()))) {
-      for (SharedConnection c : ((Message.Connections) message).connections()) {
+    for (SyncMessage message : read(new ByteArrayInputStream(bytes.toByteArray()))) {
+      for (SyncedConnection c : ((SyncMessage.Connections) message).connections()) {
         assertThat(c).isEqualTo(numbered(got[0]++ % count));
       }
     }
     assertThat(got[0]).isEqualTo(count + 1);
   }
 
-  private static SharedConnection numbered(int number) {
+  private static SyncedConnection numbered(int number) {
     var server =
-        new SharedConnection.Server(
+        new SyncedConnection.Server(
             new dev.sluice.config.model.service.VirtualServer.Key(
                 Samples.WEB.service().address(),
                 1 + number / 65_536,
                 Samples.WEB.service().protocol()),
             new dev.sluice.lvs.ServiceTable.RealKey(Samples.WEB.real().address(), number % 65_536),
             Samples.WEB.method());
-    return new SharedConnection(
+    return new SyncedConnection(
         server, 0, number, 1, dev.sluice.lvs.connection.ConnectionState.UDP, 0, null);
   }
 
@@ -176,45 +182,45 @@ class CodecTest {
             + "000000a8 07"
             + ("04 02 c351 0000 0003 c6336407 0030 03" + port)
             + ("0b 03 0003 0001 0000 0000000000000001 0000000000000002 004f 03" + port6),
-        new Message.Connections(List.of(Samples.FULL, Samples.FULL_MARKED)));
+        new SyncMessage.Connections(List.of(Samples.FULL, Samples.FULL_MARKED)));
     // With something behind it, as a later version may say more.
     assertThat(read(far + "00000042 07 04 02 c351 0000 0003 c6336407 0033 03" + port + "777777"))
-        .containsExactly(new Message.Connections(List.of(Samples.FULL)));
+        .containsExactly(new SyncMessage.Connections(List.of(Samples.FULL)));
   }
 
   /** A byte and a frame that the first releases skip. */
   @Test
-  void aServerThatWasRemovedIsToldAsSuch() throws IOException {
+  void aRemovedServerIsEncodedAsRemoved() throws IOException {
     var server =
-        new SharedConnection.Server(
+        new SyncedConnection.Server(
             Samples.WEB.service(), Samples.WEB.real(), Samples.WEB.method(), true);
     var connection =
-        new SharedConnection(
+        new SyncedConnection(
             server, 0, 0xc6336407L, 50_000, Samples.PLAIN.state(), Samples.PLAIN.idle(), null);
     same(
         "00000016 05 06 02 04 04 01bb 20fb 00000000 c0000201 0a00000b 01"
             + "0000000d 07 01 00 c350 0000 0096 c6336407"
             + "00000016 0a 06 02 04 04 01bb 20fb 00000000 c0000201 0a00000b 01",
-        new Message.Connections(List.of(connection)),
-        new Message.Removed(server));
+        new SyncMessage.Connections(List.of(connection)),
+        new SyncMessage.ServerRemoved(server));
   }
 
   /** Frames that the first releases skip. */
   @Test
-  void aDirectorTellsOfItself() throws IOException {
+  void aDirectorsStatusRoundTrips() throws IOException {
     var web = new Router(51, State.MASTER, 150, List.of(address("192.0.2.100")));
     var web6 = new Router(52, State.FAULT, 255, List.of(address("2001:db8::1")));
     same(
         "00000008 0b 01 0002 6c627332"
             + "00000009 0c 33 02 96 04 c0000264"
             + "00000015 0c 34 03 ff 10 20010db8000000000000000000000001",
-        new Message.Summary(new DirectorSummary("lbs2", true, false, List.of(web, web6))));
+        new SyncMessage.Summary(new DirectorSummary("lbs2", true, false, List.of(web, web6))));
     same(
         "00000005 0b 02 0000 61",
-        new Message.Summary(new DirectorSummary("a", false, true, List.of())));
+        new SyncMessage.Summary(new DirectorSummary("a", false, true, List.of())));
     same(
         "00000024 30 01 000000000000 08" + "00".repeat(24) + "80 6279" + "00000005 0b 01 0000 61",
-        new Message.Summary(
+        new SyncMessage.Summary(
             new DirectorSummary(
                 "a",
                 true,
@@ -223,7 +229,7 @@ class CodecTest {
                 Set.of(),
                 null,
                 null,
-                SiteOrders.NONE,
+                SiteDrainCommands.NONE,
                 null,
                 new HandoverNotice("by", true, Set.of(51, 255)),
                 null,
@@ -235,20 +241,20 @@ class CodecTest {
         "00000005 0d c0000264"
             + "0000001f 0e 0000000000000001 0000000000000002 0000000000000003 00000004 03 73"
             + "00000005 0b 04 0000 61",
-        new Message.Summary(
+        new SyncMessage.Summary(
             new DirectorSummary(
                 "a",
                 false,
                 false,
                 List.of(),
                 Set.of(address("192.0.2.100")),
-                List.of(new DirectorSummary.Table("s", 1, 2, 3, 4, true, true)),
+                List.of(new DirectorSummary.MaglevSummary("s", 1, 2, 3, 4, true, true)),
                 null,
-                SiteOrders.NONE)));
+                SiteDrainCommands.NONE)));
     // So do the site, and the orders about sites.
     same(
         "00000002 0f 6e" + "0000000b 10 0000000000000007 01 73" + "00000005 0b 00 0000 61",
-        new Message.Summary(
+        new SyncMessage.Summary(
             new DirectorSummary(
                 "a",
                 false,
@@ -257,7 +263,7 @@ class CodecTest {
                 Set.of(),
                 null,
                 "n",
-                SiteOrders.NONE.with("s", true, 7))));
+                SiteDrainCommands.NONE.with("s", true, 7))));
   }
 
   private static InetAddress address(String text) {
@@ -265,7 +271,7 @@ class CodecTest {
   }
 
   @Test
-  void whatALaterVersionAddsIsPassedOver() throws IOException {
+  void additionsOfALaterVersionAreSkipped() throws IOException {
     // An unknown frame, a longer hello, an unknown method, an unknown state, an unknown detail.
     String later =
         "00000003 63 ffff"
@@ -279,11 +285,11 @@ class CodecTest {
             + "01 00 c350 0001 0096 c6336407";
     assertThat(read(later))
         .containsExactly(
-            new Message.Hello(2, 1, 1), new Message.Connections(List.of(Samples.PLAIN)));
+            new SyncMessage.Hello(2, 1, 1), new SyncMessage.Connections(List.of(Samples.PLAIN)));
   }
 
   @Test
-  void nonsenseIsRefusedWithAReason() {
+  void invalidFramesAreRejectedWithAReason() {
     String web = "00000015 05 06 02 04 04 01bb 20fb 00000000 c0000201 0a00000b";
     refused("47455420 2f", "it sent a frame of 1195725856 bytes");
     refused("00000000 01", "it sent a frame of 0 bytes");
@@ -311,10 +317,10 @@ class CodecTest {
 
   @Test
   void aReasonIsOneLine() throws IOException {
-    assertThat(read("00000006 09 610a1b62 80")).containsExactly(new Message.Bye("a  b\ufffd"));
-    byte[] bytes = written(new Message.Bye("\u20ac".repeat(1_000)));
+    assertThat(read("00000006 09 610a1b62 80")).containsExactly(new SyncMessage.Bye("a  b\ufffd"));
+    byte[] bytes = written(new SyncMessage.Bye("\u20ac".repeat(1_000)));
     assertThat(read(new ByteArrayInputStream(bytes)))
-        .containsExactly(new Message.Bye("\u20ac".repeat(300)));
+        .containsExactly(new SyncMessage.Bye("\u20ac".repeat(300)));
   }
 
   /** Any input gives messages or a reason, and takes little memory. */
@@ -335,17 +341,17 @@ class CodecTest {
       var random = new Random(seed);
       byte[] bytes =
           written(
-              new Message.Hello(1, 1, 5),
-              new Message.Summary(
+              new SyncMessage.Hello(1, 1, 5),
+              new SyncMessage.Summary(
                   new DirectorSummary(
                       "lb",
                       false,
                       false,
                       List.of(new Router(1, State.BACKUP, 1, List.of(address("192.0.2.1")))))),
-              new Message.Round(1, 0, 2),
-              new Message.Connections(Samples.random(random, random.nextInt(20), 5)),
-              new Message.End(),
-              new Message.Bye("so long"));
+              new SyncMessage.Round(1, 0, 2),
+              new SyncMessage.Connections(Samples.random(random, random.nextInt(20), 5)),
+              new SyncMessage.RoundEnd(),
+              new SyncMessage.Bye("so long"));
       for (int i = 1 + random.nextInt(4); i > 0; i--) {
         bytes[random.nextInt(bytes.length)] = (byte) random.nextInt();
       }

@@ -6,11 +6,11 @@ import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.sync.DirectorHealthReport;
+import dev.sluice.sync.DirectorHealthReport.Server;
+import dev.sluice.sync.DirectorHealthReport.Service;
 import dev.sluice.sync.DirectorSummary;
-import dev.sluice.sync.ServiceHealth;
-import dev.sluice.sync.ServiceHealth.Server;
-import dev.sluice.sync.ServiceHealth.Service;
-import dev.sluice.sync.SiteOrders;
+import dev.sluice.sync.SiteDrainCommands;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -31,10 +31,10 @@ class HealthCodecTest {
   private static final String WEB = "0000000e 14 03 06 04 0050 00000000 c0000264";
   private static final String SERVER = "00000009 15 01 04 1f90 0a00000b";
 
-  private static Message summary(@Nullable ServiceHealth health) {
-    return new Message.Summary(
+  private static SyncMessage summary(@Nullable DirectorHealthReport health) {
+    return new SyncMessage.Summary(
         new DirectorSummary(
-            "a", false, false, List.of(), Set.of(), null, null, SiteOrders.NONE, health));
+            "a", false, false, List.of(), Set.of(), null, null, SiteDrainCommands.NONE, health));
   }
 
   @Test
@@ -46,13 +46,14 @@ class HealthCodecTest {
             90,
             List.of(InetAddress.ofLiteral("192.0.2.10")),
             200);
-    Message sent = new Message.Summary(new DirectorSummary("a", false, false, List.of(router)));
+    SyncMessage sent =
+        new SyncMessage.Summary(new DirectorSummary("a", false, false, List.of(router)));
     byte[] bytes = CodecTest.written(sent);
     assertThat(bytes).endsWith(4, 192, 0, 2, 10, 1, 200);
     assertThat(read(bytes)).containsExactly(sent);
   }
 
-  private static List<Message> read(byte[] bytes) throws IOException {
+  private static List<SyncMessage> read(byte[] bytes) throws IOException {
     return CodecTest.read(new ByteArrayInputStream(bytes));
   }
 
@@ -89,12 +90,12 @@ class HealthCodecTest {
     return new Service(key, random.nextBoolean(), random.nextBoolean(), all, random.nextBoolean());
   }
 
-  private static ServiceHealth health(Random random, int services, int servers) {
+  private static DirectorHealthReport health(Random random, int services, int servers) {
     List<Service> all = new ArrayList<>();
     for (int i = 0; i < services; i++) {
       all.add(service(random, servers));
     }
-    return new ServiceHealth(
+    return new DirectorHealthReport(
         Set.of(address(random)), random.nextLong(), Set.of(random.nextLong()), all);
   }
 
@@ -115,15 +116,15 @@ class HealthCodecTest {
             + head(0, 0, 0, 0)
             + DIRECTOR
             + DIRECTOR,
-        summary(new ServiceHealth(Set.of(vip), 7, Set.of(9L), List.of(web))),
-        summary(new ServiceHealth(Set.of(), 7, Set.of(), List.of())),
+        summary(new DirectorHealthReport(Set.of(vip), 7, Set.of(9L), List.of(web))),
+        summary(new DirectorHealthReport(Set.of(), 7, Set.of(), List.of())),
         summary(null));
   }
 
   @Test
   void largeReportsArriveWhole() throws IOException {
     var random = new Random(1);
-    for (Message sent :
+    for (SyncMessage sent :
         List.of(
             summary(health(random, 10_000, 10)),
             summary(health(random, 2, 20_000)),
@@ -135,7 +136,8 @@ class HealthCodecTest {
   @Test
   void oneBeyondTheLimitsIsNotSentInPart() throws IOException {
     var many = Collections.nCopies(FrameFormat.MAX_SERVICES + 1, service(new Random(1), 0));
-    byte[] bytes = CodecTest.written(summary(new ServiceHealth(Set.of(), 0, Set.of(1L), many)));
+    byte[] bytes =
+        CodecTest.written(summary(new DirectorHealthReport(Set.of(), 0, Set.of(1L), many)));
     assertThat(read(bytes)).containsExactly(summary(null));
   }
 
@@ -181,7 +183,7 @@ class HealthCodecTest {
     int refused = 0;
     for (int seed = from; seed < to; seed++) {
       var random = new Random(seed);
-      Message sent = summary(health(random, random.nextInt(4), random.nextInt(4)));
+      SyncMessage sent = summary(health(random, random.nextInt(4), random.nextInt(4)));
       byte[] bytes = CodecTest.written(sent);
       assertThat(read(bytes)).containsExactly(sent);
       for (int i = 1 + random.nextInt(3); i > 0; i--) {

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.PeerReport;
 import dev.sluice.sync.ServiceDigests;
-import dev.sluice.sync.SiteOrders;
+import dev.sluice.sync.SiteDrainCommands;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.ProtocolException;
@@ -30,7 +30,7 @@ class ReportCodecTest {
     return new PeerReport.ProblemLine("c", "s", "k", "i", "", 7, summary, remedy, 2);
   }
 
-  private static Message problems(int times, PeerReport.ProblemLine line) {
+  private static SyncMessage problems(int times, PeerReport.ProblemLine line) {
     return summary(
         new PeerReport(
             "1",
@@ -48,8 +48,8 @@ class ReportCodecTest {
     return HexFormat.of().parseHex(text.replace(" ", ""));
   }
 
-  private static Message summary(PeerReport report) {
-    return new Message.Summary(
+  private static SyncMessage summary(PeerReport report) {
+    return new SyncMessage.Summary(
         new DirectorSummary(
             "a",
             false,
@@ -58,7 +58,7 @@ class ReportCodecTest {
             Set.of(),
             null,
             null,
-            SiteOrders.NONE,
+            SiteDrainCommands.NONE,
             null,
             null,
             null,
@@ -67,7 +67,7 @@ class ReportCodecTest {
             null));
   }
 
-  private static List<Message> read(byte[] bytes) throws IOException {
+  private static List<SyncMessage> read(byte[] bytes) throws IOException {
     return CodecTest.read(new ByteArrayInputStream(bytes));
   }
 
@@ -85,7 +85,7 @@ class ReportCodecTest {
             Map.of("192.0.2.10:80/tcp", random.nextLong()),
             all.stream().limit(2).toList(),
             random.nextLong(),
-            new ServiceDigests.Answer(Set.of(random.nextLong()), random.nextLong(), all));
+            new ServiceDigests.Response(Set.of(random.nextLong()), random.nextLong(), all));
     var quorums =
         new PeerReport.Quorums(
             random.nextBoolean(), Set.of("fwmark 7"), Set.of(Samples.ip("2001:db8::1")));
@@ -143,14 +143,14 @@ class ReportCodecTest {
 
   @Test
   void aLargeAnswerArrivesWhole() throws IOException {
-    Message sent = summary(report(new Random(1), 110_000));
+    SyncMessage sent = summary(report(new Random(1), 110_000));
     assertThat(read(CodecTest.written(sent)).equals(List.of(sent))).isTrue();
   }
 
   @Test
   void aWarningArrivesAsOneShortLine() throws IOException {
-    String wide = "\u20ac".repeat(FrameFormat.MAX_REASON);
-    Message sent =
+    String wide = "\u20ac".repeat(FrameFormat.MAX_REASON_CHARS);
+    SyncMessage sent =
         summary(new PeerReport("1", List.of("a\n\u001b[2J", wide + wide), 2, null, null));
     assertThat(read(CodecTest.written(sent)))
         .containsExactly(summary(new PeerReport("1", List.of("a  [2J", wide), 2, null, null)));
@@ -179,7 +179,7 @@ class ReportCodecTest {
   private void fuzz(int from, int to) throws IOException {
     for (int seed = from; seed < to; seed++) {
       var random = new Random(seed);
-      Message sent = summary(report(random, random.nextInt(20)));
+      SyncMessage sent = summary(report(random, random.nextInt(20)));
       byte[] bytes = CodecTest.written(sent);
       assertThat(read(bytes)).containsExactly(sent);
 
@@ -208,7 +208,7 @@ class ReportCodecTest {
 
   @Test
   void problemsAreFewAndShortAndNoRemedyIsCutInHalf() throws IOException {
-    String wide = "\u20ac".repeat(ProblemFrame.LONGEST_TEXT);
+    String wide = "\u20ac".repeat(ProblemFrame.MAX_TEXT_CHARS);
     assertThat(read(CodecTest.written(problems(9, line(wide + wide, wide)))))
         .containsExactly(problems(5, line(wide, wide)));
     assertThat(read(CodecTest.written(problems(1, line("a\nb", wide + "x")))))

@@ -5,12 +5,12 @@ import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.connection.ConnectionState;
-import dev.sluice.lvs.connection.SharedConnection;
-import dev.sluice.lvs.connection.SharedConnection.Call;
-import dev.sluice.lvs.connection.SharedConnection.Destination;
-import dev.sluice.lvs.connection.SharedConnection.LocalPort;
-import dev.sluice.lvs.connection.SharedConnection.Numbers;
-import dev.sluice.lvs.connection.SharedConnection.Server;
+import dev.sluice.lvs.connection.SyncedConnection;
+import dev.sluice.lvs.connection.SyncedConnection.Destination;
+import dev.sluice.lvs.connection.SyncedConnection.LocalPort;
+import dev.sluice.lvs.connection.SyncedConnection.Server;
+import dev.sluice.lvs.connection.SyncedConnection.SipCall;
+import dev.sluice.lvs.connection.SyncedConnection.TcpOffsets;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,11 +36,11 @@ final class Samples {
           new RealKey(ip("10.0.0.12"), 0),
           ForwardingMethod.DR);
 
-  static final SharedConnection PLAIN =
-      new SharedConnection(WEB, 0, 0xc6336407L, 50_000, ConnectionState.ESTABLISHED, 150, null);
+  static final SyncedConnection PLAIN =
+      new SyncedConnection(WEB, 0, 0xc6336407L, 50_000, ConnectionState.ESTABLISHED, 150, null);
 
-  static final SharedConnection IPV6 =
-      new SharedConnection(
+  static final SyncedConnection IPV6 =
+      new SyncedConnection(
           WEB6,
           0x20010db8_00000000L,
           0xffffffff_ffffff07L,
@@ -49,15 +49,15 @@ final class Samples {
           Integer.MAX_VALUE,
           null);
 
-  static final SharedConnection TEMPLATE =
-      new SharedConnection(WEB, 0, 0xc6336400L, 0, ConnectionState.TEMPLATE_ASSURED, -500, null);
+  static final SyncedConnection TEMPLATE =
+      new SyncedConnection(WEB, 0, 0xc6336400L, 0, ConnectionState.TEMPLATE_ASSURED, -500, null);
 
-  static final SharedConnection CALL =
-      new SharedConnection(
-          WEB, 0, 0xc6336407L, 0, ConnectionState.TEMPLATE, 7, new Call("a84b4c76e66710@pc33"));
+  static final SyncedConnection CALL =
+      new SyncedConnection(
+          WEB, 0, 0xc6336407L, 0, ConnectionState.TEMPLATE, 7, new SipCall("a84b4c76e66710@pc33"));
 
-  static final SharedConnection DESTINATION =
-      new SharedConnection(
+  static final SyncedConnection DESTINATION =
+      new SyncedConnection(
           MARKED,
           0,
           0xffffffffL,
@@ -75,16 +75,16 @@ final class Samples {
           61_000,
           Protocol.TCP,
           8443,
-          new Numbers(-7, 0x7fffffff, 28, -9, 0x72, 0x80000000, 5, -3, 0x3c1c),
+          new TcpOffsets(-7, 0x7fffffff, 28, -9, 0x72, 0x80000000, 5, -3, 0x3c1c),
           null);
 
   /** With full NAT. */
-  static final SharedConnection FULL =
-      new SharedConnection(FAR, 0, 0xc6336407L, 50_001, ConnectionState.FIN_WAIT, 3, PORT);
+  static final SyncedConnection FULL =
+      new SyncedConnection(FAR, 0, 0xc6336407L, 50_001, ConnectionState.FIN_WAIT, 3, PORT);
 
   /** And a firewall mark, from the longest addresses. */
-  static final SharedConnection FULL_MARKED =
-      new SharedConnection(
+  static final SyncedConnection FULL_MARKED =
+      new SyncedConnection(
           new Server(
               VirtualServer.Key.ofMark(9, 6),
               new RealKey(ip("2001:db8:5::1"), 0),
@@ -99,10 +99,10 @@ final class Samples {
               1024,
               Protocol.UDP,
               53,
-              new Numbers(0, 0, 0, 0, 0, 0, 0, 0, 0),
+              new TcpOffsets(0, 0, 0, 0, 0, 0, 0, 0, 0),
               new Destination(Protocol.UDP, ip("2001:db8:9::9"), 53)));
 
-  static final List<SharedConnection> ALL = List.of(PLAIN, IPV6, TEMPLATE, CALL, DESTINATION);
+  static final List<SyncedConnection> ALL = List.of(PLAIN, IPV6, TEMPLATE, CALL, DESTINATION);
 
   private Samples() {}
 
@@ -111,10 +111,10 @@ final class Samples {
   }
 
   /** Random connections of up to this number of servers. */
-  static List<SharedConnection> random(Random random, int count, int servers) {
-    var all = new ArrayList<SharedConnection>(count);
+  static List<SyncedConnection> random(Random random, int count, int servers) {
+    var all = new ArrayList<SyncedConnection>(count);
     for (int i = 0; i < count; i++) {
-      SharedConnection like = ALL.get(random.nextInt(ALL.size()));
+      SyncedConnection like = ALL.get(random.nextInt(ALL.size()));
       Server server =
           new Server(
               like.server().service(),
@@ -122,7 +122,7 @@ final class Samples {
               like.server().method());
       boolean ipv6 = server.service().ipv6();
       all.add(
-          new SharedConnection(
+          new SyncedConnection(
               server,
               ipv6 ? random.nextLong() : 0,
               ipv6 ? random.nextLong() : random.nextInt() & 0xffff_ffffL,

@@ -3,7 +3,7 @@ package dev.sluice.sync.driver;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.sync.codec.FrameWriter;
-import dev.sluice.sync.codec.Message;
+import dev.sluice.sync.codec.SyncMessage;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -38,15 +38,15 @@ class CongestedLinkTest {
   }
 
   @Test
-  void aMessageMayTakeLongerThanTheLongestSilence() throws IOException {
-    var sent = new Message.Round(1, 2, 3);
+  void aMessageMayTakeLongerThanTheIdleTimeout() throws IOException {
+    var sent = new SyncMessage.Round(1, 2, 3);
     var bytes = new ByteArrayOutputStream();
     var writer = new FrameWriter(bytes);
     writer.write(sent);
     writer.flush();
 
     try (var socket = new Trickle(bytes.toByteArray())) {
-      assertThat(new PeerLink(socket, socket).readUnlessSilent(1)).isEqualTo(sent);
+      assertThat(new PeerLink(socket, socket).readWithIdleTimeout(1)).isEqualTo(sent);
     }
   }
 }

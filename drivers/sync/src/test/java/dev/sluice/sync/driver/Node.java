@@ -2,7 +2,7 @@ package dev.sluice.sync.driver;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.sync.SyncDesired;
+import dev.sluice.sync.DesiredSyncConfig;
 import dev.sluice.sync.SyncEvent;
 import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.sync.SyncSnapshot.Stage;
@@ -47,13 +47,14 @@ final class Node implements AutoCloseable {
 
   private synchronized void onChange() {
     shown = driver.snapshot();
-    unnamed = driver.unnamed();
+    unnamed = driver.unconfiguredReceivers();
   }
 
   /** Shares with these addresses. */
   Node with(Path key, int port, String... peers) {
     driver.apply(
-        new SyncDesired(key, port, Arrays.stream(peers).map(InetAddress::ofLiteral).toList()));
+        new DesiredSyncConfig(
+            key, port, Arrays.stream(peers).map(InetAddress::ofLiteral).toList()));
     return this;
   }
 
@@ -62,7 +63,7 @@ final class Node implements AutoCloseable {
   }
 
   boolean inStep() {
-    return peer().taking().stage() == Stage.IN_STEP;
+    return peer().inbound().stage() == Stage.IN_STEP;
   }
 
   <T extends SyncEvent> List<T> heard(Class<T> kind) {

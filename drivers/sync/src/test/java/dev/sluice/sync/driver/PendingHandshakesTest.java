@@ -11,25 +11,25 @@ class PendingHandshakesTest {
   private final PendingHandshakes<String> waiting = new PendingHandshakes<>(3, sentAway::add);
 
   @Test
-  void theOldestStrangerGoesFirst() {
-    assertThat(waiting.comes("a", false)).isTrue();
-    assertThat(waiting.comes("peer", true)).isTrue();
-    assertThat(waiting.comes("b", false)).isTrue();
+  void theOldestUnknownClientIsEvictedFirst() {
+    assertThat(waiting.tryAdd("a", false)).isTrue();
+    assertThat(waiting.tryAdd("peer", true)).isTrue();
+    assertThat(waiting.tryAdd("b", false)).isTrue();
     assertThat(sentAway).isEmpty();
-    assertThat(waiting.comes("c", false)).isTrue();
-    assertThat(waiting.comes("peer 2", true)).isTrue();
+    assertThat(waiting.tryAdd("c", false)).isTrue();
+    assertThat(waiting.tryAdd("peer 2", true)).isTrue();
     assertThat(sentAway).containsExactly("a", "b");
   }
 
   @Test
-  void amongPeersAStrangerFindsNoPlace() {
+  void anUnknownClientDoesNotEvictPeers() {
     for (int i = 0; i < 3; i++) {
-      assertThat(waiting.comes("peer " + i, true)).isTrue();
+      assertThat(waiting.tryAdd("peer " + i, true)).isTrue();
     }
-    assertThat(waiting.comes("stranger", false)).isFalse();
-    assertThat(waiting.comes("peer 3", true)).isTrue();
+    assertThat(waiting.tryAdd("stranger", false)).isFalse();
+    assertThat(waiting.tryAdd("peer 3", true)).isTrue();
     assertThat(sentAway).containsExactly("stranger", "peer 0");
-    waiting.leaves("peer 1");
-    assertThat(waiting.comes("stranger 2", false)).isTrue();
+    waiting.remove("peer 1");
+    assertThat(waiting.tryAdd("stranger 2", false)).isTrue();
   }
 }

@@ -4,23 +4,23 @@ import static dev.sluice.sync.driver.Node.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.lvs.connection.ConnectionStore;
-import dev.sluice.lvs.connection.ConnectionStore.Entered;
-import dev.sluice.lvs.connection.Recording;
-import dev.sluice.lvs.connection.Recording.CookieKey;
-import dev.sluice.lvs.connection.Secret;
-import dev.sluice.lvs.connection.SharedConnection;
-import dev.sluice.sync.ConnectionAccess;
+import dev.sluice.lvs.connection.ConnectionStore.InsertResult;
+import dev.sluice.lvs.connection.PlaneSyncSettings;
+import dev.sluice.lvs.connection.PlaneSyncSettings.CookieKey;
+import dev.sluice.lvs.connection.SipHashKey;
+import dev.sluice.lvs.connection.SyncedConnection;
+import dev.sluice.sync.ConnectionTableAccess;
+import dev.sluice.sync.DesiredSyncConfig;
+import dev.sluice.sync.DirectorHealthReport;
 import dev.sluice.sync.DirectorSummary;
-import dev.sluice.sync.ServiceHealth;
-import dev.sluice.sync.SiteOrders;
-import dev.sluice.sync.SyncDesired;
+import dev.sluice.sync.SiteDrainCommands;
 import dev.sluice.sync.SyncEvent;
 import dev.sluice.sync.SyncSnapshot.Stage;
-import dev.sluice.sync.codec.Message;
-import dev.sluice.sync.key.KeyChange;
+import dev.sluice.sync.codec.SyncMessage;
+import dev.sluice.sync.key.KeyRotation;
 import dev.sluice.sync.machine.ConnectedReceivers;
-import dev.sluice.sync.machine.Greeting;
-import dev.sluice.sync.machine.Timing;
+import dev.sluice.sync.machine.SyncTiming;
+import dev.sluice.sync.machine.VersionNegotiation;
 import dev.sluice.sync.simulation.MemoryStore;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -59,8 +59,8 @@ class SyncDriverTest {
   static void keys() throws IOException {
     key = folder.resolve("key");
     otherKey = folder.resolve("other");
-    KeyChange.make(key);
-    KeyChange.make(otherKey);
+    KeyRotation.create(key);
+    KeyRotation.create(otherKey);
   }
 
   /**
@@ -116,9 +116,9 @@ class SyncDriverTest {
       }
       until("changes", () -> one.store.all().equals(two.store.all()));
     }
-    until("confirmed", () -> one.peer().giving().stage() == Stage.IN_STEP);
-    assertThat(one.peer().giving().connections()).isBetween(10_030L, 40_030L);
-    assertThat(one.peer().giving().behind()).isNotNull();
+    until("confirmed", () -> one.peer().outbound().stage() == Stage.IN_STEP);
+    assertThat(one.peer().outbound().connections()).isBetween(10_030L, 40_030L);
+    assertThat(one.peer().outbound().behind()).isNotNull();
   }
 
   @Test
@@ -126,11 +126,19 @@ class SyncDriverTest {
     Node one = node(ONE, 1).with(key, port, TWO);
     Node two = node(TWO, 1).with(key, port, ONE);
     for (long question = 1; question < 3; question++) {
-      var health = new ServiceHealth(Set.of(), question, Set.of(), List.of());
+      var health = new DirectorHealthReport(Set.of(), question, Set.of(), List.of());
       var summary =
           new DirectorSummary(
-              "two", false, false, List.of(), Set.of(), null, "north", SiteOrders.NONE, health);
-      two.driver.tell(summary);
+              "two",
+              false,
+              false,
+              List.of(),
+              Set.of(),
+              null,
+              "north",
+              SiteDrainCommands.NONE,
+              health);
+      two.driver.publishSummary(summary);
       until("the summary", () -> summary.equals(one.peer().summary()));
     }
     two.close();
@@ -138,22 +146,22 @@ class SyncDriverTest {
     until("it is absent", () -> one.peer().absence() != null);
     assertThat(one.peer().site()).isEqualTo("north");
     assertThat(one.peer().summary()).isNull();
-    assertThat(one.peer().taking().stage()).isEqualTo(Stage.APART);
+    assertThat(one.peer().inbound().stage()).isEqualTo(Stage.APART);
   }
 
   @Test
   void anybodyWithTheKeyCanAskForTheSummary() {
     Node two = node(TWO, 1).with(key, port, ONE);
-    two.driver.tell(inSite("north"));
+    two.driver.publishSummary(inSite("north"));
     InetAddress address = InetAddress.ofLiteral(TWO);
     until(
         "an answer",
         () ->
-            PeerQuery.summary(key, address, port)
+            PeerSummaryClient.fetchSummary(key, address, port)
                 .filter(s -> "north".equals(s.site()))
                 .isPresent());
-    assertThat(PeerQuery.summary(otherKey, address, port)).isEmpty();
-    assertThat(PeerQuery.summary(key, InetAddress.ofLiteral(ONE), port)).isEmpty();
+    assertThat(PeerSummaryClient.fetchSummary(otherKey, address, port)).isEmpty();
+    assertThat(PeerSummaryClient.fetchSummary(key, InetAddress.ofLiteral(ONE), port)).isEmpty();
   }
 
   @Test
@@ -182,7 +190,7 @@ class SyncDriverTest {
     fill(one, 0, 5_000);
     two.with(key, port, ONE);
     until("taken", () -> two.store.size() == 5_000 && two.inStep());
-    long before = two.peer().taking().connections();
+    long before = two.peer().inbound().connections();
     for (int cut = 2; cut < 6; cut++) {
       int number = cut;
       one.store.packet(1, number);
@@ -192,34 +200,34 @@ class SyncDriverTest {
       until("no gap", () -> two.store.all().equals(one.store.all()));
       assertThat(two.heard(SyncEvent.InStep.class).getLast().snapshot()).isFalse();
     }
-    assertThat(two.peer().taking().connections() - before).isLessThan(20);
+    assertThat(two.peer().inbound().connections() - before).isLessThan(20);
   }
 
   private static DirectorSummary inSite(String site) {
     return new DirectorSummary(
-        "lb", false, false, List.of(), Set.of(), null, site, SiteOrders.NONE);
+        "lb", false, false, List.of(), Set.of(), null, site, SiteDrainCommands.NONE);
   }
 
   @Test
   void recordsGoOnlyToDirectorsOfTheSameSite() {
     Node one = node(ONE, 1).with(key, port, TWO);
     Node two = node(TWO, 1).with(key, port, ONE);
-    one.driver.tell(inSite("east"));
-    two.driver.tell(inSite("east"));
+    one.driver.publishSummary(inSite("east"));
+    two.driver.publishSummary(inSite("east"));
     until("a recipient", () -> one.store.recording().recipients().size() == 1);
     until("the other", () -> two.store.recording().recipients().size() == 1);
-    Recording first = one.store.recording();
-    Recording second = two.store.recording();
+    PlaneSyncSettings first = one.store.recording();
+    PlaneSyncSettings second = two.store.recording();
     assertThat(first.recipients().getFirst().port()).isEqualTo(port);
     assertThat(first.recipients().getFirst().key())
         .isNotEqualTo(second.recipients().getFirst().key());
     assertThat(first.cookieKeys()).hasSize(1).isEqualTo(second.cookieKeys());
 
-    two.driver.tell(inSite("west"));
+    two.driver.publishSummary(inSite("west"));
     until("no recipient", () -> one.store.recording().recipients().isEmpty());
-    assertThat(one.store.recording().synced()).isTrue();
+    assertThat(one.store.recording().syncEnabled()).isTrue();
     one.driver.apply(null);
-    assertThat(one.store.recording()).isEqualTo(Recording.OFF);
+    assertThat(one.store.recording()).isEqualTo(PlaneSyncSettings.OFF);
   }
 
   /** Stands between a director and its peers, and can break their connections. */
@@ -246,7 +254,7 @@ class SyncDriverTest {
         }
 
         @Override
-        public @Nullable Secret recordKey(Socket secured, long channel) {
+        public @Nullable SipHashKey recordKey(Socket secured, long channel) {
           return tls.recordKey(secured, channel);
         }
 
@@ -283,7 +291,7 @@ class SyncDriverTest {
             !one.heard(SyncEvent.PeerRefused.class).isEmpty()
                 && !two.heard(SyncEvent.PeerRefused.class).isEmpty());
     assertThat(one.heard(SyncEvent.PeerRefused.class).toString()).contains("key");
-    until("the reason", () -> two.peer().taking().reason().contains("key"));
+    until("the reason", () -> two.peer().inbound().reason().contains("key"));
     assertThat(two.store.size()).isZero();
 
     two.with(key, port, ONE);
@@ -298,18 +306,18 @@ class SyncDriverTest {
     Node one = node(ONE, 1).with(changing, port, TWO);
     Node two = node(TWO, 1).with(key, port, ONE);
     until("in step", () -> one.inStep() && two.inStep());
-    KeyChange.add(changing);
+    KeyRotation.add(changing);
     one.with(changing, port, TWO);
-    KeyChange.dropOld(changing);
+    KeyRotation.dropOld(changing);
     one.with(changing, port, TWO);
     until("apart", () -> !one.inStep() && !two.inStep());
-    until("refused", () -> two.peer().taking().reason().contains("key"));
+    until("refused", () -> two.peer().inbound().reason().contains("key"));
     until("its event", () -> !two.heard(SyncEvent.PeerLost.class).isEmpty());
     assertThat(two.heard(SyncEvent.PeerLost.class)).as("not when one was added").hasSize(1);
   }
 
   @Test
-  void aTakenPortIsToldWithItsHolderAndTriedAgain() throws IOException {
+  void aPortInUseIsReportedWithItsOwnerAndRetried() throws IOException {
     Process holder =
         new ProcessBuilder(
                 "perl",
@@ -337,7 +345,7 @@ class SyncDriverTest {
   }
 
   @Test
-  void aMissingKeyIsToldAndFoundLater() throws IOException {
+  void aMissingKeyIsReportedAndFoundLater() throws IOException {
     Path late = folder.resolve("late");
     Node one = node(ONE, 1).with(late, port, TWO);
     Node two = node(TWO, 1).with(key, port, ONE);
@@ -356,9 +364,9 @@ class SyncDriverTest {
     two.store.forwards(false);
     one.with(key, port, TWO);
     two.with(key, port, ONE);
-    until("tried", () -> one.peer().tried() && two.peer().tried());
+    until("tried", () -> one.peer().connectAttempted() && two.peer().connectAttempted());
     fill(one, 0, 100).forwards(true);
-    until("still waits", () -> one.peer().taking().reason().contains("forwards nothing yet"));
+    until("still waits", () -> one.peer().inbound().reason().contains("forwards nothing yet"));
     assertThat(two.inStep()).isFalse();
     two.store.forwards(true);
     until("in step", () -> one.inStep() && two.inStep());
@@ -384,7 +392,7 @@ class SyncDriverTest {
   }
 
   @Test
-  void strangersDoNotKeepAPeerOut() throws IOException {
+  void unknownClientsDoNotLockOutAPeer() throws IOException {
     Node one = node(ONE, 1).with(key, port, TWO);
     for (int i = 0; i < 100; i++) {
       var stranger = new Socket(InetAddress.ofLiteral(ONE), port);
@@ -400,9 +408,9 @@ class SyncDriverTest {
     var socket = new Socket(InetAddress.ofLiteral(ONE), port);
     open.add(socket);
     var link = new PeerLink(socket, PeerTls.of(key).client(socket));
-    link.say(Greeting.of(number));
-    assertThat(link.read(Timing.PATIENCE)).isInstanceOf(Message.Hello.class);
-    link.say(Message.Have.NOTHING);
+    link.send(VersionNegotiation.createHello(number));
+    assertThat(link.read(SyncTiming.ACK_TIMEOUT_NANOS)).isInstanceOf(SyncMessage.Hello.class);
+    link.send(SyncMessage.Ack.NOTHING);
     return link;
   }
 
@@ -412,23 +420,23 @@ class SyncDriverTest {
     fill(one, 0, 1_000_000);
     one.with(key, port, "127.0.0.1");
     PeerLink _ = director(5);
-    until("it gets the connections", () -> one.peer().giving().stage() == Stage.SNAPSHOT);
-    until("given up", () -> one.peer().giving().stage() == Stage.APART);
-    assertThat(one.peer().giving().reason()).isEqualTo("it read nothing for 10 s");
+    until("it gets the connections", () -> one.peer().outbound().stage() == Stage.SNAPSHOT);
+    until("given up", () -> one.peer().outbound().stage() == Stage.APART);
+    assertThat(one.peer().outbound().reason()).isEqualTo("it read nothing for 10 s");
 
     Node two = node(TWO, 1).with(key, port, ONE);
     until("others are served", () -> two.store.size() == 1_000_000);
   }
 
   private static void confirmRound(PeerLink link) throws IOException {
-    Message first = link.read(Timing.PATIENCE);
-    while (first instanceof Message.NotYet) {
-      first = link.read(Timing.PATIENCE);
+    SyncMessage first = link.read(SyncTiming.ACK_TIMEOUT_NANOS);
+    while (first instanceof SyncMessage.NotReady) {
+      first = link.read(SyncTiming.ACK_TIMEOUT_NANOS);
     }
-    var round = (Message.Round) first;
-    assertThat(link.read(Timing.PATIENCE)).isInstanceOf(Message.Clock.class);
-    assertThat(link.read(Timing.PATIENCE)).isInstanceOf(Message.End.class);
-    link.say(new Message.Have(round.table(), round.upTo()));
+    var round = (SyncMessage.Round) first;
+    assertThat(link.read(SyncTiming.ACK_TIMEOUT_NANOS)).isInstanceOf(SyncMessage.Clock.class);
+    assertThat(link.read(SyncTiming.ACK_TIMEOUT_NANOS)).isInstanceOf(SyncMessage.RoundEnd.class);
+    link.send(new SyncMessage.Ack(round.tableId(), round.upToScan()));
   }
 
   /** A silent director would lose its slot while a busy machine is still connecting the others. */
@@ -443,29 +451,29 @@ class SyncDriverTest {
   }
 
   @Test
-  void thereIsAMostOfThoseWhoTake() throws IOException {
+  void theNumberOfReceiversIsLimited() throws IOException {
     Node one = node(ONE, 1).with(key, port, TWO);
-    for (int i = 1; i <= ConnectedReceivers.MOST; i++) {
+    for (int i = 1; i <= ConnectedReceivers.MAX_RECEIVERS; i++) {
       PeerLink link = director(i);
       confirmRound(link); // shows that it has its slot
       Thread _ = Thread.ofVirtual().start(() -> confirmAllRounds(link));
     }
     Node two = node(TWO, 1).with(key, port, ONE);
-    until("refused", () -> two.peer().taking().reason().contains("which is the maximum"));
+    until("refused", () -> two.peer().inbound().reason().contains("which is the maximum"));
     assertThat(two.inStep()).isFalse();
     // A director that connects again takes its own place.
-    assertThat(director(ConnectedReceivers.MOST).read(Timing.PATIENCE))
-        .isInstanceOf(Message.Round.class);
+    assertThat(director(ConnectedReceivers.MAX_RECEIVERS).read(SyncTiming.ACK_TIMEOUT_NANOS))
+        .isInstanceOf(SyncMessage.Round.class);
     assertThat(one.heard(SyncEvent.Warning.class)).isEmpty();
   }
 
   /** A fault of the store is reported, and ends nothing else. */
   @Test
-  void aFaultOfOursIsToldOnceAndEndsOnlyWhatItMust() {
+  void anInternalErrorIsReportedOnceAndContained() {
     var fails = new AtomicBoolean(true);
     Node one = node(ONE, 1);
-    ConnectionAccess broken =
-        new ConnectionAccess() {
+    ConnectionTableAccess broken =
+        new ConnectionTableAccess() {
           @Override
           public @Nullable ConnectionStore store() {
             if (fails.get()) {
@@ -475,15 +483,15 @@ class SyncDriverTest {
           }
 
           @Override
-          public Entered enter(List<SharedConnection> connections) {
-            return one.store.enter(connections);
+          public InsertResult insert(List<SyncedConnection> connections) {
+            return one.store.insert(connections);
           }
         };
     var events = new CopyOnWriteArrayList<SyncEvent>();
     var driver =
         new SyncDriver(broken, events::add, () -> {}, PeerTls::of, InetAddress.ofLiteral(ONE));
     open.add(driver);
-    driver.apply(new SyncDesired(key, port, List.of(InetAddress.ofLiteral(TWO))));
+    driver.apply(new DesiredSyncConfig(key, port, List.of(InetAddress.ofLiteral(TWO))));
     fill(one, 0, 100);
     Node two = node(TWO, 1).with(key, port, ONE);
     until("a warning", () -> events.stream().anyMatch(SyncEvent.Warning.class::isInstance));
@@ -504,14 +512,14 @@ class SyncDriverTest {
     until(
         "ten rounds without a report",
         () -> {
-          long shown = two.peer().taking().connections();
+          long shown = two.peer().inbound().connections();
           for (int round = 0; round < 10; round++) {
             one.store.packet(clients.incrementAndGet(), 1);
             until("the change", () -> two.store.size() == clients.get());
           }
-          return two.peer().taking().connections() == shown;
+          return two.peer().inbound().connections() == shown;
         });
-    until("a report after all", () -> two.peer().taking().connections() >= clients.get());
+    until("a report after all", () -> two.peer().inbound().connections() >= clients.get());
   }
 
   @Test

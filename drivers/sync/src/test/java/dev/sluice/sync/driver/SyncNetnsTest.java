@@ -4,12 +4,12 @@ import static dev.sluice.sync.driver.Node.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.linux.netlink.InterfaceAddress;
-import dev.sluice.linux.netlink.RouteNetlink;
-import dev.sluice.linux.netlink.SourceAddress;
+import dev.sluice.linux.netlink.RtnetlinkClient;
+import dev.sluice.linux.netlink.SourceAddressSelector;
 import dev.sluice.linux.testing.TestNet;
 import dev.sluice.sync.SyncEvent;
 import dev.sluice.sync.SyncSnapshot.Stage;
-import dev.sluice.sync.key.KeyChange;
+import dev.sluice.sync.key.KeyRotation;
 import dev.sluice.sync.simulation.MemoryStore;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -37,7 +37,7 @@ class SyncNetnsTest {
   void make() throws Exception {
     net = new TestNet();
     key = folder.resolve("key");
-    KeyChange.make(key);
+    KeyRotation.create(key);
     leftHost = net.namespace("l");
     rightHost = net.namespace("r");
     TestNet.connect(leftHost, "eth0", rightHost, "eth0");
@@ -66,7 +66,7 @@ class SyncNetnsTest {
       }
       until("in step", () -> left.inStep() && right.inStep());
       until("all there", () -> left.store.size() == 2_000 && right.store.size() == 2_000);
-      until("seen", () -> left.peer().giving().stage() == Stage.IN_STEP);
+      until("seen", () -> left.peer().outbound().stage() == Stage.IN_STEP);
 
       TestNet.all(leftHost, "link set eth0 down");
       long cut = System.nanoTime();
@@ -98,18 +98,18 @@ class SyncNetnsTest {
         TestNet.in(
             leftHost,
             () -> {
-              try (var netlink = RouteNetlink.open()) {
+              try (var netlink = RtnetlinkClient.open()) {
                 int device = netlink.link("eth0").orElseThrow().index();
                 return netlink.addAddress(InterfaceAddress.virtual(device, virtual, 24));
               }
             });
-    SourceAddress.avoid(Set.of(virtual));
+    SourceAddressSelector.avoid(Set.of(virtual));
     try (Node left = node(leftHost, "10.77.0.2")) {
-      until("an attempt", () -> left.peer().tried());
-      assertThat(left.peer().taking().reason())
+      until("an attempt", () -> left.peer().connectAttempted());
+      assertThat(left.peer().inbound().reason())
           .contains("only virtual addresses", "10.77.0.100/24");
     } finally {
-      SourceAddress.avoid(Set.of());
+      SourceAddressSelector.avoid(Set.of());
     }
   }
 }

@@ -2,8 +2,8 @@ package dev.sluice.sync.ipvs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.lab.Json;
-import dev.sluice.lvs.connection.SharedConnection;
+import dev.sluice.lab.LenientJson;
+import dev.sluice.lvs.connection.SyncedConnection;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -33,12 +33,12 @@ class CapturesGoldenTest {
                 () -> recording.get("frames").items().forEach(CapturesGoldenTest::replay)));
   }
 
-  private static void replay(Json frame) {
+  private static void replay(LenientJson frame) {
     ByteBuffer message = SyncRecordings.message(frame.get("payload_hex"));
-    List<Json> decoded = frame.get("decoded").items();
+    List<LenientJson> decoded = frame.get("decoded").items();
     int version = decoded.getFirst().text().startsWith("v0") ? 0 : 1;
-    MessageReader.Message read = MessageReader.read(message, 7);
-    assertThat(read.refusals()).isEmpty();
+    IpvsSyncMessageReader.Message read = IpvsSyncMessageReader.read(message, 7);
+    assertThat(read.dropReasons()).isEmpty();
     assertThat(read.entries().stream().map(e -> SyncRecordings.text(e, version)))
         .isEqualTo(decoded.stream().skip(1).map(SyncRecordings::recorded).toList());
     if (version == 1) {
@@ -49,26 +49,28 @@ class CapturesGoldenTest {
 
   /** Converts entries to connections of our plane, and back. */
   private static void tellsTheSame(List<SyncEntry> entries) {
-    List<Refusal> refusals = new ArrayList<>();
-    var conversion = new EntryConverter(SyncRecordings.services(), refusals::add);
-    List<SharedConnection> connections =
-        entries.stream().map(conversion::connection).filter(Objects::nonNull).toList();
+    List<SyncDropReason> refusals = new ArrayList<>();
+    var conversion = new IpvsSyncEntryConverter(SyncRecordings.services(), refusals::add);
+    List<SyncedConnection> connections =
+        entries.stream().map(conversion::toConnection).filter(Objects::nonNull).toList();
     assertThat(connections).hasSameSizeAs(entries);
     assertThat(refusals).isEmpty();
     // With direct routing and tunnels a connection by firewall mark does not know its destination.
     List<SyncEntry> tellable =
         entries.stream()
-            .filter(e -> e.mark() == 0 || e.template())
+            .filter(e -> e.mark() == 0 || e.isTemplate())
             .map(CapturesGoldenTest::untracked)
             .toList();
     List<SyncEntry> sent =
-        connections.stream().map(conversion::entry).filter(Objects::nonNull).toList();
+        connections.stream().map(conversion::toEntry).filter(Objects::nonNull).toList();
     assertThat(written(sent, 1472)).isEqualTo(written(tellable, 1472));
     assertThat(refusals).hasSize(entries.size() - sent.size()).containsOnly(destinations(refusals));
   }
 
-  private static Refusal[] destinations(List<Refusal> refusals) {
-    return refusals.isEmpty() ? new Refusal[0] : new Refusal[] {Refusal.DESTINATION};
+  private static SyncDropReason[] destinations(List<SyncDropReason> refusals) {
+    return refusals.isEmpty()
+        ? new SyncDropReason[0]
+        : new SyncDropReason[] {SyncDropReason.DESTINATION};
   }
 
   private static SyncEntry untracked(SyncEntry e) {
@@ -89,16 +91,16 @@ class CapturesGoldenTest {
   private static List<String> written(List<SyncEntry> entries, int longest) {
     var messages = new ArrayList<String>();
     ByteBuffer buffer = ByteBuffer.allocate(longest);
-    var writer = new MessageWriter(buffer, 7);
+    var writer = new IpvsSyncMessageWriter(buffer, 7);
     for (SyncEntry entry : entries) {
       if (!writer.add(entry)) {
-        messages.add(hex(buffer.slice(0, writer.end())));
+        messages.add(hex(buffer.slice(0, writer.finish())));
         writer.clear();
         assertThat(writer.add(entry)).isTrue();
       }
     }
-    if (writer.entries() > 0) {
-      messages.add(hex(buffer.slice(0, writer.end())));
+    if (writer.entryCount() > 0) {
+      messages.add(hex(buffer.slice(0, writer.finish())));
     }
     return messages;
   }
@@ -134,9 +136,9 @@ class CapturesGoldenTest {
   }
 
   private static SyncEntry first() {
-    Json frame =
+    LenientJson frame =
         SyncRecordings.read("sync-captures.jsonl").getFirst().get("frames").items().getFirst();
-    return MessageReader.read(SyncRecordings.message(frame.get("payload_hex")), 0)
+    return IpvsSyncMessageReader.read(SyncRecordings.message(frame.get("payload_hex")), 0)
         .entries()
         .getFirst();
   }

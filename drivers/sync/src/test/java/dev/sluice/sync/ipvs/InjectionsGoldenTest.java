@@ -2,9 +2,9 @@ package dev.sluice.sync.ipvs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.lab.Json;
-import dev.sluice.lvs.connection.SharedConnection;
-import dev.sluice.sync.ipvs.SyncEntry.Place;
+import dev.sluice.lab.LenientJson;
+import dev.sluice.lvs.connection.SyncedConnection;
+import dev.sluice.sync.ipvs.SyncEntry.Endpoint;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HexFormat;
@@ -27,7 +27,7 @@ class InjectionsGoldenTest {
   /** The recording took some seconds, in which entries aged. */
   private static final int AGED = 20;
 
-  private final Map<List<Object>, SharedConnection> table = new HashMap<>();
+  private final Map<List<Object>, SyncedConnection> table = new HashMap<>();
 
   @TestFactory
   Stream<DynamicTest> verdicts() {
@@ -37,36 +37,37 @@ class InjectionsGoldenTest {
             DynamicTest.dynamicTest(
                 recording.get("label").text(),
                 () -> {
-                  var conversion = new EntryConverter(here, _ -> {});
-                  MessageReader.read(SyncRecordings.message(recording.get("payload_hex")), 7)
+                  var conversion = new IpvsSyncEntryConverter(here, _ -> {});
+                  IpvsSyncMessageReader.read(
+                          SyncRecordings.message(recording.get("payload_hex")), 7)
                       .entries()
-                      .forEach(entry -> enter(conversion.connection(entry)));
+                      .forEach(entry -> enter(conversion.toConnection(entry)));
                   compare(conversion, recording.get("backup_ip_vs_conn_sync_after").items());
                 }));
   }
 
-  private void enter(@Nullable SharedConnection received) {
-    SharedConnection c = Objects.requireNonNull(received);
+  private void enter(@Nullable SyncedConnection received) {
+    SyncedConnection c = Objects.requireNonNull(received);
     table.put(List.of(c.server().service(), c.clientHigh(), c.clientLow(), c.clientPort()), c);
   }
 
   /** Lines are {@code TCP C0000201 1389 0A090909 0050 0A02000B 0050 ESTABLISHED SYNC 899}. */
-  private void compare(EntryConverter conversion, List<Json> lines) {
+  private void compare(IpvsSyncEntryConverter conversion, List<LenientJson> lines) {
     var expected = new HashMap<String, Integer>();
-    for (Json line : lines) {
+    for (LenientJson line : lines) {
       List<String> words = new ArrayList<>(List.of(line.text().split(" +", -1)));
       expected.put(String.join(" ", words.subList(0, 8)), Integer.parseInt(words.getLast()));
     }
     var found = new HashMap<String, Integer>();
-    for (SharedConnection c : table.values()) {
-      SyncEntry entry = Objects.requireNonNull(conversion.entry(c));
+    for (SyncedConnection c : table.values()) {
+      SyncEntry entry = Objects.requireNonNull(conversion.toEntry(c));
       found.put(
           c.server().service().protocol()
               + place(entry.client())
               + place(entry.virtual())
               + place(entry.server())
               + " "
-              + c.state().shown(),
+              + c.state().displayName(),
           entry.timeoutSeconds());
     }
     assertThat(found).containsOnlyKeys(expected.keySet());
@@ -74,7 +75,7 @@ class InjectionsGoldenTest {
         assertThat(found.getOrDefault(line, 0)).as(line).isBetween(left, left + AGED));
   }
 
-  private static String place(Place place) {
+  private static String place(Endpoint place) {
     return " "
         + HexFormat.of().withUpperCase().formatHex(place.address().getAddress())
         + String.format(Locale.ROOT, " %04X", place.port());

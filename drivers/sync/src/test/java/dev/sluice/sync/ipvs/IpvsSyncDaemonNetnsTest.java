@@ -3,16 +3,16 @@ package dev.sluice.sync.ipvs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.lab.Await;
-import dev.sluice.lab.Host;
 import dev.sluice.lab.Lab;
-import dev.sluice.lab.Segment;
+import dev.sluice.lab.LabHost;
+import dev.sluice.lab.VirtualSwitch;
 import dev.sluice.linux.NetworkNamespace;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Timeouts;
 import dev.sluice.lvs.connection.ConnectionState;
 import dev.sluice.lvs.connection.ConnectionStore;
-import dev.sluice.lvs.connection.SharedConnection;
-import dev.sluice.sync.ConnectionAccess;
+import dev.sluice.lvs.connection.SyncedConnection;
+import dev.sluice.sync.ConnectionTableAccess;
 import dev.sluice.sync.ipvs.IpvsSyncDaemon.Kind;
 import dev.sluice.sync.ipvs.IpvsSyncDaemon.Running;
 import java.net.InetAddress;
@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Two sync daemons on a cable, each with connections in a list instead of a plane. */
 @Tag("netns")
 class IpvsSyncDaemonNetnsTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @BeforeEach
   void needsRoot() {
@@ -45,20 +45,20 @@ class IpvsSyncDaemonNetnsTest {
   }
 
   /** A director: its daemon, and the connections that it has. */
-  private static final class Director implements ConnectionAccess, AutoCloseable {
+  private static final class Director implements ConnectionTableAccess, AutoCloseable {
     final Connections connections = new Connections();
     final Queue<String> warnings = new ConcurrentLinkedQueue<>();
     final IpvsSyncDaemon daemon;
     volatile boolean forwards = true;
     volatile @Nullable InetAddress stranger;
-    private final Host host;
+    private final LabHost host;
 
-    Director(Host host) {
+    Director(LabHost host) {
       this.host = host;
       this.daemon =
           new IpvsSyncDaemon(
               this,
-              new ChangePoller(this),
+              new ConnectionChangePoller(this),
               new Services(),
               (_, sender) -> !sender.equals(stranger),
               warnings::add);
@@ -79,10 +79,10 @@ class IpvsSyncDaemonNetnsTest {
     }
 
     void awaitTaken(int first, int number) {
-      List<SharedConnection> expected = connections(first, number);
+      List<SyncedConnection> expected = connections(first, number);
       Await.until(
           number + " connections",
-          PATIENCE,
+          TIMEOUT,
           () -> connections.taken.containsAll(expected),
           () -> ", only " + connections.taken.size());
     }
@@ -93,8 +93,8 @@ class IpvsSyncDaemonNetnsTest {
     }
 
     @Override
-    public ConnectionStore.@Nullable Entered enter(List<SharedConnection> received) {
-      return forwards ? connections.enter(received) : null;
+    public ConnectionStore.@Nullable InsertResult insert(List<SyncedConnection> received) {
+      return forwards ? connections.insert(received) : null;
     }
 
     @Override
@@ -105,11 +105,11 @@ class IpvsSyncDaemonNetnsTest {
 
   /** Connections that change once each. */
   private static final class Connections implements ConnectionStore {
-    final Set<SharedConnection> taken = ConcurrentHashMap.newKeySet();
-    private final List<SharedConnection> own = new ArrayList<>();
+    final Set<SyncedConnection> taken = ConcurrentHashMap.newKeySet();
+    private final List<SyncedConnection> own = new ArrayList<>();
     private final List<Integer> looks = new ArrayList<>(List.of(0));
 
-    synchronized void change(List<SharedConnection> more) {
+    synchronized void change(List<SyncedConnection> more) {
       own.addAll(more);
     }
 
@@ -119,24 +119,24 @@ class IpvsSyncDaemonNetnsTest {
     }
 
     @Override
-    public synchronized long look() {
+    public synchronized long scan() {
       looks.add(own.size());
       return looks.size() - 1L;
     }
 
     @Override
-    public synchronized Page changed(long after, long from) {
+    public synchronized Page readChanges(long after, long from) {
       return new Page(own.subList(looks.get((int) after), looks.getLast()), -1);
     }
 
     @Override
-    public Entered enter(List<SharedConnection> connections) {
+    public InsertResult insert(List<SyncedConnection> connections) {
       taken.addAll(connections);
-      return new Entered(connections.size(), 0, 0);
+      return new InsertResult(connections.size(), 0, 0);
     }
   }
 
-  private static final class Services implements ServiceSource {
+  private static final class Services implements LocalServiceSupplier {
     private final ServiceTable services =
         SyncRecordings.table(
             List.of(
@@ -152,19 +152,19 @@ class IpvsSyncDaemonNetnsTest {
 
     @Override
     public Timeouts timeouts() {
-      return Timeouts.IPVS;
+      return Timeouts.IPVS_DEFAULTS;
     }
   }
 
   /** Different connections, half of them IPv6. */
-  private static List<SharedConnection> connections(int first, int number) {
+  private static List<SyncedConnection> connections(int first, int number) {
     List<ServiceTable.Service> services = new Services().table().services();
     return IntStream.range(first, first + number)
         .mapToObj(i -> {
           ServiceTable.Service of = services.get(i % 2);
           ServiceTable.Real real = of.reals().getFirst();
-          return new SharedConnection(
-              new SharedConnection.Server(of.key(), real.key(), real.method()),
+          return new SyncedConnection(
+              new SyncedConnection.Server(of.key(), real.key(), real.method()),
               i % 2 == 0 ? 0 : 0x20010db8000c0000L,
               0xc6336400L + i / 50_000,
               1 + i % 50_000,
@@ -183,14 +183,14 @@ class IpvsSyncDaemonNetnsTest {
   /** The kernel's master has a thread for each of its {@code sync_ports}. */
   @ParameterizedTest
   @ValueSource(strings = {"224.0.0.81", "ff02::1:2"})
-  void allPortsOfAMasterAreHeard(String group) throws Exception {
+  void receivesFromAllPortsOfAMaster(String group) throws Exception {
     try (Lab lab = Lab.open();
         Director a = new Director(lab.host("a"));
         Director b = new Director(lab.host("b"))) {
       connect(lab, a.host, b.host);
       SyncSettings first = settings(group, 7);
       b.start(Kind.BACKUP, first);
-      Await.until("the backup", PATIENCE, () -> heard(b.host, group));
+      Await.until("the backup", TIMEOUT, () -> heard(b.host, group));
       for (int thread : new int[] {1, 63}) {
         a.start(
             Kind.MASTER,
@@ -203,7 +203,7 @@ class IpvsSyncDaemonNetnsTest {
   }
 
   @Test
-  void strangersAreNotBelieved() throws Exception {
+  void unknownSendersAreIgnored() throws Exception {
     try (Lab lab = Lab.open();
         Director a = new Director(lab.host("a"));
         Director b = new Director(lab.host("b"));
@@ -212,13 +212,13 @@ class IpvsSyncDaemonNetnsTest {
       SyncSettings settings = settings("224.0.0.81", 7);
       b.stranger = InetAddress.ofLiteral("10.77.0.3");
       b.start(Kind.BACKUP, settings);
-      Await.until("the backup", PATIENCE, () -> heard(b.host, "224.0.0.81"));
+      Await.until("the backup", TIMEOUT, () -> heard(b.host, "224.0.0.81"));
       c.start(Kind.MASTER, settings);
       c.change(100, 2);
       Await.until(
           "the stranger's message to be refused",
-          PATIENCE,
-          () -> b.running(Kind.BACKUP).counts().refused().containsKey(Refusal.SENDER));
+          TIMEOUT,
+          () -> b.running(Kind.BACKUP).counts().dropped().containsKey(SyncDropReason.SENDER));
       a.start(Kind.MASTER, settings);
       a.change(0, 2);
       b.awaitTaken(0, 2);
@@ -226,19 +226,19 @@ class IpvsSyncDaemonNetnsTest {
     }
   }
 
-  private static void join(Segment segment, Host host, int number) {
+  private static void join(VirtualSwitch segment, LabHost host, int number) {
     segment.join(host, "10.77.0." + number + "/24");
   }
 
   /** Joins hosts to one segment, and waits until they can send from their addresses. */
-  private static void connect(Lab lab, Host... hosts) {
-    Segment segment = lab.segment("lan");
+  private static void connect(Lab lab, LabHost... hosts) {
+    VirtualSwitch segment = lab.segment("lan");
     for (int i = 0; i < hosts.length; i++) {
       join(segment, hosts[i], i + 1);
     }
     Await.until(
         "addresses",
-        PATIENCE,
+        TIMEOUT,
         () -> Stream.of(hosts).allMatch(IpvsSyncDaemonNetnsTest::hasAddresses));
   }
 
@@ -254,7 +254,7 @@ class IpvsSyncDaemonNetnsTest {
         director.start(Kind.BACKUP, settings(group, 7));
         director.start(Kind.MASTER, settings(group, 7));
       }
-      Await.until("sockets", PATIENCE, () -> heard(a.host, group) && heard(b.host, group));
+      Await.until("sockets", TIMEOUT, () -> heard(a.host, group) && heard(b.host, group));
       a.change(0, 20_001);
       b.change(50_000, 3);
       b.awaitTaken(0, 20_001);
@@ -263,7 +263,7 @@ class IpvsSyncDaemonNetnsTest {
       assertThat(a.connections.taken).hasSize(3);
       for (Director director : List.of(a, b)) {
         assertThat(director.warnings).isEmpty();
-        assertThat(director.running(Kind.BACKUP).counts().refused()).isEmpty();
+        assertThat(director.running(Kind.BACKUP).counts().dropped()).isEmpty();
       }
     }
   }
@@ -277,35 +277,35 @@ class IpvsSyncDaemonNetnsTest {
       connect(lab, a.host, b.host);
       SyncSettings settings = settings("224.0.0.81", 7);
       a.change(0, 5);
-      MasterRole master =
+      IpvsSyncMaster master =
           NetworkNamespace.in(
               a.host.namespaceFile(),
               () ->
-                  new MasterRole(
+                  new IpvsSyncMaster(
                       settings,
-                      new ChangePoller(a),
+                      new ConnectionChangePoller(a),
                       new Services(),
                       Duration.ofMillis(300),
                       a.warnings::add));
       try (master) {
-        Await.until("messages", PATIENCE, () -> master.tally().counts().connections() >= 5);
+        Await.until("messages", TIMEOUT, () -> master.counters().snapshot().connections() >= 5);
         b.start(Kind.BACKUP, settings);
         b.awaitTaken(0, 5);
       }
     }
   }
 
-  private static boolean hasAddresses(Host host) {
+  private static boolean hasAddresses(LabHost host) {
     String all = host.ip("address", "show", "dev", "eth0");
     return all.contains("inet6 fe80") && !all.contains("tentative");
   }
 
-  private static boolean heard(Host host, String group) {
+  private static boolean heard(LabHost host, String group) {
     return host.ip("maddress", "show", "dev", "eth0").contains(group);
   }
 
   @Test
-  void whoHasNoInterfaceOrPlaneYetBeginsLater() throws Exception {
+  void startsOnceItsInterfaceAndPlaneExist() throws Exception {
     try (Lab lab = Lab.open();
         Director a = new Director(lab.host("a"));
         Director b = new Director(lab.host("b"))) {
@@ -314,16 +314,16 @@ class IpvsSyncDaemonNetnsTest {
       b.start(Kind.BACKUP, settings);
       a.start(Kind.MASTER, settings);
       a.change(0, 2);
-      Await.until("warnings", PATIENCE, () -> a.warnings.size() == 1 && b.warnings.size() == 1);
+      Await.until("warnings", TIMEOUT, () -> a.warnings.size() == 1 && b.warnings.size() == 1);
       assertThat(a.warnings.element())
           .isEqualTo(
               "the master sync daemon waits: there is no interface eth0; it starts"
                   + " automatically when the interface appears");
-      Segment segment = lab.segment("lan");
+      VirtualSwitch segment = lab.segment("lan");
       join(segment, b.host, 2);
-      Await.until("the backup", PATIENCE, () -> heard(b.host, "224.0.0.81"));
+      Await.until("the backup", TIMEOUT, () -> heard(b.host, "224.0.0.81"));
       join(segment, a.host, 1);
-      Await.until("the master", PATIENCE, () -> a.running(Kind.MASTER).counts().connections() == 2);
+      Await.until("the master", TIMEOUT, () -> a.running(Kind.MASTER).counts().connections() == 2);
       assertThat(b.connections.taken).isEmpty();
       b.forwards = true;
       b.awaitTaken(0, 2);
@@ -336,14 +336,14 @@ class IpvsSyncDaemonNetnsTest {
     try (Lab lab = Lab.open();
         Director a = new Director(lab.host("a"));
         Director b = new Director(lab.host("b"))) {
-      Segment segment = lab.segment("lan");
+      VirtualSwitch segment = lab.segment("lan");
       join(segment, a.host, 1);
       join(segment, b.host, 2);
       SyncSettings settings = settings("224.0.0.81", 7);
       b.start(Kind.BACKUP, settings);
       a.start(Kind.MASTER, settings);
       for (int i = 0; i < 2; i++) {
-        Await.until("the backup", PATIENCE, () -> heard(b.host, "224.0.0.81"));
+        Await.until("the backup", TIMEOUT, () -> heard(b.host, "224.0.0.81"));
         a.change(i, 1);
         b.awaitTaken(i, 1);
         for (Director director : List.of(a, b)) {
@@ -352,7 +352,7 @@ class IpvsSyncDaemonNetnsTest {
         a.change(50, 1);
         Await.until(
             "warnings",
-            PATIENCE,
+            TIMEOUT,
             () ->
                 !a.running(Kind.MASTER).fault().isEmpty()
                     && !b.running(Kind.BACKUP).fault().isEmpty());

@@ -1,7 +1,7 @@
 package dev.sluice.sync.ipvs;
 
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.lab.Json;
+import dev.sluice.lab.LenientJson;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.MarkRule;
@@ -10,8 +10,8 @@ import dev.sluice.lvs.ServiceTable.Timeouts;
 import dev.sluice.lvs.golden.IpvsVectors;
 import dev.sluice.lvs.golden.IpvsadmLine;
 import dev.sluice.lvs.golden.RecordedTable;
+import dev.sluice.sync.ipvs.SyncEntry.Endpoint;
 import dev.sluice.sync.ipvs.SyncEntry.Persistence;
-import dev.sluice.sync.ipvs.SyncEntry.Place;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import java.util.List;
@@ -37,8 +37,8 @@ final class SyncRecordings {
 
   private SyncRecordings() {}
 
-  static LocalServices services() {
-    return new LocalServices(table(SERVICES), Timeouts.IPVS);
+  static LocalServiceIndex services() {
+    return new LocalServiceIndex(table(SERVICES), Timeouts.IPVS_DEFAULTS);
   }
 
   /** The table that these lines of ipvsadm make. */
@@ -52,11 +52,11 @@ final class SyncRecordings {
     return new MarkRule(key.mark(), key.ipv6() ? 6 : 4, "", null, null, null, Ports.ALL, Ports.ALL);
   }
 
-  static List<Json> read(String name) {
-    return IpvsVectors.lines(IpvsVectors.file(name)).stream().map(Json::parse).toList();
+  static List<LenientJson> read(String name) {
+    return IpvsVectors.lines(IpvsVectors.file(name)).stream().map(LenientJson::parse).toList();
   }
 
-  static ByteBuffer message(Json hex) {
+  static ByteBuffer message(LenientJson hex) {
     return ByteBuffer.wrap(HexFormat.of().parseHex(hex.text()));
   }
 
@@ -79,12 +79,12 @@ final class SyncRecordings {
         + (of == null ? "" : " opt2=b'" + of.data() + "' opt3=b'" + of.engine() + "'");
   }
 
-  private static String text(Place place) {
+  private static String text(Endpoint place) {
     return Addresses.text(place.address()) + ":" + place.port();
   }
 
   /** The text for an entry from a line of a recording. */
-  static String recorded(Json line) {
+  static String recorded(LenientJson line) {
     return line.text()
         .strip()
         .replaceFirst("conn: (type|reserved)=\\d ", "")

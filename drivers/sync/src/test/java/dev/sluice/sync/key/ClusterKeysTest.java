@@ -47,19 +47,19 @@ final class ClusterKeysTest {
     // As the daemon has it: its health checks speak to servers that know nothing better.
     Security.setProperty("jdk.tls.disabledAlgorithms", "SSLv3, anon, NULL");
     Path file = folder.resolve("sync.key");
-    KeyChange.make(file);
+    KeyRotation.create(file);
     old = ClusterKeys.read(file);
-    KeyChange.add(file);
+    KeyRotation.add(file);
     both = ClusterKeys.read(file);
-    KeyChange.dropOld(file);
+    KeyRotation.dropOld(file);
     fresh = ClusterKeys.read(file);
     Path other = folder.resolve("other.key");
-    KeyChange.make(other);
+    KeyRotation.create(other);
     foreign = ClusterKeys.read(other);
   }
 
   @TestFactory
-  Stream<DynamicTest> whoeverHasAKeyInCommonTalks() {
+  Stream<DynamicTest> peersWithACommonKeyConnect() {
     List<List<ClusterKeys>> pairs =
         List.of(
             List.of(old, old),
@@ -79,7 +79,7 @@ final class ClusterKeysTest {
   }
 
   @TestFactory
-  Stream<DynamicTest> whoeverHasNoneIsRefusedWithWordsOnBothSides() {
+  Stream<DynamicTest> peersWithoutACommonKeyAreRefusedWithAMessageOnBothSides() {
     List<List<ClusterKeys>> pairs =
         List.of(
             List.of(old, fresh),
@@ -133,7 +133,7 @@ final class ClusterKeysTest {
   }
 
   @Test
-  void strangersThatSpeakTls() throws Exception {
+  void foreignTlsClientsAreRefused() throws Exception {
     assertThat(stranger("TLSv1.2", List.of(), null))
         .isEqualTo("it does not speak TLS 1.3 as directors do: is another program on its port?");
     assertThat(stranger("TLSv1.3", List.of(), null))
@@ -142,7 +142,7 @@ final class ClusterKeysTest {
 
   @Test
   void toKnowTheNameOfAKeyIsNotToHaveIt() throws Exception {
-    List<SNIServerName> names = KeyNames.of(old.keys());
+    List<SNIServerName> names = SniKeyIds.encode(old.keys());
     assertThat(stranger("TLSv1.3", names, null))
         .startsWith("the TLS handshake with it failed")
         .contains("certificate");
@@ -180,7 +180,7 @@ final class ClusterKeysTest {
   }
 
   @Test
-  void whoHangsUpAndWhoSaysNothing() throws Exception {
+  void handlesClientsThatCloseOrStaySilent() throws Exception {
     Talk.End gone =
         plain -> {
           plain.close();
@@ -204,7 +204,7 @@ final class ClusterKeysTest {
   }
 
   @Test
-  void whoSendsAByteNowAndThenHasNoLongerThanOthers() throws Exception {
+  void aTricklingClientGetsNoExtraTime() throws Exception {
     Talk.End slow =
         plain -> {
           byte[] begin = {22, 3, 1, 2, 0, 1, 0, 1, (byte) 252, 3, 3};
@@ -224,7 +224,7 @@ final class ClusterKeysTest {
   }
 
   @Test
-  void datesMeanNothing() throws Exception {
+  void certificateDatesAreIgnored() throws Exception {
     Path file = folder.resolve("expired.key");
     Process keytool =
         new ProcessBuilder(
@@ -257,7 +257,7 @@ final class ClusterKeysTest {
   }
 
   @Test
-  void onlyStrongSuitesAreSpoken() throws Exception {
+  void onlyStrongCipherSuitesAreUsed() throws Exception {
     var suite = new AtomicReference<String>();
     Talk talk =
         Talk.between(

@@ -25,7 +25,7 @@ final class KeyFileTest {
   @BeforeAll
   static void make() throws IOException {
     made = once.resolve("sync.key");
-    KeyChange.make(made);
+    KeyRotation.create(made);
   }
 
   @BeforeEach
@@ -47,10 +47,11 @@ final class KeyFileTest {
   @Test
   void whatIsThereStays() throws IOException {
     Files.writeString(file, "mine");
-    assertThatThrownBy(() -> KeyChange.make(file))
+    assertThatThrownBy(() -> KeyRotation.create(file))
         .isInstanceOf(KeyFileException.class)
         .hasMessageContainingAll(file.toString(), "--add", "--drop-old");
-    assertThatThrownBy(() -> KeyChange.add(file)).hasMessageContaining("is damaged, or not a key");
+    assertThatThrownBy(() -> KeyRotation.add(file))
+        .hasMessageContaining("is damaged, or not a key");
     assertThat(file).hasContent("mine");
     assertThat(folder.toFile().list()).containsExactly("sync.key");
   }
@@ -67,7 +68,7 @@ final class KeyFileTest {
     } catch (IOException e) {
       Assumptions.abort("not root: no file can be given away");
     }
-    KeyChange.add(file);
+    KeyRotation.add(file);
     assertThat(file).isSymbolicLink();
     assertThat(mode(real)).isEqualTo("rw-r-----");
     assertThat(Files.getAttribute(real, "unix:uid")).isEqualTo(65534);
@@ -79,13 +80,13 @@ final class KeyFileTest {
   void theNewestKeyIsTheOneThatStays() throws IOException {
     Files.copy(made, file);
     ClusterKey first = ClusterKeys.read(file).keys().getFirst();
-    assertThatThrownBy(() -> KeyChange.dropOld(file)).hasMessageContaining("only one key");
-    KeyChange.add(file);
+    assertThatThrownBy(() -> KeyRotation.dropOld(file)).hasMessageContaining("only one key");
+    KeyRotation.add(file);
     ClusterKeys both = ClusterKeys.read(file);
     assertThat(both.keys().getFirst()).isEqualTo(first);
-    assertThatThrownBy(() -> KeyChange.add(file)).hasMessageContaining("--drop-old");
+    assertThatThrownBy(() -> KeyRotation.add(file)).hasMessageContaining("--drop-old");
     assertThat(ClusterKeys.read(file)).isEqualTo(both);
-    KeyChange.dropOld(file);
+    KeyRotation.dropOld(file);
     assertThat(ClusterKeys.read(file).keys()).containsExactly(both.keys().getLast());
   }
 
@@ -106,7 +107,7 @@ final class KeyFileTest {
         .hasMessageContaining("/dev/zero is damaged, or not a key file");
     Files.createFile(file);
     assertThatThrownBy(() -> ClusterKeys.read(file)).hasMessageContaining("is damaged");
-    assertThatThrownBy(() -> KeyChange.make(folder.resolve("none/sync.key")))
+    assertThatThrownBy(() -> KeyRotation.create(folder.resolve("none/sync.key")))
         .hasMessageContaining("the directory does not exist");
   }
 

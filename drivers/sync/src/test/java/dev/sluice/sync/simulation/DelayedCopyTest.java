@@ -3,13 +3,13 @@ package dev.sluice.sync.simulation;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.lvs.connection.ConnectionStore.Entered;
-import dev.sluice.lvs.connection.SharedConnection;
-import dev.sluice.sync.codec.Message;
+import dev.sluice.lvs.connection.ConnectionStore.InsertResult;
+import dev.sluice.lvs.connection.SyncedConnection;
+import dev.sluice.sync.codec.SyncMessage;
 import dev.sluice.sync.machine.ReceivingLink;
 import dev.sluice.sync.machine.ReceivingLink.Step;
 import dev.sluice.sync.machine.SendingLink;
-import dev.sluice.sync.machine.Transport;
+import dev.sluice.sync.machine.SyncMessageSink;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.ArrayDeque;
@@ -38,13 +38,13 @@ class DelayedCopyTest {
   private SendingLink sender;
   private int packets;
   private boolean sendsClock = true;
-  private SharedConnection entered;
+  private SyncedConnection entered;
 
-  private static final class Pipe implements Transport {
-    final Queue<Message> messages = new ArrayDeque<>();
+  private static final class Pipe implements SyncMessageSink {
+    final Queue<SyncMessage> messages = new ArrayDeque<>();
 
     @Override
-    public void write(Message message) {
+    public void write(SyncMessage message) {
       messages.add(message);
     }
 
@@ -71,19 +71,19 @@ class DelayedCopyTest {
     now += 100 * MILLI;
     giving.store.packet(1, ++packets);
     sender.onMessage(toSender.messages.remove());
-    sender.answer(giving.reader().scan());
+    sender.respond(giving.reader().scan());
     while (sender.isSending()) {
       sender.sendPage();
     }
     now += delayMillis * MILLI;
-    toReceiver.messages.removeIf(message -> !sendsClock && message instanceof Message.Clock);
+    toReceiver.messages.removeIf(message -> !sendsClock && message instanceof SyncMessage.Clock);
     int added = -1;
-    for (Message message; (message = toReceiver.messages.poll()) != null; ) {
-      if (receiver.onMessage(message, toSender) instanceof Step.Enter enter) {
-        int sent = ((Message.Connections) message).connections().getFirst().idle();
+    for (SyncMessage message; (message = toReceiver.messages.poll()) != null; ) {
+      if (receiver.onMessage(message, toSender) instanceof Step.Insert enter) {
+        int sent = ((SyncMessage.Connections) message).connections().getFirst().idle();
         entered = enter.connections().getFirst();
         added = 10 * (entered.idle() - sent);
-        receiver.onEntered(enter, new Entered(1, 0, 0));
+        receiver.onInserted(enter, new InsertResult(1, 0, 0));
       }
     }
     return added;

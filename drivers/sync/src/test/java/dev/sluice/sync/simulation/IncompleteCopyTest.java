@@ -2,14 +2,14 @@ package dev.sluice.sync.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.lvs.connection.ConnectionStore.Entered;
+import dev.sluice.lvs.connection.ConnectionStore.InsertResult;
 import dev.sluice.sync.SyncEvent;
+import dev.sluice.sync.SyncSnapshot.Direction;
 import dev.sluice.sync.SyncSnapshot.Gap;
-import dev.sluice.sync.SyncSnapshot.Way;
-import dev.sluice.sync.codec.Message;
-import dev.sluice.sync.machine.Greeting;
+import dev.sluice.sync.codec.SyncMessage;
 import dev.sluice.sync.machine.ReceivingLink;
-import dev.sluice.sync.machine.Transport;
+import dev.sluice.sync.machine.SyncMessageSink;
+import dev.sluice.sync.machine.VersionNegotiation;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -22,8 +22,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** What a receiver shows, logs and tells its sender when the plane does not take everything. */
-class IncompleteCopyTest implements Transport {
-  private static final Entered TAKEN = new Entered(1, 0, 0);
+class IncompleteCopyTest implements SyncMessageSink {
+  private static final InsertResult TAKEN = new InsertResult(1, 0, 0);
   private static final long SECOND = 1_000_000_000;
 
   private long now;
@@ -33,11 +33,11 @@ class IncompleteCopyTest implements Transport {
   private final ReceivingLink link = new ReceivingLink(host, InetAddress.ofLiteral("192.0.2.2"));
   private final MemoryStore sender = new MemoryStore(1);
   private long sendersSlots = MemoryStore.SLOTS;
-  private Message.Have said = Message.Have.NOTHING;
+  private SyncMessage.Ack said = SyncMessage.Ack.NOTHING;
 
   @Override
-  public void write(Message message) {
-    said = (Message.Have) message;
+  public void write(SyncMessage message) {
+    said = (SyncMessage.Ack) message;
   }
 
   @Override
@@ -50,15 +50,16 @@ class IncompleteCopyTest implements Transport {
   void connect() throws IOException {
     sender.packet(1, 1);
     link.onConnecting();
-    var _ = link.onMessage(Greeting.of(7), this);
+    var _ = link.onMessage(VersionNegotiation.createHello(7), this);
   }
 
   /** The round that the receiver has asked for, with one connection. */
-  private void round(Entered result) throws IOException {
-    var _ = link.onMessage(new Message.Round(1, said.scan(), sender.look(), sendersSlots), this);
-    var page = new Message.Connections(sender.changed(0, 0).connections());
-    link.onEntered((ReceivingLink.Step.Enter) link.onMessage(page, this), result);
-    var _ = link.onMessage(new Message.End(), this);
+  private void round(InsertResult result) throws IOException {
+    var _ =
+        link.onMessage(new SyncMessage.Round(1, said.scan(), sender.scan(), sendersSlots), this);
+    var page = new SyncMessage.Connections(sender.readChanges(0, 0).connections());
+    link.onInserted((ReceivingLink.Step.Insert) link.onMessage(page, this), result);
+    var _ = link.onMessage(new SyncMessage.RoundEnd(), this);
   }
 
   private void awaitRetry(int seconds) throws IOException {
@@ -67,8 +68,8 @@ class IncompleteCopyTest implements Transport {
     assertThat(said.scan()).as("asks for a full copy").isZero();
   }
 
-  private Way way() {
-    return link.snapshot(host.receivers).taking();
+  private Direction way() {
+    return link.snapshot(host.receivers).inbound();
   }
 
   @ParameterizedTest
@@ -76,20 +77,20 @@ class IncompleteCopyTest implements Transport {
   void evictedFlowsHoldBackMovesUnlessTheSendersTableIsNoLarger(double size, boolean movable)
       throws IOException {
     sendersSlots = (long) (size * MemoryStore.SLOTS);
-    round(new Entered(1, 0, 0, 0, 1));
+    round(new InsertResult(1, 0, 0, 0, 1));
 
     assertThat(way().isInSync()).isFalse();
-    assertThat(way().keepsUp()).isEqualTo(movable);
-    assertThat(said.withoutRoom()).isEqualTo(movable ? 0 : 1);
+    assertThat(way().isKeepingUp()).isEqualTo(movable);
+    assertThat(said.overflowCount()).isEqualTo(movable ? 0 : 1);
   }
 
   @Test
   void anOverflowLastsUntilAFullCopyEvictsNothing() throws IOException {
     for (int second = 0; second < 300; second++) {
       now += SECOND;
-      round(new Entered(1, 0, 0, 0, 1));
+      round(new InsertResult(1, 0, 0, 0, 1));
       assertThat(said.gap()).isEqualTo(Gap.EVICTED);
-      assertThat(way().keepsUp()).as("no copy delays a switchover").isTrue();
+      assertThat(way().isKeepingUp()).as("no copy delays a switchover").isTrue();
     }
 
     awaitRetry(20);
@@ -111,20 +112,21 @@ class IncompleteCopyTest implements Transport {
 
   private void evictWithoutNews() throws IOException {
     now += SECOND;
-    var _ = link.onMessage(new Message.Round(1, said.scan(), sender.look(), sendersSlots), this);
+    var _ =
+        link.onMessage(new SyncMessage.Round(1, said.scan(), sender.scan(), sendersSlots), this);
     host.store.noteEviction();
-    var _ = link.onMessage(new Message.End(), this);
+    var _ = link.onMessage(new SyncMessage.RoundEnd(), this);
   }
 
   @Test
   void aClashLastsUntilAFullCopyHasNone() throws IOException {
-    round(new Entered(0, 0, 0, 1, 0));
+    round(new InsertResult(0, 0, 0, 1, 0));
     assertThat(said.gap()).isEqualTo(Gap.PORTS);
 
     awaitRetry(20);
-    round(new Entered(0, 0, 0, 0, 0));
+    round(new InsertResult(0, 0, 0, 0, 0));
     assertThat(way().isInSync()).as("the same clash again").isFalse();
-    assertThat(way().shortfall()).as("holds back no move").isNull();
+    assertThat(way().describeShortfall()).as("holds back no move").isNull();
     assertThat(events).hasOnlyElementsOfType(SyncEvent.Warning.class);
 
     awaitRetry(40);
@@ -135,7 +137,7 @@ class IncompleteCopyTest implements Transport {
 
   @Test
   void aServiceThatThePlaneHasRefusedIsMissing() throws IOException {
-    round(new Entered(0, 1, 0));
+    round(new InsertResult(0, 1, 0));
     assertThat(way().gap()).isEqualTo(Gap.SERVERS);
 
     awaitRetry(180);
@@ -145,7 +147,7 @@ class IncompleteCopyTest implements Transport {
 
   @Test
   void onlyACopyThatFitsIsLoggedAsInSync() throws IOException {
-    round(new Entered(0, 0, 1));
+    round(new InsertResult(0, 0, 1));
     assertThat(events).singleElement().asString().contains("not in sync: 1 did not fit");
 
     awaitRetry(20);
@@ -155,7 +157,7 @@ class IncompleteCopyTest implements Transport {
 
   @Test
   void theLagGrowsThroughARetryAndABreak() throws IOException {
-    round(new Entered(0, 0, 1));
+    round(new InsertResult(0, 0, 1));
     awaitRetry(20);
     assertThat(way().lag()).isEqualTo(Duration.ofSeconds(20));
 

@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.sync.SyncSnapshot.Stage;
 import dev.sluice.sync.codec.FrameReader;
 import dev.sluice.sync.codec.FrameWriter;
-import dev.sluice.sync.codec.Message;
+import dev.sluice.sync.codec.SyncMessage;
+import dev.sluice.sync.machine.ConnectionStoreReader.Scan;
 import dev.sluice.sync.machine.ReceivingLink;
 import dev.sluice.sync.machine.ReceivingLink.Step;
 import dev.sluice.sync.machine.SendingLink;
-import dev.sluice.sync.machine.StoreReader.Scan;
-import dev.sluice.sync.machine.Timing;
-import dev.sluice.sync.machine.Transport;
+import dev.sluice.sync.machine.SyncMessageSink;
+import dev.sluice.sync.machine.SyncTiming;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -55,13 +55,13 @@ final class Line {
   }
 
   /** Encoded messages, which arrive in pieces of random length. */
-  private final class Pipe implements Transport {
+  private final class Pipe implements SyncMessageSink {
     final ByteArrayOutputStream underWay = new ByteArrayOutputStream();
     final FrameWriter writer = new FrameWriter(underWay);
     final FrameReader reader = new FrameReader();
 
     @Override
-    public void write(Message message) throws IOException {
+    public void write(SyncMessage message) throws IOException {
       writer.write(message);
     }
 
@@ -89,7 +89,7 @@ final class Line {
   }
 
   boolean inStep() {
-    return receiver.snapshot(taking.receivers).taking().stage() == Stage.IN_STEP;
+    return receiver.snapshot(taking.receivers).inbound().stage() == Stage.IN_STEP;
   }
 
   SimulatedPeer taking() {
@@ -123,9 +123,9 @@ final class Line {
         open = new Open();
         open.heardAt = now;
         receiver.onConnecting();
-        open.toSender.say(taking.hello());
+        open.toSender.send(taking.hello());
       }
-    } else if (now - o.heardAt > Timing.SILENCE) {
+    } else if (now - o.heardAt > SyncTiming.SILENCE_TIMEOUT_NANOS) {
       breaks(now);
     } else if (now >= cutUntil) {
       if (random.nextBoolean()) {
@@ -145,10 +145,10 @@ final class Line {
     if (o.toReceiver.deliver()) {
       o.heardAt = now;
     }
-    Message message;
+    SyncMessage message;
     while (!o.waits && (message = o.toReceiver.reader.next()) != null) {
       follow(o, receiver.onMessage(message, o.toSender));
-      if (message instanceof Message.End && inStep()) {
+      if (message instanceof SyncMessage.RoundEnd && inStep()) {
         Map<Long, Integer> all = taking.store.all();
         promised.forEach((c, n) -> assertThat(all.get(c)).isNotNull().isGreaterThanOrEqualTo(n));
       }
@@ -159,8 +159,8 @@ final class Line {
     switch (step) {
       case Step.Read _ -> o.waits = false;
       case Step.AwaitPlane _ -> o.waits = true;
-      case Step.Enter enter ->
-          receiver.onEntered(enter, taking.store.access().enter(enter.connections()));
+      case Step.Insert enter ->
+          receiver.onInserted(enter, taking.store.access().insert(enter.connections()));
       case Step.Close close -> throw new AssertionError(close.reason());
     }
   }
@@ -168,7 +168,7 @@ final class Line {
   private void senderActs(Open o) throws IOException {
     o.toSender.deliver();
     Scan scan = giving.scan;
-    Message message;
+    SyncMessage message;
     while ((message = o.toSender.reader.next()) != null) {
       if (o.sender == null) {
         o.sender =
@@ -178,7 +178,7 @@ final class Line {
         o.sender.onMessage(message);
       }
     }
-    if (o.sender == null || !o.sender.isAsked()) {
+    if (o.sender == null || !o.sender.hasPendingRequest()) {
       return;
     }
     if (o.sender.isSending()) {
@@ -187,9 +187,9 @@ final class Line {
       o.toReceiver.flush();
     } else if (scan != null && scan.number() > o.sender.lastScan()) {
       promised = giving.scanned;
-      o.sender.answer(scan);
+      o.sender.respond(scan);
     } else if (giving.store.access().store() == null) {
-      o.sender.answer(null);
+      o.sender.respond(null);
     }
   }
 }

@@ -6,9 +6,9 @@ import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.connection.ConnectionState;
 import dev.sluice.lvs.connection.ConnectionStore;
-import dev.sluice.lvs.connection.Recording;
-import dev.sluice.lvs.connection.SharedConnection;
-import dev.sluice.sync.ConnectionAccess;
+import dev.sluice.lvs.connection.PlaneSyncSettings;
+import dev.sluice.lvs.connection.SyncedConnection;
+import dev.sluice.sync.ConnectionTableAccess;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -25,8 +25,8 @@ public final class MemoryStore implements ConnectionStore {
   /** A link adds its delay to the idle time, and no delay is as long as this. */
   private static final int IDLE_PER_CHANGE = 10_000;
 
-  private static final SharedConnection.Server SERVER =
-      new SharedConnection.Server(
+  private static final SyncedConnection.Server SERVER =
+      new SyncedConnection.Server(
           new VirtualServer.Key(InetAddress.ofLiteral("192.0.2.1"), 443, Protocol.TCP),
           new RealKey(InetAddress.ofLiteral("10.0.0.11"), 443),
           ForwardingMethod.DR);
@@ -39,13 +39,13 @@ public final class MemoryStore implements ConnectionStore {
   private int evictions;
 
   private static final class Row {
-    SharedConnection connection;
+    SyncedConnection connection;
     long changed;
 
     /** Whether the last packet came to this director. */
     boolean ours;
 
-    Row(SharedConnection connection) {
+    Row(SyncedConnection connection) {
       this.connection = connection;
     }
   }
@@ -55,10 +55,10 @@ public final class MemoryStore implements ConnectionStore {
   private final List<Row> rows = new ArrayList<>();
   private final List<Row> fresh = new ArrayList<>();
   private long table;
-  private long look;
+  private long scan;
   private volatile boolean forwards = true;
 
-  private volatile Recording recording = Recording.OFF;
+  private volatile PlaneSyncSettings recording = PlaneSyncSettings.OFF;
   private boolean failsOnce;
 
   /** An empty store. */
@@ -74,18 +74,18 @@ public final class MemoryStore implements ConnectionStore {
   /** A packet of a client came. */
   public synchronized void packet(long client, int number) {
     var connection =
-        new SharedConnection(
+        new SyncedConnection(
             SERVER, 0, client, 1, ConnectionState.ESTABLISHED, number * IDLE_PER_CHANGE, null);
     Row row = put(connection);
     row.ours = true;
     fresh.add(row);
   }
 
-  private static int number(SharedConnection connection) {
+  private static int number(SyncedConnection connection) {
     return connection.idle() / IDLE_PER_CHANGE;
   }
 
-  private Row put(SharedConnection connection) {
+  private Row put(SyncedConnection connection) {
     Row row = byClient.get(connection.clientLow());
     if (row == null) {
       row = new Row(connection);
@@ -101,7 +101,7 @@ public final class MemoryStore implements ConnectionStore {
   /** Replaces the tables. */
   synchronized void grows(long next, boolean loses) {
     table = next;
-    look = 0;
+    scan = 0;
     rows.forEach(row -> row.changed = 0);
     if (loses) {
       rows.removeIf(row -> !row.ours);
@@ -155,7 +155,7 @@ public final class MemoryStore implements ConnectionStore {
     }
 
     @Override
-    public long slots() {
+    public long capacity() {
       return SLOTS;
     }
 
@@ -165,8 +165,8 @@ public final class MemoryStore implements ConnectionStore {
     }
 
     @Override
-    public long look() {
-      return of.look();
+    public long scan() {
+      return of.scan();
     }
 
     @Override
@@ -175,36 +175,36 @@ public final class MemoryStore implements ConnectionStore {
     }
 
     @Override
-    public Page changed(long after, long from) {
-      return of.changed(after, from);
+    public Page readChanges(long after, long from) {
+      return of.readChanges(after, from);
     }
 
     @Override
-    public Entered enter(List<SharedConnection> connections) {
-      return of.enter(connections);
+    public InsertResult insert(List<SyncedConnection> connections) {
+      return of.insert(connections);
     }
   }
 
   /** What the plane was last told. */
-  public Recording recording() {
+  public PlaneSyncSettings recording() {
     return recording;
   }
 
   /** Access to the store, while something forwards. */
-  public ConnectionAccess access() {
-    return new ConnectionAccess() {
+  public ConnectionTableAccess access() {
+    return new ConnectionTableAccess() {
       @Override
       public @Nullable ConnectionStore store() {
         return forwards ? new View(MemoryStore.this) : null;
       }
 
       @Override
-      public ConnectionStore.@Nullable Entered enter(List<SharedConnection> connections) {
-        return forwards ? MemoryStore.this.enter(connections) : null;
+      public ConnectionStore.@Nullable InsertResult insert(List<SyncedConnection> connections) {
+        return forwards ? MemoryStore.this.insert(connections) : null;
       }
 
       @Override
-      public void record(Recording next) {
+      public void configureSyncRecords(PlaneSyncSettings next) {
         recording = next;
       }
     };
@@ -216,20 +216,20 @@ public final class MemoryStore implements ConnectionStore {
   }
 
   @Override
-  public synchronized long look() {
+  public synchronized long scan() {
     if (failsOnce) {
       failsOnce = false;
       throw new StackOverflowError("on purpose");
     }
-    look++;
-    fresh.forEach(row -> row.changed = look);
+    scan++;
+    fresh.forEach(row -> row.changed = scan);
     fresh.clear();
-    return look;
+    return scan;
   }
 
   @Override
-  public synchronized Page changed(long after, long from) {
-    var found = new ArrayList<SharedConnection>();
+  public synchronized Page readChanges(long after, long from) {
+    var found = new ArrayList<SyncedConnection>();
     int at = (int) from;
     for (; at < rows.size() && found.size() < page; at++) {
       Row row = rows.get(at);
@@ -241,9 +241,9 @@ public final class MemoryStore implements ConnectionStore {
   }
 
   @Override
-  public synchronized Entered enter(List<SharedConnection> connections) {
+  public synchronized InsertResult insert(List<SyncedConnection> connections) {
     connections.forEach(this::put);
-    return new Entered(connections.size(), 0, 0);
+    return new InsertResult(connections.size(), 0, 0);
   }
 
   @Override
@@ -258,6 +258,6 @@ public final class MemoryStore implements ConnectionStore {
 
   /** How many looks there were. */
   public synchronized long looks() {
-    return look;
+    return scan;
   }
 }

@@ -1,15 +1,15 @@
 package dev.sluice.sync.simulation;
 
-import dev.sluice.lvs.connection.SharedConnection;
+import dev.sluice.lvs.connection.SyncedConnection;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SyncEvent;
-import dev.sluice.sync.codec.Message;
+import dev.sluice.sync.codec.SyncMessage;
 import dev.sluice.sync.machine.ConnectedReceivers;
-import dev.sluice.sync.machine.Greeting;
-import dev.sluice.sync.machine.LinkHost;
-import dev.sluice.sync.machine.StoreReader;
-import dev.sluice.sync.machine.StoreReader.Scan;
-import dev.sluice.sync.machine.Transport;
+import dev.sluice.sync.machine.ConnectionStoreReader;
+import dev.sluice.sync.machine.ConnectionStoreReader.Scan;
+import dev.sluice.sync.machine.SyncLinkEnvironment;
+import dev.sluice.sync.machine.SyncMessageSink;
+import dev.sluice.sync.machine.VersionNegotiation;
 import java.net.InetAddress;
 import java.time.Instant;
 import java.util.Map;
@@ -19,12 +19,12 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** The process of a director. */
-final class SimulatedPeer implements LinkHost {
+final class SimulatedPeer implements SyncLinkEnvironment {
   final InetAddress address;
   final MemoryStore store;
-  final ConnectedReceivers<Transport> receivers = new ConnectedReceivers<>(this);
-  private final Message.Hello hello;
-  private final StoreReader reader;
+  final ConnectedReceivers<SyncMessageSink> receivers = new ConnectedReceivers<>(this);
+  private final SyncMessage.Hello hello;
+  private final ConnectionStoreReader reader;
   private final LongSupplier clock;
   private final Consumer<SyncEvent> events;
 
@@ -38,10 +38,10 @@ final class SimulatedPeer implements LinkHost {
     this.address = address;
     this.clock = clock;
     this.events = events;
-    hello = Greeting.of(random.nextLong());
+    hello = VersionNegotiation.createHello(random.nextLong());
     // Few numbers, so that a table of another process often has the same one.
     store = new MemoryStore(random.nextInt(3), 1 + random.nextInt(10));
-    reader = new StoreReader(store.access()::store, clock);
+    reader = new ConnectionStoreReader(store.access()::store, clock);
   }
 
   void scan() {
@@ -50,12 +50,12 @@ final class SimulatedPeer implements LinkHost {
   }
 
   @Override
-  public Message.Hello hello() {
+  public SyncMessage.Hello hello() {
     return hello;
   }
 
   @Override
-  public StoreReader reader() {
+  public ConnectionStoreReader reader() {
     return reader;
   }
 
@@ -86,10 +86,10 @@ final class SimulatedPeer implements LinkHost {
   public void onProgress() {}
 
   @Override
-  public void onSnapshot(InetAddress peer) {}
+  public void onSnapshotStarted(InetAddress peer) {}
 
   @Override
-  public void onServerRemoved(InetAddress peer, SharedConnection.Server server) {}
+  public void onServerRemoved(InetAddress peer, SyncedConnection.Server server) {}
 
   @Override
   public @Nullable Long missingServerUsedAt(InetAddress peer) {

@@ -23,13 +23,13 @@ class SimulationTest {
   private static int catchUps;
 
   @Test
-  void inTheEndEachKnowsAll() {
+  void allDirectorsConverge() {
     play(0, RUNS / 10);
   }
 
   @Test
   @Tag("rest")
-  void inTheEndEachKnowsAllInTheOtherRounds() {
+  void allDirectorsConvergeInTheOtherRounds() {
     play(RUNS / 10, RUNS);
   }
 

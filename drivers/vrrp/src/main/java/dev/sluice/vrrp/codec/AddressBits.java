@@ -9,30 +9,32 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 
 /**
- * Addresses as two longs in network order: of IPv6 the upper and lower 64 bits, of IPv4 0 and the
- * 32 bits. Packets carry them so.
+ * Converts IP addresses to and from a pair of longs, so that the codec can compare and copy
+ * addresses without allocating objects.
+ *
+ * <p>For IPv6, {@code high} and {@code low} hold the upper and the lower 64 bits in network byte
+ * order. For IPv4, {@code high} is 0 and {@code low} holds the 32 bits.
  */
 public final class AddressBits {
   private AddressBits() {}
 
-  /** Whether an address is of IPv4. */
-  public static boolean ipv4(InetAddress address) {
+  public static boolean isIpv4(InetAddress address) {
     return address instanceof Inet4Address;
   }
 
-  /** The upper half; 0 of IPv4. */
+  /** Returns the upper 64 bits of an IPv6 address, or 0 for an IPv4 address. */
   public static long high(InetAddress address) {
     byte[] bytes = address.getAddress();
-    return bytes.length == 4 ? 0 : bits(bytes, 0, 8);
+    return bytes.length == 4 ? 0 : readBigEndian(bytes, 0, 8);
   }
 
-  /** The lower half, or the whole IPv4 address. */
+  /** Returns the lower 64 bits of an IPv6 address, or all 32 bits of an IPv4 address. */
   public static long low(InetAddress address) {
     byte[] bytes = address.getAddress();
-    return bytes.length == 4 ? bits(bytes, 0, 4) : bits(bytes, 8, 16);
+    return bytes.length == 4 ? readBigEndian(bytes, 0, 4) : readBigEndian(bytes, 8, 16);
   }
 
-  private static long bits(byte[] bytes, int from, int to) {
+  private static long readBigEndian(byte[] bytes, int from, int to) {
     long value = 0;
     for (int i = from; i < to; i++) {
       value = (value << 8) | (bytes[i] & 0xff);
@@ -40,10 +42,10 @@ public final class AddressBits {
     return value;
   }
 
-  /** The address of these bits; an object each call. */
+  /** Returns the address with these bits. Each call allocates a new object. */
   public static InetAddress of(boolean ipv4, long high, long low) {
     if (ipv4) {
-      return Ipv4.of((int) low);
+      return Ipv4AddressBits.of((int) low);
     }
     byte[] bytes = new byte[16];
     MemorySegment segment = MemorySegment.ofArray(bytes);
@@ -56,24 +58,24 @@ public final class AddressBits {
     }
   }
 
-  /** Whether they are of a group: 224.0.0.0/4, ff00::/8. */
-  public static boolean multicast(boolean ipv4, long high, long low) {
+  /** Returns whether the bits are a multicast address (224.0.0.0/4 or ff00::/8). */
+  public static boolean isMulticast(boolean ipv4, long high, long low) {
     return ipv4 ? (int) low >>> 28 == 0xe : high >>> 56 == 0xff;
   }
 
-  /** Whether they are an IPv6 link-local address, fe80::/10. */
-  public static boolean linkLocal6(long high) {
+  /** Returns whether the upper 64 bits belong to an IPv6 link-local address (fe80::/10). */
+  public static boolean isIpv6LinkLocal(long high) {
     return high >>> 54 == 0xfe80 >>> 6;
   }
 
-  /** Writes an address as the wire has it; the bytes it took. */
-  static int write(InetAddress address, MemorySegment out, long at) {
-    if (ipv4(address)) {
-      out.set(INT, at, (int) low(address));
+  /** Writes an address in network byte order, and returns the number of bytes written. */
+  static int write(InetAddress address, MemorySegment out, long offset) {
+    if (isIpv4(address)) {
+      out.set(INT, offset, (int) low(address));
       return 4;
     }
-    out.set(LONG, at, high(address));
-    out.set(LONG, at + 8, low(address));
+    out.set(LONG, offset, high(address));
+    out.set(LONG, offset + 8, low(address));
     return 16;
   }
 }

@@ -15,20 +15,23 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Reads packets as a raw socket delivers them: of IPv4 with its header, of IPv6 the message. It
- * holds one packet until the next {@link #load4} or {@link #load6}; {@link AdvertCheck} says
- * whether an instance accepts it.
+ * Reads the fields of a received VRRP packet in place, without copying the packet.
+ *
+ * <p>The input is what a raw socket delivers: an IPv4 packet with its IP header, or the bare VRRP
+ * message of an IPv6 packet. A decoder is reused, and refers to one packet until the next {@link
+ * #load4} or {@link #load6}. It checks only that the headers are present; {@link AdvertValidator}
+ * decides whether an instance accepts the advert. This class is not thread-safe.
  */
 public final class AdvertDecoder {
   MemorySegment packet = MemorySegment.NULL;
   int length;
   boolean ipv4;
 
-  /** Whether it came as IP protocol 51, with an authentication header. */
-  boolean sealed;
+  /** Whether the packet has an IPsec Authentication Header (IP protocol 51). */
+  boolean hasAhHeader;
 
-  /** The offset of the VRRP message. */
-  int at;
+  /** The offset of the VRRP message within the packet. */
+  int messageOffset;
 
   int hopLimit;
   long sourceHigh;
@@ -36,75 +39,81 @@ public final class AdvertDecoder {
   long destinationHigh;
   long destinationLow;
 
-  /** A decoder; one thread's. */
+  /** Creates a decoder that has no packet loaded. */
   public AdvertDecoder() {}
 
-  /** Takes a packet of either family with its IP header; false: it is too short. */
-  public boolean load(MemorySegment whole) {
-    int bytes = (int) whole.byteSize();
-    if (bytes < IPV6_HEADER || (whole.get(JAVA_BYTE, 0) & 0xf0) != 0x60) {
-      return load4(whole, bytes);
+  /**
+   * Loads an IPv4 or IPv6 packet that includes its IP header. Returns false if the packet is too
+   * short.
+   */
+  public boolean load(MemorySegment ipPacket) {
+    int bytes = (int) ipPacket.byteSize();
+    if (bytes < IPV6_HEADER || (ipPacket.get(JAVA_BYTE, 0) & 0xf0) != 0x60) {
+      return load4(ipPacket, bytes);
     }
     return load6(
-        whole.asSlice(IPV6_HEADER),
+        ipPacket.asSlice(IPV6_HEADER),
         bytes - IPV6_HEADER,
-        whole.get(LONG, 8),
-        whole.get(LONG, 16),
-        whole.get(LONG, 24),
-        whole.get(LONG, 32),
-        whole.get(JAVA_BYTE, 7) & 0xff);
+        ipPacket.get(LONG, 8),
+        ipPacket.get(LONG, 16),
+        ipPacket.get(LONG, 24),
+        ipPacket.get(LONG, 32),
+        ipPacket.get(JAVA_BYTE, 7) & 0xff);
   }
 
   /**
-   * Takes an IPv4 packet.
+   * Loads an IPv4 packet that includes its IP header.
    *
-   * @param bytes received
-   * @return whether it has the headers; false: {@link VrrpCounter#TRUNCATED}
+   * @param bytes the number of bytes received
+   * @return whether the headers are complete; if not, the packet counts as {@link
+   *     VrrpCounter#TRUNCATED}
    */
-  public boolean load4(MemorySegment from, int bytes) {
-    packet = from;
+  public boolean load4(MemorySegment buffer, int bytes) {
+    packet = buffer;
     length = bytes;
     ipv4 = true;
     if (bytes < IP_HEADER + VRRP_HEADER) {
       return false;
     }
-    int first = from.get(JAVA_BYTE, 0) & 0xff;
-    int header = (first & 0xf) * 4;
-    if (first >> 4 != 4 || header < IP_HEADER) {
+    int versionAndIhl = buffer.get(JAVA_BYTE, 0) & 0xff;
+    int ipHeaderBytes = (versionAndIhl & 0xf) * 4;
+    if (versionAndIhl >> 4 != 4 || ipHeaderBytes < IP_HEADER) {
       return false;
     }
-    sealed = (from.get(JAVA_BYTE, 9) & 0xff) == AhAssociation.IP_PROTOCOL;
-    at = sealed ? header + AhAssociation.LENGTH : header;
-    // keepalived writes no options, and the seal is defined without them.
-    if (bytes < at + VRRP_HEADER || (sealed && header != IP_HEADER)) {
+    hasAhHeader = (buffer.get(JAVA_BYTE, 9) & 0xff) == IpsecAhAuthenticator.IP_PROTOCOL;
+    messageOffset = hasAhHeader ? ipHeaderBytes + IpsecAhAuthenticator.LENGTH : ipHeaderBytes;
+    // With AH, IP options are rejected: keepalived sends none, and the ICV is defined without them.
+    if (bytes < messageOffset + VRRP_HEADER || (hasAhHeader && ipHeaderBytes != IP_HEADER)) {
       return false;
     }
-    hopLimit = from.get(JAVA_BYTE, 8) & 0xff;
+    hopLimit = buffer.get(JAVA_BYTE, 8) & 0xff;
     sourceHigh = 0;
-    sourceLow = from.get(INT, 12) & 0xffff_ffffL;
+    sourceLow = buffer.get(INT, 12) & 0xffff_ffffL;
     destinationHigh = 0;
-    destinationLow = from.get(INT, 16) & 0xffff_ffffL;
+    destinationLow = buffer.get(INT, 16) & 0xffff_ffffL;
     return true;
   }
 
   /**
-   * Takes the message of an IPv6 packet, with what the kernel tells of its header.
+   * Loads the VRRP message of an IPv6 packet, with the IP header fields that the kernel reports
+   * separately.
    *
-   * @return whether it has the header; false: {@link VrrpCounter#TRUNCATED}
+   * @return whether the VRRP header is complete; if not, the packet counts as {@link
+   *     VrrpCounter#TRUNCATED}
    */
   public boolean load6(
-      MemorySegment from,
+      MemorySegment buffer,
       int bytes,
       long fromHigh,
       long fromLow,
       long toHigh,
       long toLow,
       int hops) {
-    packet = from;
+    packet = buffer;
     length = bytes;
     ipv4 = false;
-    sealed = false;
-    at = 0;
+    hasAhHeader = false;
+    messageOffset = 0;
     hopLimit = hops;
     sourceHigh = fromHigh;
     sourceLow = fromLow;
@@ -113,65 +122,68 @@ public final class AdvertDecoder {
     return bytes >= VRRP_HEADER;
   }
 
-  /** The virtual router id, 0..255. */
+  /** Returns the virtual router ID, 0 to 255. */
   public int virtualRouterId() {
-    return packet.get(JAVA_BYTE, at + 1) & 0xff;
+    return packet.get(JAVA_BYTE, messageOffset + 1) & 0xff;
   }
 
-  /** Whether the packet is IPv4. */
+  /** Returns whether the packet is IPv4. */
   public boolean ipv4() {
     return ipv4;
   }
 
-  /** {@link AddressBits} of the sender. */
+  /** Returns the upper half of the source address, as defined by {@link AddressBits}. */
   public long sourceHigh() {
     return sourceHigh;
   }
 
-  /** {@link AddressBits} of the sender. */
+  /** Returns the lower half of the source address, as defined by {@link AddressBits}. */
   public long sourceLow() {
     return sourceLow;
   }
 
-  /** The sender; an object each call. */
+  /** Returns the source address. Each call allocates a new object. */
   public InetAddress source() {
     return AddressBits.of(ipv4, sourceHigh, sourceLow);
   }
 
-  /** To whom it was sent; an object each call. */
+  /** Returns the destination address. Each call allocates a new object. */
   public InetAddress destination() {
     return AddressBits.of(ipv4, destinationHigh, destinationLow);
   }
 
-  /** TTL or hop limit. */
+  /** Returns the IPv4 TTL or the IPv6 hop limit. */
   public int hopLimit() {
     return hopLimit;
   }
 
-  /** Version of the message. */
+  /** Returns the VRRP version. */
   public int version() {
-    return (packet.get(JAVA_BYTE, at) & 0xf0) >> 4;
+    return (packet.get(JAVA_BYTE, messageOffset) & 0xf0) >> 4;
   }
 
-  /** Priority in the message. */
+  /** Returns the sender's priority. */
   public int priority() {
-    return packet.get(JAVA_BYTE, at + 2) & 0xff;
+    return packet.get(JAVA_BYTE, messageOffset + 2) & 0xff;
   }
 
-  int count() {
-    return packet.get(JAVA_BYTE, at + 3) & 0xff;
+  int addressCount() {
+    return packet.get(JAVA_BYTE, messageOffset + 3) & 0xff;
   }
 
-  /** Interval in hundredths of a second. */
+  /** Returns the advert interval in hundredths of a second. */
   public int intervalCentis() {
     return version() == 2
-        ? (packet.get(JAVA_BYTE, at + 5) & 0xff) * 100
-        : packet.get(SHORT, at + 4) & 0xfff;
+        ? (packet.get(JAVA_BYTE, messageOffset + 5) & 0xff) * 100
+        : packet.get(SHORT, messageOffset + 4) & 0xfff;
   }
 
-  /** The addresses, as many as the packet holds; objects each call. */
+  /**
+   * Returns the listed addresses, or as many of them as a truncated packet contains. Each call
+   * allocates new objects.
+   */
   public List<InetAddress> addresses() {
-    int count = Math.min(count(), (length - at - VRRP_HEADER) / (ipv4 ? 4 : 16));
+    int count = Math.min(addressCount(), (length - messageOffset - VRRP_HEADER) / (ipv4 ? 4 : 16));
     List<InetAddress> list = new ArrayList<>(count);
     for (int i = 0; i < count; i++) {
       list.add(AddressBits.of(ipv4, addressHigh(i), addressLow(i)));
@@ -180,26 +192,26 @@ public final class AdvertDecoder {
   }
 
   long addressHigh(int i) {
-    return ipv4 ? 0 : packet.get(LONG, at + VRRP_HEADER + 16L * i);
+    return ipv4 ? 0 : packet.get(LONG, messageOffset + VRRP_HEADER + 16L * i);
   }
 
   long addressLow(int i) {
     return ipv4
-        ? packet.get(INT, at + VRRP_HEADER + 4L * i) & 0xffff_ffffL
-        : packet.get(LONG, at + VRRP_HEADER + 16L * i + 8);
+        ? packet.get(INT, messageOffset + VRRP_HEADER + 4L * i) & 0xffff_ffffL
+        : packet.get(LONG, messageOffset + VRRP_HEADER + 16L * i + 8);
   }
 
-  boolean multicast() {
-    return AddressBits.multicast(ipv4, destinationHigh, destinationLow);
+  boolean isMulticast() {
+    return AddressBits.isMulticast(ipv4, destinationHigh, destinationLow);
   }
 
-  /** The whole length that the IPv4 header names. */
-  int headerLength() {
+  /** Returns the Total Length field of the IPv4 header. */
+  int ipTotalLength() {
     return packet.get(SHORT, 2) & 0xffff;
   }
 
-  /** An octet of the message, which begins at 0. */
+  /** Returns the unsigned byte at an offset from the start of the VRRP message. */
   int octet(int offset) {
-    return packet.get(JAVA_BYTE, at + offset) & 0xff;
+    return packet.get(JAVA_BYTE, messageOffset + offset) & 0xff;
   }
 }

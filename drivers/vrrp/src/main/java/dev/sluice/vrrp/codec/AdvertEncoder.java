@@ -10,36 +10,45 @@ import java.lang.foreign.MemorySegment;
 import java.net.InetAddress;
 
 /**
- * Writes adverts as a raw socket takes them (RFC 3768 5, RFC 5798 5). Over IPv4 the header is
- * included: keepalived numbers its packets itself and never sets "don't fragment", and so do we.
- * Over IPv6 the kernel makes the header; what is written is the message.
+ * Encodes adverts in the form that a raw socket sends (RFC 3768 5, RFC 5798 5).
+ *
+ * <p>For IPv4 the output includes the IP header, because sluice, like keepalived, sets the
+ * identification field itself and never sets "don't fragment". For IPv6 the kernel adds the IP
+ * header, so the output is only the VRRP message. {@link AdvertTemplate} encodes an advert once and
+ * reuses the result.
  */
 public final class AdvertEncoder {
-  /** Bytes of an IPv4 header without options. */
+  /** The size in bytes of an IPv4 header without options. */
   public static final int IP_HEADER = 20;
 
-  /** Bytes of an IPv6 header. */
+  /** The size in bytes of an IPv6 header. */
   public static final int IPV6_HEADER = 40;
 
-  /** Bytes of the fixed part of a VRRP message. */
+  /** The size in bytes of the fixed part of a VRRP message. */
   public static final int VRRP_HEADER = 8;
 
-  /** Bytes of version 2's authentication data, present with every type. */
+  /**
+   * The size in bytes of the authentication data of version 2, which is present with every
+   * authentication type.
+   */
   public static final int AUTH_DATA = 8;
 
-  /** Class selector 6, internetwork control. */
+  /** The type of service of adverts: class selector 6, internetwork control. */
   public static final int TOS = 0xc0;
 
-  /** Bytes that hold every message. */
+  /** The maximum size in bytes of a VRRP message. */
   static final int MAX_MESSAGE = VRRP_HEADER + 16 * Advert.MAX_ADDRESSES + AUTH_DATA;
 
-  /** Bytes that hold every packet this encoder writes. */
+  /** The maximum size in bytes of an encoded packet, including an AH header and an HMAC trailer. */
   public static final int MAX_PACKET =
-      IP_HEADER + AhAssociation.LENGTH + MAX_MESSAGE + HmacAssociation.TRAILER;
+      IP_HEADER + IpsecAhAuthenticator.LENGTH + MAX_MESSAGE + AdvertHmacAuthenticator.TRAILER;
 
   private AdvertEncoder() {}
 
-  /** Writes a message behind the IPv6 header that the kernel gives it, and returns the packet. */
+  /**
+   * Writes the IPv6 header that the kernel would add, followed by the message. Returns the slice of
+   * {@code out} that holds the packet.
+   */
   public static MemorySegment withIpv6Header(
       MemorySegment message, InetAddress from, InetAddress to, int hopLimit, MemorySegment out) {
     out.asByteBuffer()
@@ -54,11 +63,13 @@ public final class AdvertEncoder {
   }
 
   /**
-   * Addressing of one copy; both addresses of one family.
+   * The IP-level parameters with which an advert is sent to one destination. Source and destination
+   * must be of the same family.
    *
-   * @param ttl of IPv4; of IPv6 the socket's
-   * @param identification the IPv4 identification, 1..65535
-   * @param group stands for the destination in {@link ChecksumStyle#PSEUDO_HEADER_OF_GROUP}
+   * @param ttl the IPv4 TTL; for IPv6, the socket sets the hop limit
+   * @param identification the IPv4 identification, 1 to 65535
+   * @param group the multicast group, which replaces the destination in {@link
+   *     ChecksumStyle#PSEUDO_HEADER_OF_GROUP}
    */
   public record Envelope(
       InetAddress source,
@@ -69,38 +80,40 @@ public final class AdvertEncoder {
       InetAddress group) {
 
     boolean ipv4() {
-      return AddressBits.ipv4(source);
+      return AddressBits.isIpv4(source);
     }
   }
 
   /**
-   * Writes the packet at the start of {@code out}; an authentication header is left unsealed, a
-   * trailer is not written.
+   * Writes the packet at the start of {@code out}. An AH header is written without its sequence
+   * number and ICV, and no HMAC trailer is written.
    *
-   * @return its length in bytes
-   * @throws IllegalArgumentException an address is of the other family
+   * @return the length of the packet in bytes
+   * @throws IllegalArgumentException if IPv4 and IPv6 addresses are mixed
    */
   public static int encode(Advert advert, Envelope envelope, MemorySegment out) {
     boolean ipv4 = envelope.ipv4();
-    if (AddressBits.ipv4(envelope.destination()) != ipv4) {
+    if (AddressBits.isIpv4(envelope.destination()) != ipv4) {
       throw new IllegalArgumentException(envelope + ": addresses of two families");
     }
-    int at = messageAt(ipv4, advert.authentication());
+    int offset = messageOffset(ipv4, advert.authentication());
     int messageLength = messageLength(ipv4, advert.version(), advert.addresses().size());
-    message(advert, ipv4, out, at);
+    writeMessage(advert, ipv4, out, offset);
     long sum =
-        InternetChecksum.sum(out, at, messageLength)
-            + pseudoHeader(advert.version(), envelope, messageLength);
-    out.set(SHORT, at + 6, (short) InternetChecksum.fold(sum));
-    int length = at + messageLength;
+        InternetChecksum.sum(out, offset, messageLength)
+            + pseudoHeaderSum(advert.version(), envelope, messageLength);
+    out.set(SHORT, offset + 6, (short) InternetChecksum.fold(sum));
+    int length = offset + messageLength;
     if (ipv4) {
-      header(advert, envelope, length, out);
+      writeIpv4Header(advert, envelope, length, out);
     }
     return length;
   }
 
-  /** The unfolded sum of the pseudo header that the checksum covers besides the message. */
-  static long pseudoHeader(int version, Envelope envelope, int messageLength) {
+  /**
+   * Returns the unfolded sum of the pseudo header, or 0 if the checksum covers only the message.
+   */
+  static long pseudoHeaderSum(int version, Envelope envelope, int messageLength) {
     InetAddress source = envelope.source();
     InetAddress destination = envelope.destination();
     if (!envelope.ipv4()) {
@@ -117,75 +130,82 @@ public final class AdvertEncoder {
     return switch (envelope.checksum()) {
       case PLAIN -> 0;
       case PSEUDO_HEADER ->
-          InternetChecksum.pseudoHeader(Ipv4.toInt(source), Ipv4.toInt(destination), messageLength);
+          InternetChecksum.pseudoHeader(
+              Ipv4AddressBits.toInt(source), Ipv4AddressBits.toInt(destination), messageLength);
       case PSEUDO_HEADER_OF_GROUP ->
           InternetChecksum.pseudoHeader(
-              Ipv4.toInt(source), Ipv4.toInt(envelope.group()), messageLength);
+              Ipv4AddressBits.toInt(source),
+              Ipv4AddressBits.toInt(envelope.group()),
+              messageLength);
     };
   }
 
-  /** The offset of the message in the packet. */
-  static int messageAt(boolean ipv4, AdvertAuthentication authentication) {
+  /** Returns the offset of the VRRP message in an encoded packet. */
+  static int messageOffset(boolean ipv4, AdvertAuthentication authentication) {
     if (!ipv4) {
       return 0;
     }
     return authentication instanceof AdvertAuthentication.Ah
-        ? IP_HEADER + AhAssociation.LENGTH
+        ? IP_HEADER + IpsecAhAuthenticator.LENGTH
         : IP_HEADER;
   }
 
-  /** Bytes of a message with this many addresses; IPv6 has no data of an authentication. */
+  /**
+   * Returns the size in bytes of a message with this many addresses. Only version 2 over IPv4
+   * includes authentication data.
+   */
   public static int messageLength(boolean ipv4, int version, int addresses) {
     return VRRP_HEADER + (ipv4 ? 4 : 16) * addresses + (ipv4 && version == 2 ? AUTH_DATA : 0);
   }
 
-  private static void header(Advert advert, Envelope envelope, int length, MemorySegment out) {
+  private static void writeIpv4Header(
+      Advert advert, Envelope envelope, int length, MemorySegment out) {
     boolean ah = advert.authentication() instanceof AdvertAuthentication.Ah;
-    int source = Ipv4.toInt(envelope.source());
+    int source = Ipv4AddressBits.toInt(envelope.source());
     out.set(JAVA_BYTE, 0, (byte) 0x45);
     out.set(JAVA_BYTE, 1, (byte) TOS);
     out.set(SHORT, 2, (short) length);
     out.set(SHORT, 4, (short) envelope.identification());
     out.set(SHORT, 6, (short) 0);
     out.set(JAVA_BYTE, 8, (byte) envelope.ttl());
-    out.set(JAVA_BYTE, 9, (byte) (ah ? AhAssociation.IP_PROTOCOL : Advert.IP_PROTOCOL));
+    out.set(JAVA_BYTE, 9, (byte) (ah ? IpsecAhAuthenticator.IP_PROTOCOL : Advert.IP_PROTOCOL));
     out.set(SHORT, 10, (short) 0);
     out.set(INT, 12, source);
-    out.set(INT, 16, Ipv4.toInt(envelope.destination()));
+    out.set(INT, 16, Ipv4AddressBits.toInt(envelope.destination()));
     out.set(SHORT, 10, (short) InternetChecksum.fold(InternetChecksum.sum(out, 0, IP_HEADER)));
     if (ah) {
       out.set(JAVA_BYTE, IP_HEADER, (byte) Advert.IP_PROTOCOL);
-      out.set(JAVA_BYTE, IP_HEADER + 1, (byte) (AhAssociation.LENGTH / 4 - 2));
+      out.set(JAVA_BYTE, IP_HEADER + 1, (byte) (IpsecAhAuthenticator.LENGTH / 4 - 2));
       out.set(SHORT, IP_HEADER + 2, (short) 0);
       out.set(INT, IP_HEADER + 4, source);
       out.asSlice(IP_HEADER + 8, 16).fill((byte) 0);
     }
   }
 
-  private static void message(Advert advert, boolean ipv4, MemorySegment out, int at) {
-    out.set(JAVA_BYTE, at, (byte) ((advert.version() << 4) | 1));
-    out.set(JAVA_BYTE, at + 1, (byte) advert.virtualRouterId());
-    out.set(JAVA_BYTE, at + 2, (byte) advert.priority());
-    out.set(JAVA_BYTE, at + 3, (byte) advert.addresses().size());
+  private static void writeMessage(Advert advert, boolean ipv4, MemorySegment out, int offset) {
+    out.set(JAVA_BYTE, offset, (byte) ((advert.version() << 4) | 1));
+    out.set(JAVA_BYTE, offset + 1, (byte) advert.virtualRouterId());
+    out.set(JAVA_BYTE, offset + 2, (byte) advert.priority());
+    out.set(JAVA_BYTE, offset + 3, (byte) advert.addresses().size());
     if (advert.version() == 2) {
-      out.set(JAVA_BYTE, at + 4, (byte) advert.authentication().type());
-      out.set(JAVA_BYTE, at + 5, (byte) (advert.intervalCentis() / 100));
+      out.set(JAVA_BYTE, offset + 4, (byte) advert.authentication().type());
+      out.set(JAVA_BYTE, offset + 5, (byte) (advert.intervalCentis() / 100));
     } else {
-      out.set(SHORT, at + 4, (short) (advert.intervalCentis() & 0xfff));
+      out.set(SHORT, offset + 4, (short) (advert.intervalCentis() & 0xfff));
     }
-    out.set(SHORT, at + 6, (short) 0);
-    long next = (long) at + VRRP_HEADER;
+    out.set(SHORT, offset + 6, (short) 0);
+    long position = (long) offset + VRRP_HEADER;
     for (InetAddress address : advert.addresses()) {
-      if (AddressBits.ipv4(address) != ipv4) {
+      if (AddressBits.isIpv4(address) != ipv4) {
         throw new IllegalArgumentException(
             Addresses.text(address) + " in an " + (ipv4 ? "IPv4" : "IPv6") + " advert");
       }
-      next += AddressBits.write(address, out, next);
+      position += AddressBits.write(address, out, position);
     }
     if (ipv4 && advert.version() == 2) {
       out.set(
           LONG,
-          next,
+          position,
           switch (advert.authentication()) {
             case AdvertAuthentication.None(), AdvertAuthentication.Ah() -> 0L;
             case AdvertAuthentication.SimplePassword(long octets) -> octets;

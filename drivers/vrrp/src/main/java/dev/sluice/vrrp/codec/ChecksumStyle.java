@@ -1,22 +1,33 @@
 package dev.sluice.vrrp.codec;
 
-/** The part of an IPv4 packet that an advert's checksum covers besides the message. */
+/**
+ * The variants of the VRRP checksum over IPv4. Implementations disagree on whether the checksum
+ * covers a pseudo header besides the message, and on what that pseudo header contains.
+ */
 public enum ChecksumStyle {
-  /** Version 2 always; version 3 as RFC 9568, Cisco and Arista read it. */
+  /**
+   * No pseudo header. Version 2 always uses this style. RFC 9568, Cisco and Arista also use it for
+   * version 3.
+   */
   PLAIN("without pseudo header (RFC 9568, v3_checksum_as_v2)"),
-  /** Version 3 as RFC 5798, keepalived and FRR read it. */
+  /**
+   * A pseudo header with the real destination, as RFC 5798, keepalived and FRR use for version 3.
+   */
   PSEUDO_HEADER("with pseudo header (RFC 5798)"),
-  /** Version 3 unicast of keepalived up to 1.3.6: the group stands for the destination. */
+  /**
+   * A pseudo header with the multicast group in place of the destination, as keepalived up to 1.3.6
+   * uses for version 3 unicast.
+   */
   PSEUDO_HEADER_OF_GROUP("with the group in the pseudo header (old_unicast_checksum)");
 
-  private final String words;
+  private final String description;
 
-  ChecksumStyle(String words) {
-    this.words = words;
+  ChecksumStyle(String description) {
+    this.description = description;
   }
 
-  /** For messages. */
-  public String words() {
-    return words;
+  /** Returns a description for log messages. */
+  public String description() {
+    return description;
   }
 }

@@ -7,16 +7,27 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The properties that an instance requires of an advert; made by its {@link Builder}. */
+/**
+ * The properties that an instance requires of a received advert, such as version, interval,
+ * addresses and authentication.
+ *
+ * <p>The driver builds this object from the instance's configuration and source address, and {@link
+ * AdvertValidator} compares each advert with it. The addresses are also stored as longs, so that
+ * the comparison of a matching advert needs no address objects. The methods of {@link Builder}
+ * describe the fields.
+ */
 public final class ExpectedAdvert {
   final int version;
   final boolean ipv4;
   final int intervalCentis;
   final List<InetAddress> addresses;
-  final Set<InetAddress> held;
+
+  /** The advertised and the excluded addresses together. */
+  final Set<InetAddress> allAddresses;
+
   final AdvertAuthentication authentication;
-  final @Nullable AhAssociation ah;
-  final @Nullable HmacAssociation hmac;
+  final @Nullable IpsecAhAuthenticator ah;
+  final @Nullable AdvertHmacAuthenticator hmac;
   final ChecksumStyle checksum;
   final boolean adaptUnicastChecksum;
   final InetAddress group;
@@ -27,19 +38,20 @@ public final class ExpectedAdvert {
   final long localLow;
   final long groupLow;
 
-  /** Two longs an address. */
+  /** The advertised addresses, as two longs each in the format of {@link AddressBits}. */
   final long[] addressBits;
 
+  /** The addresses of the unicast peers, as two longs each. */
   final long[] peerBits;
 
   private ExpectedAdvert(Builder b, InetAddress local) {
     version = b.version;
-    ipv4 = AddressBits.ipv4(local);
+    ipv4 = AddressBits.isIpv4(local);
     intervalCentis = b.intervalCentis;
     addresses = b.addresses;
     Set<InetAddress> all = new HashSet<>(b.excluded);
     all.addAll(addresses);
-    held = Set.copyOf(all);
+    allAddresses = Set.copyOf(all);
     authentication = b.authentication;
     ah = b.ah;
     hmac = b.hmac;
@@ -52,11 +64,11 @@ public final class ExpectedAdvert {
     localHigh = AddressBits.high(local);
     localLow = AddressBits.low(local);
     groupLow = AddressBits.low(group);
-    addressBits = bits(addresses);
-    peerBits = bits(peers.stream().map(UnicastPeer::address).toList());
+    addressBits = toBits(addresses);
+    peerBits = toBits(peers.stream().map(UnicastPeer::address).toList());
   }
 
-  private static long[] bits(List<InetAddress> list) {
+  private static long[] toBits(List<InetAddress> list) {
     long[] bits = new long[2 * list.size()];
     for (int i = 0; i < list.size(); i++) {
       bits[2 * i] = AddressBits.high(list.get(i));
@@ -65,17 +77,20 @@ public final class ExpectedAdvert {
     return bits;
   }
 
-  /** Whether the instance talks to listed peers. */
+  /** Returns whether the instance uses unicast peers instead of multicast. */
   public boolean unicast() {
     return !peers.isEmpty();
   }
 
-  /** The demands of an instance whose own address is {@code local}. */
-  public static Builder of(InetAddress local) {
+  /** Returns a builder for an instance whose source address is {@code local}. */
+  public static Builder builder(InetAddress local) {
     return new Builder(local);
   }
 
-  /** Collects the demands. */
+  /**
+   * Builds an {@link ExpectedAdvert}. The defaults are version 3, an interval of one second,
+   * multicast and no authentication.
+   */
   public static final class Builder {
     private final InetAddress local;
     private int version = 3;
@@ -83,8 +98,8 @@ public final class ExpectedAdvert {
     private List<InetAddress> addresses = List.of();
     private List<InetAddress> excluded = List.of();
     private AdvertAuthentication authentication = new AdvertAuthentication.None();
-    private @Nullable AhAssociation ah;
-    private @Nullable HmacAssociation hmac;
+    private @Nullable IpsecAhAuthenticator ah;
+    private @Nullable AdvertHmacAuthenticator hmac;
     private ChecksumStyle checksum = ChecksumStyle.PSEUDO_HEADER;
     private boolean adaptUnicastChecksum;
     private InetAddress group;
@@ -94,94 +109,102 @@ public final class ExpectedAdvert {
 
     private Builder(InetAddress local) {
       this.local = local;
-      group = InetAddress.ofLiteral(AddressBits.ipv4(local) ? "224.0.0.18" : "ff02::12");
+      group = InetAddress.ofLiteral(AddressBits.isIpv4(local) ? "224.0.0.18" : "ff02::12");
     }
 
-    /** Version 2 or 3. */
+    /** Sets the VRRP version, 2 or 3. */
     public Builder version(int value) {
       version = value;
       return this;
     }
 
-    /** Ours; version 2 drops another one, version 3 only remarks on it. */
+    /**
+     * Sets the local advert interval. Version 2 drops an advert with another interval, while
+     * version 3 only reports the difference.
+     */
     public Builder intervalCentis(int value) {
       intervalCentis = value;
       return this;
     }
 
-    /** Ours, compared as a set of the same size. */
+    /**
+     * Sets the addresses that the instance advertises. A received list matches if it has the same
+     * addresses in any order.
+     */
     public Builder addresses(List<InetAddress> value) {
       addresses = List.copyOf(value);
       return this;
     }
 
     /**
-     * Addresses that we hold and do not advertise: a router that advertises one of them is of our
-     * group, too.
+     * Sets the addresses that the instance owns as MASTER but does not advertise. A router that
+     * advertises one of them also belongs to the instance's group.
      */
     public Builder excluded(List<InetAddress> value) {
       excluded = List.copyOf(value);
       return this;
     }
 
-    /** The authentication of version 2. */
+    /** Sets the authentication of version 2. */
     public Builder authentication(AdvertAuthentication value) {
       authentication = value;
       return this;
     }
 
-    /** The key of {@link AdvertAuthentication.Ah}. */
-    public Builder ah(@Nullable AhAssociation value) {
+    /** Sets the association that verifies adverts with {@link AdvertAuthentication.Ah}. */
+    public Builder ah(@Nullable IpsecAhAuthenticator value) {
       ah = value;
       return this;
     }
 
-    /** The trailer's keys; null: none is expected. */
-    public Builder hmac(@Nullable HmacAssociation value) {
+    /**
+     * Sets the association that verifies {@code auth_hmac} trailers, or null if no trailer is
+     * expected.
+     */
+    public Builder hmac(@Nullable AdvertHmacAuthenticator value) {
       hmac = value;
       return this;
     }
 
-    /** The configured style of version 3. */
+    /** Sets the configured checksum style of version 3. */
     public Builder checksum(ChecksumStyle value) {
       checksum = value;
       return this;
     }
 
     /**
-     * A unicast packet that verifies only in keepalived 1.3.6's form is accepted; the caller then
-     * answers in that form.
+     * Sets whether to accept a unicast advert whose checksum is valid only in the style of
+     * keepalived 1.3.6. The caller then sends its own adverts in that style.
      */
     public Builder adaptUnicastChecksum(boolean value) {
       adaptUnicastChecksum = value;
       return this;
     }
 
-    /** The multicast group adverts are sent to. */
+    /** Sets the multicast group to which adverts are sent. */
     public Builder group(InetAddress value) {
       group = value;
       return this;
     }
 
-    /** The peers that we send to; empty: multicast. */
+    /** Sets the unicast peers. An empty list selects multicast. */
     public Builder peers(List<UnicastPeer> value) {
       peers = List.copyOf(value);
       return this;
     }
 
-    /** The sender must be a peer. */
+    /** Sets whether to drop unicast adverts from senders that are not listed as peers. */
     public Builder checkUnicastSource(boolean value) {
       checkUnicastSource = value;
       return this;
     }
 
-    /** We own the addresses and heed nobody. */
+    /** Sets whether the instance is the address owner and drops all adverts. */
     public Builder ownerIgnoresAdverts(boolean value) {
       ownerIgnoresAdverts = value;
       return this;
     }
 
-    /** The demands. */
     public ExpectedAdvert build() {
       return new ExpectedAdvert(this, local);
     }

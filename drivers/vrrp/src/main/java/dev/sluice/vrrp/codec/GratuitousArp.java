@@ -8,11 +8,14 @@ import java.lang.foreign.MemorySegment;
 import java.net.Inet4Address;
 
 /**
- * A gratuitous ARP frame in keepalived's form: a broadcast request, sender and target both the
- * announced address, target hardware address all ones.
+ * Encodes the gratuitous ARP frame with which a new master makes the hosts and switches on the link
+ * send an IPv4 virtual address to it.
+ *
+ * <p>The frame has keepalived's form: it is a broadcast request whose sender and target IP are both
+ * the virtual address, and whose target hardware address is all ones.
  */
 public final class GratuitousArp {
-  /** Bytes of the frame; the driver pads it. */
+  /** The size of the frame in bytes. The network driver pads it to Ethernet's minimum. */
   public static final int LENGTH = 42;
 
   private GratuitousArp() {}
@@ -20,11 +23,11 @@ public final class GratuitousArp {
   /**
    * Writes the frame at the start of {@code out}.
    *
-   * @param mac six bytes: the interface that holds the address
+   * @param mac the six-byte MAC address of the interface that has the address
    * @return {@link #LENGTH}
    */
   public static int encode(byte[] mac, Inet4Address address, MemorySegment out) {
-    int ip = Ipv4.toInt(address);
+    int ip = Ipv4AddressBits.toInt(address);
     for (int i = 0; i < 6; i++) {
       out.set(JAVA_BYTE, i, (byte) 0xff);
       out.set(JAVA_BYTE, 6 + i, mac[i]);

@@ -1,53 +1,59 @@
 package dev.sluice.vrrp.codec;
 
-import dev.sluice.linux.ByteText;
 import dev.sluice.linux.FileError;
+import dev.sluice.linux.LosslessUtf8;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HexFormat;
 
-/** A key of {@code auth_hmac}: an id from 1 to 255 that is on the wire, and 32 to 64 bytes. */
+/**
+ * A secret key for {@code auth_hmac}, keepalived's extension that signs adverts. A key has 32 to 64
+ * bytes, and an ID from 1 to 255 by which an advert names it. Keys are immutable, and {@link
+ * #toString} hides the secret.
+ */
 public final class HmacKey {
-  /** Least bytes of a key. */
-  public static final int LEAST = 32;
+  /** The minimum length of a key. */
+  public static final int MIN_BYTES = 32;
 
-  /** Most bytes of a key. */
-  public static final int MOST = 64;
+  /** The maximum length of a key. */
+  public static final int MAX_BYTES = 64;
 
   private final int id;
   private final byte[] octets;
 
   /**
-   * A key.
+   * Creates a key from a copy of the given bytes.
    *
-   * @throws IllegalArgumentException fewer than 32 or more than 64 bytes
+   * @throws IllegalArgumentException if there are fewer than 32 or more than 64 bytes
    */
   public HmacKey(int id, byte[] octets) {
     this.id = id;
     this.octets = octets.clone();
-    if (octets.length < LEAST || octets.length > MOST) {
+    if (octets.length < MIN_BYTES || octets.length > MAX_BYTES) {
       throw new IllegalArgumentException(
           "auth_hmac key " + id + " has " + octets.length + " bytes; it needs 32 to 64");
     }
   }
 
-  /** The key's number, 1..255, on the wire. */
+  /** Returns the ID, 1 to 255, that is sent in the advert's trailer. */
   public int id() {
     return id;
   }
 
-  /** The key's bytes. */
+  /** Returns a copy of the secret. */
   public byte[] octets() {
     return octets.clone();
   }
 
   /**
-   * The key that a configuration writes: {@code hex:…}, {@code file:PATH} (its bytes without a line
-   * end), or the text itself. Reads a file: not for the VRRP thread.
+   * Creates a key from its form in the configuration: {@code hex:…}, {@code file:PATH} for the
+   * file's bytes without trailing line breaks, or the literal text. This method may read a file, so
+   * the VRRP thread must not call it.
    *
-   * @throws IllegalArgumentException what is wrong with it, in a sentence
+   * @throws IllegalArgumentException if the key is invalid or unreadable, with a message for the
+   *     operator
    */
   public static HmacKey of(int id, String material) {
     if (material.startsWith("hex:")) {
@@ -71,7 +77,7 @@ public final class HmacKey {
             "auth_hmac key " + id + ": cannot read " + path + ": " + FileError.reason(e), e);
       }
     }
-    return new HmacKey(id, ByteText.bytes(material));
+    return new HmacKey(id, LosslessUtf8.bytes(material));
   }
 
   @Override

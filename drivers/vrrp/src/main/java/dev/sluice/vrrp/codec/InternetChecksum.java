@@ -6,7 +6,11 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 
-/** The one's-complement sum of RFC 1071. */
+/**
+ * Computes the Internet checksum, the one's-complement sum of RFC 1071. Callers add up the unfolded
+ * sums of the parts of a packet, and pass the total to {@link #fold}. This class also defines the
+ * big-endian value layouts that the codec uses.
+ */
 final class InternetChecksum {
   static final ValueLayout.OfShort SHORT =
       ValueLayout.JAVA_SHORT_UNALIGNED.withOrder(ByteOrder.BIG_ENDIAN);
@@ -17,20 +21,20 @@ final class InternetChecksum {
 
   private InternetChecksum() {}
 
-  /** Unfolded sum of the 16-bit words of {@code [from, from + length)}. */
-  static long sum(MemorySegment s, long from, int length) {
+  /** Returns the unfolded sum of the 16-bit words in {@code [from, from + length)}. */
+  static long sum(MemorySegment segment, long from, int length) {
     long sum = 0;
     int i = 0;
     for (; i + 1 < length; i += 2) {
-      sum += s.get(SHORT, from + i) & 0xffff;
+      sum += segment.get(SHORT, from + i) & 0xffff;
     }
     if (i < length) {
-      sum += (s.get(JAVA_BYTE, from + i) & 0xff) << 8;
+      sum += (segment.get(JAVA_BYTE, from + i) & 0xff) << 8;
     }
     return sum;
   }
 
-  /** Unfolded sum of the pseudo header of RFC 5798 5.2.8 for IPv4. */
+  /** Returns the unfolded sum of the IPv4 pseudo header of RFC 5798 5.2.8. */
   static long pseudoHeader(int source, int destination, int length) {
     return (source >>> 16)
         + (source & 0xffff)
@@ -40,23 +44,26 @@ final class InternetChecksum {
         + (long) length;
   }
 
-  /** Unfolded sum of the pseudo header of RFC 8200 8.1 for a VRRP message. */
+  /** Returns the unfolded sum of the IPv6 pseudo header of RFC 8200 8.1 for a VRRP message. */
   static long pseudoHeader6(
       long sourceHigh, long sourceLow, long destinationHigh, long destinationLow, int length) {
-    return words(sourceHigh)
-        + words(sourceLow)
-        + words(destinationHigh)
-        + words(destinationLow)
+    return sumOfWords(sourceHigh)
+        + sumOfWords(sourceLow)
+        + sumOfWords(destinationHigh)
+        + sumOfWords(destinationLow)
         + Advert.IP_PROTOCOL
         + (long) length;
   }
 
-  /** The sum of the four 16-bit words of a long. */
-  static long words(long bits) {
+  /** Returns the sum of the four 16-bit words of a long. */
+  static long sumOfWords(long bits) {
     return (bits >>> 48) + (bits >>> 32 & 0xffff) + (bits >>> 16 & 0xffff) + (bits & 0xffff);
   }
 
-  /** The 16 bits to write; of a verified message (its checksum included in the sum) 0. */
+  /**
+   * Folds a sum into 16 bits and complements it, which gives the value of the checksum field. The
+   * result is 0 if the sum already includes a correct checksum.
+   */
   static int fold(long sum) {
     long folded = sum;
     while (folded >>> 16 != 0) {

@@ -4,127 +4,142 @@ import dev.sluice.linux.Addresses;
 import dev.sluice.vrrp.VrrpCounter;
 import dev.sluice.vrrp.VrrpEvent;
 import dev.sluice.vrrp.VrrpState;
-import dev.sluice.vrrp.machine.Action;
 import dev.sluice.vrrp.machine.InstanceState;
-import dev.sluice.vrrp.machine.MachineEvent;
-import dev.sluice.vrrp.machine.Phase;
+import dev.sluice.vrrp.machine.VrrpAction;
+import dev.sluice.vrrp.machine.VrrpMachineEvent;
+import dev.sluice.vrrp.machine.VrrpPhase;
 import java.net.InetAddress;
 import java.time.Instant;
 
 /**
- * Turns the actions of the state machines into counters, and into announcements and events that
- * follow with {@link VrrpEngine#rearm}. Used by one thread.
+ * Carries out the side effects of the VRRP state machines' actions: it updates counters, queues
+ * gratuitous ARP (GARP), and turns actions into events for the listener.
+ *
+ * <p>GARP and events are deferred until {@link VrrpEventLoop#flushAndRearm} has updated the kernel,
+ * so that nobody learns of a new master before the master has its addresses. {@link
+ * LinuxInstanceHost} calls this class on the VRRP thread.
  */
 final class ActionExecutor {
-  private final VrrpEngine engine;
+  private final VrrpEventLoop engine;
 
-  ActionExecutor(VrrpEngine engine) {
+  ActionExecutor(VrrpEventLoop engine) {
     this.engine = engine;
   }
 
-  void perform(RunningInstance instance, Action action) {
+  void execute(RunningInstance instance, VrrpAction action) {
     String name = instance.name();
     switch (action) {
-      // The life cycle carries these out.
-      case Action.SendAdvert _, Action.AddAddresses _, Action.RemoveAddresses _ -> {}
-      case Action.AnnounceAddresses(int repeat) ->
-          engine.afterwards(() ->
-              engine.announcer.announce(instance, repeat, engine.keeper, engine.loop.nowNanos()));
-      case Action.AnnounceSource _ -> {
-        InetAddress local = instance.local();
+      // The lifecycle sends adverts and changes addresses itself.
+      case VrrpAction.SendAdvert _, VrrpAction.AddAddresses _, VrrpAction.RemoveAddresses _ -> {}
+      case VrrpAction.SendGarp(int repeat) ->
+          engine.afterFlush(() ->
+              engine.garpSender.enqueue(
+                  instance, repeat, engine.kernelObjects, engine.loop.nowNanos()));
+      case VrrpAction.SendSourceGarp _ -> {
+        InetAddress local = instance.sourceAddress();
         if (local != null && instance.ifindex != 0) {
-          engine.afterwards(() ->
-              engine.announcer.announce(
+          engine.afterFlush(() ->
+              engine.garpSender.enqueue(
                   instance, instance.ifindex, local, 1, engine.loop.nowNanos()));
         }
       }
-      case Action.DropAnnouncements _ -> engine.announcer.drop(instance);
-      case Action.StateChanged(VrrpState from, VrrpState to, String cause) -> {
-        instance.changed(from, to, cause, engine.router.state(name).priority());
-        instance.reported.clear();
+      case VrrpAction.CancelGarp _ -> engine.garpSender.cancel(instance);
+      case VrrpAction.StateChanged(VrrpState from, VrrpState to, String cause) -> {
+        instance.recordTransition(from, to, cause, engine.router.state(name).priority());
+        instance.reportedAnomalies.clear();
         if (to == VrrpState.BACKUP) {
-          engine.port.waits(instance);
+          engine.advertTransport.resetDropBaseline(instance);
         }
         if (to == VrrpState.MASTER) {
           instance.count(VrrpCounter.BECAME_MASTER);
-          TakeoverAnnouncements.schedule(engine, instance);
+          TakeoverGarpScheduler.schedule(engine, instance);
         } else if (from == VrrpState.MASTER) {
           instance.count(VrrpCounter.RELEASED_MASTER);
-          engine.heartbeat.onSilence(instance);
+          engine.vmacHeartbeat.onAdvertsStopped(instance);
         }
-        engine.extra.reconsider(instance, to, engine.loop.nowNanos());
-        InstanceState now = engine.router.state(name);
-        engine.tell(
+        engine.extraGarps.reschedule(instance, to, engine.loop.nowNanos());
+        InstanceState current = engine.router.state(name);
+        engine.publishEvent(
             new VrrpEvent.StateChanged(
-                name, from, to, cause, now.effectivePriority(), now.interfaceGone()));
+                name, from, to, cause, current.effectivePriority(), current.interfaceGone()));
       }
-      case Action.Resumed(String cause) -> {
-        InstanceState now = engine.router.state(name);
-        instance.changed(VrrpState.INIT, VrrpState.MASTER, cause, now.priority());
-        engine.extra.reconsider(instance, VrrpState.MASTER, engine.loop.nowNanos());
-        engine.tell(new VrrpEvent.Resumed(name, cause, now.effectivePriority()));
+      case VrrpAction.Resumed(String cause) -> {
+        InstanceState current = engine.router.state(name);
+        instance.recordTransition(VrrpState.INIT, VrrpState.MASTER, cause, current.priority());
+        engine.extraGarps.reschedule(instance, VrrpState.MASTER, engine.loop.nowNanos());
+        engine.publishEvent(new VrrpEvent.Resumed(name, cause, current.effectivePriority()));
       }
-      case Action.PriorityChanged(int from, int to) -> {
+      case VrrpAction.PriorityChanged(int from, int to) -> {
         InstanceState state = engine.router.state(name);
-        engine.tell(
+        engine.publishEvent(
             new VrrpEvent.PriorityChanged(
                 name, state.kind(), from, to, state.priority().describe()));
       }
-      case Action.AskGroup _, Action.MasterReleased _ -> {}
-      case Action.Count(VrrpCounter counter, long by) -> instance.count(counter, by);
-      case Action.ConflictWon(var loser, int priority) ->
-          engine.tell(
+      case VrrpAction.RequestGroupPromotion _, VrrpAction.MasterResigned _ -> {}
+      case VrrpAction.Count(VrrpCounter counter, long amount) -> instance.count(counter, amount);
+      case VrrpAction.ConflictWon(var loser, int priority) ->
+          engine.publishEvent(
               new VrrpEvent.ConflictWon(
                   name,
                   loser,
                   priority,
                   engine.router.state(name).effectivePriority(),
-                  tookOver(instance)));
-      case Action.MasterSeen(var master, int priority) ->
-          engine.tell(new VrrpEvent.MasterSeen(name, master, priority));
-      case Action.LowerPrioritySeen(var sender, int priority) ->
-          engine.tell(
+                  hasJustBecomeMaster(instance)));
+      case VrrpAction.MasterSeen(var master, int priority) ->
+          engine.publishEvent(new VrrpEvent.MasterSeen(name, master, priority));
+      case VrrpAction.LowerPrioritySeen(var sender, int priority) ->
+          engine.publishEvent(
               new VrrpEvent.LowerPrioritySeen(
                   name,
                   sender,
                   priority,
                   engine.router.state(name).effectivePriority(),
-                  tookOver(instance)));
-      case Action.Warned(String text) -> engine.tell(new VrrpEvent.Warning(name, text));
-      case Action.Ended(VrrpState from) -> {
+                  hasJustBecomeMaster(instance)));
+      case VrrpAction.Warn(String text) -> engine.publishEvent(new VrrpEvent.Warning(name, text));
+      case VrrpAction.Ended(VrrpState from) -> {
         if (from == VrrpState.MASTER) {
           instance.count(VrrpCounter.RELEASED_MASTER);
         }
-        instance.since = Instant.now();
-        engine.heartbeat.onSilence(instance);
-        engine.extra.reconsider(instance, VrrpState.INIT, engine.loop.nowNanos());
-        engine.tell(
+        instance.stateSince = Instant.now();
+        engine.vmacHeartbeat.onAdvertsStopped(instance);
+        engine.extraGarps.reschedule(instance, VrrpState.INIT, engine.loop.nowNanos());
+        engine.publishEvent(
             new VrrpEvent.InstanceStopped(
                 name, from, engine.router.state(name).effectivePriority(), !engine.stopping()));
       }
     }
   }
 
-  /** Conntrack lets a unicast peer's adverts in as established once we have sent ours. */
-  void hintAtFirewall(RunningInstance instance, MachineEvent.AdvertSeen advert) {
+  /**
+   * Warns if a stateful firewall seems to have hidden a unicast peer from this instance.
+   *
+   * <p>A firewall that accepts only established traffic drops the peer's adverts until this router
+   * has sent an advert of its own, after which conntrack treats them as established. The symptom is
+   * that the first advert ever received from the peer arrives right after this instance went from
+   * BACKUP to MASTER.
+   */
+  void warnIfFirewallSuspected(RunningInstance instance, VrrpMachineEvent.AdvertReceived advert) {
     if (!engine.lifecycle.isStopping()
-        && !instance.heard()
+        && !instance.hasSeenPeer()
         && instance.config().unicast()
-        && !advert.source().equals(instance.local())
-        && tookOver(instance)
+        && !advert.source().equals(instance.sourceAddress())
+        && hasJustBecomeMaster(instance)
         && instance.history().stream().anyMatch(change -> change.from() == VrrpState.BACKUP)) {
       String text =
           Addresses.text(advert.source())
               + " was first seen right after this router's own first advert; if it was MASTER"
               + " before, a firewall here may accept only established traffic: run 'sluice"
               + " doctor'";
-      engine.tell(new VrrpEvent.Warning(instance.name(), text));
+      engine.publishEvent(new VrrpEvent.Warning(instance.name(), text));
     }
   }
 
-  /** Whether an instance became MASTER so lately that others may not have heard of it. */
-  private boolean tookOver(RunningInstance instance) {
-    return engine.router.state(instance.name()).phase() instanceof Phase.Master master
+  /**
+   * Returns whether the instance became MASTER less than one advert interval ago, so that other
+   * routers may not have noticed yet.
+   */
+  private boolean hasJustBecomeMaster(RunningInstance instance) {
+    return engine.router.state(instance.name()).phase() instanceof VrrpPhase.Master master
         && engine.loop.nowNanos() - master.sinceNanos()
             < instance.config().timing().advertInterval().toNanos();
   }

@@ -4,30 +4,37 @@ import dev.sluice.linux.loop.EventLoop;
 import dev.sluice.linux.socket.RawIpSocket;
 import dev.sluice.vrrp.codec.Advert;
 import dev.sluice.vrrp.codec.AdvertEncoder;
-import dev.sluice.vrrp.codec.AhAssociation;
+import dev.sluice.vrrp.codec.IpsecAhAuthenticator;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A raw socket that the instances of one interface and kind share. */
+/**
+ * A raw IP socket that sends and receives VRRP adverts. All instances with the same {@link Key}
+ * (interface, address family, and multicast group or unicast source) share one socket, which
+ * indexes them by virtual router ID (VRID).
+ *
+ * <p>{@link AdvertTransport} opens, reads and closes these sockets on the VRRP thread.
+ */
 final class AdvertSocket implements AutoCloseable {
   /**
-   * Some two thousand adverts wait here while the thread is held up: two seconds of a thousand
-   * instances, of a single one far more than Master_Down_Interval.
+   * Holds about 2,000 adverts while the VRRP thread is stalled. That is two seconds of adverts for
+   * 1,000 instances, and far more than Master_Down_Interval for a single instance.
    */
-  private static final int RECEIVE_BUFFER = 1 << 20;
+  private static final int DEFAULT_RECEIVE_BUFFER_BYTES = 1 << 20;
 
   /** The offset of the checksum in a VRRP message. */
   private static final int CHECKSUM_OFFSET = 6;
 
   /**
-   * Which instances share a socket.
+   * The socket's settings. Instances with equal keys share a socket.
    *
-   * @param ifindex of the interface or VRF; 0: neither is configured (unicast)
-   * @param unicastSource null: multicast
-   * @param group null: unicast
-   * @param sealed whether adverts come as IP protocol 51 (AH)
+   * @param ifindex the index of the interface or VRF, or 0 for a unicast instance that has neither
+   * @param unicastSource the local address to bind to, or null for multicast
+   * @param group the multicast group to join, or null for unicast
+   * @param usesAh whether adverts carry an IPsec Authentication Header, and so arrive as IP
+   *     protocol 51
    */
   record Key(
       RawIpSocket.Family family,
@@ -35,16 +42,16 @@ final class AdvertSocket implements AutoCloseable {
       @Nullable String device,
       @Nullable InetAddress unicastSource,
       @Nullable InetAddress group,
-      boolean sealed) {}
+      boolean usesAh) {}
 
   final Key key;
   final RawIpSocket socket;
-  final List<RunningInstance> users = new ArrayList<>();
+  final List<RunningInstance> instances = new ArrayList<>();
 
-  /** The only user of a virtual router id; of several the first. */
-  private final @Nullable RunningInstance[] byId = new RunningInstance[256];
+  /** For each VRID, the first instance that uses the VRID on this socket. */
+  private final @Nullable RunningInstance[] firstByVrid = new RunningInstance[256];
 
-  private final int[] usersOfId = new int[256];
+  private final int[] countByVrid = new int[256];
   private EventLoop.@Nullable Watch watch;
 
   private AdvertSocket(Key key, RawIpSocket socket) {
@@ -53,29 +60,31 @@ final class AdvertSocket implements AutoCloseable {
   }
 
   /**
-   * Opens and joins.
+   * Opens and binds a socket. A multicast socket also joins its group.
    *
-   * @param receiveBuffer bytes; 0: the standard
-   * @throws dev.sluice.linux.SyscallException no CAP_NET_RAW, no such address
+   * @param receiveBufferBytes the size of the receive buffer, or 0 for the default
+   * @throws dev.sluice.linux.SyscallException if the process lacks CAP_NET_RAW, or the source
+   *     address does not exist
    */
-  static AdvertSocket open(Key key, long receiveBuffer) {
+  static AdvertSocket open(Key key, long receiveBufferBytes) {
     RawIpSocket socket =
         RawIpSocket.open(
-            key.family(), key.sealed() ? AhAssociation.IP_PROTOCOL : Advert.IP_PROTOCOL);
+            key.family(), key.usesAh() ? IpsecAhAuthenticator.IP_PROTOCOL : Advert.IP_PROTOCOL);
     try {
       if (key.family() == RawIpSocket.Family.IPV4) {
         socket.setHeaderIncluded(true);
       } else {
         socket.setChecksumOffset(CHECKSUM_OFFSET);
-        // A device with a virtual MAC sends from its base's address, which it does not have.
+        // A virtual MAC device sends from its parent interface's address, which is not assigned to
+        // the device itself.
         socket.setFreebind(true);
       }
       socket.setTos(AdvertEncoder.TOS);
       socket.setPriority(6);
-      if (receiveBuffer > 0) {
-        socket.setReceiveBuffer((int) Math.min(receiveBuffer, Integer.MAX_VALUE));
+      if (receiveBufferBytes > 0) {
+        socket.setReceiveBuffer((int) Math.min(receiveBufferBytes, Integer.MAX_VALUE));
       } else {
-        socket.forceReceiveBuffer(RECEIVE_BUFFER);
+        socket.forceReceiveBuffer(DEFAULT_RECEIVE_BUFFER_BYTES);
       }
       if (key.device() != null) {
         socket.bindDevice(key.device());
@@ -103,33 +112,35 @@ final class AdvertSocket implements AutoCloseable {
   }
 
   void add(RunningInstance instance) {
-    users.add(instance);
-    index(instance.config().virtualRouterId());
+    instances.add(instance);
+    reindex(instance.config().virtualRouterId());
   }
 
   void remove(RunningInstance instance) {
-    users.remove(instance);
-    index(instance.config().virtualRouterId());
+    instances.remove(instance);
+    reindex(instance.config().virtualRouterId());
   }
 
-  private void index(int id) {
-    byId[id] = null;
-    usersOfId[id] = 0;
-    for (RunningInstance user : users) {
-      if (user.config().virtualRouterId() == id && usersOfId[id]++ == 0) {
-        byId[id] = user;
+  private void reindex(int vrid) {
+    firstByVrid[vrid] = null;
+    countByVrid[vrid] = 0;
+    for (RunningInstance instance : instances) {
+      if (instance.config().virtualRouterId() == vrid && countByVrid[vrid]++ == 0) {
+        firstByVrid[vrid] = instance;
       }
     }
   }
 
-  /** A user of a virtual router id. */
-  @Nullable RunningInstance user(int id) {
-    return byId[id];
+  /** Returns the first instance with this VRID, or null if there is none. */
+  @Nullable RunningInstance firstInstance(int vrid) {
+    return firstByVrid[vrid];
   }
 
-  /** Whether several users share a virtual router id, distinguished by their peers. */
-  boolean shared(int id) {
-    return usersOfId[id] > 1;
+  /**
+   * Returns whether several instances use this VRID. Such instances differ in their unicast peers.
+   */
+  boolean isVridShared(int vrid) {
+    return countByVrid[vrid] > 1;
   }
 
   @Override

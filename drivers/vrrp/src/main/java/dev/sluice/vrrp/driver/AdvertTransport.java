@@ -12,13 +12,13 @@ import dev.sluice.linux.socket.RawIpSocket;
 import dev.sluice.vrrp.VrrpCounter;
 import dev.sluice.vrrp.VrrpEvent;
 import dev.sluice.vrrp.codec.AddressBits;
-import dev.sluice.vrrp.codec.AdvertCheck;
 import dev.sluice.vrrp.codec.AdvertDecoder;
+import dev.sluice.vrrp.codec.AdvertHmacAuthenticator;
+import dev.sluice.vrrp.codec.AdvertValidator;
 import dev.sluice.vrrp.codec.ExpectedAdvert;
-import dev.sluice.vrrp.codec.HmacAssociation;
 import dev.sluice.vrrp.machine.InstanceState;
-import dev.sluice.vrrp.machine.MachineEvent;
-import dev.sluice.vrrp.machine.Phase;
+import dev.sluice.vrrp.machine.VrrpMachineEvent;
+import dev.sluice.vrrp.machine.VrrpPhase;
 import dev.sluice.vrrp.machine.VrrpTimers;
 import java.lang.foreign.MemorySegment;
 import java.net.InetAddress;
@@ -31,48 +31,61 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends and receives adverts by raw sockets, which the instances of one interface and kind share.
+ * Sends and receives the VRRP adverts of all instances over raw IP sockets.
+ *
+ * <p>An instance is attached to an {@link AdvertSocket}, which it shares with the other instances
+ * of the same interface and transport. A received packet is decoded, matched to an instance by its
+ * virtual router ID (VRID), validated by {@link AdvertValidator}, and passed to the instance's
+ * state machine. Invalid packets are counted and reported.
+ *
+ * <p>With connection sync, {@link AdvertCopyTransport} also sends and receives each advert as a UDP
+ * datagram, called a copy. Received copies get the same validation here.
+ *
+ * <p>{@link VrrpEventLoop} owns this object, and uses it only on the VRRP thread.
  */
 final class AdvertTransport {
-  /** Packets read from one socket in one turn: a flood must not starve the timers. */
-  private static final int PACKETS_PER_TURN = 256;
+  /**
+   * Limits the reads from one socket in one loop iteration, so that a flood cannot starve timers.
+   */
+  private static final int MAX_PACKETS_PER_ITERATION = 256;
 
-  /** Packets looked at before a master counts as dead: all that a socket's buffer holds. */
-  private static final int PACKETS_BEFORE_TIMER = 4096;
+  /** Limits the reads before a master is declared dead. The limit covers a full socket buffer. */
+  private static final int MAX_PACKETS_BEFORE_TIMEOUT = 4096;
 
-  private final VrrpEngine engine;
-  private final PacketBuffer in;
-  private final MemorySegment out;
+  private final VrrpEventLoop engine;
+  private final PacketBuffer receiveBuffer;
+  private final MemorySegment sendBuffer;
   private final AdvertDecoder decoder = new AdvertDecoder();
   private final List<AdvertSocket> sockets = new ArrayList<>();
-  private final Map<VrrpCounter, Long> unmatched = new EnumMap<>(VrrpCounter.class);
-  private HmacKeyFiles secrets = HmacKeyFiles.none();
-  private boolean logUnknown;
+  private final Map<VrrpCounter, Long> unmatchedCounters = new EnumMap<>(VrrpCounter.class);
+  private HmacKeyStore hmacKeys = HmacKeyStore.none();
+  private boolean logUnknownVrids;
 
-  /** Virtual routers that are not ours and were reported, by interface and id. */
-  private final Set<Long> unknown = new HashSet<>();
+  /** The unknown VRIDs that have been reported already, each as {@code ifindex << 8 | vrid}. */
+  private final Set<Long> unknownVrid = new HashSet<>();
 
-  AdvertTransport(VrrpEngine engine, PacketBuffer in, MemorySegment out) {
+  AdvertTransport(VrrpEventLoop engine, PacketBuffer receiveBuffer, MemorySegment sendBuffer) {
     this.engine = engine;
-    this.in = in;
-    this.out = out;
+    this.receiveBuffer = receiveBuffer;
+    this.sendBuffer = sendBuffer;
   }
 
-  /** Packets that no instance could be found for. */
-  Map<VrrpCounter, Long> unmatched() {
-    return unmatched;
+  /** Returns the counters of received packets that could not be matched to an instance. */
+  Map<VrrpCounter, Long> unmatchedCounters() {
+    return unmatchedCounters;
   }
 
-  /** {@code log_unknown_vrids}: reports each once, until the next configuration. */
-  void logUnknown(boolean yes) {
-    logUnknown = yes;
-    unknown.clear();
+  /** Applies {@code log_unknown_vrids}. Each unknown VRID is reported once per configuration. */
+  void logUnknownVrids(boolean enabled) {
+    logUnknownVrids = enabled;
+    unknownVrid.clear();
   }
 
-  private void unknown(AdvertSocket socket) {
-    unmatched.merge(VrrpCounter.UNKNOWN_VRID, 1L, Long::sum);
-    int id = decoder.virtualRouterId();
-    if (!logUnknown || !unknown.add((long) socket.key.ifindex() << 8 | id)) {
+  /** Counts the decoded advert, whose VRID no instance has, and reports the VRID if configured. */
+  private void unknownVrid(AdvertSocket socket) {
+    unmatchedCounters.merge(VrrpCounter.UNKNOWN_VRID, 1L, Long::sum);
+    int vrid = decoder.virtualRouterId();
+    if (!logUnknownVrids || !unknownVrid.add((long) socket.key.ifindex() << 8 | vrid)) {
       return;
     }
     String device = socket.key.device();
@@ -82,35 +95,38 @@ final class AdvertTransport {
             "",
             Addresses.text(sender)
                 + " advertises virtual router "
-                + id
+                + vrid
                 + (device == null ? "" : " on " + device)
                 + ", which is not configured here"));
   }
 
-  /** Takes the keys of {@code auth_hmac}; instances get theirs when they are attached next. */
-  void secrets(HmacKeyFiles given) {
-    secrets = given;
+  /**
+   * Sets the keys of {@code auth_hmac}. An instance picks up its keys at its next {@link #attach}.
+   */
+  void hmacKeys(HmacKeyStore keys) {
+    hmacKeys = keys;
   }
 
   /**
-   * Gives an instance the socket it needs.
+   * Gives an instance its HMAC keys and a socket for its interface and source address. Opens the
+   * socket if no other instance uses it yet.
    *
-   * @return why that failed; null: it has one
+   * @return an error message, or null on success
    */
   @Nullable String attach(RunningInstance instance, InetAddress local) {
     HmacAuthentication hmac = instance.config().adverts().hmac();
     if (hmac != null) {
-      String fault = secrets.fault(hmac);
+      String fault = hmacKeys.error(hmac);
       if (fault != null) {
         return fault;
       }
-      if (instance.wire.keys(secrets.keys(hmac))) {
-        instance.derive();
+      if (instance.packets.hmacKeys(hmacKeys.keys(hmac))) {
+        instance.rebuildPackets();
       }
     }
-    AdvertSocket.Key key = key(instance, local);
-    AdvertSocket present = instance.socket;
-    if (present != null && present.key.equals(key)) {
+    AdvertSocket.Key key = socketKey(instance, local);
+    AdvertSocket current = instance.socket;
+    if (current != null && current.key.equals(key)) {
       return null;
     }
     detach(instance);
@@ -127,9 +143,9 @@ final class AdvertTransport {
         opened.watch(
             engine.loop,
             _ -> {
-              engine.lifecycle.woke();
-              drain(opened, PACKETS_PER_TURN);
-              engine.rearm();
+              engine.lifecycle.checkForStall();
+              drain(opened, MAX_PACKETS_PER_ITERATION);
+              engine.flushAndRearm();
             });
         sockets.add(opened);
         socket = opened;
@@ -137,14 +153,14 @@ final class AdvertTransport {
         return e.getMessage();
       }
     }
-    instance.derive();
+    instance.rebuildPackets();
     socket.add(instance);
     instance.socket = socket;
-    waits(instance);
+    resetDropBaseline(instance);
     return null;
   }
 
-  private AdvertSocket.Key key(RunningInstance instance, InetAddress local) {
+  private AdvertSocket.Key socketKey(RunningInstance instance, InetAddress local) {
     boolean unicast = instance.config().unicast();
     String device =
         instance.advertDevice != null ? instance.advertDevice : instance.config().interfaceName();
@@ -159,10 +175,10 @@ final class AdvertTransport {
         device,
         unicast ? local : null,
         unicast ? null : instance.config().transport().multicastGroup(),
-        instance.wire.sealed());
+        instance.packets.usesAh());
   }
 
-  /** Takes an instance's socket away; the last user closes it. */
+  /** Detaches an instance from its socket, and closes the socket if no other instance uses it. */
   void detach(RunningInstance instance) {
     AdvertSocket socket = instance.socket;
     if (socket == null) {
@@ -170,7 +186,7 @@ final class AdvertTransport {
     }
     instance.socket = null;
     socket.remove(instance);
-    if (socket.users.isEmpty()) {
+    if (socket.instances.isEmpty()) {
       sockets.remove(socket);
       socket.close();
     }
@@ -183,50 +199,54 @@ final class AdvertTransport {
 
   // --- sending ----------------------------------------------------------------------------------
 
-  /** Sends an advert to the group, or to each peer in configured order; false: it has no socket. */
+  /**
+   * Sends an advert to the multicast group, or to each unicast peer in the configured order.
+   *
+   * @return false if the instance has no socket or no source address
+   */
   boolean send(RunningInstance instance, int priority) {
     AdvertSocket socket = instance.socket;
-    List<InstancePackets.Outgoing> packets = instance.wire.outgoing();
+    List<InstanceWireState.Outgoing> packets = instance.packets.outgoing();
     if (socket == null || packets.isEmpty()) {
       return false;
     }
     if (priority == 0) {
       instance.count(VrrpCounter.PRIORITY_ZERO_SENT);
     }
-    int identification = instance.wire.nextIdentification();
-    HmacAssociation signer = instance.wire.signer();
+    int identification = instance.packets.nextIdentification();
+    AdvertHmacAuthenticator signer = instance.packets.signer();
     MemorySegment trailer =
         signer == null
             ? null
             : packets
                 .getFirst()
                 .packet()
-                .sign(signer, priority, HmacAssociation.clock(System.currentTimeMillis()));
-    instance.refused = 0;
+                .sign(signer, priority, AdvertHmacAuthenticator.clock(System.currentTimeMillis()));
+    instance.lastSendErrno = 0;
     for (int i = 0; i < packets.size(); i++) {
-      InstancePackets.Outgoing one = packets.get(i);
-      int length = one.packet().write(priority, identification, trailer, out);
-      int sent = socket.socket.send(out, length, one.target());
+      InstanceWireState.Outgoing outgoing = packets.get(i);
+      int length = outgoing.packet().write(priority, identification, trailer, sendBuffer);
+      int sent = socket.socket.send(sendBuffer, length, outgoing.target());
       if (sent == length) {
         instance.count(VrrpCounter.ADVERT_SENT);
       } else {
-        instance.refused = -sent;
-        notSent(instance, one.to(), -sent);
+        instance.lastSendErrno = -sent;
+        onSendFailed(instance, outgoing.to(), -sent);
       }
-      engine.copies.send(instance, out, length, one.to());
+      engine.copyTransport.send(instance, sendBuffer, length, outgoing.to());
     }
-    engine.heartbeat.onAdvert(instance, priority);
+    engine.vmacHeartbeat.onAdvert(instance, priority);
     return true;
   }
 
-  private void notSent(RunningInstance instance, InetAddress to, int errno) {
+  private void onSendFailed(RunningInstance instance, InetAddress destination, int errno) {
     instance.count(VrrpCounter.SEND_FAILED);
-    if (instance.reported.add(VrrpCounter.SEND_FAILED)) {
+    if (instance.reportedAnomalies.add(VrrpCounter.SEND_FAILED)) {
       engine.listener.on(
           new VrrpEvent.Warning(
               instance.name(),
               "cannot send an advert to "
-                  + Addresses.text(to)
+                  + Addresses.text(destination)
                   + ": "
                   + Errno.name(errno)
                   + " ("
@@ -235,149 +255,176 @@ final class AdvertTransport {
     }
   }
 
-  /** An instance begins to wait for a master. */
-  void waits(RunningInstance instance) {
+  /**
+   * Remembers the socket's drop counter when an instance starts to wait for a master, so that
+   * {@link #mayHaveLostAdverts} considers only later drops.
+   */
+  void resetDropBaseline(RunningInstance instance) {
     AdvertSocket socket = instance.socket;
     if (socket != null) {
-      instance.waitsFrom(socket.socket.dropped());
+      instance.resetDropBaseline(socket.socket.dropped());
     }
   }
 
   /**
-   * Whether the silence that ends an instance's timer proves nothing: its socket dropped packets
-   * since the timer began to run, and they may have been its master's. Once in a silence, and not
-   * where the master said that it leaves. The same holds while copies cannot be received yet. To be
-   * asked when the socket has been read.
+   * Returns whether a backup's master-down timer has expired without proving that the master is
+   * dead, because this host may have lost the master's adverts.
+   *
+   * <p>That is the case if a socket has dropped packets since the timer started. Drops excuse the
+   * master only once in each period of silence. It is also the case while copies cannot be received
+   * because their key is still being loaded. Neither applies if the master has resigned with
+   * priority 0.
+   *
+   * <p>Call this method after draining the socket.
    */
-  boolean lostAdverts(RunningInstance instance, InstanceState state, long now) {
+  boolean mayHaveLostAdverts(RunningInstance instance, InstanceState state, long nowNanos) {
     AdvertSocket socket = instance.socket;
     return socket != null
-        && state.phase() instanceof Phase.Backup backup
-        && backup.silenceEndsNanos() <= now
-        && !backup.released()
-        && (engine.copies.awaitsKey(instance, now)
-            || instance.lostPackets(
-                socket.socket.dropped(), engine.copies.hasOverflowed(instance)));
+        && state.phase() instanceof VrrpPhase.Backup backup
+        && backup.silenceEndsNanos() <= nowNanos
+        && !backup.masterResigned()
+        && (engine.copyTransport.isAwaitingKey(instance, nowNanos)
+            || instance.deservesLossGrace(
+                socket.socket.dropped(), engine.copyTransport.hasOverflowed(instance)));
   }
 
   // --- receiving --------------------------------------------------------------------------------
 
-  /** Reads all that waits in a socket, before silence is judged. */
+  /** Reads all packets that are queued in a socket. Called before a master is declared dead. */
   void drain(AdvertSocket socket) {
-    drain(socket, PACKETS_BEFORE_TIMER);
+    drain(socket, MAX_PACKETS_BEFORE_TIMEOUT);
   }
 
-  /** Reads a turn's worth of the adverts that wait in an instance's socket. */
-  void readWaiting(RunningInstance instance) {
+  /**
+   * Reads the adverts that are queued in an instance's socket, up to the limit of one iteration.
+   */
+  void readPending(RunningInstance instance) {
     if (instance.socket != null) {
-      drain(instance.socket, PACKETS_PER_TURN);
+      drain(instance.socket, MAX_PACKETS_PER_ITERATION);
     }
   }
 
-  private void drain(AdvertSocket socket, int most) {
-    for (int i = 0; i < most && !socket.users.isEmpty(); i++) {
-      int length = socket.socket.receive(in);
+  private void drain(AdvertSocket socket, int maxPackets) {
+    for (int i = 0; i < maxPackets && !socket.instances.isEmpty(); i++) {
+      int length = socket.socket.receive(receiveBuffer);
       if (length == -Errno.EINTR) {
         continue;
       }
       if (length < 0) {
         return;
       }
-      packet(socket);
+      onPacket(socket);
     }
   }
 
-  private void packet(AdvertSocket socket) {
-    boolean whole =
-        in.ipv4()
-            ? decoder.load4(in.data(), in.length())
+  /** Decodes the packet in the receive buffer, and passes it to its instance. */
+  private void onPacket(AdvertSocket socket) {
+    boolean complete =
+        receiveBuffer.ipv4()
+            ? decoder.load4(receiveBuffer.data(), receiveBuffer.length())
             : decoder.load6(
-                in.data(),
-                in.length(),
-                in.sourceHigh(),
-                in.sourceLow(),
-                in.destinationHigh(),
-                in.destinationLow(),
-                in.hopLimit());
-    if (!whole) {
-      unmatched.merge(VrrpCounter.TRUNCATED, 1L, Long::sum);
+                receiveBuffer.data(),
+                receiveBuffer.length(),
+                receiveBuffer.sourceHigh(),
+                receiveBuffer.sourceLow(),
+                receiveBuffer.destinationHigh(),
+                receiveBuffer.destinationLow(),
+                receiveBuffer.hopLimit());
+    if (!complete) {
+      unmatchedCounters.merge(VrrpCounter.TRUNCATED, 1L, Long::sum);
       return;
     }
     RunningInstance instance = instanceFor(socket);
     if (instance == null) {
-      unknown(socket);
+      unknownVrid(socket);
       return;
     }
-    long receivedNanos = in.receivedNanos();
-    if (!engine.copies.isDuplicate(instance, decoder, receivedNanos)
-        && check(instance, decoder, receivedNanos, in.dropped())) {
-      engine.copies.onDirect(instance, decoder, receivedNanos);
+    long receivedNanos = receiveBuffer.receivedNanos();
+    if (!engine.copyTransport.isDuplicate(instance, decoder, receivedNanos)
+        && validateAndDispatch(instance, decoder, receivedNanos, receiveBuffer.dropped())) {
+      engine.copyTransport.onDirectAdvert(instance, decoder, receivedNanos);
     }
-  }
-
-  /** Treats the advert in a copy like one that arrived directly at that time; false: it is bad. */
-  boolean onCopy(RunningInstance instance, AdvertDecoder advert, long receivedNanos) {
-    return instance.socket != null
-        && check(instance, advert, receivedNanos, instance.socket.socket.dropped());
   }
 
   /**
-   * Checks an advert, and passes it on if it is valid.
+   * Handles the advert inside a copy as if the advert had arrived directly at the given time.
    *
-   * @param dropped what the instance's socket had dropped before it
-   * @return false: it was rejected for a fault
+   * @return false if the advert is invalid, or the instance has no socket
    */
-  private boolean check(
-      RunningInstance instance, AdvertDecoder packet, long receivedNanos, int dropped) {
-    instance.arrived++;
+  boolean onCopy(RunningInstance instance, AdvertDecoder advert, long receivedNanos) {
+    return instance.socket != null
+        && validateAndDispatch(instance, advert, receivedNanos, instance.socket.socket.dropped());
+  }
+
+  /**
+   * Validates an advert, and passes it to the lifecycle if it is valid.
+   *
+   * <p>An instance in INIT or FAULT ignores adverts, unless it has adopted addresses from a killed
+   * daemon. In that case it needs to learn that another router is master, so that it can release
+   * the addresses.
+   *
+   * @param socketDrops the drop counter of the instance's socket when the advert arrived
+   * @return false if the advert was rejected as invalid
+   */
+  private boolean validateAndDispatch(
+      RunningInstance instance, AdvertDecoder packet, long receivedNanos, int socketDrops) {
+    instance.arrivedAdverts++;
     InstanceState state = engine.router.state(instance.name());
-    ExpectedAdvert expected = instance.wire.expected();
-    boolean deaf = !engine.lifecycle.listens(instance);
-    if (expected == null || (deaf && !engine.keeper.adopted(instance.name()))) {
+    ExpectedAdvert expected = instance.packets.expected();
+    boolean notListening = !engine.lifecycle.isInElection(instance);
+    if (expected == null || (notListening && !engine.kernelObjects.hasAdopted(instance.name()))) {
       instance.count(VrrpCounter.NOT_LISTENING);
       return true;
     }
     InetAddress sender = packet.source();
-    boolean compare =
+    boolean compareAddresses =
         !(instance.config().adverts().skipCheckAdvAddr()
-            && state.phase() instanceof Phase.Backup backup
+            && state.phase() instanceof VrrpPhase.Backup backup
             && sender.equals(backup.master()));
-    long clock = instance.wire.timed() ? HmacAssociation.clock(System.currentTimeMillis()) : 0;
-    AdvertCheck check = new AdvertCheck(packet, expected, compare, clock);
-    VrrpCounter fault = check.fault();
+    long clock =
+        instance.packets.needsClock()
+            ? AdvertHmacAuthenticator.clock(System.currentTimeMillis())
+            : 0;
+    AdvertValidator check = new AdvertValidator(packet, expected, compareAddresses, clock);
+    VrrpCounter fault = check.dropReason();
     if (fault != null) {
       if (fault == VrrpCounter.OTHER_GROUP) {
-        instance.count(VrrpCounter.ADDRESS_LIST); // where keepalived counts it
-      } else if (check.ofOtherGroup()) {
-        // Its other faults need not be put right.
+        instance.count(VrrpCounter.ADDRESS_LIST); // as keepalived does
+      } else if (check.isFromOtherGroup()) {
+        // The advert belongs to another VRRP group with the same VRID. Report that, because fixing
+        // the advert's other faults would not help.
         instance.count(fault);
         fault = VrrpCounter.OTHER_GROUP;
       }
-      remark(instance, sender, check, fault, true);
-    } else if (deaf) {
+      reportAnomaly(instance, sender, check, fault, true);
+    } else if (notListening) {
       instance.count(VrrpCounter.NOT_LISTENING);
-      engine.lifecycle.onAdvert(instance, advert(packet), receivedNanos);
+      engine.lifecycle.onAdvert(instance, toAdvertSeen(packet), receivedNanos);
     } else {
-      accepted(instance, packet, check);
-      engine.lifecycle.onAdvert(instance, advert(packet), receivedNanos);
-      if (state.phase() instanceof Phase.Backup backup
-          && engine.router.state(instance.name()).phase() instanceof Phase.Backup after
+      onValidAdvert(instance, packet, check);
+      engine.lifecycle.onAdvert(instance, toAdvertSeen(packet), receivedNanos);
+      // If the advert has restarted the master-down timer, earlier drops no longer matter.
+      if (state.phase() instanceof VrrpPhase.Backup backup
+          && engine.router.state(instance.name()).phase() instanceof VrrpPhase.Backup after
           && after.downAtNanos() != backup.downAtNanos()) {
-        instance.waitsFrom(dropped);
+        instance.resetDropBaseline(socketDrops);
       }
     }
     return fault == null;
   }
 
-  /** Unicast instances that share a virtual router id are distinguished by the sender. */
+  /**
+   * Returns the instance for the decoded advert, or null if no instance has its VRID. If several
+   * unicast instances share the VRID, the sender's address selects the instance.
+   */
   private @Nullable RunningInstance instanceFor(AdvertSocket socket) {
-    int id = decoder.virtualRouterId();
-    RunningInstance first = socket.user(id);
-    if (first == null || !socket.shared(id)) {
+    int vrid = decoder.virtualRouterId();
+    RunningInstance first = socket.firstInstance(vrid);
+    if (first == null || !socket.isVridShared(vrid)) {
       return first;
     }
-    for (RunningInstance candidate : socket.users) {
-      if (candidate.config().virtualRouterId() == id) {
+    for (RunningInstance candidate : socket.instances) {
+      if (candidate.config().virtualRouterId() == vrid) {
         for (UnicastPeer peer : candidate.config().transport().unicastPeers()) {
           if (AddressBits.high(peer.address()) == decoder.sourceHigh()
               && AddressBits.low(peer.address()) == decoder.sourceLow()) {
@@ -389,60 +436,70 @@ final class AdvertTransport {
     return first;
   }
 
-  /** Counts a valid advert, and reports what is unusual about it. */
-  private void accepted(RunningInstance instance, AdvertDecoder packet, AdvertCheck check) {
+  /**
+   * Counts a valid advert, and reports anything unusual about it. If a VRRPv3 peer computes its
+   * IPv4 checksum in another accepted style, the instance switches to that style.
+   */
+  private void onValidAdvert(
+      RunningInstance instance, AdvertDecoder packet, AdvertValidator check) {
     InetAddress sender = packet.source();
     instance.count(VrrpCounter.ADVERT_RECEIVED);
     if (check.intervalDiffers()) {
-      remark(instance, sender, check, VrrpCounter.INTERVAL_LEARNED, false);
+      reportAnomaly(instance, sender, check, VrrpCounter.INTERVAL_LEARNED, false);
     }
     if (check.addressesDiffer()) {
-      remark(instance, sender, check, VrrpCounter.ADDRESS_LIST, false);
+      reportAnomaly(instance, sender, check, VrrpCounter.ADDRESS_LIST, false);
     }
     if (check.firstNotLinkLocal()) {
-      remark(instance, sender, check, VrrpCounter.NOT_LINK_LOCAL, false);
+      reportAnomaly(instance, sender, check, VrrpCounter.NOT_LINK_LOCAL, false);
     }
-    MachineEvent.AdvertSeen advert = advert(packet);
-    if (packet.ipv4() && packet.version() == 3 && check.checksum() != instance.wire.checksum()) {
-      instance.wire.adapt(check.checksum());
-      instance.derive();
+    VrrpMachineEvent.AdvertReceived advert = toAdvertSeen(packet);
+    if (packet.ipv4() && packet.version() == 3 && check.checksum() != instance.packets.checksum()) {
+      instance.packets.switchChecksumStyle(check.checksum());
+      instance.rebuildPackets();
       engine.listener.on(
           new VrrpEvent.Warning(
               instance.name(),
               Addresses.text(sender)
                   + " computes checksums "
-                  + check.checksum().words()
+                  + check.checksum().description()
                   + "; this instance now uses the same method"));
     }
     if (advert.priority() == 0) {
       instance.count(VrrpCounter.PRIORITY_ZERO_RECEIVED);
     }
-    engine.executor.hintAtFirewall(instance, advert);
+    engine.actionExecutor.warnIfFirewallSuspected(instance, advert);
   }
 
-  private static MachineEvent.AdvertSeen advert(AdvertDecoder packet) {
-    return new MachineEvent.AdvertSeen(
+  private static VrrpMachineEvent.AdvertReceived toAdvertSeen(AdvertDecoder packet) {
+    return new VrrpMachineEvent.AdvertReceived(
         packet.priority(), packet.intervalCentis() * VrrpTimers.CENTISECOND, packet.source());
   }
 
-  private void remark(
+  /** Counts an invalid or unusual advert. Each kind is reported once between two state changes. */
+  private void reportAnomaly(
       RunningInstance instance,
       InetAddress sender,
-      AdvertCheck check,
-      VrrpCounter what,
+      AdvertValidator check,
+      VrrpCounter counter,
       boolean dropped) {
-    instance.count(what);
-    if (instance.reported.add(what)) {
+    instance.count(counter);
+    if (instance.reportedAnomalies.add(counter)) {
       engine.listener.on(
           new VrrpEvent.PacketRejected(
-              instance.name(), what, dropped, sender, words(instance, check, what)));
+              instance.name(),
+              counter,
+              dropped,
+              sender,
+              describeAnomaly(instance, check, counter)));
     }
   }
 
-  private static String words(RunningInstance instance, AdvertCheck check, VrrpCounter what) {
+  private static String describeAnomaly(
+      RunningInstance instance, AdvertValidator check, VrrpCounter counter) {
     VirtualMac vmac = instance.config().link().vmac();
-    String text = check.explain(what);
-    return what != VrrpCounter.OTHER_GROUP || vmac == null || vmac.ipvlan()
+    String text = check.explain(counter);
+    return counter != VrrpCounter.OTHER_GROUP || vmac == null || vmac.ipvlan()
         ? text
         : text
             + "; with use_vmac both have the MAC address "

@@ -14,65 +14,78 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Hears a neighbour say by BFD that it no longer hears this machine, and may be about to take over:
- * every MASTER that speaks to it answers with an advert. BFD's own thread hears that, too, but may
- * stand still. No other BFD packet gets here.
+ * Watches for BFD packets in which a neighbor reports that its session with this host has timed
+ * out. Such a neighbor may be about to take over, so every MASTER that advertises to the neighbor
+ * responds with an immediate advert to prove that it is alive.
+ *
+ * <p>The BFD driver receives the same packets, but its thread may be the one that has stalled. This
+ * class therefore reads them on the VRRP thread, from raw UDP sockets whose filter passes no other
+ * BFD packet. {@link VrrpEventLoop} enables it when the configuration uses BFD.
  */
 final class BfdDownListener implements AutoCloseable {
-  private static final int UDP = 17;
+  private static final int IPPROTO_UDP = 17;
 
-  /** RFC 5881: of a single hop. */
-  private static final int PORT = 3784;
+  /** The UDP port of single-hop BFD (RFC 5881). */
+  private static final int BFD_PORT = 3784;
 
-  /** Nobody beyond the link can send such packets. */
-  private static final int LINK_ONLY = 255;
+  /** A packet that arrives with this TTL or hop limit cannot have come from beyond the link. */
+  private static final int SINGLE_HOP_TTL = 255;
 
-  /** Places after the IP headers: UDP's port, BFD's diagnostic and state (RFC 5880 4.1). */
-  private static final int TO_PORT = 2;
+  /**
+   * This offset and the next two count from the start of the UDP header. They locate the UDP
+   * destination port, and BFD's diagnostic and state fields (RFC 5880 4.1).
+   */
+  private static final int DESTINATION_PORT_OFFSET = 2;
 
-  private static final int DIAGNOSTIC = 8;
-  private static final int STATE = 9;
+  private static final int DIAGNOSTIC_OFFSET = 8;
+  private static final int STATE_OFFSET = 9;
 
-  /** "Control Detection Time Expired" in Down. */
-  private static final SocketFilter TIMED_OUT =
-      new SocketFilter().half(TO_PORT, PORT).bits(DIAGNOSTIC, 0x1f, 1).bits(STATE, 0xc0, 0x40);
+  /**
+   * Matches BFD packets with the state Down and the diagnostic "Control Detection Time Expired".
+   */
+  private static final SocketFilter DETECTION_EXPIRED_FILTER =
+      new SocketFilter()
+          .half(DESTINATION_PORT_OFFSET, BFD_PORT)
+          .bits(DIAGNOSTIC_OFFSET, 0x1f, 1)
+          .bits(STATE_OFFSET, 0xc0, 0x40);
 
-  /** Read in one turn: a flood must not starve the timers. */
-  private static final int PACKETS_PER_TURN = 16;
+  /** Limits the reads in one loop iteration, so that a flood cannot starve timers. */
+  private static final int MAX_PACKETS_PER_ITERATION = 16;
 
   private final EventLoop loop;
   private final VrrpListener listener;
-  private final Runnable woke;
-  private final Consumer<InetAddress> asks;
-  private final PacketBuffer in;
-  private final List<Ear> ears = new ArrayList<>();
+  private final Runnable beforeRead;
+  private final Consumer<InetAddress> onNeighborTimeout;
+  private final PacketBuffer receiveBuffer;
+  private final List<WatchedSocket> sockets = new ArrayList<>();
 
-  private record Ear(RawIpSocket socket, EventLoop.Watch watch) {}
+  private record WatchedSocket(RawIpSocket socket, EventLoop.Watch watch) {}
 
   /**
-   * Does not listen yet.
+   * Creates a disabled listener.
    *
-   * @param woke is run before packets are read
-   * @param asks is given each neighbour that no longer hears us
+   * @param beforeRead runs before packets are read, so that the caller can detect a stall of its
+   *     thread
+   * @param onNeighborTimeout receives the address of each neighbor that reports a timeout
    */
   BfdDownListener(
       EventLoop loop,
       VrrpListener listener,
       Arena arena,
-      Runnable woke,
-      Consumer<InetAddress> asks) {
+      Runnable beforeRead,
+      Consumer<InetAddress> onNeighborTimeout) {
     this.loop = loop;
     this.listener = listener;
-    this.woke = woke;
-    this.asks = asks;
-    this.in = new PacketBuffer(arena, 128);
+    this.beforeRead = beforeRead;
+    this.onNeighborTimeout = onNeighborTimeout;
+    this.receiveBuffer = new PacketBuffer(arena, 128);
   }
 
-  /** Listens from now on, or no longer. */
-  void listen(boolean yes) {
-    if (!yes) {
+  /** Opens or closes the sockets. */
+  void setEnabled(boolean enabled) {
+    if (!enabled) {
       close();
-    } else if (ears.isEmpty()) {
+    } else if (sockets.isEmpty()) {
       for (RawIpSocket.Family family : RawIpSocket.Family.values()) {
         open(family);
       }
@@ -81,11 +94,12 @@ final class BfdDownListener implements AutoCloseable {
 
   private void open(RawIpSocket.Family family) {
     try {
-      RawIpSocket socket = RawIpSocket.open(family, UDP);
-      ears.add(new Ear(socket, loop.watch(socket.fd(), EventLoop.READ, _ -> read(socket))));
-      socket.accept(TIMED_OUT);
+      RawIpSocket socket = RawIpSocket.open(family, IPPROTO_UDP);
+      sockets.add(
+          new WatchedSocket(socket, loop.watch(socket.fd(), EventLoop.READ, _ -> read(socket))));
+      socket.attachFilter(DETECTION_EXPIRED_FILTER);
     } catch (SyscallException e) {
-      if (family == RawIpSocket.Family.IPV4) { // IPv6 may be switched off
+      if (family == RawIpSocket.Family.IPV4) { // IPv6 may be disabled on the host
         listener.on(
             new VrrpEvent.Warning(
                 "",
@@ -96,20 +110,20 @@ final class BfdDownListener implements AutoCloseable {
   }
 
   private void read(RawIpSocket socket) {
-    woke.run();
-    for (int i = 0; i < PACKETS_PER_TURN && socket.receive(in) >= 0; i++) {
-      if (in.hopLimit() == LINK_ONLY) {
-        asks.accept(in.source());
+    beforeRead.run();
+    for (int i = 0; i < MAX_PACKETS_PER_ITERATION && socket.receive(receiveBuffer) >= 0; i++) {
+      if (receiveBuffer.hopLimit() == SINGLE_HOP_TTL) {
+        onNeighborTimeout.accept(receiveBuffer.source());
       }
     }
   }
 
   @Override
   public void close() {
-    ears.forEach(ear -> {
-      ear.watch().close();
-      ear.socket().close();
+    sockets.forEach(watched -> {
+      watched.watch().close();
+      watched.socket().close();
     });
-    ears.clear();
+    sockets.clear();
   }
 }

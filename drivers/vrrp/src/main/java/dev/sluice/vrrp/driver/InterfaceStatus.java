@@ -4,7 +4,7 @@ import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.linux.netlink.Link;
-import dev.sluice.vrrp.driver.device.Interfaces;
+import dev.sluice.vrrp.driver.device.InterfaceTable;
 import dev.sluice.vrrp.driver.kernel.KernelRequestBuilder;
 import dev.sluice.vrrp.lifecycle.InstanceIdentity;
 import dev.sluice.vrrp.machine.FaultReason;
@@ -20,21 +20,25 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of an instance's interface and source address: a function of the configuration and the
- * kernel's present links and addresses, and of nothing that was before. So no fault can stick.
+ * The interface and source address from which a VRRP instance can send adverts, and the faults that
+ * keep it from doing so. {@link InterfaceFaultMonitor} passes the result to the instance's state
+ * machine.
  *
- * @param ifindex of the interface; 0: there is none
- * @param local our source address; null: none usable
- * @param faults why the instance cannot be MASTER
+ * <p>The status is a pure function of the configuration and the kernel's current links and
+ * addresses. It does not depend on history, so a fault cannot outlive its cause.
+ *
+ * @param ifindex the index of the interface, or 0 if there is none
+ * @param local the source address for adverts, or null if no address is usable
+ * @param faults the reasons why the instance cannot be MASTER
  */
 record InterfaceStatus(int ifindex, @Nullable InetAddress local, SortedSet<FaultReason> faults) {
 
   /**
-   * Looks.
+   * Computes the current status of an instance.
    *
-   * @param virtual the addresses that instances lay claim to: they are nobody's source
+   * @param vips the virtual addresses of all instances, which are avoided as source addresses
    */
-  static InterfaceStatus of(VrrpInstance config, Interfaces interfaces, Set<InetAddress> virtual) {
+  static InterfaceStatus of(VrrpInstance config, InterfaceTable interfaces, Set<InetAddress> vips) {
     SortedSet<FaultReason> faults = new TreeSet<>();
     String unsupported = UnsupportedOptions.reason(config).orElse(null);
     if (unsupported != null) {
@@ -47,7 +51,7 @@ record InterfaceStatus(int ifindex, @Nullable InetAddress local, SortedSet<Fault
               Kind.NOT_SUPPORTED, "unicast_peer names no peer, and unicast_fault_no_peer is set"));
       return new InterfaceStatus(0, null, Collections.unmodifiableSortedSet(faults));
     }
-    InetAddress wanted =
+    InetAddress configuredSource =
         config.unicast()
             ? config.transport().unicastSource()
             : config.transport().multicastSource();
@@ -57,78 +61,87 @@ record InterfaceStatus(int ifindex, @Nullable InetAddress local, SortedSet<Fault
       faults.add(new FaultReason(Kind.INTERFACE_MISSING, vrf));
       return new InterfaceStatus(0, null, Collections.unmodifiableSortedSet(faults));
     }
-    List<InterfaceAddress> holders =
-        wanted == null
+    List<InterfaceAddress> assignments =
+        configuredSource == null
             ? List.of()
-            : interfaces.holders(wanted).stream()
-                .filter(one -> vrf == null || interfaces.belongsTo(one.ifindex(), vrf))
+            : interfaces.assignmentsOf(configuredSource).stream()
+                .filter(
+                    assignment -> vrf == null || interfaces.belongsToVrf(assignment.ifindex(), vrf))
                 .toList();
     Link link =
         device != null
             ? interfaces.byName(device).orElse(null)
-            : holders.isEmpty()
+            : assignments.isEmpty()
                 ? null
-                : interfaces.byIndex(holders.getFirst().ifindex()).orElse(null);
+                : interfaces.byIndex(assignments.getFirst().ifindex()).orElse(null);
     if (link == null) {
       faults.add(
           device != null
               ? new FaultReason(Kind.INTERFACE_MISSING, device)
               : new FaultReason(
-                  Kind.SOURCE_ADDRESS_MISSING, wanted == null ? "" : Addresses.text(wanted)));
+                  Kind.SOURCE_ADDRESS_MISSING,
+                  configuredSource == null ? "" : Addresses.text(configuredSource)));
       return new InterfaceStatus(0, null, Collections.unmodifiableSortedSet(faults));
     }
     for (String name : vrf == null ? List.of(link.name()) : List.of(link.name(), vrf)) {
-      if (config.link().trackPrimary() && !interfaces.running(name)) {
-        Kind kind = interfaces.isDelayed(name) ? Kind.INTERFACE_DELAYED : Kind.INTERFACE_DOWN;
+      if (config.link().trackPrimary() && !interfaces.isRunning(name)) {
+        Kind kind = interfaces.isInUpDelay(name) ? Kind.INTERFACE_DELAYED : Kind.INTERFACE_DOWN;
         faults.add(new FaultReason(kind, name));
       }
     }
     InetAddress local;
-    if (wanted != null) {
-      local = holders.stream().anyMatch(InterfaceAddress::usable) ? wanted : null;
+    if (configuredSource != null) {
+      local = assignments.stream().anyMatch(InterfaceAddress::usable) ? configuredSource : null;
       if (local == null) {
-        faults.add(new FaultReason(missing(holders), Addresses.text(wanted)));
+        faults.add(new FaultReason(sourceFaultKind(assignments), Addresses.text(configuredSource)));
       }
     } else {
-      local = ownAddress(config, interfaces, link.index(), virtual);
+      local = defaultSourceAddress(config, interfaces, link.index(), vips);
       if (local == null) {
         faults.add(
             new FaultReason(
-                InstanceIdentity.ipv6(config) ? Kind.NO_ADDRESS_IPV6 : Kind.NO_ADDRESS,
+                InstanceIdentity.isIpv6(config) ? Kind.NO_ADDRESS_IPV6 : Kind.NO_ADDRESS,
                 link.name()));
       }
     }
     return new InterfaceStatus(link.index(), local, Collections.unmodifiableSortedSet(faults));
   }
 
-  /** Why none of these can be spoken from. */
-  private static Kind missing(List<InterfaceAddress> holders) {
-    if (holders.isEmpty()) {
+  /**
+   * Returns the fault for a configured source address that is not usable: it is missing, has failed
+   * duplicate address detection, or is still tentative.
+   */
+  private static Kind sourceFaultKind(List<InterfaceAddress> assignments) {
+    if (assignments.isEmpty()) {
       return Kind.SOURCE_ADDRESS_MISSING;
     }
-    return holders.stream().allMatch(a -> (a.flags() & InterfaceAddress.DAD_FAILED) != 0)
+    return assignments.stream().allMatch(a -> (a.flags() & InterfaceAddress.DAD_FAILED) != 0)
         ? Kind.SOURCE_ADDRESS_DUPLICATE
         : Kind.SOURCE_ADDRESS_TENTATIVE;
   }
 
-  /** The interface's first address that no instance lays claim to; else the first not ours. */
-  private static @Nullable InetAddress ownAddress(
-      VrrpInstance config, Interfaces interfaces, int ifindex, Set<InetAddress> virtual) {
-    Predicate<InterfaceAddress> usable = usable(config);
+  /**
+   * Returns the interface's first usable address that is not a virtual address. If all are virtual,
+   * returns the first one that sluice did not add, or null if there is none.
+   */
+  private static @Nullable InetAddress defaultSourceAddress(
+      VrrpInstance config, InterfaceTable interfaces, int ifindex, Set<InetAddress> vips) {
+    Predicate<InterfaceAddress> usable = usableAsSource(config);
     return interfaces
-        .first(ifindex, a -> usable.test(a) && !virtual.contains(a.address()))
+        .firstAddress(ifindex, a -> usable.test(a) && !vips.contains(a.address()))
         .or(() ->
-            interfaces.first(
-                ifindex, a -> usable.test(a) && a.protocol() != KernelRequestBuilder.MARK))
+            interfaces.firstAddress(
+                ifindex, a -> usable.test(a) && a.protocol() != KernelRequestBuilder.ADDRESS_MARK))
         .orElse(null);
   }
 
   /**
-   * IPv4: any. IPv6: what has passed duplicate address detection; link-local, except among unicast
-   * peers with global addresses (RFC 9568 5.1.2.1).
+   * Returns a test for addresses that can be the source of adverts. Any IPv4 address qualifies. An
+   * IPv6 address must have passed duplicate address detection. It must be link-local (RFC 9568
+   * 5.1.2.1), unless the unicast peers have global addresses, in which case it must be global too.
    */
-  private static Predicate<InterfaceAddress> usable(VrrpInstance config) {
-    if (!InstanceIdentity.ipv6(config)) {
+  private static Predicate<InterfaceAddress> usableAsSource(VrrpInstance config) {
+    if (!InstanceIdentity.isIpv6(config)) {
       return a -> a.address() instanceof Inet4Address;
     }
     boolean global =

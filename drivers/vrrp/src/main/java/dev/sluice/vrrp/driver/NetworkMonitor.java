@@ -3,17 +3,17 @@ package dev.sluice.vrrp.driver;
 import dev.sluice.config.model.global.GlobalDefs;
 import dev.sluice.linux.loop.EventLoop;
 import dev.sluice.linux.netlink.InterfaceAddress;
-import dev.sluice.linux.netlink.KernelMirror;
+import dev.sluice.linux.netlink.KernelTableMirror;
 import dev.sluice.linux.netlink.Link;
 import dev.sluice.linux.netlink.NetworkSnapshot;
 import dev.sluice.linux.netlink.Route;
-import dev.sluice.linux.netlink.RouteEvent;
-import dev.sluice.linux.netlink.RouteMonitor;
-import dev.sluice.linux.netlink.RouteMonitor.Topic;
-import dev.sluice.linux.netlink.RouteNetlink;
+import dev.sluice.linux.netlink.RtnetlinkClient;
+import dev.sluice.linux.netlink.RtnetlinkEvent;
+import dev.sluice.linux.netlink.RtnetlinkMonitor;
+import dev.sluice.linux.netlink.RtnetlinkMonitor.Topic;
 import dev.sluice.vrrp.VrrpEvent;
-import dev.sluice.vrrp.driver.device.VmacSettings;
-import dev.sluice.vrrp.driver.kernel.UntrackedCheck;
+import dev.sluice.vrrp.driver.device.VmacSysctls;
+import dev.sluice.vrrp.driver.kernel.UntrackedRouteCheck;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -29,61 +29,82 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows the kernel's links, addresses, routes and rules for the VRRP thread. Links and addresses
- * are read, and compared, on a thread of its own, at the start of a comparison and after a loss:
- * there may be thousands, and adverts do not wait for them.
+ * Follows the kernel's links, addresses, routes and rules through netlink notifications, and passes
+ * the changes to the other parts of {@link VrrpEventLoop}. A change updates the interface table,
+ * and may raise or clear instance faults, trigger gratuitous ARP, or cause the repair of an object
+ * that another program has removed.
+ *
+ * <p>Notifications can be lost, so {@link KernelTableMirror} resynchronizes with a full dump
+ * periodically and after each overrun. This class also polls {@code rp_filter} on the virtual MAC
+ * devices, because a strict filter that is set later would make them drop all packets.
+ *
+ * <p>Notifications are handled on the VRRP thread. Dumps, their comparison with the interface
+ * table, and sysctl polls run on a separate reader thread, because there may be thousands of
+ * entries and adverts must not wait for them.
  */
 final class NetworkMonitor implements AutoCloseable {
-  /** Between two comparisons with the kernel: what went unnoticed is repaired so soon. */
-  private static final long COMPARE_NANOS = 10_000_000_000L;
+  /** The interval between two resyncs, which bounds how long a missed change goes unnoticed. */
+  private static final long RESYNC_INTERVAL_NANOS = 10_000_000_000L;
 
-  /** Between two tries when changes are known to be missing and reading them failed. */
-  private static final long RETRY_NANOS = 1_000_000_000L;
+  /** The interval between two attempts when notifications were lost and the dump has failed. */
+  private static final long RETRY_INTERVAL_NANOS = 1_000_000_000L;
 
   /**
-   * A change counts when no more news wait, as a later one may take it back, and after so long at
-   * the latest.
+   * The maximum delay before faults are re-evaluated after a change. The evaluation normally waits
+   * until all queued notifications are read, because a later notification may undo the change.
    */
-  private static final long JUDGE_NANOS = 50_000_000L;
+  private static final long MAX_EVALUATION_DELAY_NANOS = 50_000_000L;
 
-  /** Changes come in bursts, and one reading of the routes serves all of a burst. */
-  private static final long UNTRACKED_NANOS = 250_000_000L;
+  /**
+   * The delay before routes and rules with {@code no_track} are checked. Changes come in bursts,
+   * and one dump of the routes then covers a whole burst.
+   */
+  private static final long UNTRACKED_CHECK_DELAY_NANOS = 250_000_000L;
 
-  /** Time for udev to apply the machine's sysctls to a new interface. */
-  private static final long UDEV_NANOS = 1_000_000_000L;
+  /** The time that udev gets to apply the host's sysctls to a new interface. */
+  private static final long UDEV_DELAY_NANOS = 1_000_000_000L;
 
-  /** The longest time for which {@code sysctl --system} silences the virtual MACs. */
-  private static final long SAMPLE_NANOS = 500_000_000L;
+  /**
+   * The interval between two samples of {@code rp_filter}. It bounds how long the virtual MAC
+   * devices drop packets after {@code sysctl --system} has enabled the strict filter.
+   */
+  private static final long RP_FILTER_SAMPLE_INTERVAL_NANOS = 500_000_000L;
 
   private static final Set<Topic> TOPICS = EnumSet.of(Topic.LINKS, Topic.ADDRESSES);
 
-  private final VrrpEngine engine;
-  private final RouteMonitor monitor = RouteMonitor.open(TOPICS);
-  private final RouteNetlink netlink;
+  private final VrrpEventLoop engine;
+  private final RtnetlinkMonitor monitor = RtnetlinkMonitor.open(TOPICS);
+  private final RtnetlinkClient netlink;
   private final ExecutorService reader;
-  private final KernelMirror<RouteEvent, List<RouteEvent>> mirror;
-  private final EventLoop.Timer timer;
+  private final KernelTableMirror<RtnetlinkEvent, List<RtnetlinkEvent>> mirror;
+  private final EventLoop.Timer resyncTimer;
   private final EventLoop.Timer untrackedTimer;
-  private final EventLoop.Timer filterTimer;
-  private final EventLoop.Timer sampleTimer;
+  private final EventLoop.Timer rpFilterTimer;
+  private final EventLoop.Timer rpFilterSampleTimer;
   private boolean readingUntracked;
 
-  /** Whether the last sample found a filter; one that cannot be turned off is tried less often. */
-  private boolean sampleFiltered;
+  /**
+   * Whether the last sample found a strict filter. If the next sample finds one too, the filter
+   * evidently cannot be turned off, and further attempts are left to the slower periodic resync.
+   */
+  private boolean lastSampleWasStrict;
 
-  /** Routes and rules; null while we have none: there may be a million of others'. */
-  private @Nullable Paths paths;
+  /**
+   * Null unless routes or rules are configured. The subscription is avoided where possible, because
+   * other programs may maintain a million routes.
+   */
+  private @Nullable RouteWatcher routeWatcher;
 
-  /** Whether faults may come or go with the last changes, and since when. */
-  private boolean concerned;
+  /** Whether a change that may raise or clear a fault has not been evaluated yet. */
+  private boolean faultRefreshNeeded;
 
-  private long concernedNanos;
+  private long faultRefreshNeededSinceNanos;
 
-  /** Subscribes, in the calling thread's namespace. */
-  NetworkMonitor(VrrpEngine engine) {
+  /** Subscribes to link and address notifications in the calling thread's network namespace. */
+  NetworkMonitor(VrrpEventLoop engine) {
     this.engine = engine;
     try {
-      netlink = RouteNetlink.open();
+      netlink = RtnetlinkClient.open();
     } catch (RuntimeException e) {
       monitor.close();
       throw e;
@@ -91,309 +112,344 @@ final class NetworkMonitor implements AutoCloseable {
     reader =
         Executors.newSingleThreadExecutor(
             Thread.ofPlatform().name("sluice-look").daemon(true).factory());
-    // Now: to start a thread takes as long as the machine is busy.
+    // Start the reader thread right away. On a busy host, starting a thread can take arbitrarily
+    // long, which must not delay the VRRP thread later.
     reader.execute(() -> {});
     mirror =
-        new KernelMirror<>(
+        new KernelTableMirror<>(
             monitor,
-            new Copy(),
+            new LinkAndAddressHandler(),
             reader,
             task ->
                 engine.loop.execute(() -> {
                   task.run();
-                  onNetwork();
+                  processNotifications();
                 }));
-    timer = engine.loop.timer(this::compare);
-    filterTimer = engine.loop.timer(this::readFilters);
-    sampleTimer = engine.loop.timer(this::sampleFilters);
-    untrackedTimer = engine.loop.timer(this::readUntracked);
+    resyncTimer = engine.loop.timer(this::resync);
+    rpFilterTimer = engine.loop.timer(this::checkRpFilters);
+    rpFilterSampleTimer = engine.loop.timer(this::sampleRpFilter);
+    untrackedTimer = engine.loop.timer(this::runUntrackedCheck);
   }
 
-  /** Passes tasks on by way of the reading thread, for an executor that has to start a thread. */
-  Executor indirect(Executor executor) {
+  /**
+   * Returns an executor that submits tasks to the given executor from the reader thread. If the
+   * given executor has to start a thread, the VRRP thread then does not wait for it.
+   */
+  Executor viaReaderThread(Executor executor) {
     return task -> reader.execute(() -> executor.execute(task));
   }
 
-  /** Begins to listen, in the loop's thread. */
-  void listen() {
-    EventLoop.Watch _ = engine.loop.watch(monitor.fd(), EventLoop.READ, _ -> onNetwork());
-    timer.after(COMPARE_NANOS);
+  /** Starts handling notifications and resyncing. Must be called on the VRRP thread. */
+  void start() {
+    EventLoop.Watch _ =
+        engine.loop.watch(monitor.fd(), EventLoop.READ, _ -> processNotifications());
+    resyncTimer.after(RESYNC_INTERVAL_NANOS);
   }
 
-  /** Takes {@code vrrp_netlink_monitor_…}. */
-  void receiveBuffer(GlobalDefs.@Nullable Buffer buffer) {
+  /**
+   * Applies the buffer size of the {@code vrrp_netlink_monitor_…} keywords, if one is configured.
+   */
+  void setReceiveBuffer(GlobalDefs.@Nullable Buffer buffer) {
     if (buffer != null) {
       monitor.receiveBuffer(buffer.bytes(), buffer.forced());
     }
   }
 
-  /** Whether routes and rules matter. */
-  void watchPaths(boolean wanted) {
-    if (wanted && paths == null) {
-      paths = new Paths();
-    } else if (!wanted && paths != null) {
-      paths.close();
-      paths = null;
+  /** Subscribes to or unsubscribes from route and rule notifications. */
+  void setWatchRoutes(boolean enabled) {
+    if (enabled && routeWatcher == null) {
+      routeWatcher = new RouteWatcher();
+    } else if (!enabled && routeWatcher != null) {
+      routeWatcher.close();
+      routeWatcher = null;
     }
   }
 
-  private void compare() {
-    mirror.compare();
-    if (paths != null) {
-      paths.compare();
+  private void resync() {
+    mirror.resync();
+    if (routeWatcher != null) {
+      routeWatcher.applyDump();
     }
-    readFilters();
-    timer.after(COMPARE_NANOS);
+    checkRpFilters();
+    resyncTimer.after(RESYNC_INTERVAL_NANOS);
   }
 
-  private void readFilters() {
+  /** Reads {@code rp_filter} of every virtual MAC device, and turns strict filters off. */
+  private void checkRpFilters() {
     Set<String> vmacs = engine.vmacs.names();
     if (!vmacs.isEmpty()) {
-      read(() -> VmacSettings.strictlyFiltered(vmacs), engine.vmacs::unfilter, () -> {});
-      if (!sampleTimer.armed()) {
-        sampleTimer.after(SAMPLE_NANOS);
+      readAsync(
+          () -> VmacSysctls.findStrictRpFilter(vmacs), engine.vmacs::disableRpFilter, () -> {});
+      if (!rpFilterSampleTimer.armed()) {
+        rpFilterSampleTimer.after(RP_FILTER_SAMPLE_INTERVAL_NANOS);
       }
     }
   }
 
-  /** A filter for {@code all} or {@code *} shows on any one device, which is cheap to read. */
-  private void sampleFilters() {
+  /**
+   * Checks {@code rp_filter} cheaply by reading one virtual MAC device. A filter that was set for
+   * {@code all} or {@code *} shows on every device, so one device is enough to detect it.
+   */
+  private void sampleRpFilter() {
     Set<String> vmacs = engine.vmacs.names();
     if (!vmacs.isEmpty()) {
-      read(() -> VmacSettings.strictlyFilteredIfAll(vmacs), this::onSample, () -> {});
-      sampleTimer.after(SAMPLE_NANOS);
+      readAsync(
+          () -> VmacSysctls.findStrictRpFilterIfFirstHasIt(vmacs),
+          this::onRpFilterSample,
+          () -> {});
+      rpFilterSampleTimer.after(RP_FILTER_SAMPLE_INTERVAL_NANOS);
     }
   }
 
-  private void onSample(List<String> filtered) {
-    if (!sampleFiltered) {
-      engine.vmacs.unfilter(filtered);
+  private void onRpFilterSample(List<String> strictDevices) {
+    if (!lastSampleWasStrict) {
+      engine.vmacs.disableRpFilter(strictDevices);
     }
-    sampleFiltered = !filtered.isEmpty();
+    lastSampleWasStrict = !strictDevices.isEmpty();
   }
 
-  /** Has the routes and rules with {@code no_track} that may be gone looked for soon. */
+  /**
+   * Schedules a check of the {@code no_track} routes and rules that may have been removed, if any.
+   */
   void scheduleUntrackedCheck() {
-    if (engine.keeper.repair().untrackedPending() && !readingUntracked && !untrackedTimer.armed()) {
-      untrackedTimer.after(UNTRACKED_NANOS);
+    if (engine.kernelObjects.repairer().hasUntrackedSuspects()
+        && !readingUntracked
+        && !untrackedTimer.armed()) {
+      untrackedTimer.after(UNTRACKED_CHECK_DELAY_NANOS);
     }
   }
 
-  private void readUntracked() {
-    UntrackedCheck check = engine.keeper.repair().untrackedCheck();
+  private void runUntrackedCheck() {
+    UntrackedRouteCheck check = engine.kernelObjects.repairer().createUntrackedCheck();
     readingUntracked = true;
-    read(
-        () -> check.missing(netlink),
-        missing -> engine.keeper.repair().onUntracked(check, missing),
+    readAsync(
+        () -> check.findMissing(netlink),
+        missing -> engine.kernelObjects.repairer().onUntrackedResult(check, missing),
         () -> readingUntracked = false);
   }
 
-  /** Reads on the other thread; the next comparison repeats a reading that fails. */
-  private <T> void read(Supplier<T> reading, Consumer<T> onResult, Runnable always) {
+  /**
+   * Runs a task on the reader thread, and the callbacks on the VRRP thread. A failure is only
+   * reported, because the next resync repeats the read.
+   */
+  private <T> void readAsync(Supplier<T> readTask, Consumer<T> onResult, Runnable onCompletion) {
     var _ =
-        CompletableFuture.supplyAsync(reading, reader)
+        CompletableFuture.supplyAsync(readTask, reader)
             .whenCompleteAsync(
                 (result, failure) -> {
-                  always.run();
+                  onCompletion.run();
                   if (failure == null) {
                     onResult.accept(result);
                   } else {
                     String text = "cannot read the kernel's state: " + failure.getMessage();
                     engine.listener.on(new VrrpEvent.Warning("", text));
                   }
-                  engine.rearm();
+                  engine.flushAndRearm();
                 },
                 engine.loop::execute);
   }
 
-  private void onNetwork() {
-    boolean settled = mirror.drain();
+  /** Applies the queued link and address notifications, and then re-evaluates faults if needed. */
+  private void processNotifications() {
+    boolean caughtUp = mirror.drain();
     long now = engine.loop.nowNanos();
-    if (concerned && (settled || now - concernedNanos > JUDGE_NANOS)) {
-      concerned = false;
-      boolean _ = engine.carriers.look(now);
-      engine.faults.refreshAll();
+    if (faultRefreshNeeded
+        && (caughtUp || now - faultRefreshNeededSinceNanos > MAX_EVALUATION_DELAY_NANOS)) {
+      faultRefreshNeeded = false;
+      boolean _ = engine.linkStates.evaluate(now);
+      engine.interfaceFaults.refreshAll();
     }
-    if (!concerned) {
-      engine.afterwards(engine.linkAnnouncements::flush);
+    if (!faultRefreshNeeded) {
+      engine.afterFlush(engine.linkChangeGarps::flush);
     }
-    if (mirror.lacking() && timer.deadlineNanos() > now + RETRY_NANOS) {
-      timer.at(now + RETRY_NANOS);
+    if (mirror.isStale() && resyncTimer.deadlineNanos() > now + RETRY_INTERVAL_NANOS) {
+      resyncTimer.at(now + RETRY_INTERVAL_NANOS);
     }
-    engine.rearm();
+    engine.flushAndRearm();
   }
 
-  private void concerned(boolean by) {
-    if (by && !concerned) {
-      concerned = true;
-      concernedNanos = engine.loop.nowNanos();
+  /** Requests a re-evaluation of the instances' faults, if {@code needed} is true. */
+  private void faultRefreshNeeded(boolean needed) {
+    if (needed && !faultRefreshNeeded) {
+      faultRefreshNeeded = true;
+      faultRefreshNeededSinceNanos = engine.loop.nowNanos();
     }
   }
 
-  /** The VRRP thread's links and addresses. */
-  private final class Copy implements KernelMirror.Copy<RouteEvent, List<RouteEvent>> {
+  /** Applies link and address notifications, and the results of resyncs, to the interface table. */
+  private final class LinkAndAddressHandler
+      implements KernelTableMirror.Copy<RtnetlinkEvent, List<RtnetlinkEvent>> {
     @Override
-    public boolean loss(RouteEvent news) {
-      return news instanceof RouteEvent.Overrun;
+    public boolean isOverrun(RtnetlinkEvent notification) {
+      return notification instanceof RtnetlinkEvent.Overrun;
     }
 
     @Override
-    public Object subject(RouteEvent news) {
-      return news.subject();
+    public Object subject(RtnetlinkEvent notification) {
+      return notification.subject();
     }
 
     @Override
-    public void on(RouteEvent news) {
-      concerned(network(news));
+    public void onNotification(RtnetlinkEvent notification) {
+      faultRefreshNeeded(applyEvent(notification));
     }
 
-    /** Compares, too: that takes longer than to read. */
+    /**
+     * Returns the task that dumps the links and addresses on the reader thread. The task also
+     * computes the difference to the interface table, because that takes longer than the dump.
+     */
     @Override
-    public Supplier<List<RouteEvent>> reading() {
+    public Supplier<List<RtnetlinkEvent>> createDumpTask() {
       List<Link> links = List.copyOf(engine.interfaces.links());
       List<InterfaceAddress> addresses = engine.interfaces.addresses();
       return () -> {
-        List<RouteEvent> known = new ArrayList<>(links.size() + addresses.size());
-        links.forEach(link -> known.add(new RouteEvent.LinkChanged(link)));
-        addresses.forEach(address -> known.add(new RouteEvent.AddressAdded(address)));
+        List<RtnetlinkEvent> known = new ArrayList<>(links.size() + addresses.size());
+        links.forEach(link -> known.add(new RtnetlinkEvent.LinkChanged(link)));
+        addresses.forEach(address -> known.add(new RtnetlinkEvent.AddressAdded(address)));
         return NetworkSnapshot.of(netlink, TOPICS).missed(known);
       };
     }
 
     @Override
-    public void compare(List<RouteEvent> found, Predicate<Object> newer, boolean lost) {
-      List<RouteEvent> missed =
-          found.stream().filter(event -> !newer.test(event.subject())).toList();
+    public void applyDump(
+        List<RtnetlinkEvent> found, Predicate<Object> hasNewerUpdate, boolean lost) {
+      List<RtnetlinkEvent> missed =
+          found.stream().filter(event -> !hasNewerUpdate.test(event.subject())).toList();
       if (!missed.isEmpty()) {
-        String text = NetworkSnapshot.words(missed, engine.interfaces::name);
+        String text = NetworkSnapshot.describe(missed, engine.interfaces::name);
         engine.listener.on(new VrrpEvent.Warning("", text));
       }
-      missed.forEach(this::on);
+      missed.forEach(this::onNotification);
       if (lost) {
-        // A link or address that was gone for a moment has taken routes with it.
-        engine.keeper.repair().suspectAll();
-        engine.keeper.linkChanged();
-        concerned(true);
+        // A link or address may have been gone for a moment without our noticing, and the kernel
+        // would have removed routes with it.
+        engine.kernelObjects.repairer().suspectAll();
+        engine.kernelObjects.onLinkChanged();
+        faultRefreshNeeded(true);
       }
     }
   }
 
-  /** Takes in a change; answers whether faults may come or go with it. */
-  private boolean network(RouteEvent event) {
-    if (event instanceof RouteEvent.AddressAdded(InterfaceAddress address)) {
-      engine.linkAnnouncements.onAddress(address);
+  /** Applies one change, and returns whether the change may raise or clear a fault. */
+  private boolean applyEvent(RtnetlinkEvent event) {
+    if (event instanceof RtnetlinkEvent.AddressAdded(InterfaceAddress address)) {
+      engine.linkChangeGarps.onAddress(address);
     }
-    boolean news = engine.interfaces.update(event);
+    boolean changed = engine.interfaces.update(event);
     return switch (event) {
-      case RouteEvent.LinkChanged(Link link) -> {
-        engine.linkAnnouncements.onLink(link);
-        if (!filterTimer.armed()) {
-          filterTimer.after(UDEV_NANOS);
+      case RtnetlinkEvent.LinkChanged(Link link) -> {
+        engine.linkChangeGarps.onLink(link);
+        if (!rpFilterTimer.armed()) {
+          rpFilterTimer.after(UDEV_DELAY_NANOS);
         }
-        if (news) {
-          engine.promoteSecondaries.linkChanged(link.name());
-          engine.keeper.linkChanged();
+        if (changed) {
+          engine.promoteSecondaries.onLinkChanged(link.name());
+          engine.kernelObjects.onLinkChanged();
         }
-        yield news;
+        yield changed;
       }
-      case RouteEvent.LinkRemoved(Link link) -> {
-        engine.linkAnnouncements.onLinkRemoved(link);
-        if (news) {
-          engine.keeper.linkChanged();
+      case RtnetlinkEvent.LinkRemoved(Link link) -> {
+        engine.linkChangeGarps.onLinkRemoved(link);
+        if (changed) {
+          engine.kernelObjects.onLinkChanged();
         }
-        yield news;
+        yield changed;
       }
-      case RouteEvent.AddressRemoved(InterfaceAddress address) -> {
-        engine.keeper.repair().addressRemoved(address);
-        yield news && engine.faults.concerned(address.address());
+      case RtnetlinkEvent.AddressRemoved(InterfaceAddress address) -> {
+        engine.kernelObjects.repairer().onAddressRemoved(address);
+        yield changed && engine.interfaceFaults.mayAffectFaults(address.address());
       }
-      case RouteEvent.AddressAdded(InterfaceAddress address) -> {
-        if (news) {
-          engine.promoteSecondaries.appeared(address, engine.keeper::holds);
+      case RtnetlinkEvent.AddressAdded(InterfaceAddress address) -> {
+        if (changed) {
+          engine.promoteSecondaries.onAddressAdded(address, engine.kernelObjects::isManaged);
         }
-        yield news && engine.faults.concerned(address.address());
+        yield changed && engine.interfaceFaults.mayAffectFaults(address.address());
       }
-      case RouteEvent.NeighbourChanged _,
-          RouteEvent.NeighbourRemoved _,
-          RouteEvent.RouteChanged _,
-          RouteEvent.RouteRemoved _,
-          RouteEvent.RuleChanged _,
-          RouteEvent.RuleRemoved _,
-          RouteEvent.Overrun _ ->
+      case RtnetlinkEvent.NeighbourChanged _,
+          RtnetlinkEvent.NeighbourRemoved _,
+          RtnetlinkEvent.RouteChanged _,
+          RtnetlinkEvent.RouteRemoved _,
+          RtnetlinkEvent.RuleChanged _,
+          RtnetlinkEvent.RuleRemoved _,
+          RtnetlinkEvent.Overrun _ ->
           false;
     };
   }
 
   /**
-   * Routes and rules. There is no copy of others': whether ours are there is found out by adding
-   * them, which is what stands here for a reading.
+   * Watches for the removal of the daemon's routes and rules. No copy of the kernel's routing
+   * tables is kept, and a resync dumps nothing. It marks the daemon's routes and rules as suspect
+   * instead, and they are then verified by adding them again.
    */
-  private final class Paths implements KernelMirror.Copy<RouteEvent, Boolean>, AutoCloseable {
-    private final RouteMonitor changes =
-        RouteMonitor.open(EnumSet.of(RouteMonitor.Topic.ROUTES, RouteMonitor.Topic.RULES));
-    private final KernelMirror<RouteEvent, Boolean> mirror = new KernelMirror<>(changes, this);
+  private final class RouteWatcher
+      implements KernelTableMirror.Copy<RtnetlinkEvent, Boolean>, AutoCloseable {
+    private final RtnetlinkMonitor routeMonitor =
+        RtnetlinkMonitor.open(
+            EnumSet.of(RtnetlinkMonitor.Topic.ROUTES, RtnetlinkMonitor.Topic.RULES));
+    private final KernelTableMirror<RtnetlinkEvent, Boolean> mirror =
+        new KernelTableMirror<>(routeMonitor, this);
     private final EventLoop.Watch watch =
-        engine.loop.watch(changes.fd(), EventLoop.READ, _ -> onPaths());
+        engine.loop.watch(routeMonitor.fd(), EventLoop.READ, _ -> processRouteNotifications());
 
-    private void onPaths() {
+    private void processRouteNotifications() {
       boolean _ = mirror.drain();
-      engine.rearm();
+      engine.flushAndRearm();
     }
 
-    void compare() {
-      mirror.compare();
-      onPaths();
-    }
-
-    @Override
-    public boolean loss(RouteEvent news) {
-      return news instanceof RouteEvent.Overrun;
+    void applyDump() {
+      mirror.resync();
+      processRouteNotifications();
     }
 
     @Override
-    public Object subject(RouteEvent news) {
-      return news.subject();
+    public boolean isOverrun(RtnetlinkEvent notification) {
+      return notification instanceof RtnetlinkEvent.Overrun;
     }
 
     @Override
-    public void on(RouteEvent news) {
-      if (news instanceof RouteEvent.RouteRemoved(Route route)) {
-        engine.keeper.repair().routeRemoved(route);
-      } else if (news instanceof RouteEvent.RuleRemoved) {
-        engine.keeper.repair().suspectRoutes();
+    public Object subject(RtnetlinkEvent notification) {
+      return notification.subject();
+    }
+
+    @Override
+    public void onNotification(RtnetlinkEvent notification) {
+      if (notification instanceof RtnetlinkEvent.RouteRemoved(Route route)) {
+        engine.kernelObjects.repairer().onRouteRemoved(route);
+      } else if (notification instanceof RtnetlinkEvent.RuleRemoved) {
+        engine.kernelObjects.repairer().suspectRoutesAndRules();
       }
     }
 
     @Override
-    public Supplier<Boolean> reading() {
+    public Supplier<Boolean> createDumpTask() {
       return () -> true;
     }
 
     @Override
-    public void compare(Boolean reading, Predicate<Object> newer, boolean lost) {
+    public void applyDump(Boolean reading, Predicate<Object> hasNewerUpdate, boolean lost) {
       if (lost) {
-        engine.keeper.repair().suspectRoutes();
+        engine.kernelObjects.repairer().suspectRoutesAndRules();
       } else {
-        engine.keeper.repair().suspectSomeRoutes();
+        engine.kernelObjects.repairer().suspectNextRoutesAndRules();
       }
     }
 
     @Override
     public void close() {
       watch.close();
-      changes.close();
+      routeMonitor.close();
     }
   }
 
   @Override
   public void close() {
-    timer.cancel();
+    resyncTimer.cancel();
     untrackedTimer.cancel();
-    filterTimer.cancel();
-    sampleTimer.cancel();
-    watchPaths(false);
+    rpFilterTimer.cancel();
+    rpFilterSampleTimer.cancel();
+    setWatchRoutes(false);
     monitor.close();
-    // A reading that is under way needs it still.
+    // Close the socket on the reader thread, because a running dump may still be using it.
     reader.execute(Objects.requireNonNull(netlink)::close);
     reader.shutdown();
   }

@@ -5,9 +5,9 @@ import dev.sluice.vrrp.VrrpCounter;
 import dev.sluice.vrrp.VrrpSnapshot;
 import dev.sluice.vrrp.VrrpState;
 import dev.sluice.vrrp.lifecycle.ManagedInstance;
-import dev.sluice.vrrp.lifecycle.RouterPlan;
+import dev.sluice.vrrp.lifecycle.VrrpInstancesPlan;
 import dev.sluice.vrrp.machine.EffectivePriority;
-import dev.sluice.vrrp.objects.DesiredObjects;
+import dev.sluice.vrrp.objects.DesiredKernelObjects;
 import dev.sluice.vrrp.objects.KernelObject;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -18,97 +18,109 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The driver's data of a running instance besides the machine's state; one thread's. */
+/**
+ * The Linux driver's mutable data for one VRRP instance: its interface, socket, prebuilt packets,
+ * kernel objects, counters and recent transitions. The protocol state (INIT, BACKUP, MASTER or
+ * FAULT) is not here; the instance's state machine keeps it.
+ *
+ * <p>{@link LinuxInstanceHost} creates one object for each configured instance. The parts of {@link
+ * VrrpEventLoop} access the fields directly, and only on the VRRP thread.
+ */
 final class RunningInstance extends ManagedInstance {
-  private static final int MOST_HISTORY = 12;
+  private static final int MAX_HISTORY_ENTRIES = 12;
 
-  final InstancePackets wire;
-  final CopyTransport.InstanceCopies copies = new CopyTransport.InstanceCopies();
+  final InstanceWireState packets;
+  final AdvertCopyTransport.InstanceCopies copies = new AdvertCopyTransport.InstanceCopies();
 
+  /** The index of the instance's interface, or 0 if there is none. */
   int ifindex;
 
-  /** The interface's MTU; decides how many addresses an advert holds. */
+  /** The interface's MTU, which limits the number of addresses in an advert. */
   int mtu = 1500;
 
-  /** The device that adverts use in place of the interface: a virtual MAC's; null: none. */
+  /** The virtual MAC device that carries the adverts, or null if the interface itself does. */
   @Nullable String advertDevice;
 
-  /** The device that adverts use; the interface's own number where there is no other. */
+  /** The index of {@link #advertDevice}, or {@link #ifindex} if there is no such device. */
   int advertIfindex;
 
   @Nullable AdvertSocket socket;
 
+  /** The 32-bit drop counter of {@link #socket} when the master-down timer was last started. */
+  private int dropBaseline;
+
   /**
-   * The packets that {@link #socket} had dropped when the timer began to run for a master, 32 bits.
+   * Whether the current wait for the master has already been extended once because of lost packets.
    */
-  private int droppedBefore;
+  private boolean lossGraceUsed;
 
-  /** Whether this silence was doubted already because packets were lost in it. */
-  private boolean doubted;
-
-  /** Devices with virtual MACs, by the device under them. */
-  private Map<String, String> devices = Map.of();
+  /** The names of the instance's virtual MAC devices, keyed by the name of the parent interface. */
+  private Map<String, String> vmacNamesByParent = Map.of();
 
   private final Map<VrrpCounter, Long> counters = new EnumMap<>(VrrpCounter.class);
   private List<KernelObject> objects;
 
-  /** Its objects before the last reload. */
-  private Set<KernelObject> former = Set.of();
+  /** The instance's kernel objects before the last reload. */
+  private Set<KernelObject> objectsBeforeReload = Set.of();
 
-  /** The instance's place in {@link LastAdverts}; -1: none. */
-  int place = -1;
+  /** The instance's slot in {@link LastAdvertFile}, or -1 if it has none. */
+  int lastAdvertSlot = -1;
 
-  /** Why the kernel refused the last advert for some destination, an errno; 0: it took all. */
-  int refused;
+  /** The errno with which sending the last advert failed for some destination, or 0 on success. */
+  int lastSendErrno;
 
-  /** Adverts of its id that reached its socket. */
-  long arrived;
+  /** The number of adverts that have arrived for this instance, whether valid or not. */
+  long arrivedAdverts;
 
-  /** Counts up when announcements that wait are to be forgotten. */
-  int announcing;
+  /** Incremented to cancel the instance's queued gratuitous ARP; see {@link GarpSender#cancel}. */
+  int garpGeneration;
 
-  /** The faults of packets that were reported since the last change of state. */
-  final Set<VrrpCounter> reported = EnumSet.noneOf(VrrpCounter.class);
+  /** The kinds of packet error that have been reported since the last state change. */
+  final Set<VrrpCounter> reportedAnomalies = EnumSet.noneOf(VrrpCounter.class);
 
-  Instant since = Instant.now();
+  Instant stateSince = Instant.now();
 
-  /** The last changes of state, the newest first. */
+  /** The most recent state changes, newest first. */
   private final ArrayDeque<VrrpSnapshot.Transition> history = new ArrayDeque<>();
 
-  RunningInstance(RouterPlan.Instance plan) {
+  RunningInstance(VrrpInstancesPlan.Instance plan) {
     super(plan);
-    this.wire = new InstancePackets(config());
-    this.objects = DesiredObjects.of(config(), this::device);
+    this.packets = new InstanceWireState(config());
+    this.objects = DesiredKernelObjects.of(config(), this::deviceFor);
   }
 
-  /** The timer has restarted; packets lost before that are of no interest. */
-  void waitsFrom(int dropped) {
-    droppedBefore = dropped;
-    doubted = false;
+  /** Notes that the master-down timer has restarted, so that earlier packet drops are ignored. */
+  void resetDropBaseline(int socketDrops) {
+    dropBaseline = socketDrops;
+    lossGraceUsed = false;
   }
 
-  /** Whether packets were lost since the timer runs, and this silence was not yet doubted. */
-  boolean lostPackets(int dropped, boolean lostCopies) {
-    return !doubted && (dropped != droppedBefore || lostCopies);
+  /**
+   * Returns whether the wait for the master should be extended, because packets were dropped since
+   * the timer started and the wait has not been extended before.
+   */
+  boolean deservesLossGrace(int socketDrops, boolean lostCopies) {
+    return !lossGraceUsed && (socketDrops != dropBaseline || lostCopies);
   }
 
-  /** This silence was doubted; it is not doubted again. */
-  void doubted() {
-    doubted = true;
+  /** Marks the current wait for the master as extended, so that it is not extended again. */
+  void lossGraceUsed() {
+    lossGraceUsed = true;
   }
 
-  void count(VrrpCounter counter, long by) {
-    counters.merge(counter, by, Long::sum);
+  void count(VrrpCounter counter, long amount) {
+    counters.merge(counter, amount, Long::sum);
   }
 
-  /** Remembers a change of state. */
-  void changed(VrrpState from, VrrpState to, String cause, EffectivePriority priority) {
-    since = Instant.now();
-    if (history.size() == MOST_HISTORY) {
+  /** Adds a state change to the history. */
+  void recordTransition(VrrpState from, VrrpState to, String cause, EffectivePriority priority) {
+    stateSince = Instant.now();
+    if (history.size() == MAX_HISTORY_ENTRIES) {
       history.removeLast();
     }
     history.addFirst(
-        new VrrpSnapshot.Transition(since, from, to, cause, priority.value(), priority.describe()));
+        new VrrpSnapshot.Transition(
+            stateSince, from, to, cause, priority.value(), priority.describe()));
   }
 
   List<VrrpSnapshot.Transition> history() {
@@ -127,51 +139,64 @@ final class RunningInstance extends ManagedInstance {
     return copy;
   }
 
-  /** The objects that the kernel has to hold while it is MASTER. */
+  /**
+   * Returns the addresses, routes and rules that must be installed while the instance is MASTER.
+   */
   List<KernelObject> objects() {
     return objects;
   }
 
-  /** The objects that the last reload added. */
+  /** Returns the objects that the last reload added. */
   List<KernelObject> addedObjects() {
-    return objects.stream().filter(object -> !former.contains(object)).toList();
+    return objects.stream().filter(object -> !objectsBeforeReload.contains(object)).toList();
   }
 
-  /** Follows a new plan; what is in the kernel is the caller's business. */
+  /** Recomputes the packets and the kernel objects after a reload. Does not change the kernel. */
   void reconfigure() {
-    former = Set.copyOf(objects);
-    wire.reconfigure(config());
-    objects = DesiredObjects.of(config(), this::device);
-    derive();
+    objectsBeforeReload = Set.copyOf(objects);
+    packets.reconfigure(config());
+    objects = DesiredKernelObjects.of(config(), this::deviceFor);
+    rebuildPackets();
   }
 
   boolean hasVirtualMac() {
-    return !devices.isEmpty();
-  }
-
-  /** Takes the names of its devices with virtual MACs, by the device under them. */
-  void devices(Map<String, String> names) {
-    devices = Map.copyOf(names);
-    objects = DesiredObjects.of(config(), this::device);
+    return !vmacNamesByParent.isEmpty();
   }
 
   /**
-   * The device for an address line: where it names the interface itself, or another one without
-   * {@code use_vmac}, that is meant.
+   * Sets the names of the instance's virtual MAC devices, keyed by parent interface, and recomputes
+   * the kernel objects so that addresses are placed on those devices.
    */
-  @Nullable String device(VirtualAddress address) {
-    String written = address.device();
-    String own = config().interfaceName();
-    if (written == null) {
-      return own == null ? null : devices.getOrDefault(own, own);
-    }
-    return written.equals(own) && !address.flags().useVmac()
-        ? written
-        : devices.getOrDefault(written, written);
+  void vmacNamesByParent(Map<String, String> names) {
+    vmacNamesByParent = Map.copyOf(names);
+    objects = DesiredKernelObjects.of(config(), this::deviceFor);
   }
 
-  /** Rebuilds what depends on the configuration, the checksum style and our address. */
-  void derive() {
-    wire.derive(local(), advertIfindex, mtu);
+  /**
+   * Returns the device on which a virtual address is installed, or null if neither the address nor
+   * the instance names an interface.
+   *
+   * <p>If the address's interface has a virtual MAC device for this instance, the address goes on
+   * that device. The exception is an address that explicitly names the instance's own interface
+   * without {@code use_vmac}, which stays on the interface.
+   */
+  @Nullable String deviceFor(VirtualAddress address) {
+    String configuredDevice = address.device();
+    String interfaceName = config().interfaceName();
+    if (configuredDevice == null) {
+      return interfaceName == null
+          ? null
+          : vmacNamesByParent.getOrDefault(interfaceName, interfaceName);
+    }
+    return configuredDevice.equals(interfaceName) && !address.flags().useVmac()
+        ? configuredDevice
+        : vmacNamesByParent.getOrDefault(configuredDevice, configuredDevice);
+  }
+
+  /**
+   * Rebuilds the packets after a change of configuration, checksum style, source address or link.
+   */
+  void rebuildPackets() {
+    packets.rebuild(sourceAddress(), advertIfindex, mtu);
   }
 }

@@ -2,50 +2,63 @@ package dev.sluice.vrrp.driver;
 
 import dev.sluice.config.model.global.GlobalDefs.ChildProcess;
 import dev.sluice.linux.SyscallException;
-import dev.sluice.linux.process.RealTime;
+import dev.sluice.linux.process.ThreadScheduling;
 import dev.sluice.vrrp.VrrpEvent;
 import dev.sluice.vrrp.VrrpListener;
 
-/** Puts the VRRP thread into the real-time class where that is permitted. */
+/**
+ * Raises the scheduling priority of the VRRP thread, so that adverts are sent on time on a busy
+ * host. If a setting is not permitted, the listener gets a warning and VRRP runs without the
+ * setting.
+ *
+ * <p>The methods act on the calling thread, so {@link VrrpEventLoop} calls them on the VRRP thread.
+ */
 final class ThreadPriority {
-  /** Above ordinary threads, below the kernel's own. */
-  private static final int PRIORITY = 10;
+  /**
+   * A round-robin priority above all ordinary threads, and below the kernel's real-time threads.
+   */
+  private static final int DEFAULT_RT_PRIORITY = 10;
 
   private ThreadPriority() {}
 
-  /** Applies the configured priorities: {@code vrrp_rt_priority} and its like. */
-  static void apply(ChildProcess wanted, VrrpListener listener) {
+  /**
+   * Applies the configured real-time priority ({@code vrrp_rt_priority}), memory locking ({@code
+   * vrrp_no_swap}) and CPU affinity.
+   */
+  static void apply(ChildProcess settings, VrrpListener listener) {
     try {
-      if (wanted.realTime() > 0 && !RealTime.isSafe()) {
-        refused(
+      if (settings.realTime() > 0 && !ThreadScheduling.isSafe()) {
+        warnNoEffect(
             "vrrp_rt_priority",
             "a second CPU, because a real-time thread could freeze a machine that has only one",
             listener);
-      } else if (wanted.realTime() > 0 && !RealTime.roundRobin(wanted.realTime())) {
-        refused("vrrp_rt_priority", "CAP_SYS_NICE", listener);
+      } else if (settings.realTime() > 0 && !ThreadScheduling.roundRobin(settings.realTime())) {
+        warnNoEffect("vrrp_rt_priority", "CAP_SYS_NICE", listener);
       }
-      if (wanted.noSwap() && !RealTime.lockMemory()) {
-        refused("vrrp_no_swap", "CAP_IPC_LOCK", listener);
+      if (settings.noSwap() && !ThreadScheduling.lockMemory()) {
+        warnNoEffect("vrrp_no_swap", "CAP_IPC_LOCK", listener);
       }
-      if (!wanted.cpus().isEmpty()) {
-        RealTime.affinity(wanted.cpus());
+      if (!settings.cpus().isEmpty()) {
+        ThreadScheduling.affinity(settings.cpus());
       }
     } catch (SyscallException e) {
       listener.on(new VrrpEvent.Warning("", String.valueOf(e.getMessage())));
     }
   }
 
-  private static void refused(String keyword, String need, VrrpListener listener) {
-    listener.on(new VrrpEvent.Warning("", keyword + " has no effect: it needs " + need));
+  private static void warnNoEffect(String keyword, String requirement, VrrpListener listener) {
+    listener.on(new VrrpEvent.Warning("", keyword + " has no effect: it needs " + requirement));
   }
 
   /**
-   * Returns whether it is real-time now; if that is refused, the listener hears what that means.
+   * Tries to move the calling thread into the real-time class, and returns whether that succeeded.
+   * Where a real-time thread could freeze the host, as on a single CPU, it lowers the thread's nice
+   * value instead.
    */
-  static boolean realTime(VrrpListener listener) {
+  static boolean tryEnableRealTime(VrrpListener listener) {
     try {
-      if (!RealTime.isSafe()) {
-        if (!RealTime.lowestNice()) {
+      if (!ThreadScheduling.isSafe()) {
+        if (!ThreadScheduling.lowestNice()) {
           listener.on(
               new VrrpEvent.Warning(
                   "",
@@ -54,8 +67,8 @@ final class ThreadPriority {
         }
         return false;
       }
-      RealTime.timerSlack(1);
-      if (RealTime.roundRobin(PRIORITY)) {
+      ThreadScheduling.timerSlack(1);
+      if (ThreadScheduling.roundRobin(DEFAULT_RT_PRIORITY)) {
         return true;
       }
       listener.on(

@@ -15,37 +15,50 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The wanted macvlan or ipvlan of an instance on a device. Decided when the instance is created,
- * and when a reload changes its virtual MAC.
+ * Describes the macvlan or ipvlan device that a VRRP instance needs on one parent interface. A
+ * macvlan gives the instance a virtual MAC address ({@code use_vmac}) that moves with the virtual
+ * addresses.
  *
- * @param base the device under it
- * @param mac null: an ipvlan, which has its base's
- * @param group of the interface, as written; null: none
+ * <p>{@link VmacManager} chooses the description when an instance is created or a reload changes
+ * its virtual MAC settings, and creates the device from it.
+ *
+ * @param parent the name of the interface on which the device is created
+ * @param mac the virtual MAC address, or null for an ipvlan, which shares its parent's address
+ * @param group the configured interface group, or null if there is none
  */
 record VmacDevice(
-    String base, String name, @Nullable MacAddress mac, @Nullable String group, VirtualMac config) {
-  private static final int LONGEST_NAME = 15;
-  private static final Set<String> OWN_KINDS = Set.of("macvlan", "ipvlan");
+    String parent,
+    String name,
+    @Nullable MacAddress mac,
+    @Nullable String group,
+    VirtualMac config) {
+  private static final int MAX_NAME_LENGTH = 15;
+  private static final Set<String> VMAC_LINK_KINDS = Set.of("macvlan", "ipvlan");
 
-  /** The virtual router's hardware address (RFC 9568 section 7.3), or the configured one. */
+  /**
+   * Returns the virtual router MAC address (RFC 9568 section 7.3), or the configured address. A
+   * configured address with fewer than six octets is completed with the virtual router ID.
+   */
   static MacAddress mac(VrrpInstance instance, VirtualMac config) {
-    int id = instance.virtualRouterId();
-    String written = config.mac();
-    if (written == null) {
+    int vrid = instance.virtualRouterId();
+    String configuredMac = config.mac();
+    if (configuredMac == null) {
       return MacAddress.of(
-          new byte[] {0, 0, 0x5e, 0, (byte) (InstanceIdentity.ipv6(instance) ? 2 : 1), (byte) id});
+          new byte[] {
+            0, 0, 0x5e, 0, (byte) (InstanceIdentity.isIpv6(instance) ? 2 : 1), (byte) vrid
+          });
     }
     byte[] octets = new byte[6];
-    String[] parts = written.split(":", -1);
+    String[] parts = configuredMac.split(":", -1);
     for (int i = 0; i < 6; i++) {
-      octets[i] = i < parts.length ? (byte) HexFormat.fromHexDigits(parts[i]) : (byte) id;
+      octets[i] = i < parts.length ? (byte) HexFormat.fromHexDigits(parts[i]) : (byte) vrid;
     }
     return MacAddress.of(octets);
   }
 
-  /** Whether both are the same device in the kernel, whatever it is used for. */
-  boolean sameLink(VmacDevice other) {
-    return base.equals(other.base)
+  /** Returns whether both descriptions result in the same kernel device, regardless of its use. */
+  boolean isSameLink(VmacDevice other) {
+    return parent.equals(other.parent)
         && name.equals(other.name)
         && Objects.equals(mac, other.mac)
         && Objects.equals(group, other.group())
@@ -53,96 +66,110 @@ record VmacDevice(
         && Objects.equals(config.ipvlanAddress(), other.config().ipvlanAddress());
   }
 
-  /** Whether the kernel refuses to have both; a device carries macvlans or ipvlans, not both. */
+  /**
+   * Returns whether the kernel would refuse to have both devices: they have the same name, or they
+   * have the same parent and either the same MAC address or different kinds. A parent can carry
+   * macvlans or ipvlans, but not both.
+   */
   boolean collidesWith(VmacDevice other) {
     return name.equals(other.name)
-        || (base.equals(other.base)
+        || (parent.equals(other.parent)
             && (mac == null ? other.mac != null : other.mac == null || mac.equals(other.mac)));
   }
 
-  /** Whether a link is such a device already. */
-  boolean is(Link link, @Nullable Link baseLink) {
+  /** Returns whether an existing link has this device's kind, MAC address and parent. */
+  boolean matches(Link link, @Nullable Link parentLink) {
     return (mac == null ? "ipvlan" : "macvlan").equals(link.kind())
         && (mac == null || mac.equals(link.mac()))
-        && (baseLink == null || link.lowerIndex() == under(baseLink));
+        && (parentLink == null || link.lowerIndex() == effectiveParentIndex(parentLink));
   }
 
   /**
-   * The number of the device that the kernel puts ours on: where the base is a macvlan, macvtap or
-   * ipvlan itself, the one under that; 0 where it is in another namespace.
+   * Returns the index of the interface to which the kernel really attaches this device. That is
+   * normally the parent. The kernel does not stack a macvlan on a macvlan or macvtap, or an ipvlan
+   * on an ipvlan, and uses the parent's own lower device instead. The result is 0 if that lower
+   * device is in another network namespace.
    */
-  int under(Link baseLink) {
-    String kind = baseLink.kind();
+  int effectiveParentIndex(Link parentLink) {
+    String kind = parentLink.kind();
     boolean stacked =
         mac == null ? "ipvlan".equals(kind) : "macvlan".equals(kind) || "macvtap".equals(kind);
-    return stacked ? baseLink.lowerIndex() : baseLink.index();
+    return stacked ? parentLink.lowerIndex() : parentLink.index();
   }
 
   /**
-   * Decides the name: the configured one, unless an interface of another kind has it; else that of
-   * a matching device which a predecessor left; else the first that is free of PREFIX.VRID, of IPv6
-   * PREFIX6.VRID, PREFIX.VRID.1 and so on.
+   * Describes an instance's device and chooses its name. The first of these that applies is used:
    *
-   * @param links by name; null: there is none
-   * @param others all links
-   * @param taken names that other instances have
+   * <ol>
+   *   <li>The configured name, unless an interface that is neither macvlan nor ipvlan has it.
+   *   <li>The name of a matching macvlan that already exists, such as one left by a killed daemon.
+   *   <li>The first free name among PREFIX.VRID, PREFIX6.VRID (only for IPv6), PREFIX.VRID.1,
+   *       PREFIX.VRID.2 and so on.
+   * </ol>
+   *
+   * @param linkByName returns the existing link of a name, or null
+   * @param allLinks all existing links
+   * @param isNameTaken tests whether a name is assigned to another instance's device
    */
   static VmacDevice choose(
       VrrpInstance instance,
       VirtualMac config,
-      String base,
+      String parent,
       @Nullable String name,
       String prefix,
-      Function<String, @Nullable Link> links,
-      List<Link> others,
-      Predicate<String> taken) {
+      Function<String, @Nullable Link> linkByName,
+      List<Link> allLinks,
+      Predicate<String> isNameTaken) {
     MacAddress mac = config.ipvlan() ? null : mac(instance, config);
-    VmacDevice device = new VmacDevice(base, "", mac, config.group(), config);
-    Link named = name == null ? null : links.apply(name);
-    if (name != null && (named == null || OWN_KINDS.contains(named.kind()))) {
-      return device.named(name);
+    VmacDevice device = new VmacDevice(parent, "", mac, config.group(), config);
+    Link named = name == null ? null : linkByName.apply(name);
+    if (name != null && (named == null || VMAC_LINK_KINDS.contains(named.kind()))) {
+      return device.withName(name);
     }
-    Link baseLink = links.apply(base);
-    for (Link link : others) {
+    Link parentLink = linkByName.apply(parent);
+    for (Link link : allLinks) {
       if (mac != null
-          && baseLink != null
-          && device.is(link, baseLink)
-          && !taken.test(link.name())) {
-        return device.named(link.name());
+          && parentLink != null
+          && device.matches(link, parentLink)
+          && !isNameTaken.test(link.name())) {
+        return device.withName(link.name());
       }
     }
-    for (String candidate : candidates(instance, prefix)) {
-      Link present = links.apply(candidate);
-      if (!taken.test(candidate) && (present == null || device.is(present, baseLink))) {
-        return device.named(candidate);
+    for (String candidate : candidateNames(instance, prefix)) {
+      Link existing = linkByName.apply(candidate);
+      if (!isNameTaken.test(candidate)
+          && (existing == null || device.matches(existing, parentLink))) {
+        return device.withName(candidate);
       }
     }
-    return device.named(cut(prefix + "." + instance.virtualRouterId()));
+    return device.withName(truncateName(prefix + "." + instance.virtualRouterId()));
   }
 
-  private static List<String> candidates(VrrpInstance instance, String prefix) {
-    List<String> all = new ArrayList<>();
-    int id = instance.virtualRouterId();
-    all.add(cut(prefix + "." + id));
-    if (InstanceIdentity.ipv6(instance)) {
-      all.add(cut(prefix + "6." + id));
+  private static List<String> candidateNames(VrrpInstance instance, String prefix) {
+    List<String> names = new ArrayList<>();
+    int vrid = instance.virtualRouterId();
+    names.add(truncateName(prefix + "." + vrid));
+    if (InstanceIdentity.isIpv6(instance)) {
+      names.add(truncateName(prefix + "6." + vrid));
     }
     for (int i = 1; i < 1000; i++) {
-      all.add(cut(prefix + "." + id + "." + i));
+      names.add(truncateName(prefix + "." + vrid + "." + i));
     }
-    return all;
+    return names;
   }
 
-  private static String cut(String name) {
-    return name.length() <= LONGEST_NAME ? name : name.substring(name.length() - LONGEST_NAME);
+  private static String truncateName(String name) {
+    return name.length() <= MAX_NAME_LENGTH
+        ? name
+        : name.substring(name.length() - MAX_NAME_LENGTH);
   }
 
-  private VmacDevice named(String chosen) {
-    return new VmacDevice(base, chosen, mac, group, config);
+  private VmacDevice withName(String chosen) {
+    return new VmacDevice(parent, chosen, mac, group, config);
   }
 
-  /** For messages: "macvlan vrrp.51 on eth0". */
-  String text() {
-    return (mac == null ? "ipvlan " : "macvlan ") + name + " on " + base;
+  /** Returns a description for messages, such as "macvlan vrrp.51 on eth0". */
+  String describe() {
+    return (mac == null ? "ipvlan " : "macvlan ") + name + " on " + parent;
   }
 }

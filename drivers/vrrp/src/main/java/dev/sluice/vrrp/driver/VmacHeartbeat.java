@@ -7,62 +7,75 @@ import dev.sluice.vrrp.lifecycle.VrrpLifecycle;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps moving {@link VrrpListener#virtualMacOverdueAt} ahead while an instance with a virtual MAC
- * is MASTER. The deadline must pass before a backup can take over, so the instance with the fastest
- * failover sets the pace.
+ * A watchdog heartbeat for masters that use a virtual MAC. If the VRRP thread stalls, the kernel
+ * keeps answering ARP from the virtual MAC, which would draw clients away from the next master.
+ * This class keeps extending a deadline through {@link VrrpListener#virtualMacOverdueAt}, so that
+ * the listener can detect such a stall.
+ *
+ * <p>The deadline must expire before any backup can take over, so it follows the MASTER instance
+ * with the fastest failover. Each advert of that instance extends the deadline. With {@code
+ * fast_failover}, a timer also extends it between adverts.
+ *
+ * <p>{@link VrrpEventLoop} owns this object, and uses it only on the VRRP thread.
  */
 final class VmacHeartbeat {
-  /** BFD detects a failure no sooner: 3 × 50 ms after a packet that may be 50 ms old. */
-  private static final long BFD_PATIENCE_NANOS = 100_000_000L;
+  /**
+   * The minimum time in which BFD can detect a failure. Its detection time is 3 × 50 ms, counted
+   * from a packet that may already be 50 ms old.
+   */
+  private static final long BFD_TIMEOUT_NANOS = 100_000_000L;
 
   private final EventLoop loop;
   private final VrrpListener listener;
   private final VrrpLifecycle<RunningInstance> lifecycle;
   private final EventLoop.Timer timer;
-  private @Nullable RunningInstance fastest;
+  private @Nullable RunningInstance fastestInstance;
 
   VmacHeartbeat(EventLoop loop, VrrpListener listener, VrrpLifecycle<RunningInstance> lifecycle) {
     this.loop = loop;
     this.listener = listener;
     this.lifecycle = lifecycle;
-    this.timer = loop.timer(this::betweenAdverts);
+    this.timer = loop.timer(this::onTimer);
   }
 
   void onAdvert(RunningInstance instance, int priority) {
     if (priority == 0 || !instance.hasVirtualMac()) {
-      onSilence(instance);
-    } else if (fastest == null
-        || fastest == instance
-        || patienceNanos(instance) < patienceNanos(fastest)) {
-      fastest = instance;
-      beat(instance);
+      onAdvertsStopped(instance);
+    } else if (fastestInstance == null
+        || fastestInstance == instance
+        || timeoutNanos(instance) < timeoutNanos(fastestInstance)) {
+      fastestInstance = instance;
+      extendDeadline(instance);
     }
   }
 
-  /** An instance sends no more adverts. Another MASTER takes its place with its next one. */
-  void onSilence(RunningInstance instance) {
-    if (fastest == instance) {
-      fastest = null;
+  /**
+   * Cancels the deadline if it follows this instance, which has stopped sending adverts. Any other
+   * MASTER with a virtual MAC sets a new deadline with its next advert.
+   */
+  void onAdvertsStopped(RunningInstance instance) {
+    if (fastestInstance == instance) {
+      fastestInstance = null;
       listener.virtualMacOverdueAt(0);
     }
   }
 
-  private void betweenAdverts() {
-    if (fastest != null && !lifecycle.isWaking(fastest)) {
-      beat(fastest);
+  private void onTimer() {
+    if (fastestInstance != null && !lifecycle.isRecoveringFromStall(fastestInstance)) {
+      extendDeadline(fastestInstance);
     }
   }
 
-  private void beat(RunningInstance instance) {
-    listener.virtualMacOverdueAt(loop.nowNanos() + patienceNanos(instance));
+  private void extendDeadline(RunningInstance instance) {
+    listener.virtualMacOverdueAt(loop.nowNanos() + timeoutNanos(instance));
     if (instance.config().timing().fastFailover()) {
-      timer.after(BFD_PATIENCE_NANOS / 2);
+      timer.after(BFD_TIMEOUT_NANOS / 2);
     }
   }
 
-  private static long patienceNanos(RunningInstance instance) {
+  private static long timeoutNanos(RunningInstance instance) {
     VrrpInstance.Timing timing = instance.config().timing();
     long twoAdverts = 2 * timing.advertInterval().toNanos();
-    return timing.fastFailover() ? Math.min(twoAdverts, BFD_PATIENCE_NANOS) : twoAdverts;
+    return timing.fastFailover() ? Math.min(twoAdverts, BFD_TIMEOUT_NANOS) : twoAdverts;
   }
 }

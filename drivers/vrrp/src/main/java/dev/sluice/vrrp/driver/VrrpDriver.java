@@ -4,14 +4,14 @@ import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.FileError;
 import dev.sluice.linux.loop.EventLoop;
-import dev.sluice.linux.thread.Supervisor;
-import dev.sluice.vrrp.ConnectionReset;
-import dev.sluice.vrrp.VrrpDesired;
+import dev.sluice.linux.thread.ThreadSupervisor;
+import dev.sluice.vrrp.ConnectionResetter;
+import dev.sluice.vrrp.DesiredVrrpConfig;
 import dev.sluice.vrrp.VrrpEvent;
-import dev.sluice.vrrp.VrrpHolds;
 import dev.sluice.vrrp.VrrpListener;
 import dev.sluice.vrrp.VrrpSnapshot;
-import dev.sluice.vrrp.copy.CopyCodec;
+import dev.sluice.vrrp.VrrpTakeoverHolds;
+import dev.sluice.vrrp.copy.AdvertCopyCodec;
 import dev.sluice.vrrp.machine.EffectivePriority.Source;
 import dev.sluice.vrrp.machine.TrackerReading;
 import java.io.IOException;
@@ -34,76 +34,96 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs VRRP: one thread with one event loop, in the network namespace of the thread that calls
- * {@link #start}. Every method may be called from any thread.
+ * The public, thread-safe entry point to VRRP on Linux. The daemon starts one driver, gives it the
+ * configuration and the results of trackers (scripts, files, processes, programs and BFD sessions),
+ * and receives state changes through a {@link VrrpListener}.
+ *
+ * <p>The driver runs one event loop on a dedicated thread, the VRRP thread, in the network
+ * namespace of the thread that calls {@link #start}. {@link VrrpEventLoop} holds all protocol
+ * state, and is confined to that thread.
+ *
+ * <p>Every method may be called from any thread. Most methods only queue a task for the VRRP
+ * thread, so their effects are asynchronous but keep the order of the calls. After {@link #stop},
+ * further input is ignored, and {@link #apply}, {@link #enterStandby} and {@link #exitStandby}
+ * return failed futures.
  */
 public final class VrrpDriver implements AutoCloseable {
-  /** keepalived's stop takes about a second; ours must not take longer. */
-  private static final long STOP_SECONDS = 5;
+  /**
+   * How long {@link #close} waits for the thread. A normal stop must take no longer than
+   * keepalived's, which takes about a second.
+   */
+  private static final long STOP_TIMEOUT_SECONDS = 5;
 
   /**
-   * With a thousand instances the adverts of a second arrive within a tenth of it; a millisecond is
-   * nothing to a timer of theirs, and a pair of few instances never turns as often.
+   * The minimum interval between two iterations of a continuously busy loop, which lets the loop
+   * handle packets in batches. With 1,000 instances, the adverts of one second arrive within 100
+   * ms, and a delay of 1 ms is negligible for their timers. A pair of routers with few instances
+   * never reaches this rate.
    */
-  private static final long TURN_NANOS = 1_000_000;
+  private static final long MIN_BUSY_ITERATION_INTERVAL_NANOS = 1_000_000;
 
-  /** So many turns need no rest: more than a takeover takes. */
-  private static final int TURNS_WITHOUT_REST = 32;
+  /** The number of iterations that may run back to back, which is more than a takeover needs. */
+  private static final int MAX_UNTHROTTLED_ITERATIONS = 32;
 
   private final EventLoop loop;
-  private final VrrpEngine engine;
+  private final VrrpEventLoop engine;
   private final AtomicBoolean stopping = new AtomicBoolean();
-  private final CompletableFuture<Void> ended = new CompletableFuture<>();
-  private volatile VrrpSnapshot last = VrrpSnapshot.empty();
+  private final CompletableFuture<Void> terminated = new CompletableFuture<>();
+  private volatile VrrpSnapshot lastSnapshot = VrrpSnapshot.empty();
 
-  private VrrpDriver(EventLoop loop, VrrpEngine engine) {
+  private VrrpDriver(EventLoop loop, VrrpEventLoop engine) {
     this.loop = loop;
     this.engine = engine;
   }
 
   /**
-   * Starts the thread, with nothing to do yet.
+   * Starts the VRRP thread without any instances, and without a file for the last adverts.
    *
-   * @param listener hears everything, on the VRRP thread
-   * @throws dev.sluice.linux.SyscallException no CAP_NET_RAW or CAP_NET_ADMIN
+   * @param listener receives all events, on the VRRP thread
+   * @throws dev.sluice.linux.SyscallException if the process lacks CAP_NET_RAW or CAP_NET_ADMIN
    */
   public static VrrpDriver start(VrrpListener listener) {
-    return start(listener, null, Firewall.TABLE);
+    return start(listener, null, VrrpNftablesFirewall.DEFAULT_TABLE);
   }
 
   /**
-   * Starts the thread, with nothing to do yet.
+   * Starts the VRRP thread without any instances.
    *
-   * @param lastAdverts the file by which the next daemon sees when this one spoke last, should it
-   *     be killed; an orderly end removes it; null: none
-   * @param table of nftables, family inet: its name, which no other daemon of the network namespace
-   *     may have; also the alias of devices with a virtual MAC
+   * @param lastAdvertsPath the file that records each master's last advert, so that the next daemon
+   *     can resume as MASTER if this one is killed, or null for no file. A clean stop deletes the
+   *     file.
+   * @param tableName the name of the daemon's nftables table (family inet), which must be unique
+   *     among the daemons of the network namespace. It is also the alias of the virtual MAC
+   *     devices.
    */
-  public static VrrpDriver start(VrrpListener listener, @Nullable Path lastAdverts, String table) {
+  public static VrrpDriver start(
+      VrrpListener listener, @Nullable Path lastAdvertsPath, String tableName) {
     EventLoop loop = EventLoop.open("vrrp");
-    loop.pace(TURNS_WITHOUT_REST, TURN_NANOS);
-    LastAdverts memory = memory(listener, lastAdverts);
-    VrrpEngine engine;
+    loop.rateLimit(MAX_UNTHROTTLED_ITERATIONS, MIN_BUSY_ITERATION_INTERVAL_NANOS);
+    LastAdvertFile advertFile = openLastAdvertFile(listener, lastAdvertsPath);
+    VrrpEventLoop engine;
     try {
-      engine = VrrpEngine.open(loop, listener, memory, table);
+      engine = VrrpEventLoop.open(loop, listener, advertFile, tableName);
     } catch (RuntimeException e) {
-      if (memory != null) {
-        memory.close();
+      if (advertFile != null) {
+        advertFile.close();
       }
       loop.close();
       throw e;
     }
     VrrpDriver driver = new VrrpDriver(loop, engine);
     Thread thread = new Thread(driver::run, "vrrp");
-    // The daemon's main thread waits for stop(); a forgotten driver must not hold up an exit.
+    // The main thread waits for stop() explicitly. A driver that nobody stops must not keep the JVM
+    // from exiting.
     thread.setDaemon(true);
     thread.start();
     return driver;
   }
 
-  private static @Nullable LastAdverts memory(VrrpListener listener, @Nullable Path file) {
+  private static @Nullable LastAdvertFile openLastAdvertFile(
+      VrrpListener listener, @Nullable Path file) {
     try {
-      return file == null ? null : LastAdverts.open(file);
+      return file == null ? null : LastAdvertFile.open(file);
     } catch (IOException e) {
       listener.on(
           new VrrpEvent.Warning(
@@ -118,8 +138,8 @@ public final class VrrpDriver implements AutoCloseable {
 
   private void run() {
     try {
-      Supervisor.vital(() -> {
-        engine.enterThread();
+      ThreadSupervisor.vital(() -> {
+        engine.onThreadStart();
         loop.run();
       });
     } finally {
@@ -127,89 +147,110 @@ public final class VrrpDriver implements AutoCloseable {
         engine.close();
         loop.close();
       } finally {
-        ended.complete(null);
+        terminated.complete(null);
       }
     }
   }
 
-  /** To be called before the first {@link #apply}. */
-  public void addressPolicy(AddressPolicy policy) {
-    loop.execute(() -> engine.owners.policy = policy);
-  }
-
-  /** Has addresses wait for this before they are removed. To be called before {@link #apply}. */
-  public void connectionReset(ConnectionReset reset) {
-    loop.execute(() -> engine.keeper.delayed().resetWith(reset));
+  /**
+   * Sets how addresses are treated around a kill. Must be called before the first {@link #apply}.
+   */
+  public void setAddressPolicy(LeftoverAddressPolicy policy) {
+    loop.execute(() -> engine.ownerCallbacks.policy = policy);
   }
 
   /**
-   * Sets the keys of the copies of adverts. Prepares them on the caller's thread.
-   *
-   * @param secrets one or two; empty: the key file cannot be used
+   * Sets the hook that resets an address's connections before the address is removed. Must be
+   * called before {@link #apply}.
    */
-  public void copyKeys(List<byte[]> secrets) {
-    CopyCodec codec = secrets.isEmpty() ? null : new CopyCodec(secrets);
-    long random = new SecureRandom().nextLong();
+  public void setConnectionReset(ConnectionResetter reset) {
+    loop.execute(() -> engine.kernelObjects.delayedRemovals().setConnectionReset(reset));
+  }
+
+  /**
+   * Sets the keys that authenticate advert copies, the adverts that are sent a second time over
+   * UDP. The keys are derived on the caller's thread.
+   *
+   * @param secrets one secret, two during a key rotation, or none if the key file cannot be used
+   */
+  public void setCopyKeys(List<byte[]> secrets) {
+    AdvertCopyCodec codec = secrets.isEmpty() ? null : new AdvertCopyCodec(secrets);
+    long sessionId = new SecureRandom().nextLong();
     if (!stopping.get()) {
-      loop.execute(() -> engine.copies.useKeys(codec, random));
+      loop.execute(() -> engine.copyTransport.useKeys(codec, sessionId));
     }
   }
 
-  /** Why an instance cannot be served, in a sentence; empty: it can. */
-  public static Optional<String> unsupported(VrrpInstance instance) {
+  /** Returns a message that explains why the driver cannot run an instance, or empty if it can. */
+  public static Optional<String> unsupportedReason(VrrpInstance instance) {
     return UnsupportedOptions.reason(instance);
   }
 
   /**
-   * Makes these the running instances. An instance goes on where it was when others see the same
-   * virtual router (interface, id, family, group or unicast source), even under another name; an
-   * unchanged one is not touched at all. One that is not supported stands in FAULT and says why.
+   * Applies a complete configuration, at startup or on a reload. Reads HMAC key files on the
+   * caller's thread.
    *
-   * @return completes when done
+   * <p>An instance keeps its state, even under another name, if it is still the same virtual router
+   * on the wire: it has the same interface, virtual router ID, address family, and multicast group
+   * or unicast source. An unchanged instance is not touched at all. An unsupported instance stays
+   * in FAULT and reports the reason.
+   *
+   * @return a future that completes when the configuration has been applied
    */
-  public CompletableFuture<Void> apply(VrrpDesired desired) {
-    HmacKeyFiles secrets = HmacKeyFiles.read(desired);
-    return inLoop(() -> {
-      engine.apply(desired, secrets);
+  public CompletableFuture<Void> apply(DesiredVrrpConfig desired) {
+    HmacKeyStore hmacKeys = HmacKeyStore.read(desired);
+    return submit(() -> {
+      engine.apply(desired, hmacKeys);
       return null;
     });
   }
 
-  /** Passes on the result of one run of a script; {@code evidence}: "exit status 1". */
-  public void scriptResult(String script, boolean success, String evidence) {
-    if (!stopping.get()) {
-      loop.execute(() -> engine.scriptResult(script, success, evidence));
-    }
-  }
-
   /**
-   * Passes on the number that a {@code track_file} holds. States of files, processes and BFD
-   * sessions that come before {@link #apply} count from the instances' first moment.
-   */
-  public void fileValue(String name, long value, String evidence) {
-    reading(Source.FILE, name, new TrackerReading.Amount(value), evidence);
-  }
-
-  /** Passes on whether the wanted number of a {@code vrrp_track_process}'s processes runs. */
-  public void processes(String name, boolean up, int running, String evidence) {
-    if (!stopping.get()) {
-      loop.execute(
-          () -> engine.reading(Source.PROCESS, name, TrackerReading.of(up), running, evidence));
-    }
-  }
-
-  /** Passes on whether a {@code vrrp_track_program} is up. It is pending until the first call. */
-  public void program(String name, boolean up, String evidence) {
-    reading(Source.PROGRAM, name, TrackerReading.of(up), evidence);
-  }
-
-  /**
-   * Passes on whether a BFD session is up. Until the first call for it, a session changes nothing.
+   * Reports the result of one run of a tracked script.
    *
-   * @param up null: it cannot run, for no fault of the path, and changes nothing
+   * @param evidence a detail for operators, such as "exit status 1"
    */
-  public void bfd(String name, @Nullable Boolean up, String evidence) {
-    reading(
+  public void onScriptResult(String script, boolean success, String evidence) {
+    if (!stopping.get()) {
+      loop.execute(() -> engine.onScriptResult(script, success, evidence));
+    }
+  }
+
+  /**
+   * Reports the number that a {@code track_file} contains. States of files, processes and BFD
+   * sessions that are reported before {@link #apply} apply to the instances from their start.
+   */
+  public void onFileValue(String name, long value, String evidence) {
+    submitReading(Source.FILE, name, new TrackerReading.FileValue(value), evidence);
+  }
+
+  /**
+   * Reports whether the required number of processes of a {@code vrrp_track_process} is running.
+   */
+  public void onProcessState(String name, boolean up, int processCount, String evidence) {
+    if (!stopping.get()) {
+      loop.execute(() ->
+          engine.onTrackerReading(
+              Source.PROCESS, name, TrackerReading.of(up), processCount, evidence));
+    }
+  }
+
+  /**
+   * Reports whether a {@code vrrp_track_program} is up. A program is pending until its first
+   * report.
+   */
+  public void onProgramState(String name, boolean up, String evidence) {
+    submitReading(Source.PROGRAM, name, TrackerReading.of(up), evidence);
+  }
+
+  /**
+   * Reports whether a BFD session is up. A session has no effect until its first report.
+   *
+   * @param up null if the session cannot run for a reason other than a failed path, in which case
+   *     it has no effect
+   */
+  public void onBfdState(String name, @Nullable Boolean up, String evidence) {
+    submitReading(
         Source.BFD,
         name,
         up == null ? new TrackerReading.Unknown() : TrackerReading.of(up),
@@ -217,113 +258,128 @@ public final class VrrpDriver implements AutoCloseable {
   }
 
   /**
-   * Announces a virtual address again, as after a takeover, if an instance here has it in place:
-   * for those who heard another machine claim it.
+   * Sends a burst of gratuitous ARP or neighbor advertisements for a virtual address, as after a
+   * takeover, if a local instance has installed the address. This corrects neighbors that have seen
+   * another host claim the address.
    */
-  public void announce(InetAddress vip) {
+  public void sendGarp(InetAddress vip) {
     if (!stopping.get()) {
-      loop.execute(() -> engine.announce(vip));
-    }
-  }
-
-  /** Announces all addresses that an instance has in place, once. */
-  public void announceOnce(String instance) {
-    if (!stopping.get()) {
-      loop.execute(() -> engine.announceOnce(instance));
+      loop.execute(() -> engine.sendGarp(vip));
     }
   }
 
   /**
-   * Passes on that a BFD session was up and has timed out: instances that track it {@code fused},
-   * and those with {@code fast_failover}, take over from a master with this address unless it
-   * speaks within 10 ms. Not for a session that was ended in order.
+   * Sends one gratuitous ARP or neighbor advertisement for each installed address of an instance.
+   */
+  public void sendGarpOnce(String instance) {
+    if (!stopping.get()) {
+      loop.execute(() -> engine.sendGarpOnce(instance));
+    }
+  }
+
+  /**
+   * Reports that a BFD session that was up has timed out. Do not call it for a session that was
+   * shut down deliberately.
    *
-   * @param silence since the neighbour was heard last
-   * @param atNanos when the session timed out, on the scale of {@link System#nanoTime}
+   * <p>This affects the backups that track the session as {@code fused}, and those with {@code
+   * fast_failover}. If the neighbor is their master, they take over unless it sends an advert
+   * within 10 ms.
+   *
+   * @param silence the time since the last BFD packet from the neighbor
+   * @param atNanos the time at which the session timed out, on the scale of {@link System#nanoTime}
    */
-  public void neighbourLost(String session, InetAddress neighbour, Duration silence, long atNanos) {
+  public void onNeighborLost(String session, InetAddress neighbor, Duration silence, long atNanos) {
     if (!stopping.get()) {
-      loop.execute(() -> engine.neighbourLost(session, neighbour, silence.toNanos(), atNanos));
+      loop.execute(() -> engine.onNeighborLost(session, neighbor, silence.toNanos(), atNanos));
     }
   }
 
   /**
-   * Replaces all holds in one step. They also count for the instances of later {@link #apply}
-   * calls, from their first moment.
+   * Atomically replaces all holds, the conditions outside VRRP that keep instances from taking
+   * over. The holds also apply to the instances of later {@link #apply} calls, from their start.
    */
-  public void holds(VrrpHolds holds) {
+  public void setHolds(VrrpTakeoverHolds holds) {
     if (!stopping.get()) {
-      loop.execute(() -> engine.holds(holds));
+      loop.execute(() -> engine.setHolds(holds));
     }
   }
 
   /**
-   * Has a MASTER that cannot forward, and its sync group, offer the addresses as {@link #leave}
-   * does, but leaves no order behind. Does nothing to an instance that is not MASTER, is offering
-   * already, is the address owner, or does not exist.
+   * Makes a MASTER that cannot forward step down, together with its sync group. The master resigns
+   * as with {@link #enterStandby}, but does not stay in standby afterwards. Does nothing if the
+   * instance is not MASTER, is already resigning, is the address owner, or does not exist.
    */
-  public void giveWay(String instance) {
+  public void stepDown(String instance) {
     if (!stopping.get()) {
-      loop.execute(() -> engine.giveWay(instance));
+      loop.execute(() -> engine.stepDown(instance));
     }
   }
 
   /**
-   * Causes a {@link VrrpListener#changed} that reflects all earlier calls. It carries this
-   * revision, as do all later ones.
+   * Triggers a {@link VrrpListener#onStatusChanged} callback that reflects all earlier calls. That
+   * status and all later ones carry the given revision, by which the caller can recognize that its
+   * calls have taken effect.
    */
-  public void revision(long revision) {
+  public void setRevision(long revision) {
     if (!stopping.get()) {
-      loop.execute(() -> engine.revision(revision));
+      loop.execute(() -> engine.setRevision(revision));
     }
   }
 
-  private void reading(Source source, String name, TrackerReading reading, String evidence) {
+  private void submitReading(Source source, String name, TrackerReading reading, String evidence) {
     if (!stopping.get()) {
-      loop.execute(() -> engine.reading(source, name, reading, 0, evidence));
-    }
-  }
-
-  /** Why the next daemon could not go on where this one is killed; empty: it could. */
-  public Map<Path, Diagnosis> memoryFault() {
-    LastAdverts memory = engine.lastAdverts;
-    String fault = memory == null ? null : memory.fault();
-    return memory == null || fault == null ? Map.of() : Map.of(memory.path(), Diagnosis.of(fault));
-  }
-
-  /**
-   * Gives the state of all instances to {@code to}, on the VRRP thread: between the events that
-   * came before and those that come after. Nothing after the stop.
-   */
-  public void states(Consumer<VrrpSnapshot> to) {
-    if (!stopping.get()) {
-      loop.execute(() -> to.accept(engine.snapshot()));
+      loop.execute(() -> engine.onTrackerReading(source, name, reading, 0, evidence));
     }
   }
 
   /**
-   * The state of all instances; after the stop, or when the thread is held up, the last known one.
+   * Returns the error, keyed by the file's path, that keeps the last adverts from being saved.
+   * Without that file, the next daemon cannot resume as MASTER after a kill. The map is empty if
+   * there is no error.
+   */
+  public Map<Path, Diagnosis> lastAdvertFileErrors() {
+    LastAdvertFile advertFile = engine.lastAdverts;
+    String error = advertFile == null ? null : advertFile.writeError();
+    return advertFile == null || error == null
+        ? Map.of()
+        : Map.of(advertFile.path(), Diagnosis.of(error));
+  }
+
+  /**
+   * Passes a snapshot of all instances to a consumer on the VRRP thread, in order with the
+   * listener's events. After {@link #stop}, the consumer is not called.
+   */
+  public void requestSnapshot(Consumer<VrrpSnapshot> consumer) {
+    if (!stopping.get()) {
+      loop.execute(() -> consumer.accept(engine.snapshot()));
+    }
+  }
+
+  /**
+   * Returns a snapshot of all instances. Blocks for up to one second. Returns the last known
+   * snapshot if the VRRP thread does not respond in that time, or has been stopped.
    */
   public VrrpSnapshot snapshot() {
     if (loop.inLoop()) {
       return engine.snapshot();
     }
     if (stopping.get()) {
-      return last;
+      return lastSnapshot;
     }
     try {
-      VrrpSnapshot now = inLoop(engine::snapshot).get(1, TimeUnit.SECONDS);
-      last = now;
-      return now;
+      VrrpSnapshot current = submit(engine::snapshot).get(1, TimeUnit.SECONDS);
+      lastSnapshot = current;
+      return current;
     } catch (TimeoutException | ExecutionException e) {
-      return last;
+      return lastSnapshot;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return last;
+      return lastSnapshot;
     }
   }
 
-  private <T extends @Nullable Object> CompletableFuture<T> inLoop(Supplier<T> task) {
+  /** Runs a task on the VRRP thread. The returned future fails if the driver is stopping. */
+  private <T extends @Nullable Object> CompletableFuture<T> submit(Supplier<T> task) {
     CompletableFuture<T> result = new CompletableFuture<>();
     if (stopping.get()) {
       result.completeExceptionally(new IllegalStateException("VRRP is stopping"));
@@ -341,80 +397,89 @@ public final class VrrpDriver implements AutoCloseable {
   }
 
   /**
-   * Has an instance, and its sync group, leave the mastership to another router. It serves its
-   * addresses until that one speaks; where nobody does within a few seconds, it stays MASTER. Then
-   * it leaves a living master in place, until {@link #comeBack} or the master's end.
+   * Hands the master role of an instance and its sync group to another router, as for a switchover.
    *
-   * @return completes when the others have been told
+   * <p>The master resigns, but keeps serving its addresses until the successor sends an advert. If
+   * no router takes over within a few seconds, the instance stays MASTER. After the handover, the
+   * instance is in standby: it does not preempt a live master until {@link #exitStandby} is called
+   * or that master fails.
+   *
+   * @return a future that completes when the other routers have been notified
    */
-  public CompletableFuture<Void> leave(String instance) {
-    return inLoop(() -> {
-      engine.leave(instance);
+  public CompletableFuture<Void> enterStandby(String instance) {
+    return submit(() -> {
+      engine.enterStandby(instance);
       return null;
     });
   }
 
   /**
-   * Ends that. The instance is MASTER at once if its priority is the higher one.
+   * Ends the standby that {@link #enterStandby} began. The instance becomes MASTER immediately if
+   * its priority is higher than the current master's.
    *
-   * @return completes when that is decided
+   * @return a future that completes when that has been decided
    */
-  public CompletableFuture<Void> comeBack(String instance) {
-    return inLoop(() -> {
-      engine.comeBack(instance);
+  public CompletableFuture<Void> exitStandby(String instance) {
+    return submit(() -> {
+      engine.exitStandby(instance);
       return null;
     });
   }
 
-  /** Instances that are to stand back from their start on, as under a predecessor; since when. */
-  public void standingBack(Map<String, Instant> instances) {
+  /**
+   * Sets the instances that start in standby, because they were in standby under the previous
+   * daemon. The map gives the time at which each standby began.
+   */
+  public void restoreStandby(Map<String, Instant> instances) {
     if (!stopping.get()) {
-      loop.execute(() -> engine.lifecycle.standingBack(instances));
+      loop.execute(() -> engine.lifecycle.restoreStandby(instances));
     }
   }
 
   /**
-   * The way to leave in order: every MASTER says so, and with {@code fast_release} goes on
-   * answering for its addresses until its successor speaks, for a tenth of a second at most. Then
-   * {@link #stop} ends it.
+   * Begins a graceful shutdown, which {@link #stop} completes. Every MASTER resigns with priority
+   * 0. With {@code fast_release}, a master keeps serving its addresses until its successor sends an
+   * advert, for at most 100 ms.
    *
-   * @param successorWait a longer wait, for all masters; zero: none
-   * @return completes when the addresses have gone
+   * @param successorWait a longer time for which all masters wait for their successors, or zero for
+   *     none
+   * @return a future that completes when the addresses have been removed
    */
-  public CompletableFuture<Void> handOver(Duration successorWait) {
-    CompletableFuture<Void> gone = new CompletableFuture<>();
+  public CompletableFuture<Void> beginGracefulStop(Duration successorWait) {
+    CompletableFuture<Void> addressesRemoved = new CompletableFuture<>();
     if (stopping.get()) {
-      gone.complete(null);
+      addressesRemoved.complete(null);
     } else {
-      loop.execute(() -> engine.handOver(successorWait.toNanos(), () -> gone.complete(null)));
+      loop.execute(() ->
+          engine.beginGracefulStop(successorWait.toNanos(), () -> addressesRemoved.complete(null)));
     }
-    return gone;
+    return addressesRemoved;
   }
 
   /**
-   * Ends VRRP: priority 0 from every MASTER, then its addresses removed, then the thread ends.
+   * Stops VRRP. Every MASTER sends priority 0 and removes its addresses, and then the thread exits.
    *
-   * @return completes when all that is done
+   * @return a future that completes when the thread has finished
    */
   public CompletableFuture<Void> stop() {
     if (stopping.compareAndSet(false, true)) {
       loop.execute(() -> {
         try {
           engine.stopAll();
-          last = engine.snapshot();
+          lastSnapshot = engine.snapshot();
         } finally {
           loop.stop();
         }
       });
     }
-    return ended.copy();
+    return terminated.copy();
   }
 
-  /** Stops and waits. */
+  /** Calls {@link #stop}, and waits for the thread to finish. */
   @Override
   public void close() {
     try {
-      Objects.requireNonNull(stop()).get(STOP_SECONDS, TimeUnit.SECONDS);
+      Objects.requireNonNull(stop()).get(STOP_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException e) {

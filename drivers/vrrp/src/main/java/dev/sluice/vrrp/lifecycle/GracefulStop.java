@@ -1,34 +1,47 @@
 package dev.sluice.vrrp.lifecycle;
 
-import dev.sluice.vrrp.machine.Action;
-import dev.sluice.vrrp.machine.MasterHandover;
+import dev.sluice.vrrp.machine.GracefulStopTimers;
+import dev.sluice.vrrp.machine.VrrpAction;
 import dev.sluice.vrrp.machine.VrrpTimers;
 
 /**
- * The last moment of the daemon's VRRP: every MASTER has said that it leaves, and with {@code
- * fast_release} or in a handover its addresses stay until another router speaks. The state machines
- * get no more events but their end.
+ * Hands the virtual addresses over to other routers while the daemon stops.
+ *
+ * <p>Every MASTER resigns by sending priority 0, and then sends no regular adverts. With {@code
+ * fast_release}, or if the director knows that a peer is about to take over, it keeps its addresses
+ * until a successor's advert arrives or a timeout expires, so that no client packets are lost.
+ * {@link GracefulStopTimers} computes these times.
+ *
+ * <p>{@link VrrpLifecycle} creates this object when the stop begins. From then on it routes adverts
+ * and timers here instead of to the state machines, which only await their final stop event. All
+ * calls come from the VRRP thread.
  */
 final class GracefulStop<I extends ManagedInstance> {
-  private final Dispatcher<I> machines;
-  private final Runnable over;
-  private final MasterHandover handover;
+  private final VrrpEventDispatcher<I> dispatcher;
+  private final Runnable onFinished;
+  private final GracefulStopTimers timers;
   private boolean finished;
 
-  /** {@code over} is run once, when the last address is released. */
-  GracefulStop(Dispatcher<I> machines, long successorNanos, Runnable over) {
-    this.handover = new MasterHandover(successorNanos);
-    this.machines = machines;
-    this.over = over;
+  /**
+   * Prepares the stop.
+   *
+   * @param successorTimeoutNanos how long the addresses wait for a successor even without {@code
+   *     fast_release}
+   * @param onFinished runs once, when the last address has been released
+   */
+  GracefulStop(VrrpEventDispatcher<I> dispatcher, long successorTimeoutNanos, Runnable onFinished) {
+    this.timers = new GracefulStopTimers(successorTimeoutNanos);
+    this.dispatcher = dispatcher;
+    this.onFinished = onFinished;
   }
 
-  /** Every MASTER says that it leaves. */
+  /** Sends priority 0 for every MASTER, and mutes all instances. */
   void begin(long nowNanos) {
-    for (I instance : machines.instances.values()) {
-      if (machines.isMaster(instance) && machines.advertise(instance, 0)) {
-        machines.perform(instance, new Action.DropAnnouncements());
+    for (I instance : dispatcher.instances.values()) {
+      if (dispatcher.isMaster(instance) && dispatcher.sendAdvert(instance, 0)) {
+        dispatcher.perform(instance, new VrrpAction.CancelGarp());
         var settings = instance.plan().settings();
-        handover.leaves(
+        timers.onResigned(
             instance.name(), settings.fastRelease(), settings.advertIntervalNanos(), nowNanos);
       }
       instance.muted = true;
@@ -37,31 +50,36 @@ final class GracefulStop<I extends ManagedInstance> {
   }
 
   void onAdvert(I instance, int priority, long nowNanos) {
-    handover.heard(instance.name(), priority, nowNanos);
+    timers.onAdvert(instance.name(), priority, nowNanos);
   }
 
   long deadlineNanos() {
-    return handover.deadlineNanos();
+    return timers.deadlineNanos();
   }
 
+  /**
+   * Releases the addresses whose wait is over, repeats priority 0 where no successor has appeared,
+   * and detects the end of the stop.
+   */
   void tick(long nowNanos) {
-    for (String name : handover.due(nowNanos)) {
-      I instance = machines.instances.get(name);
+    for (String name : timers.pollReleases(nowNanos)) {
+      I instance = dispatcher.instances.get(name);
       if (instance != null) {
-        machines.objects.release(instance, "the daemon is stopping");
+        // Removes the instance's addresses, routes and rules from the kernel.
+        dispatcher.objects.release(instance, "the daemon is stopping");
       }
     }
-    for (String name : handover.unanswered(nowNanos)) {
-      I instance = machines.instances.get(name);
-      if (instance != null && machines.isMaster(instance)) {
+    for (String name : timers.pollRepeats(nowNanos)) {
+      I instance = dispatcher.instances.get(name);
+      if (instance != null && dispatcher.isMaster(instance)) {
         instance.muted = false;
-        boolean _ = machines.advertise(instance, 0);
+        boolean _ = dispatcher.sendAdvert(instance, 0);
         instance.muted = true;
       }
     }
-    if (!finished && handover.deadlineNanos() == VrrpTimers.NONE) {
+    if (!finished && timers.deadlineNanos() == VrrpTimers.NONE) {
       finished = true;
-      over.run();
+      onFinished.run();
     }
   }
 }

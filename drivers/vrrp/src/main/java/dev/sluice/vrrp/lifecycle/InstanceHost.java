@@ -2,66 +2,87 @@ package dev.sluice.vrrp.lifecycle;
 
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.vrrp.VrrpEvent;
-import dev.sluice.vrrp.machine.Action;
-import dev.sluice.vrrp.machine.Tracked;
 import dev.sluice.vrrp.machine.TrackerReading;
+import dev.sluice.vrrp.machine.TrackerSpec;
+import dev.sluice.vrrp.machine.VrrpAction;
 import java.util.Map;
 
 /**
- * The clock, interfaces and sockets of the machine that instances run on.
+ * The services that {@link VrrpLifecycle} needs from the host on which the instances run: the
+ * clock, the state of interfaces and trackers, and the sockets for adverts.
  *
- * @param <I> the host's kind of instance
+ * <p>The Linux driver implements this interface with real I/O, and the simulator with a simulated
+ * network, so that both run the same life cycle. All calls come from the thread that runs the life
+ * cycle, which in the daemon is the VRRP thread.
+ *
+ * <p>The type parameter is the host's subclass of {@link ManagedInstance}.
  */
 public interface InstanceHost<I extends ManagedInstance> {
-  /** The monotonic clock. */
+  /** Returns the time of the monotonic clock. */
   long nowNanos();
 
-  /** Makes an instance, which has no state machine yet. */
-  I create(RouterPlan.Instance plan);
+  /**
+   * Creates the host's object for a new instance. The instance's state machine does not exist yet.
+   */
+  I create(VrrpInstancesPlan.Instance plan);
 
-  /** An instance has another plan, which its state machine does not know yet. */
+  /**
+   * Applies an instance's changed configuration to the host, before the state machine gets the new
+   * settings.
+   */
   default void reconfigure(I instance, VrrpInstance before) {}
 
-  /** Its state machine has the new plan, too. */
-  default void reconfigured(I instance, VrrpInstance before) {
+  /** Called after the state machine has also received the changed configuration. */
+  default void onReconfigured(I instance, VrrpInstance before) {
     refresh(instance);
   }
 
-  /** All instances of a configuration exist, and the new ones are about to start. */
+  /** Called when all instances of a configuration exist, just before the new ones start. */
   default void beforeStart() {}
 
-  /** Instances have new names, given by their former ones. */
-  default void renamed(Map<String, String> names) {}
+  /** Called when a reload has renamed instances. The map gives the new name for each old name. */
+  default void onRenamed(Map<String, String> names) {}
 
-  /** An instance has ended. */
-  default void removed(I instance) {}
+  /** Called when an instance has stopped and is being removed. */
+  default void onRemoved(I instance) {}
 
-  /** Gives an instance its source address, its faults and the state of its tracked interfaces. */
+  /**
+   * Passes the current source address, faults and state of the tracked interfaces to an instance.
+   */
   void refresh(I instance);
 
-  /** The state of a tracker other than the plane. */
-  TrackerReading reading(Tracked tracked);
+  /**
+   * Returns the current state of a tracker. Not called for the data plane, whose state comes with
+   * the holds.
+   */
+  TrackerReading reading(TrackerSpec tracker);
 
-  /** Sends an advert; false: the instance has no socket. */
+  /** Sends an advert. Returns false if the instance has no socket. */
   boolean send(I instance, int priority);
 
-  /** Passes on the adverts that wait in an instance's socket. */
+  /**
+   * Reads the adverts that are queued in an instance's socket, and passes them to the life cycle.
+   */
   default void readAdverts(I instance) {}
 
-  /** Whether the socket may have dropped the master's adverts; true only once in a silence. */
-  default boolean lostAdverts(I instance, long nowNanos) {
+  /**
+   * Returns whether the socket may have dropped the master's adverts, so that the master's silence
+   * is no proof of a failure. Returns true at most once per period of silence.
+   */
+  default boolean mayHaveLostAdverts(I instance, long nowNanos) {
     return false;
   }
 
-  /** A timer has fired so long after its deadline. */
-  default void timerFired(long lateNanos) {}
+  /** Records that a timer has fired {@code lateNanos} after its deadline. */
+  default void onTimerFired(long lateNanos) {}
 
   /**
-   * Comes before each action. The host makes the announcements; adverts and addresses follow by
-   * their own calls.
+   * Called before each action of a state machine is carried out. The host sends gratuitous ARP and
+   * reports events here. Adverts and address changes follow through {@link #send} and {@link
+   * KernelObjectInstaller}.
    */
-  void onAction(I instance, Action action);
+  void onAction(I instance, VrrpAction action);
 
-  /** Reports an event once the kernel has the changes that belong to it. */
+  /** Reports an event as soon as the kernel has applied the changes that belong to it. */
   default void report(VrrpEvent event) {}
 }

@@ -13,49 +13,53 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The identity by which a reload recognises an instance: its virtual router as others see it (id,
- * family, interface or VRF, multicast group or unicast source). Its name is ours alone, and so are
- * priority, addresses, timers, version and virtual MAC: they change while it runs, as with
- * keepalived.
+ * Decides which running instance corresponds to which instance of a reloaded configuration, so that
+ * a reload does not restart it.
+ *
+ * <p>The identity of an instance is its virtual router as other routers see it: the virtual router
+ * ID, the address family, the interface and VRF, and the multicast group or unicast source. The
+ * name is only a local label. As in keepalived, the name, priority, addresses, timers, version and
+ * virtual MAC may all change while the instance runs.
  */
 public final class InstanceIdentity {
   private InstanceIdentity() {}
 
   /**
-   * An instance that runs.
+   * A running instance.
    *
-   * @param local the source of its adverts; null: it has none
+   * @param local the source address of its adverts, or null if it has none
    */
-  public record Known(VrrpInstance config, @Nullable InetAddress local) {}
+  public record Running(VrrpInstance config, @Nullable InetAddress local) {}
 
   /**
-   * The instances that go on, with their present and their next names. An instance that is missing
-   * ends.
+   * Returns the running instances that survive a reload, as a map from their current names to their
+   * new names. An instance that is not in the map must stop. A match under the same name takes
+   * precedence over a rename.
    *
-   * @param next the configuration's instances, no two of them alike
+   * @param next the instances of the new configuration, no two of which have the same identity
    */
-  public static Map<String, String> survivors(
-      Collection<Known> running, Collection<VrrpInstance> next) {
-    Map<String, VrrpInstance> free = new LinkedHashMap<>();
-    next.forEach(config -> free.putIfAbsent(config.name(), config));
+  public static Map<String, String> matchRunningInstances(
+      Collection<Running> running, Collection<VrrpInstance> next) {
+    Map<String, VrrpInstance> unmatched = new LinkedHashMap<>();
+    next.forEach(config -> unmatched.putIfAbsent(config.name(), config));
     Map<String, String> names = new LinkedHashMap<>();
-    for (Known one : running) {
-      String name = one.config().name();
-      VrrpInstance same = free.get(name);
-      if (same != null && same(one, same)) {
+    for (Running instance : running) {
+      String name = instance.config().name();
+      VrrpInstance sameName = unmatched.get(name);
+      if (sameName != null && isSameVirtualRouter(instance, sameName)) {
         names.put(name, name);
-        free.remove(name);
+        unmatched.remove(name);
       }
     }
-    for (Known one : running) {
-      String name = one.config().name();
+    for (Running instance : running) {
+      String name = instance.config().name();
       if (names.containsKey(name)) {
         continue;
       }
-      for (VrrpInstance candidate : free.values()) {
-        if (same(one, candidate)) {
+      for (VrrpInstance candidate : unmatched.values()) {
+        if (isSameVirtualRouter(instance, candidate)) {
           names.put(name, candidate.name());
-          free.remove(candidate.name());
+          unmatched.remove(candidate.name());
           break;
         }
       }
@@ -63,62 +67,66 @@ public final class InstanceIdentity {
     return names;
   }
 
-  static boolean same(Known running, VrrpInstance next) {
+  static boolean isSameVirtualRouter(Running running, VrrpInstance next) {
     VrrpInstance before = running.config();
     return before.virtualRouterId() == next.virtualRouterId()
         && Objects.equals(before.interfaceName(), next.interfaceName())
         && Objects.equals(before.link().vrf(), next.link().vrf())
-        && ipv6(before) == ipv6(next)
+        && isIpv6(before) == isIpv6(next)
         && before.unicast() == next.unicast()
         && (before.unicast()
             ? Objects.equals(source(before, running.local()), source(next, running.local()))
             : before.transport().multicastGroup().equals(next.transport().multicastGroup()));
   }
 
-  /** Whether an instance speaks IPv6. */
-  public static boolean ipv6(VrrpInstance config) {
+  /** Returns whether an instance uses IPv6. */
+  public static boolean isIpv6(VrrpInstance config) {
     return config.transport().ipv6()
         || !(config.transport().multicastGroup() instanceof Inet4Address);
   }
 
   /**
-   * The stricter identity by which an instance finds the last advert of a killed daemon. It is
-   * stored, so its text must not change.
+   * Returns the key under which an instance finds the last advert of a killed daemon. This identity
+   * is stricter than that of a reload, as it also covers the version, the unicast peers and the use
+   * of a virtual MAC. The key is stored, so its format must not change.
    */
-  public static String onWire(VrrpInstance of) {
+  public static String wireIdentity(VrrpInstance config) {
     return String.join(
         " ",
-        String.valueOf(of.interfaceName() == null ? of.link().vrf() : of.interfaceName()),
-        Integer.toString(of.virtualRouterId()),
-        "v" + of.adverts().version(),
-        ipv6(of) ? "ipv6" : "ipv4",
-        of.unicast()
-            ? of.transport().unicastSource()
+        String.valueOf(
+            config.interfaceName() == null ? config.link().vrf() : config.interfaceName()),
+        Integer.toString(config.virtualRouterId()),
+        "v" + config.adverts().version(),
+        isIpv6(config) ? "ipv6" : "ipv4",
+        config.unicast()
+            ? config.transport().unicastSource()
                 + " to "
                 + Integer.toHexString(
-                    of.transport().unicastPeers().stream()
-                        .map(peer -> Addresses.kept(peer.address()))
+                    config.transport().unicastPeers().stream()
+                        .map(peer -> Addresses.uncompressedText(peer.address()))
                         .sorted()
                         .toList()
                         .hashCode())
-            : String.valueOf(of.transport().multicastGroup()),
-        of.link().vmac() == null ? "mac" : "vmac");
+            : String.valueOf(config.transport().multicastGroup()),
+        config.link().vmac() == null ? "mac" : "vmac");
   }
 
-  /** A source that is not written is the interface's own address. */
+  /** Returns the configured unicast source or, if there is none, the interface's own address. */
   private static @Nullable InetAddress source(VrrpInstance config, @Nullable InetAddress local) {
     return config.transport().unicastSource() != null ? config.transport().unicastSource() : local;
   }
 
-  /** Whether two instances, though not the same, have an address in common on one interface. */
-  public static boolean shareAddress(VrrpInstance one, VrrpInstance other) {
-    if (!Objects.equals(one.interfaceName(), other.interfaceName())
-        || !Objects.equals(one.link().vrf(), other.link().vrf())) {
+  /**
+   * Returns whether two instances are on the same interface and have a virtual address in common.
+   */
+  public static boolean shareAddress(VrrpInstance first, VrrpInstance second) {
+    if (!Objects.equals(first.interfaceName(), second.interfaceName())
+        || !Objects.equals(first.link().vrf(), second.link().vrf())) {
       return false;
     }
     Set<InetAddress> addresses = new HashSet<>();
-    one.held().addresses().forEach(address -> addresses.add(address.address()));
-    return other.held().addresses().stream()
+    first.held().addresses().forEach(address -> addresses.add(address.address()));
+    return second.held().addresses().stream()
         .anyMatch(address -> addresses.contains(address.address()));
   }
 }

@@ -1,10 +1,10 @@
 package dev.sluice.vrrp.lifecycle;
 
 import dev.sluice.config.model.vrrp.VrrpInstance;
-import dev.sluice.vrrp.PlaneNeed;
+import dev.sluice.vrrp.PlaneDependency;
 import dev.sluice.vrrp.machine.EffectivePriority;
-import dev.sluice.vrrp.machine.InstanceFacts;
-import dev.sluice.vrrp.machine.Tracked;
+import dev.sluice.vrrp.machine.StaticInstanceStatus;
+import dev.sluice.vrrp.machine.TrackerSpec;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.time.Instant;
@@ -13,42 +13,49 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What {@link VrrpLifecycle} knows of an instance besides the state of its machine. A host adds its
- * own data in a subclass.
+ * A running VRRP instance as {@link VrrpLifecycle} manages it: its configuration, its source
+ * address and a few life cycle flags.
+ *
+ * <p>The protocol state is not stored here, but in the instance's state machine in the {@code
+ * VrrpRouter}. The Linux driver and the simulator each add their own data, such as sockets, in a
+ * subclass. Only the thread that runs the life cycle uses these objects.
  */
 public abstract class ManagedInstance {
-  private RouterPlan.Instance plan;
-  private InstanceFacts facts;
+  private VrrpInstancesPlan.Instance plan;
+  private StaticInstanceStatus facts;
 
-  /** A reload may change the name before the rest of the configuration. */
+  /**
+   * The instance's name. It is stored apart from the plan, because a reload renames instances
+   * before it replaces their plans.
+   */
   String name;
 
-  @Nullable InetAddress local;
-  boolean heard;
-  @Nullable Instant toldToLeave;
+  @Nullable InetAddress sourceAddress;
+  boolean hasSeenPeer;
+  @Nullable Instant standbyRequestedAt;
 
-  /** Whether its adverts are suppressed, because it is about to end. */
+  /** Whether the instance's adverts are suppressed because it is about to stop. */
   boolean muted;
 
-  /** The floating addresses that it still has from its time as MASTER. */
-  List<InetAddress> kept = List.of();
+  /** The floating IPs that the instance still keeps from its time as MASTER. */
+  List<InetAddress> keptAddresses = List.of();
 
-  protected ManagedInstance(RouterPlan.Instance plan) {
+  protected ManagedInstance(VrrpInstancesPlan.Instance plan) {
     this.plan = plan;
     this.name = plan.config().name();
-    this.facts = InstanceFacts.of(plan.config(), plan.group());
+    this.facts = StaticInstanceStatus.of(plan.config(), plan.group());
   }
 
-  final void replacePlan(RouterPlan.Instance next) {
+  final void replacePlan(VrrpInstancesPlan.Instance next) {
     plan = next;
-    facts = InstanceFacts.of(next.config(), next.group());
+    facts = StaticInstanceStatus.of(next.config(), next.group());
   }
 
   public final String name() {
     return name;
   }
 
-  public final RouterPlan.Instance plan() {
+  public final VrrpInstancesPlan.Instance plan() {
     return plan;
   }
 
@@ -60,74 +67,91 @@ public abstract class ManagedInstance {
     return plan.group();
   }
 
-  public final List<Tracked> trackers() {
+  public final List<TrackerSpec> trackers() {
     return plan.trackers();
   }
 
-  public final InstanceFacts facts() {
+  public final StaticInstanceStatus facts() {
     return facts;
   }
 
-  /** The source of its adverts; null: it has none yet. */
-  public final @Nullable InetAddress local() {
-    return local;
+  /** Returns the source address of the instance's adverts, or null if it has none yet. */
+  public final @Nullable InetAddress sourceAddress() {
+    return sourceAddress;
   }
 
-  /** Whether another router of the group was ever heard: there is somebody to yield to. */
-  public final boolean heard() {
-    return heard;
+  /**
+   * Returns whether another router of this virtual router has ever been seen, so that a peer exists
+   * that can take over.
+   */
+  public final boolean hasSeenPeer() {
+    return hasSeenPeer;
   }
 
-  /** Whether it has addresses although it is no longer MASTER. */
+  /** Returns whether the instance still keeps floating IPs although it is no longer MASTER. */
   public final boolean keepsAddresses() {
-    return !kept.isEmpty();
+    return !keptAddresses.isEmpty();
   }
 
-  /** When an operator last told it to leave the mastership; null: never. */
-  public final @Nullable Instant toldToLeave() {
-    return toldToLeave;
+  /**
+   * Returns when an operator last put the instance on standby, or null if that never happened. The
+   * value remains after the standby has ended.
+   */
+  public final @Nullable Instant standbyRequestedAt() {
+    return standbyRequestedAt;
   }
 
-  /** The lease of its addresses; 0: none, as for a lone router. */
+  /**
+   * Returns the lifetime with which the addresses are added to the kernel, or 0 if they do not
+   * expire. The addresses of a router without peers never expire, because no other router would
+   * take them over.
+   */
   public final long leaseSeconds() {
-    return heard ? config().held().vipLeaseSeconds() : 0;
+    return hasSeenPeer ? config().held().vipLeaseSeconds() : 0;
   }
 
-  /** Whether the other is this instance, or a member of its sync group. */
+  /** Returns whether the other instance is this one, or a member of the same sync group. */
   final boolean movesWith(ManagedInstance other) {
     return equals(other) || (group() != null && Objects.equals(group(), other.group()));
   }
 
-  /** Null: it does not need the plane. */
-  final @Nullable PlaneNeed planeNeed() {
-    for (PlaneNeed need : PlaneNeed.values()) {
-      if (trackers().contains(Tracked.plane(need))) {
-        return need;
+  /** Returns how much the instance depends on the data plane, or null if it does not. */
+  final @Nullable PlaneDependency planeDependency() {
+    for (PlaneDependency dependency : PlaneDependency.values()) {
+      if (trackers().contains(TrackerSpec.plane(dependency))) {
+        return dependency;
       }
     }
     return null;
   }
 
-  /** Whether the end of this BFD session is the end of the master that it is with. */
-  final boolean goesBy(String session) {
+  /**
+   * Returns whether a timeout of this BFD session counts as the failure of the master, if the
+   * session's neighbor is the master. That applies to all sessions with {@code fast_failover}, and
+   * otherwise to sessions tracked as {@code fused}.
+   */
+  final boolean failsOverOnBfdSession(String session) {
     if (config().timing().fastFailover()) {
       return true;
     }
-    for (Tracked tracked : trackers()) {
-      if (tracked.fused()
-          && tracked.source() == EffectivePriority.Source.BFD
-          && tracked.name().equals(session)) {
+    for (TrackerSpec tracker : trackers()) {
+      if (tracker.fused()
+          && tracker.source() == EffectivePriority.Source.BFD
+          && tracker.name().equals(session)) {
         return true;
       }
     }
     return false;
   }
 
-  /** Whether this neighbour may hear our adverts. */
-  public final boolean speaksTo(InetAddress neighbour) {
+  /**
+   * Returns whether the neighbor may receive this instance's adverts: it is a unicast peer or, with
+   * multicast, has the same address family.
+   */
+  public final boolean advertisesTo(InetAddress neighbor) {
     return config().unicast()
         ? config().transport().unicastPeers().stream()
-            .anyMatch(peer -> peer.address().equals(neighbour))
-        : config().transport().ipv6() == neighbour instanceof Inet6Address;
+            .anyMatch(peer -> peer.address().equals(neighbor))
+        : config().transport().ipv6() == neighbor instanceof Inet6Address;
   }
 }

@@ -9,20 +9,24 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Sends the listener {@link VrrpStatus} and contests. Only the rows of instances that changed are
- * rebuilt. Used by one thread.
+ * Publishes the {@link VrrpStatus} to the {@link VrrpListener} when it has changed, and notifies
+ * the listener when an instance meets another live master.
+ *
+ * <p>The publisher caches one status row per instance, and rebuilds only the rows of the instances
+ * that the router marks as changed. {@link VrrpEventDispatcher} owns it, and it runs on the VRRP
+ * thread.
  */
 final class StatusPublisher {
   private final Map<String, ? extends ManagedInstance> instances;
   private final VrrpRouter router;
   private final VrrpListener listener;
   private final List<VrrpStatus.Instance> rows = new ArrayList<>();
-  private final Map<String, Integer> rowOf = new HashMap<>();
-  private final List<String> changed = new ArrayList<>();
+  private final Map<String, Integer> rowIndexByName = new HashMap<>();
+  private final List<String> changedNames = new ArrayList<>();
   private VrrpStatus published = VrrpStatus.NONE;
-  private long contestsReported;
+  private long reportedDualMasterCount;
   private long revision;
-  private boolean revised;
+  private boolean revisionPending;
   private boolean rowsChanged;
   private boolean reconfiguring;
 
@@ -33,20 +37,27 @@ final class StatusPublisher {
     this.listener = listener;
   }
 
-  /** To be called before the router's effects are carried out. */
-  void reportContests() {
-    if (router.contests() != contestsReported) {
-      contestsReported = router.contests();
-      listener.contested(contestsReported);
+  /**
+   * Notifies the listener if the router has counted a new dual master. Must be called before the
+   * router's effects are carried out, because they attract the other master's clients.
+   */
+  void reportDualMaster() {
+    if (router.dualMasterCount() != reportedDualMasterCount) {
+      reportedDualMasterCount = router.dualMasterCount();
+      listener.onDualMaster(reportedDualMasterCount);
     }
   }
 
+  /** Sets the revision number, and forces the next {@link #publish} to send a status. */
   void revision(long next) {
     revision = next;
-    revised = true;
+    revisionPending = true;
   }
 
-  /** Runs a change of the set of instances, of which no intermediate state is published. */
+  /**
+   * Runs a change to the set of instances without publishing any intermediate state, and then
+   * rebuilds all rows.
+   */
   void reconfigure(Runnable change) {
     reconfiguring = true;
     try {
@@ -59,24 +70,24 @@ final class StatusPublisher {
 
   private void rebuild() {
     List<VrrpStatus.Instance> before = List.copyOf(rows);
-    Map<String, Integer> rowBefore = new HashMap<>(rowOf);
+    Map<String, Integer> oldIndexByName = new HashMap<>(rowIndexByName);
     rows.clear();
-    rowOf.clear();
+    rowIndexByName.clear();
     for (ManagedInstance instance : instances.values()) {
-      VrrpStatus.Instance row = row(instance);
-      Integer old = rowBefore.get(row.name());
-      rowOf.put(row.name(), rows.size());
-      rows.add(old != null && before.get(old).equals(row) ? before.get(old) : row);
+      VrrpStatus.Instance row = buildRow(instance);
+      Integer oldIndex = oldIndexByName.get(row.name());
+      rowIndexByName.put(row.name(), rows.size());
+      rows.add(oldIndex != null && before.get(oldIndex).equals(row) ? before.get(oldIndex) : row);
     }
     rowsChanged |= !rows.equals(before);
   }
 
-  /** Rebuilds an instance's row if it differs. */
+  /** Rebuilds an instance's row, and stores it if it has changed. */
   void refresh(String name) {
     ManagedInstance instance = instances.get(name);
-    Integer index = rowOf.get(name);
+    Integer index = rowIndexByName.get(name);
     if (instance != null && index != null) {
-      VrrpStatus.Instance row = row(instance);
+      VrrpStatus.Instance row = buildRow(instance);
       if (!row.equals(rows.get(index))) {
         rows.set(index, row);
         rowsChanged = true;
@@ -84,26 +95,27 @@ final class StatusPublisher {
     }
   }
 
-  private VrrpStatus.Instance row(ManagedInstance instance) {
-    return instance.facts().status(router, instance.toldToLeave());
+  private VrrpStatus.Instance buildRow(ManagedInstance instance) {
+    return instance.facts().status(router, instance.standbyRequestedAt());
   }
 
-  /** Sends the status if it differs from the last one, or a revision asks for it. */
+  /** Sends the status if it differs from the last one sent, or if a revision was set since then. */
   void publish() {
     if (reconfiguring) {
       return;
     }
-    router.takeChanged(changed);
-    for (int i = 0; i < changed.size(); i++) {
-      refresh(changed.get(i));
+    router.takeChanged(changedNames);
+    for (int i = 0; i < changedNames.size(); i++) {
+      refresh(changedNames.get(i));
     }
-    changed.clear();
-    if (rowsChanged || revised || router.contests() != published.contests()) {
+    changedNames.clear();
+    if (rowsChanged || revisionPending || router.dualMasterCount() != published.dualMasterCount()) {
       published =
-          new VrrpStatus(rowsChanged ? rows : published.instances(), router.contests(), revision);
+          new VrrpStatus(
+              rowsChanged ? rows : published.instances(), router.dualMasterCount(), revision);
       rowsChanged = false;
-      revised = false;
-      listener.changed(published);
+      revisionPending = false;
+      listener.onStatusChanged(published);
     }
   }
 }

@@ -1,12 +1,12 @@
 package dev.sluice.vrrp.lifecycle;
 
-import dev.sluice.vrrp.VrrpHolds;
 import dev.sluice.vrrp.VrrpListener;
 import dev.sluice.vrrp.VrrpState;
+import dev.sluice.vrrp.VrrpTakeoverHolds;
 import dev.sluice.vrrp.machine.EffectivePriority.Source;
-import dev.sluice.vrrp.machine.MachineEvent;
-import dev.sluice.vrrp.machine.Phase;
 import dev.sluice.vrrp.machine.VrrpMachine;
+import dev.sluice.vrrp.machine.VrrpMachineEvent;
+import dev.sluice.vrrp.machine.VrrpPhase;
 import dev.sluice.vrrp.machine.VrrpRouter;
 import java.net.InetAddress;
 import java.time.Instant;
@@ -18,223 +18,279 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The VRRP instances of one daemon, from their start to their stop. A host passes on its inputs,
- * calls {@link #tick} at {@link #deadlineNanos}, and ends each turn with {@link #publishStatus}.
- * Used by one thread.
+ * Runs all VRRP instances of one daemon, from startup through reloads to the stop. It is the entry
+ * point of this package.
  *
- * @param <I> the host's kind of instance
+ * <p>The class has no clock and does no I/O. A host, which is the Linux driver or the simulator,
+ * supplies both through {@link InstanceHost}, {@link KernelObjectInstaller} and {@link
+ * LastAdvertStore}. The host passes in configurations, adverts, tracker changes and commands, calls
+ * {@link #tick} at {@link #deadlineNanos}, and ends each iteration of its event loop with {@link
+ * #publishStatus}.
+ *
+ * <p>This class is not thread-safe. In the daemon, only the VRRP thread uses it.
+ *
+ * <p>The type parameter is the host's subclass of {@link ManagedInstance}.
  */
 public final class VrrpLifecycle<I extends ManagedInstance> {
   private final InstanceHost<I> host;
-  private final Dispatcher<I> machines;
+  private final VrrpEventDispatcher<I> dispatcher;
   private final VrrpRouter router;
   private final Map<String, I> instances;
-  private final TrackerFeed<I> trackers;
-  private final Adoptions<I> adoptions;
-  private final Reconciler<I> reconciler;
-  private final List<String> due = new ArrayList<>();
+  private final TrackerStateForwarder<I> trackers;
+  private final LeftoverAddressAdopter<I> adoptions;
+  private final VrrpInstanceReconciler<I> reconciler;
 
-  /** Null until the daemon stops. */
+  /**
+   * A buffer that {@link #tick} reuses for the names of the instances whose timers have expired.
+   */
+  private final List<String> expiredInstances = new ArrayList<>();
+
+  /** The stop in progress, or null until the daemon stops. */
   private @Nullable GracefulStop<I> gracefulStop;
 
-  /** Calls none of its arguments yet. The listener gets the status and the contests. */
+  /**
+   * Creates a life cycle without instances. The constructor calls no method of its arguments, so
+   * they need not be fully initialized yet. The listener receives the status and the dual-master
+   * notifications.
+   */
   public VrrpLifecycle(
       InstanceHost<I> host,
-      HostObjects<I> objects,
-      AdvertRecord<I> adverts,
+      KernelObjectInstaller<I> objects,
+      LastAdvertStore<I> lastAdverts,
       VrrpListener listener) {
     this.host = host;
-    machines = new Dispatcher<>(host, objects, adverts, listener);
-    router = machines.router;
-    instances = Collections.unmodifiableMap(machines.instances);
-    trackers = new TrackerFeed<>(machines);
-    adoptions = new Adoptions<>(instances.values(), router, objects);
-    reconciler = new Reconciler<>(machines, trackers, adoptions);
+    dispatcher = new VrrpEventDispatcher<>(host, objects, lastAdverts, listener);
+    router = dispatcher.router;
+    instances = Collections.unmodifiableMap(dispatcher.instances);
+    trackers = new TrackerStateForwarder<>(dispatcher);
+    adoptions = new LeftoverAddressAdopter<>(instances.values(), router, objects);
+    reconciler = new VrrpInstanceReconciler<>(dispatcher, trackers, adoptions);
   }
 
-  /** A live view of the instances by name, in the order of the file. */
+  /** Returns a live, unmodifiable view of the instances by name, in configuration order. */
   public Map<String, I> instances() {
     return instances;
   }
 
-  /** The state machines, for reading only. */
+  /** Returns the router that holds the state machines. Callers must only read from it. */
   public VrrpRouter router() {
     return router;
   }
 
-  /** Sets which instances of the first plan do not preempt, and since when. */
-  public void standingBack(Map<String, Instant> since) {
-    reconciler.standingBack(since);
+  /**
+   * Sets which instances of the first plan start on standby, and so do not preempt, and when each
+   * standby began.
+   */
+  public void restoreStandby(Map<String, Instant> since) {
+    reconciler.standbySince(since);
   }
 
-  /** Starts or reloads; new instances begin no sooner than {@code earliestNanos}. */
-  public void apply(RouterPlan plan, long earliestNanos) {
+  /**
+   * Starts or reloads the instances. New instances start no earlier than {@code earliestNanos}.
+   * Does nothing once the daemon is stopping.
+   */
+  public void apply(VrrpInstancesPlan plan, long earliestNanos) {
     if (gracefulStop == null) {
-      machines.status.reconfigure(() -> reconciler.apply(plan, earliestNanos));
+      dispatcher.status.reconfigure(() -> reconciler.apply(plan, earliestNanos));
     }
   }
 
-  /** Replaces the holds, also for the instances of later plans. */
-  public void hold(VrrpHolds holds) {
-    trackers.hold(holds);
+  /**
+   * Replaces the holds, which keep instances from taking over. They also apply to the instances of
+   * later plans.
+   */
+  public void setHolds(VrrpTakeoverHolds holds) {
+    trackers.setHolds(holds);
   }
 
-  public VrrpHolds holds() {
+  public VrrpTakeoverHolds holds() {
     return trackers.holds();
   }
 
-  /** {@link InstanceHost#reading} has changed for a tracker. */
+  /** Passes a tracker's new {@link InstanceHost#reading} to the instances that use the tracker. */
   public void onTrackerChanged(Source source, String name) {
     for (I instance : instances.values()) {
       trackers.update(
-          instance, tracked -> tracked.source() == source && tracked.name().equals(name));
-      trackers.settle(instance);
+          instance, tracker -> tracker.source() == source && tracker.name().equals(name));
+      trackers.dropResumedPriorityIfReady(instance);
     }
   }
 
-  /** Reads the interfaces that an instance tracks. */
+  /** Passes the current state of its tracked interfaces to an instance. */
   public void updateTrackedInterfaces(I instance) {
-    trackers.update(instance, tracked -> tracked.source() == Source.INTERFACE);
+    trackers.update(instance, tracker -> tracker.source() == Source.INTERFACE);
   }
 
-  /** Sets the source of an instance's adverts; the host must be ready to send from it. */
+  /**
+   * Sets the source address of an instance's adverts. The host must already be able to send from
+   * that address.
+   */
   public void setSource(I instance, InetAddress source) {
-    if (!source.equals(instance.local)) {
-      instance.local = source;
-      machines.dispatch(instance, new MachineEvent.LocalAddressIs(source));
+    if (!source.equals(instance.sourceAddress)) {
+      instance.sourceAddress = source;
+      dispatcher.dispatch(instance, new VrrpMachineEvent.SourceAddressChanged(source));
     }
   }
 
-  /** Gives an instance a fault or a term of its priority. */
-  public void dispatch(I instance, MachineEvent event) {
-    machines.dispatch(instance, event);
+  /**
+   * Passes an event to an instance's state machine, such as a fault or a change of its priority.
+   */
+  public void dispatch(I instance, VrrpMachineEvent event) {
+    dispatcher.dispatch(instance, event);
   }
 
-  /** Whether an instance takes part in the election. */
-  public boolean listens(I instance) {
-    VrrpState state = machines.state(instance).kind();
+  /** Returns whether an instance takes part in the election, which it does as BACKUP or MASTER. */
+  public boolean isInElection(I instance) {
+    VrrpState state = dispatcher.state(instance).kind();
     return state != VrrpState.INIT && state != VrrpState.FAULT;
   }
 
-  /** Takes a valid advert, with the time at which the kernel received it. */
-  public void onAdvert(I instance, MachineEvent.AdvertSeen advert, long receivedNanos) {
-    if (!listens(instance)) {
-      // It has not started; but the address that a predecessor left is the sender's.
+  /**
+   * Handles a valid advert.
+   *
+   * @param receivedNanos the time at which the kernel received the advert
+   */
+  public void onAdvert(I instance, VrrpMachineEvent.AdvertReceived advert, long receivedNanos) {
+    if (!isInElection(instance)) {
+      // The instance is in INIT or FAULT and ignores the advert. But any addresses that it has
+      // adopted from a killed daemon belong to the sender.
       if (advert.priority() != 0) {
         adoptions.onOtherMaster(instance);
       }
     } else if (gracefulStop != null) {
       gracefulStop.onAdvert(instance, advert.priority(), host.nowNanos());
     } else {
-      // In BACKUP silence is measured from the kernel's receipt, however late we read.
-      machines.dispatch(
-          instance, advert, machines.isMaster(instance) ? host.nowNanos() : receivedNanos);
-      if (!advert.source().equals(instance.local)) {
+      // A BACKUP measures the master's silence from the kernel's receive time, however late this
+      // thread reads the advert.
+      dispatcher.dispatch(
+          instance, advert, dispatcher.isMaster(instance) ? host.nowNanos() : receivedNanos);
+      if (!advert.source().equals(instance.sourceAddress)) {
         onOtherRouter(instance);
       }
     }
   }
 
   private void onOtherRouter(I instance) {
-    if (!machines.isMaster(instance)) {
+    if (!dispatcher.isMaster(instance)) {
       adoptions.onOtherMaster(instance);
     }
-    if (!instance.heard) {
-      instance.heard = true;
-      machines.objects.leaseChanged(instance);
+    if (!instance.hasSeenPeer) {
+      instance.hasSeenPeer = true;
+      dispatcher.objects.onLeaseChanged(instance);
     }
   }
 
-  /** A BFD session has timed out at {@code atNanos}. */
-  public void onNeighbourLost(
-      String session, InetAddress neighbour, long silenceNanos, long atNanos) {
+  /**
+   * Handles a BFD session that timed out at {@code atNanos}, after {@code silenceNanos} without a
+   * packet. Backups that use the session and whose master is that neighbor take over early.
+   */
+  public void onNeighborLost(
+      String session, InetAddress neighbor, long silenceNanos, long atNanos) {
     for (I instance : instances.values()) {
-      if (instance.goesBy(session)) {
-        // The master may have changed just now, or have answered already.
+      if (instance.failsOverOnBfdSession(session)) {
+        // Queued adverts come first: they may show that the master has just changed, or has already
+        // responded.
         host.readAdverts(instance);
-        machines.dispatch(
-            instance, new MachineEvent.NeighbourLost(neighbour, silenceNanos), atNanos);
+        dispatcher.dispatch(
+            instance, new VrrpMachineEvent.NeighborLost(neighbor, silenceNanos), atNanos);
       }
     }
   }
 
-  /** A neighbour no longer hears us by BFD: all answer that it may be a backup of. */
-  public void onNeighbourAsks(InetAddress neighbour) {
+  /**
+   * Handles a neighbor that reports by BFD that it no longer receives this host's packets. The
+   * neighbor may be a backup that is about to take over, so every MASTER whose adverts reach it
+   * sends one at once.
+   */
+  public void onNeighborReportsDown(InetAddress neighbor) {
     for (I instance : instances.values()) {
-      if (instance.speaksTo(neighbour)) {
-        machines.dispatch(instance, new MachineEvent.NeighbourAsks());
+      if (instance.advertisesTo(neighbor)) {
+        dispatcher.dispatch(instance, new VrrpMachineEvent.AdvertRequested());
       }
     }
   }
 
-  /** Leaves an instance's mastership, and its group's, to another router. */
-  public void leave(String name, Instant now) {
-    I told = instances.get(name);
-    if (gracefulStop == null && told != null) {
-      machines.perform(router.leave(name, host.nowNanos()));
+  /**
+   * Puts an instance and its sync group on standby at an operator's command. A MASTER resigns, and
+   * the instances do not preempt until {@link #exitStandby} is called.
+   */
+  public void enterStandby(String name, Instant now) {
+    I target = instances.get(name);
+    if (gracefulStop == null && target != null) {
+      dispatcher.perform(router.enterStandby(name, host.nowNanos()));
       for (I instance : instances.values()) {
-        if (instance.movesWith(told)) {
-          instance.toldToLeave = now;
-          machines.status.refresh(instance.name());
+        if (instance.movesWith(target)) {
+          instance.standbyRequestedAt = now;
+          dispatcher.status.refresh(instance.name());
         }
       }
     }
   }
 
-  /** See {@link VrrpRouter#comeBack}. */
-  public void comeBack(String name) {
+  /** Ends the standby of an instance and its sync group; see {@link VrrpRouter#exitStandby}. */
+  public void exitStandby(String name) {
     if (gracefulStop == null) {
-      machines.perform(router.comeBack(name, host.nowNanos()));
-    }
-  }
-
-  /** See {@link VrrpRouter#giveWay}. */
-  public void giveWay(String name) {
-    if (gracefulStop == null) {
-      machines.perform(router.giveWay(name, host.nowNanos()));
-    }
-  }
-
-  /** Finds out whether the thread was held up; call it before reading any packet. */
-  public void woke() {
-    if (gracefulStop != null) {
-      return;
-    }
-    long now = host.nowNanos();
-    long first = router.deadlineNanos();
-    List<VrrpRouter.Effect> late = router.woke(now);
-    if (!late.isEmpty()) {
-      host.timerFired(now - first);
-      machines.perform(late);
+      dispatcher.perform(router.exitStandby(name, host.nowNanos()));
     }
   }
 
   /**
-   * Whether a master has stood still, and does not know yet whether another one has taken over.
-   * Announcing an address whose lease ran out meanwhile would draw that one's clients here.
+   * Makes a MASTER that cannot forward resign, without putting it on standby; see {@link
+   * VrrpRouter#stepDown}.
    */
-  public boolean isWaking(I instance) {
-    return machines.state(instance).phase() instanceof Phase.Master master
-        && (master.listening()
+  public void stepDown(String name) {
+    if (gracefulStop == null) {
+      dispatcher.perform(router.stepDown(name, host.nowNanos()));
+    }
+  }
+
+  /**
+   * Detects whether this thread has stalled, so that backups do not mistake their own stall for the
+   * master's silence. The host must call this method before it reads any packet.
+   */
+  public void checkForStall() {
+    if (gracefulStop != null) {
+      return;
+    }
+    long now = host.nowNanos();
+    long earliestDeadline = router.deadlineNanos();
+    List<VrrpRouter.Effect> effects = router.checkForStall(now);
+    if (!effects.isEmpty()) {
+      host.onTimerFired(now - earliestDeadline);
+      dispatcher.perform(effects);
+    }
+  }
+
+  /**
+   * Returns whether a MASTER has stalled, and does not know yet whether another router has taken
+   * over. During that time it must not send gratuitous ARP, for example for an address whose lease
+   * has expired, because that would attract the new master's clients.
+   */
+  public boolean isRecoveringFromStall(I instance) {
+    return dispatcher.state(instance).phase() instanceof VrrpPhase.Master master
+        && (master.listeningAfterStall()
             || host.nowNanos() - master.advertAtNanos()
                 > instance.plan().settings().advertIntervalNanos());
   }
 
-  /** When {@link #tick} is due; {@code VrrpTimers.NONE}: never. */
+  /**
+   * Returns the time at which {@link #tick} must be called next, or {@code VrrpTimers.NONE} if no
+   * timer runs.
+   */
   public long deadlineNanos() {
     return Math.min(
         gracefulStop == null ? router.deadlineNanos() : gracefulStop.deadlineNanos(),
         adoptions.deadlineNanos());
   }
 
-  /** Does all that is due. */
+  /** Handles all timers that have expired. */
   public void tick(long nowNanos) {
     if (gracefulStop == null) {
-      woke();
-      due.clear();
-      router.due(nowNanos, due);
-      for (int i = 0; i < due.size(); i++) {
-        onTimer(Objects.requireNonNull(instances.get(due.get(i))), nowNanos);
+      checkForStall();
+      expiredInstances.clear();
+      router.collectExpired(nowNanos, expiredInstances);
+      for (int i = 0; i < expiredInstances.size(); i++) {
+        onTimer(Objects.requireNonNull(instances.get(expiredInstances.get(i))), nowNanos);
       }
     } else {
       gracefulStop.tick(nowNanos);
@@ -243,50 +299,64 @@ public final class VrrpLifecycle<I extends ManagedInstance> {
   }
 
   private void onTimer(I instance, long nowNanos) {
-    long deadline = machines.state(instance).phase().deadlineNanos();
+    long deadline = dispatcher.state(instance).phase().deadlineNanos();
     if (deadline > nowNanos) {
       return;
     }
-    long late = nowNanos - deadline;
-    host.timerFired(late);
-    if (!machines.isMaster(instance) || late > instance.plan().settings().advertIntervalNanos()) {
-      // After a stall the others' adverts wait in the socket: they count, not our lateness.
+    long lateNanos = nowNanos - deadline;
+    host.onTimerFired(lateNanos);
+    if (!dispatcher.isMaster(instance)
+        || lateNanos > instance.plan().settings().advertIntervalNanos()) {
+      // After a stall, other routers' adverts may be queued in the socket. They are read first, so
+      // that this thread's lateness does not decide the election.
       host.readAdverts(instance);
     }
-    machines.dispatch(
-        instance, host.lostAdverts(instance, nowNanos) ? VrrpMachine.lost() : VrrpMachine.tick());
-  }
-
-  /** Has the next status sent in any case, with this revision. */
-  public void revision(long revision) {
-    machines.status.revision(revision);
-  }
-
-  /** Sends the status if it has changed. */
-  public void publishStatus() {
-    machines.status.publish();
+    dispatcher.dispatch(
+        instance,
+        host.mayHaveLostAdverts(instance, nowNanos)
+            ? VrrpMachine.advertsLost()
+            : VrrpMachine.tick());
   }
 
   /**
-   * Every MASTER sends priority 0, and keeps its addresses for a moment with {@code fast_release}.
-   *
-   * @param successorNanos how long the addresses stay in any case, unless a successor speaks
-   * @param over is run when all addresses are released; {@link #stopAll} is to follow
+   * Sets the revision number of the status, and forces the next status to be published even if
+   * nothing else has changed.
    */
-  public void handOver(long successorNanos, Runnable over) {
+  public void setRevision(long revision) {
+    dispatcher.status.revision(revision);
+  }
+
+  /** Publishes the status to the listener if it has changed. */
+  public void publishStatus() {
+    dispatcher.status.publish();
+  }
+
+  /**
+   * Begins the daemon's stop. Every MASTER resigns by sending priority 0. With {@code
+   * fast_release}, it keeps its addresses briefly while it waits for a successor.
+   *
+   * @param successorTimeoutNanos how long the addresses wait for a successor's advert even without
+   *     {@code fast_release}
+   * @param onFinished runs when all addresses have been released; the host must then call {@link
+   *     #stopAll}
+   */
+  public void beginGracefulStop(long successorTimeoutNanos, Runnable onFinished) {
     if (gracefulStop == null) {
-      gracefulStop = new GracefulStop<>(machines, successorNanos, over);
+      gracefulStop = new GracefulStop<>(dispatcher, successorTimeoutNanos, onFinished);
       gracefulStop.begin(host.nowNanos());
     }
   }
 
-  /** Whether {@link #handOver} was called. */
+  /** Returns whether {@link #beginGracefulStop} has been called. */
   public boolean isStopping() {
     return gracefulStop != null;
   }
 
-  /** Ends every instance: priority 0, no addresses. */
+  /**
+   * Stops every instance. A MASTER sends priority 0 unless it has already done so, and all
+   * addresses are removed.
+   */
   public void stopAll() {
-    machines.status.reconfigure(reconciler::stopAll);
+    dispatcher.status.reconfigure(reconciler::stopAll);
   }
 }

@@ -3,457 +3,561 @@ package dev.sluice.vrrp.machine;
 import dev.sluice.linux.Addresses;
 import dev.sluice.vrrp.VrrpCounter;
 import dev.sluice.vrrp.VrrpState;
-import dev.sluice.vrrp.machine.Phase.BfdLoss;
-import dev.sluice.vrrp.machine.Phase.Delays;
-import dev.sluice.vrrp.machine.Phase.Judgement;
-import dev.sluice.vrrp.machine.Phase.MasterHeard;
-import dev.sluice.vrrp.machine.Phase.Punctuality;
-import dev.sluice.vrrp.machine.Phase.Takeover;
+import dev.sluice.vrrp.machine.VrrpPhase.BfdLoss;
+import dev.sluice.vrrp.machine.VrrpPhase.LastAdvert;
+import dev.sluice.vrrp.machine.VrrpPhase.PreemptDecision;
+import dev.sluice.vrrp.machine.VrrpPhase.PreemptDelays;
+import dev.sluice.vrrp.machine.VrrpPhase.StallCheck;
+import dev.sluice.vrrp.machine.VrrpPhase.Takeover;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Objects;
 
 /**
- * The behaviour of an instance in BACKUP (RFC 9568 6.4.2).
+ * The rules of the VRRP state machine for an instance in BACKUP (RFC 9568 6.4.2). {@link
+ * VrrpMachine} calls them on the VRRP thread. Each method takes the current state, returns the next
+ * one, and appends any actions to {@code out}.
  *
- * <pre>
- * advert 0 of the master we follow, or none known .. timer = skew; fast_release: timer = now
- * advert 0 of another router ....................... ignored and counted; strict: timer = skew
- * advert not lower, nopreempt, preempt delay runs .. interval learned, timer restarted
- * advert lower, an operator's order to stand back .. the same
- * advert lower, we would fail its clients .......... the same
- * advert lower, we are barred ...................... the same; all timers go by priority 1
- * a hold begins while the timer runs ............... as if it had been there at the last advert
- * the same, lower than the living master's ......... the first one does not shorten the timer
- * advert lower ..................................... timer keeps running, so we take over
- * the same, fast_release on, it was not lower before  timer = skew of at most 50 ms
- * first advert long after we were MASTER ........... the same, and advert 0: "we were master, too"
- * timer ............................................ MASTER, or the sync group is asked
- * timer, the plane is being loaded ................. the same as soon as that is done
- * timer, the daemon is about to stop ............... timer restarted
- * another member's master leaves ................... timer = skew at the latest
- * BFD no longer hears the master ................... timer = 10 ms and skew; in a pair 10 ms
- * the same, and the master speaks .................. timer as it was
- * half an interval overdue, then each half ......... are we on time ourselves?
- * we were held up, or packets were lost ............ timer = an interval and skew at the earliest
- * </pre>
+ * <p>A backup takes over when its Master_Down_Timer ("the timer") expires. It follows a master by
+ * restarting the timer at each advert, and preempts a master by not restarting it. The skew is a
+ * delay that is shorter for higher priorities, so that the best backup takes over first.
  *
- * <p>A machine that stands still for 40 ms and goes on just before the timer ends would be on time
- * for the timer, and yet has heard nothing, nor may the master on the same host have spoken. So a
- * backup looks at its own punctuality all through a silence, not only at its end. Being late by a
- * quarter of an interval counts; but only {@value #MOST_DOUBTS} times in a silence unless it is a
- * whole one, for a backup that is always late must still take over.
+ * <p>When an advert arrives:
+ *
+ * <ul>
+ *   <li>If its priority is not lower than the local one, the backup learns the master's interval
+ *       and restarts the timer.
+ *   <li>If its priority is lower, the backup does the same as long as it must not preempt: with
+ *       {@code nopreempt}, during the preempt delay, on standby, while it waits for the master's
+ *       connections, while it would serve the clients worse, or while it is ineligible because this
+ *       director cannot forward. An ineligible backup computes all timers with priority 1. When
+ *       such a condition begins while the timer runs, the last advert is evaluated again.
+ *   <li>Otherwise a lower priority leaves the timer running. If {@code fast_release} is explicitly
+ *       on and the master has only just become lower, the timer is cut to a skew of at most 50 ms.
+ *   <li>The first advert of a router that is lower than the live master never shortens the timer.
+ *   <li>Priority 0 from the current master, or while no master is known, sets the timer to the
+ *       skew. With {@code fast_release} and a known master, the timer expires at once.
+ *   <li>Priority 0 from another router is counted and ignored. In strict mode it sets the timer to
+ *       the skew.
+ *   <li>The first advert long after this router has left MASTER is answered with priority 0, which
+ *       shows the sender that there was a second master.
+ * </ul>
+ *
+ * <p>When the timer expires, the instance becomes MASTER, or asks its sync group for promotion. If
+ * the data plane is still loading, this happens as soon as the load ends. If the daemon is about to
+ * stop, the timer restarts instead.
+ *
+ * <p>Two events shorten the timer. If the master of another sync group member resigns, the timer
+ * expires after the skew at the latest. If BFD loses the master, the timer is set to 10 ms plus a
+ * short skew, or to 10 ms in a pair; an advert of that master restores the previous timer.
+ *
+ * <p>The backup also guards against its own stalls. Suppose that the host freezes for 40 ms, and
+ * continues just before the timer expires. The timer then fires on time, although the backup could
+ * not receive anything, and a master on the same physical host may not have sent anything. So once
+ * an advert is half an interval overdue, the backup checks every half interval whether it runs on
+ * time itself. After a stall or packet loss, it waits at least one more interval plus the skew.
+ * Being late by a quarter of an interval counts as a stall. Unless the delay exceeds a whole
+ * interval, it counts only {@link #MAX_SHORT_STALLS} times per silence, because a backup that is
+ * always late must still take over.
  */
 final class BackupRules {
-  private static final int MOST_DOUBTS = 3;
+  /** How many stalls of at most one advert interval may postpone the takeover in one silence. */
+  private static final int MAX_SHORT_STALLS = 3;
+
+  /** How long a master that BFD has lost gets to prove by an advert that it is alive. */
+  private static final long BFD_RESPONSE_TIMEOUT_NANOS = 10_000_000L;
 
   /**
-   * The time in which a master that BFD no longer hears has to show by an advert that it is alive.
-   */
-  private static final long ANSWER_NANOS = 10_000_000L;
-
-  /**
-   * The interval that sets the skew after BFD lost the master, and before a living master is
-   * relieved: as if adverts came as often as BFD's packets.
+   * The interval from which the short skew is computed, as if adverts came as often as BFD packets.
+   * The short skew applies after BFD has lost the master, and to the fast preemption of a live
+   * master.
    */
   private static final long SHORT_INTERVAL_NANOS = 50_000_000L;
 
   private final InstanceSettings settings;
-  private final Transitions transitions;
+  private final MasterTransitions transitions;
 
-  BackupRules(InstanceSettings settings, Transitions transitions) {
+  BackupRules(InstanceSettings settings, MasterTransitions transitions) {
     this.settings = settings;
     this.transitions = transitions;
   }
 
-  InstanceState hears(
+  /** Handles a valid advert, and decides whether to follow or to preempt its sender. */
+  InstanceState onAdvert(
       InstanceState state,
-      Phase.Backup before,
-      MachineEvent.AdvertSeen advert,
+      VrrpPhase.Backup before,
+      VrrpMachineEvent.AdvertReceived advert,
       long now,
-      List<Action> out) {
+      List<VrrpAction> out) {
     InetAddress source = advert.source();
-    int theirs = advert.priority();
-    if (source.equals(state.local())) {
+    int remotePriority = advert.priority();
+    if (source.equals(state.sourceAddress())) {
       return state;
     }
-    if (theirs == 0) {
-      return release(state, before, source, now, out);
+    if (remotePriority == 0) {
+      return onPriorityZero(state, before, source, now, out);
     }
-    if (state.leftUnheardBefore(now - 2 * before.masterIntervalNanos())) {
-      // Our sync group left while this network was split. Clients may still send here: the master
-      // announces its addresses again when it hears that we were one, too.
-      out.add(new Action.SendAdvert(0));
+    if (state.leftMasterUnnoticedBefore(now - 2 * before.masterIntervalNanos())) {
+      // This router left MASTER together with its sync group while this link was split, so clients
+      // may still send here. Priority 0 shows the master that there was a second master, and makes
+      // it repeat its gratuitous ARP.
+      out.add(new VrrpAction.SendAdvert(0));
     }
-    boolean same = source.equals(before.master());
-    boolean news = !same || theirs != before.masterPriority();
-    if (news) {
-      out.add(new Action.MasterSeen(source, theirs));
+    boolean sameMaster = source.equals(before.master());
+    boolean masterChanged = !sameMaster || remotePriority != before.masterPriority();
+    if (masterChanged) {
+      out.add(new VrrpAction.MasterSeen(source, remotePriority));
     }
-    Phase.Backup backup =
-        before.steppedDown(before.steppedDown() && same && theirs == EffectivePriority.OWNER);
+    VrrpPhase.Backup backup =
+        before.yieldsToOwner(
+            before.yieldsToOwner() && sameMaster && remotePriority == EffectivePriority.OWNER);
     BfdLoss loss = before.bfdLoss();
-    boolean answered = loss != null && source.equals(loss.master());
-    if (loss != null && answered) {
-      backup = backup.lostByBfd(null).downAt(loss.downAtBeforeNanos());
+    boolean respondedAfterBfdLoss = loss != null && source.equals(loss.master());
+    if (loss != null && respondedAfterBfdLoss) {
+      backup = backup.withBfdLoss(null).withDownAt(loss.originalDownAtNanos());
     }
-    int ours = ours(state, backup);
-    Delays delays = awaitingConnections(state, backup.delays(), theirs < ours, now);
-    Judgement judgement = judge(state, delays, theirs, ours, now);
-    backup = backup.hearing(new MasterHeard(source, theirs, now, judgement)).with(delays);
-    if (judgement == Judgement.LOWER) {
-      // The timer runs on: that is how we preempt.
-      if (settings.fastRelief() && same && theirs < before.masterPriority() && obeyed(before)) {
+    int localPriority = localPriority(state, backup);
+    PreemptDelays delays =
+        startConnectionsWait(state, backup.delays(), remotePriority < localPriority, now);
+    PreemptDecision decision = decidePreemption(state, delays, remotePriority, localPriority, now);
+    backup =
+        backup.withLastAdvert(new LastAdvert(source, remotePriority, now, decision)).with(delays);
+    if (decision == PreemptDecision.PREEMPT) {
+      // Preempt by leaving the timer running.
+      if (settings.fastPreempt()
+          && sameMaster
+          && remotePriority < before.masterPriority()
+          && masterOutrankedUs(before)) {
         backup =
             backup
-                .with(backup.takeover().relieving(true))
-                .downAt(Math.min(backup.downAtNanos(), now + shortSkewNanos(state, backup)));
+                .with(backup.takeover().withFastPreempt(true))
+                .withDownAt(Math.min(backup.downAtNanos(), now + shortSkewNanos(state, backup)));
       }
     } else {
-      // The last word of one that yields to the master that we followed, which may speak less
-      // often.
-      boolean passing = !same && theirs < before.masterPriority() && now < before.downAtNanos();
+      // This may be the last advert of a router that is yielding to the current master. That master
+      // may have a longer interval, so such an advert must not shorten the timer.
+      boolean fromYieldingRouter =
+          !sameMaster && remotePriority < before.masterPriority() && now < before.downAtNanos();
       backup =
-          follow(
+          restartMasterDownTimer(
               backup,
-              transitions.learned(advert),
-              theirs < ours,
+              transitions.learnMasterInterval(advert),
+              remotePriority < localPriority,
               timerPriority(state, backup),
-              passing,
+              fromYieldingRouter,
               now);
     }
-    InstanceState next = state.in(backup);
-    if (answered) {
+    InstanceState next = state.withPhase(backup);
+    if (respondedAfterBfdLoss) {
       next =
-          decided(
+          recordDecision(
               next,
               now,
               "still sends adverts although its BFD session is down, so it stays master",
               backup);
     }
-    // Our own priority may have moved meanwhile, or a delay ended: then it is news, too.
-    return news || answered || judgement != before.judgement()
-        ? decided(next, now, words(state, judgement), backup)
+    // The decision can also change without a change of the master, when the local priority has
+    // changed or a delay has ended. That is recorded too.
+    return masterChanged || respondedAfterBfdLoss || decision != before.preemptDecision()
+        ? recordDecision(next, now, describe(state, decision), backup)
         : next;
   }
 
-  private static String words(InstanceState state, Judgement judgement) {
-    return switch (judgement) {
-      case BARRED -> judgement.words + state.holds().barWords();
-      case UNFIT -> judgement.words + state.holds().unfit();
-      default -> judgement.words;
+  private static String describe(InstanceState state, PreemptDecision decision) {
+    return switch (decision) {
+      case INELIGIBLE -> decision.description + state.holds().ineligibilityReason();
+      case BLOCKED -> decision.description + state.holds().preemptionBlocker();
+      default -> decision.description;
     };
   }
 
   /**
-   * A hold has begun: the last advert is judged again, so that a timer that it left running, or
-   * that has run out meanwhile, does not preempt before the next one.
+   * Evaluates the last advert again after a hold has begun. If that advert had left the timer
+   * running in order to preempt, the timer is restarted from the advert's arrival. It could
+   * otherwise expire, or have expired already, and cause a preemption before the next advert.
    */
-  InstanceState rejudge(InstanceState state, Phase.Backup before, long now) {
-    MasterHeard heard = before.heard();
-    int ours = ours(state, before);
-    if (heard == null
-        || before.released()
+  InstanceState reevaluateLastAdvert(InstanceState state, VrrpPhase.Backup before, long now) {
+    LastAdvert lastAdvert = before.lastAdvert();
+    int localPriority = localPriority(state, before);
+    if (lastAdvert == null
+        || before.masterResigned()
         || before.bfdLoss() != null
-        || heard.priority() >= ours) {
+        || lastAdvert.priority() >= localPriority) {
       return state;
     }
     long interval = before.masterIntervalNanos();
     int priority = timerPriority(state, before);
-    if (heard.atNanos() + transitions.downNanos(priority, interval) <= now) {
-      return state; // it has fallen silent
+    if (lastAdvert.atNanos() + transitions.masterDownNanos(priority, interval) <= now) {
+      return state; // The master has fallen silent.
     }
-    Delays delays = awaitingConnections(state, before.delays(), true, now);
-    Judgement judgement = judge(state, delays, heard.priority(), ours, now);
-    if (judgement == Judgement.LOWER) {
+    PreemptDelays delays = startConnectionsWait(state, before.delays(), true, now);
+    PreemptDecision decision =
+        decidePreemption(state, delays, lastAdvert.priority(), localPriority, now);
+    if (decision == PreemptDecision.PREEMPT) {
       return state;
     }
-    Phase.Backup backup =
+    VrrpPhase.Backup backup =
         before
-            .hearing(new MasterHeard(heard.address(), heard.priority(), heard.atNanos(), judgement))
+            .withLastAdvert(
+                new LastAdvert(
+                    lastAdvert.address(), lastAdvert.priority(), lastAdvert.atNanos(), decision))
             .with(delays);
-    if (before.judgement() == Judgement.LOWER) {
+    if (before.preemptDecision() == PreemptDecision.PREEMPT) {
       backup =
           backup
               .with(Takeover.NONE)
-              .downAt(heard.atNanos() + transitions.downNanos(priority, interval));
+              .withDownAt(lastAdvert.atNanos() + transitions.masterDownNanos(priority, interval));
     }
-    return decided(state.in(backup), now, words(state, judgement), backup);
+    return recordDecision(state.withPhase(backup), now, describe(state, decision), backup);
   }
 
   /**
-   * The bar has begun: the timer ends when that of priority 1 would.
+   * Extends the timer to that of priority 1 when the instance becomes ineligible, so that every
+   * backup that can forward takes over first.
    *
-   * @param unbarred the state before
+   * @param previous the state before the instance became ineligible
    */
-  InstanceState onBarred(
-      InstanceState unbarred, InstanceState state, Phase.Backup backup, long now) {
-    MasterHeard heard = backup.heard();
+  InstanceState onBecameIneligible(
+      InstanceState previous, InstanceState state, VrrpPhase.Backup backup, long now) {
+    LastAdvert lastAdvert = backup.lastAdvert();
     if (backup.bfdLoss() != null) {
-      long before = settings.fastRelease() ? 0 : shortSkewNanos(unbarred, backup);
-      return state.in(backup.downAt(backup.downAtNanos() + shortSkewNanos(state, backup) - before));
+      long previousSkew = settings.fastRelease() ? 0 : shortSkewNanos(previous, backup);
+      return state.withPhase(
+          backup.withDownAt(backup.downAtNanos() + shortSkewNanos(state, backup) - previousSkew));
     }
-    // Until somebody is heard, the last decision is the one that made it BACKUP.
-    long silentSince = heard == null ? state.decisions().getLast().atNanos() : heard.atNanos();
+    // Without any advert, the silence began with the last decision, which made the instance BACKUP.
+    long silentSince =
+        lastAdvert == null ? state.decisions().getLast().atNanos() : lastAdvert.atNanos();
     long downAt =
         silentSince
-            + (backup.released()
+            + (backup.masterResigned()
                 ? skewNanos(state, backup)
-                : transitions.downNanos(1, backup.masterIntervalNanos()));
-    return downAt <= now ? state : state.in(backup.with(Takeover.NONE).downAt(downAt));
+                : transitions.masterDownNanos(1, backup.masterIntervalNanos()));
+    return downAt <= now ? state : state.withPhase(backup.with(Takeover.NONE).withDownAt(downAt));
   }
 
-  /** Whether the master had at least our priority when it was heard last. */
-  private static boolean obeyed(Phase.Backup backup) {
-    return backup.judgement() == Judgement.HIGHER || backup.judgement() == Judgement.EQUAL;
+  /** Returns whether the master's last advert had at least the local priority. */
+  private static boolean masterOutrankedUs(VrrpPhase.Backup backup) {
+    return backup.preemptDecision() == PreemptDecision.HIGHER
+        || backup.preemptDecision() == PreemptDecision.EQUAL;
   }
 
-  /** The master stays: the timer begins again, and nothing is left of a takeover. */
-  private Phase.Backup follow(
-      Phase.Backup backup, long interval, boolean lower, int ours, boolean passing, long now) {
-    Delays delays = backup.delays();
-    if (!lower) {
-      delays = Delays.NONE;
+  /**
+   * Keeps following the master: restarts the timer, starts the preempt delay if the master is
+   * lower, and cancels any pending takeover.
+   */
+  private VrrpPhase.Backup restartMasterDownTimer(
+      VrrpPhase.Backup backup,
+      long interval,
+      boolean masterIsLower,
+      int timerPriority,
+      boolean fromYieldingRouter,
+      long now) {
+    PreemptDelays delays = backup.delays();
+    if (!masterIsLower) {
+      delays = PreemptDelays.NONE;
     } else if (delays.preemptAtNanos() == VrrpTimers.NONE && settings.preemptDelayNanos() > 0) {
       delays =
-          new Delays(
+          new PreemptDelays(
               now + settings.preemptDelayNanos(),
               delays.connectionsAtNanos(),
               delays.caughtUpAtNanos());
     }
-    long downAt = now + transitions.downNanos(ours, interval);
-    Phase.Backup next = backup;
-    if (!passing || downAt > backup.downAtNanos()) {
-      next = next.masterInterval(interval).downAt(downAt);
+    long downAt = now + transitions.masterDownNanos(timerPriority, interval);
+    VrrpPhase.Backup next = backup;
+    if (!fromYieldingRouter || downAt > backup.downAtNanos()) {
+      next = next.withMasterInterval(interval).withDownAt(downAt);
     }
-    long listenUntil = backup.punctuality().listenUntilNanos();
+    long listenUntil = backup.stallCheck().listenUntilNanos();
     return next.with(delays)
-        .with(new Punctuality(listenUntil, now + interval + interval / 2, 0))
+        .with(new StallCheck(listenUntil, now + interval + interval / 2, 0))
         .with(Takeover.NONE)
-        .lostByBfd(null);
+        .withBfdLoss(null);
   }
 
-  /** Counted from the first lower advert, and from when there is a plane to take them. */
-  private Delays awaitingConnections(InstanceState state, Delays delays, boolean lower, long now) {
-    return lower
+  /**
+   * Starts the wait for the connections of a master with a lower priority. The wait begins at the
+   * first lower advert. It begins again with each advert for as long as the data plane is loading,
+   * the instance is ineligible, or its preemption is blocked.
+   */
+  private PreemptDelays startConnectionsWait(
+      InstanceState state, PreemptDelays delays, boolean masterIsLower, long now) {
+    return masterIsLower
             && settings.preempt()
             && state.awaitsConnections()
             && (delays.connectionsAtNanos() == VrrpTimers.NONE
                 || state.awaitsPlane()
-                || state.barred()
-                || state.holds().unfit() != null)
-        ? new Delays(
+                || state.isIneligible()
+                || state.holds().preemptionBlocker() != null)
+        ? new PreemptDelays(
             delays.preemptAtNanos(), now + state.connectionsWaitNanos(), delays.caughtUpAtNanos())
         : delays;
   }
 
-  private Judgement judge(InstanceState state, Delays delays, int theirs, int ours, long now) {
-    if (theirs >= ours) {
-      return theirs == ours ? Judgement.EQUAL : Judgement.HIGHER;
+  /** Decides whether to preempt a master with the given priority and, if not, why it stays. */
+  private PreemptDecision decidePreemption(
+      InstanceState state, PreemptDelays delays, int remotePriority, int localPriority, long now) {
+    if (remotePriority >= localPriority) {
+      return remotePriority == localPriority ? PreemptDecision.EQUAL : PreemptDecision.HIGHER;
     }
-    if (state.standsBack()) {
-      return Judgement.ORDERED;
+    if (state.isStandby()) {
+      return PreemptDecision.STANDBY;
     }
-    if (state.barred()) {
-      return Judgement.BARRED;
+    if (state.isIneligible()) {
+      return PreemptDecision.INELIGIBLE;
     }
     if (!settings.preempt()) {
-      return Judgement.NOPREEMPT;
+      return PreemptDecision.NOPREEMPT;
     }
     if (settings.preemptDelayNanos() > 0
         && (delays.preemptAtNanos() == VrrpTimers.NONE || now < delays.preemptAtNanos())) {
-      return Judgement.DELAYED;
+      return PreemptDecision.DELAYED;
     }
     if (delays.isCatchingUp(now)
         || (state.awaitsConnections() && now < delays.connectionsAtNanos())) {
-      return Judgement.UNPREPARED;
+      return PreemptDecision.AWAITING_SYNC;
     }
-    return state.holds().unfit() != null ? Judgement.UNFIT : Judgement.LOWER;
+    return state.holds().preemptionBlocker() != null
+        ? PreemptDecision.BLOCKED
+        : PreemptDecision.PREEMPT;
   }
 
-  private InstanceState decided(InstanceState state, long now, String what, Phase.Backup backup) {
+  private InstanceState recordDecision(
+      InstanceState state, long now, String reason, VrrpPhase.Backup backup) {
     InetAddress master = Objects.requireNonNull(backup.master());
-    return state.because(
-        new Decision(
+    return state.withDecision(
+        new ElectionDecision(
             now,
             VrrpState.BACKUP,
-            Addresses.text(master) + " " + what,
+            Addresses.text(master) + " " + reason,
             state.effectivePriority(),
             state.priority().describe(),
             master,
             backup.masterPriority()));
   }
 
-  private static int ours(InstanceState state, Phase.Backup backup) {
-    return backup.steppedDown() ? 254 : state.priority().value();
+  private static int localPriority(InstanceState state, VrrpPhase.Backup backup) {
+    return backup.yieldsToOwner() ? 254 : state.priority().value();
   }
 
-  private static int timerPriority(InstanceState state, Phase.Backup backup) {
-    return state.barred() ? 1 : ours(state, backup);
+  private static int timerPriority(InstanceState state, VrrpPhase.Backup backup) {
+    return state.isIneligible() ? 1 : localPriority(state, backup);
   }
 
-  /** A barred instance takes no shortcut: a backup that can forward has to come first. */
-  private boolean fastRelease(InstanceState state) {
-    return settings.fastRelease() && !state.barred();
+  /**
+   * Returns whether the skew is skipped. An ineligible instance never skips it, because a backup
+   * that can forward must take over first.
+   */
+  private boolean usesFastRelease(InstanceState state) {
+    return settings.fastRelease() && !state.isIneligible();
   }
 
-  private InstanceState release(
-      InstanceState state, Phase.Backup before, InetAddress source, long now, List<Action> out) {
+  /** Handles an advert with priority 0, by which a master resigns. */
+  private InstanceState onPriorityZero(
+      InstanceState state,
+      VrrpPhase.Backup before,
+      InetAddress source,
+      long now,
+      List<VrrpAction> out) {
     InetAddress master = before.master();
-    boolean followed = master == null || source.equals(master);
-    if (!followed && !settings.strict()) {
-      out.add(new Action.Count(VrrpCounter.PRIORITY_ZERO_IGNORED, 1));
+    boolean fromCurrentMaster = master == null || source.equals(master);
+    if (!fromCurrentMaster && !settings.strict()) {
+      out.add(new VrrpAction.Count(VrrpCounter.PRIORITY_ZERO_IGNORED, 1));
       return state;
     }
-    Phase.Backup backup =
+    VrrpPhase.Backup backup =
         before
-            .hearing(new MasterHeard(source, 0, now, null))
-            .with(before.takeover().relieving(false))
-            .with(before.punctuality().lookAt(VrrpTimers.NONE))
-            .lostByBfd(null)
-            .steppedDown(false);
-    // Where nobody was followed yet, a bystander may be meant: no shortcut.
-    long downAt = master == null ? now + skewNanos(state, backup) : releaseAt(state, backup, now);
-    // keepalived says it twice; the second time must not wind the timer up again.
-    boolean again = followed && before.released();
-    backup = backup.downAt(again ? Math.min(before.downAtNanos(), downAt) : downAt);
+            .withLastAdvert(new LastAdvert(source, 0, now, null))
+            .with(before.takeover().withFastPreempt(false))
+            .with(before.stallCheck().withNextCheckAt(VrrpTimers.NONE))
+            .withBfdLoss(null)
+            .yieldsToOwner(false);
+    // If no master is known yet, the resignation may be meant for another backup, so the skew
+    // applies even with fast_release.
+    long downAt =
+        master == null
+            ? now + skewNanos(state, backup)
+            : takeoverTimeAfterResign(state, backup, now);
+    // keepalived sends priority 0 twice. The second advert must not restart the timer.
+    boolean repeated = fromCurrentMaster && before.masterResigned();
+    backup = backup.withDownAt(repeated ? Math.min(before.downAtNanos(), downAt) : downAt);
     if (settings.inSyncGroup()) {
-      out.add(new Action.MasterReleased(source));
+      out.add(new VrrpAction.MasterResigned(source));
     }
-    return decided(state.in(backup), now, "left (priority 0)", backup);
+    return recordDecision(state.withPhase(backup), now, "left (priority 0)", backup);
   }
 
   /**
-   * BFD no longer hears a neighbour: if that is our master, it gets a moment to answer, unless it
-   * has done so already. The skew after that keeps several backups from becoming MASTER together.
+   * Handles the timeout of a BFD session. If the neighbor is the master, and has sent no advert
+   * since the timeout, it gets a short time to respond. A short skew after that time keeps several
+   * backups from becoming MASTER together.
    *
-   * @param now when BFD noticed
+   * @param now the time at which the BFD session timed out
    */
-  InstanceState lost(
-      InstanceState state, Phase.Backup backup, MachineEvent.NeighbourLost event, long now) {
-    MasterHeard heard = backup.heard();
-    if (heard == null
-        || !event.neighbour().equals(heard.address())
-        || heard.priority() == 0
-        || heard.atNanos() > now) {
+  InstanceState onNeighborLost(
+      InstanceState state, VrrpPhase.Backup backup, VrrpMachineEvent.NeighborLost event, long now) {
+    LastAdvert lastAdvert = backup.lastAdvert();
+    if (lastAdvert == null
+        || !event.neighbor().equals(lastAdvert.address())
+        || lastAdvert.priority() == 0
+        || lastAdvert.atNanos() > now) {
       return state;
     }
-    long skew = fastRelease(state) ? 0 : shortSkewNanos(state, backup);
-    long at = now + ANSWER_NANOS + skew;
-    if (backup.bfdLoss() != null || at >= backup.downAtNanos()) {
+    long skew = usesFastRelease(state) ? 0 : shortSkewNanos(state, backup);
+    long downAt = now + BFD_RESPONSE_TIMEOUT_NANOS + skew;
+    if (backup.bfdLoss() != null || downAt >= backup.downAtNanos()) {
       return state;
     }
-    BfdLoss loss = new BfdLoss(event.neighbour(), now - event.silenceNanos(), backup.downAtNanos());
-    return state.in(backup.lostByBfd(loss).downAt(at));
-  }
-
-  /** Another member of our group heard its master leave: ours leaves with it. */
-  InstanceState releasedElsewhere(InstanceState state, Phase.Backup backup, long now) {
-    long at =
-        backup.master() == null ? now + skewNanos(state, backup) : releaseAt(state, backup, now);
-    return state.in(backup.downAt(Math.min(backup.downAtNanos(), at)));
+    BfdLoss loss = new BfdLoss(event.neighbor(), now - event.silenceNanos(), backup.downAtNanos());
+    return state.withPhase(backup.withBfdLoss(loss).withDownAt(downAt));
   }
 
   /**
-   * We were held up for {@code lateNanos}, and adverts may be lost. A delay of less than an
-   * interval is believed {@value #MOST_DOUBTS} times in a silence.
+   * Shortens the timer because the master of another sync group member has resigned. This
+   * instance's master is assumed to resign with it.
    */
-  InstanceState heldUp(
-      InstanceState state, Phase.Backup backup, long lateNanos, long now, List<Action> out) {
-    Punctuality before = backup.punctuality();
-    int doubts = before.doubts() + (lateNanos <= backup.masterIntervalNanos() ? 1 : 0);
-    return listen(
+  InstanceState onGroupMasterResigned(InstanceState state, VrrpPhase.Backup backup, long now) {
+    long downAt =
+        backup.master() == null
+            ? now + skewNanos(state, backup)
+            : takeoverTimeAfterResign(state, backup, now);
+    return state.withPhase(backup.withDownAt(Math.min(backup.downAtNanos(), downAt)));
+  }
+
+  /**
+   * Handles a stall of this router that lasted {@code lateNanos}, and during which adverts may have
+   * been lost. A stall of at most one interval counts toward {@link #MAX_SHORT_STALLS}.
+   */
+  InstanceState onStall(
+      InstanceState state,
+      VrrpPhase.Backup backup,
+      long lateNanos,
+      long now,
+      List<VrrpAction> out) {
+    StallCheck before = backup.stallCheck();
+    int shortStalls = before.shortStalls() + (lateNanos <= backup.masterIntervalNanos() ? 1 : 0);
+    return extendSilenceTimeout(
         state,
-        backup.with(new Punctuality(before.listenUntilNanos(), before.lookAtNanos(), doubts)),
+        backup.with(
+            new StallCheck(before.listenUntilNanos(), before.nextCheckAtNanos(), shortStalls)),
         VrrpCounter.OVERSLEPT,
         now,
         out);
   }
 
   /**
-   * Adverts may be lost, so silence until now proves nothing. A living master speaks within an
-   * interval; the skew leaves the better backup its turn.
+   * Postpones the takeover because adverts may have been lost, so that the silence so far proves
+   * nothing. A live master sends an advert within one interval, and the added skew lets a better
+   * backup take over first.
    */
-  InstanceState listen(
-      InstanceState state, Phase.Backup backup, VrrpCounter because, long now, List<Action> out) {
+  InstanceState extendSilenceTimeout(
+      InstanceState state,
+      VrrpPhase.Backup backup,
+      VrrpCounter counter,
+      long now,
+      List<VrrpAction> out) {
     long interval = backup.masterIntervalNanos();
-    out.add(new Action.Count(because, 1));
-    return state.in(
+    out.add(new VrrpAction.Count(counter, 1));
+    return state.withPhase(
         backup
             .with(
-                new Punctuality(
+                new StallCheck(
                     now + interval + skewNanos(state, backup),
                     now + interval / 2,
-                    backup.punctuality().doubts()))
-            .with(backup.takeover().awaitingGroup(false)));
+                    backup.stallCheck().shortStalls()))
+            .with(backup.takeover().withAwaitsGroup(false)));
   }
 
-  /** Whether being so late means that silence until now proves nothing. */
-  static boolean provesNothing(Phase.Backup backup, long lateNanos) {
+  /**
+   * Returns whether a timer that is this late counts as a stall, after which the master's silence
+   * proves nothing.
+   */
+  static boolean countsAsStall(VrrpPhase.Backup backup, long lateNanos) {
     long interval = backup.masterIntervalNanos();
     return lateNanos > interval
-        || (lateNanos > interval / 4 && backup.punctuality().doubts() < MOST_DOUBTS);
+        || (lateNanos > interval / 4 && backup.stallCheck().shortStalls() < MAX_SHORT_STALLS);
   }
 
-  /** An advert is overdue, and we are on time: look again in half an interval. */
-  InstanceState watch(InstanceState state, Phase.Backup backup, long now) {
+  /**
+   * Schedules the next stall check in half an interval. Called when an advert is overdue and this
+   * router is running on time.
+   */
+  InstanceState scheduleStallCheck(InstanceState state, VrrpPhase.Backup backup, long now) {
     long next = now + backup.masterIntervalNanos() / 2;
-    return state.in(
+    return state.withPhase(
         backup.with(
             backup
-                .punctuality()
-                .lookAt(next < backup.silenceEndsNanos() ? next : VrrpTimers.NONE)));
+                .stallCheck()
+                .withNextCheckAt(next < backup.silenceEndsNanos() ? next : VrrpTimers.NONE)));
   }
 
-  private long releaseAt(InstanceState state, Phase.Backup backup, long now) {
-    return fastRelease(state) ? now : now + skewNanos(state, backup);
+  private long takeoverTimeAfterResign(InstanceState state, VrrpPhase.Backup backup, long now) {
+    return usesFastRelease(state) ? now : now + skewNanos(state, backup);
   }
 
-  private long skewNanos(InstanceState state, Phase.Backup backup) {
+  private long skewNanos(InstanceState state, VrrpPhase.Backup backup) {
     return VrrpTimers.skewNanos(
         settings.version(), timerPriority(state, backup), backup.masterIntervalNanos());
   }
 
-  /** Keeps several backups from becoming MASTER together, where the RFC's skew is long. */
-  private static long shortSkewNanos(InstanceState state, Phase.Backup backup) {
+  /**
+   * Returns a skew of at most 50 ms. It keeps several backups from becoming MASTER together in
+   * cases where the RFC's skew would be too long.
+   */
+  private static long shortSkewNanos(InstanceState state, VrrpPhase.Backup backup) {
     return VrrpTimers.skewNanos(3, timerPriority(state, backup), SHORT_INTERVAL_NANOS);
   }
 
-  InstanceState masterDown(InstanceState state, Phase.Backup backup, long now, List<Action> out) {
+  /**
+   * Handles the expiry of the Master_Down_Timer: takes over, or waits for the data plane or the
+   * sync group.
+   */
+  InstanceState onMasterDownTimer(
+      InstanceState state, VrrpPhase.Backup backup, long now, List<VrrpAction> out) {
     if (state.holds().stopping()) {
-      return state.in(waitAgain(state, backup, now));
+      return state.withPhase(rearmTimer(state, backup, now));
     }
     if (state.awaitsPlane()) {
-      return state.in(waitAgain(state, backup, now).with(backup.takeover().awaitingPlane(true)));
+      return state.withPhase(
+          rearmTimer(state, backup, now).with(backup.takeover().withAwaitsPlane(true)));
     }
     if (!settings.inSyncGroup()) {
-      String although = state.barred() ? "; takes over although " + state.holds().barWords() : "";
+      String causeSuffix =
+          state.isIneligible()
+              ? "; takes over although " + state.holds().ineligibilityReason()
+              : "";
       return transitions.becomeMaster(
-          state, now, Causes.takeover(state, backup, transitions, now) + although, out);
+          state,
+          now,
+          TransitionCauses.takeover(state, backup, transitions, now) + causeSuffix,
+          out);
     }
-    out.add(new Action.AskGroup());
-    return state.in(waitAgain(state, backup, now).with(backup.takeover().awaitingGroup(true)));
+    out.add(new VrrpAction.RequestGroupPromotion());
+    return state.withPhase(
+        rearmTimer(state, backup, now).with(backup.takeover().withAwaitsGroup(true)));
   }
 
-  private Phase.Backup waitAgain(InstanceState state, Phase.Backup backup, long now) {
+  private VrrpPhase.Backup rearmTimer(InstanceState state, VrrpPhase.Backup backup, long now) {
     return backup
-        .downAt(
-            now + transitions.downNanos(timerPriority(state, backup), backup.masterIntervalNanos()))
-        .with(backup.punctuality().lookAt(VrrpTimers.NONE));
+        .withDownAt(
+            now
+                + transitions.masterDownNanos(
+                    timerPriority(state, backup), backup.masterIntervalNanos()))
+        .with(backup.stallCheck().withNextCheckAt(VrrpTimers.NONE));
   }
 
   /**
-   * The plane is there, or will not come: what waited for it is due, unless our priority has fallen
-   * behind a master that we were about to replace.
+   * Continues a takeover that has waited for the data plane, which has now loaded or failed to
+   * load. The takeover is canceled if the local priority no longer exceeds that of the master.
    */
-  InstanceState planeDecided(InstanceState state, Phase.Backup backup, long now) {
+  InstanceState onPlaneLoadFinished(InstanceState state, VrrpPhase.Backup backup, long now) {
     if (!backup.takeover().awaitsPlane()) {
       return state;
     }
-    Phase.Backup next = backup.with(backup.takeover().awaitingPlane(false));
-    return state.in(
-        backup.master() != null && backup.masterPriority() >= ours(state, backup)
-            ? waitAgain(state, next, now)
-            : next.downAt(now));
+    VrrpPhase.Backup next = backup.with(backup.takeover().withAwaitsPlane(false));
+    return state.withPhase(
+        backup.master() != null && backup.masterPriority() >= localPriority(state, backup)
+            ? rearmTimer(state, next, now)
+            : next.withDownAt(now));
   }
 }

@@ -5,102 +5,110 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A binary heap of instances by their next deadline; each knows its place, so that moving one is
- * O(log n) and allocates nothing. One without a deadline stays at the bottom.
+ * A binary min-heap that orders the VRRP instances by their next deadline.
+ *
+ * <p>Every advert moves a deadline, so each entry stores its own index in the heap. Changing a
+ * deadline therefore takes O(log n) and allocates nothing. An entry without a deadline stays in the
+ * heap with {@link VrrpTimers#NONE}, which sorts last. {@link VrrpRouter} owns the queue, which is
+ * not thread-safe.
  */
 final class DeadlineQueue {
-  /** An entry of the heap. */
+  /** An element of the heap. Its index is -1 while it is not in the heap. */
   abstract static class Entry {
     private long deadlineNanos = VrrpTimers.NONE;
-    private int place = -1;
+    private int index = -1;
 
-    /** For those that expired. */
+    /** Returns the name under which the entry is reported when it expires. */
     abstract String name();
   }
 
   private @Nullable Entry[] heap = new Entry[16];
   private int size;
 
-  /** The earliest deadline; {@link VrrpTimers#NONE}: there is none. */
-  long first() {
-    return size == 0 ? VrrpTimers.NONE : at(0).deadlineNanos;
+  /** Returns the earliest deadline, or {@link VrrpTimers#NONE} if there is none. */
+  long earliestDeadlineNanos() {
+    return size == 0 ? VrrpTimers.NONE : entryAt(0).deadlineNanos;
   }
 
-  /** Adds the names of all that are due, in no order. */
-  void due(long nowNanos, List<String> to) {
-    due(0, nowNanos, to);
+  /**
+   * Adds the names of all expired entries to the list, in no particular order. The entries stay in
+   * the heap.
+   */
+  void collectExpired(long nowNanos, List<String> names) {
+    collectExpired(0, nowNanos, names);
   }
 
-  private void due(int place, long nowNanos, List<String> to) {
-    if (place < size && at(place).deadlineNanos <= nowNanos) {
-      to.add(at(place).name());
-      due(2 * place + 1, nowNanos, to);
-      due(2 * place + 2, nowNanos, to);
+  private void collectExpired(int index, long nowNanos, List<String> names) {
+    if (index < size && entryAt(index).deadlineNanos <= nowNanos) {
+      names.add(entryAt(index).name());
+      collectExpired(2 * index + 1, nowNanos, names);
+      collectExpired(2 * index + 2, nowNanos, names);
     }
   }
 
-  /** Adds an entry, or moves it. */
+  /** Adds an entry, or changes the deadline of an entry that is already in the heap. */
   void set(Entry entry, long deadlineNanos) {
-    if (entry.place >= 0 && entry.deadlineNanos == deadlineNanos) {
+    if (entry.index >= 0 && entry.deadlineNanos == deadlineNanos) {
       return;
     }
     entry.deadlineNanos = deadlineNanos;
-    if (entry.place < 0) {
+    if (entry.index < 0) {
       if (size == heap.length) {
         heap = Arrays.copyOf(heap, size * 2);
       }
-      entry.place = size++;
+      entry.index = size++;
     }
-    settle(entry);
+    sift(entry);
   }
 
-  /** Takes an entry out. */
+  /** Removes an entry, if it is in the heap. */
   void remove(Entry entry) {
-    int hole = entry.place;
+    int hole = entry.index;
     if (hole < 0) {
       return;
     }
-    entry.place = -1;
-    Entry last = at(--size);
+    entry.index = -1;
+    Entry last = entryAt(--size);
     heap[size] = null;
     if (hole != size) {
-      last.place = hole;
-      settle(last);
+      last.index = hole;
+      sift(last);
     }
   }
 
-  private Entry at(int place) {
-    Entry entry = heap[place];
+  private Entry entryAt(int index) {
+    Entry entry = heap[index];
     if (entry == null) {
       throw new IllegalStateException("beyond the end of the heap");
     }
     return entry;
   }
 
-  private void settle(Entry entry) {
-    int place = entry.place;
-    while (place > 0 && entry.deadlineNanos < at((place - 1) / 2).deadlineNanos) {
-      place = put(at((place - 1) / 2), place);
+  /** Moves an entry up or down until the heap order holds. */
+  private void sift(Entry entry) {
+    int index = entry.index;
+    while (index > 0 && entry.deadlineNanos < entryAt((index - 1) / 2).deadlineNanos) {
+      index = move(entryAt((index - 1) / 2), index);
     }
     while (true) {
-      int child = 2 * place + 1;
-      if (child + 1 < size && at(child + 1).deadlineNanos < at(child).deadlineNanos) {
+      int child = 2 * index + 1;
+      if (child + 1 < size && entryAt(child + 1).deadlineNanos < entryAt(child).deadlineNanos) {
         child++;
       }
-      if (child >= size || at(child).deadlineNanos >= entry.deadlineNanos) {
+      if (child >= size || entryAt(child).deadlineNanos >= entry.deadlineNanos) {
         break;
       }
-      place = put(at(child), place);
+      index = move(entryAt(child), index);
     }
-    heap[place] = entry;
-    entry.place = place;
+    heap[index] = entry;
+    entry.index = index;
   }
 
-  /** Moves an entry; answers the place that it leaves. */
-  private int put(Entry moved, int to) {
-    int from = moved.place;
+  /** Moves an entry to an index, and returns its previous index. */
+  private int move(Entry moved, int to) {
+    int from = moved.index;
     heap[to] = moved;
-    moved.place = to;
+    moved.index = to;
     return from;
   }
 }

@@ -5,32 +5,42 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Base priority plus what the trackers add, clamped to 1..254. An address owner (255) keeps its
- * priority with any trackers.
+ * The priority that an instance advertises: the configured base priority plus one term for each
+ * tracker, clamped to 1..254. An address owner (base 255) keeps its priority whatever the trackers
+ * add.
  *
- * <p>Two terms decide alone. Without the plane that it needs an instance that is not in FAULT has
- * priority 1, an owner too: it takes the addresses only where nobody else speaks. One that goes on
- * where a killed predecessor left off keeps that one's priority until everything that moves it has
- * reported.
+ * <p>Two kinds of term override the sum:
  *
- * @param base 1..255 as configured
- * @param terms contributions other than 0, sorted, so that the order of events leaves no trace
+ * <ul>
+ *   <li>{@link Source#PLANE}: an instance that lacks the data plane it needs has priority 1, even
+ *       if it is the owner. It then becomes MASTER only if no other router sends adverts.
+ *   <li>{@link Source#PREDECESSOR}: an instance that resumes as MASTER after the previous daemon
+ *       was killed keeps that daemon's last priority, until all trackers that affect the priority
+ *       have reported.
+ * </ul>
+ *
+ * @param base the configured priority, 1 to 255
+ * @param terms the nonzero contributions, sorted so that equality does not depend on the order of
+ *     events
  */
 public record EffectivePriority(int base, List<Term> terms) {
-  /** The name of the term that is {@link Source#PREDECESSOR}'s. */
+  /** The name of the {@link Source#PREDECESSOR} term. */
   public static final String BEFORE_RESTART = "as before the restart";
 
-  /** The owner's priority. */
+  /** The priority of the router that owns the addresses. */
   public static final int OWNER = 255;
 
   /**
-   * One tracker's contribution.
+   * The contribution of one tracker to the priority.
    *
-   * @param value never 0
+   * @param value the amount added, which is never 0
    */
   public record Term(Source source, String name, int value) {}
 
-  /** The kind of a tracker. */
+  /**
+   * The kind of tracker from which a term comes. The lowercase names of the constants appear in
+   * reports.
+   */
   public enum Source {
     SCRIPT,
     INTERFACE,
@@ -40,7 +50,10 @@ public record EffectivePriority(int base, List<Term> terms) {
     BFD,
     PLANE,
 
-    /** The term is the whole priority: what a killed predecessor said last. */
+    /**
+     * Not a tracker: the term's value is the complete priority that the killed previous daemon last
+     * advertised.
+     */
     PREDECESSOR
   }
 
@@ -51,32 +64,32 @@ public record EffectivePriority(int base, List<Term> terms) {
     terms = terms.stream().sorted(ORDER).toList();
   }
 
-  /** A priority without trackers. */
+  /** Returns a priority without any terms. */
   public static EffectivePriority of(int base) {
     return new EffectivePriority(base, List.of());
   }
 
-  /** The priority in adverts. */
+  /** Returns the priority to advertise. */
   public int value() {
     int sum = base;
-    int kept = 0;
+    int resumedPriority = 0;
     for (int i = 0; i < terms.size(); i++) {
       Term term = terms.get(i);
       switch (term.source()) {
         case PLANE -> {
           return 1;
         }
-        case PREDECESSOR -> kept = term.value();
+        case PREDECESSOR -> resumedPriority = term.value();
         case SCRIPT, INTERFACE, FILE, PROCESS, PROGRAM, BFD -> sum += term.value();
       }
     }
-    if (kept != 0) {
-      return kept;
+    if (resumedPriority != 0) {
+      return resumedPriority;
     }
     return base == OWNER ? OWNER : Math.clamp(sum, 1, 254);
   }
 
-  /** The term of this tracker; 0: none. */
+  /** Returns the term of the given tracker, or 0 if it has none. */
   public int term(Source source, String name) {
     for (Term term : terms) {
       if (term.source() == source && term.name().equals(name)) {
@@ -86,7 +99,7 @@ public record EffectivePriority(int base, List<Term> terms) {
     return 0;
   }
 
-  /** With this tracker's contribution set; 0 takes it away. */
+  /** Returns a copy in which the given tracker has this term. The value 0 removes the term. */
   public EffectivePriority with(Source source, String name, int value) {
     List<Term> next = new ArrayList<>(terms.size() + 1);
     boolean replaced = false;
@@ -106,12 +119,12 @@ public record EffectivePriority(int base, List<Term> terms) {
     return new EffectivePriority(base, next);
   }
 
-  /** These trackers with another base priority. */
-  public EffectivePriority withBase(int other) {
-    return new EffectivePriority(other, terms);
+  /** Returns a copy with the same terms and another base priority. */
+  public EffectivePriority withBase(int newBase) {
+    return new EffectivePriority(newBase, terms);
   }
 
-  /** The sum in words: "base 100 −20 chk +5 eth1". */
+  /** Describes how the priority adds up, for example "base 100 −20 chk +5 eth1". */
   public String describe() {
     StringBuilder text = new StringBuilder("base ").append(base);
     for (Term term : terms) {

@@ -1,15 +1,18 @@
 package dev.sluice.vrrp.machine;
 
 /**
- * A reason why an instance cannot be MASTER. An instance is in FAULT while it has any reason but
- * those that are {@link #pending}: a script or a program holds it in INIT, {@link
- * Kind#PLANE_PENDING} in BACKUP.
+ * A reason why an instance cannot be MASTER, such as a down interface or a failed script.
  *
- * @param subject what is at fault: the interface, the script, the other member
+ * <p>An instance is in FAULT while it has at least one reason that is not {@link #isPending}. A
+ * pending reason only means that a first result is awaited: a pending script or program keeps the
+ * instance in INIT, and {@link Kind#PLANE_PENDING} keeps it in BACKUP.
+ *
+ * @param subject the name of what has failed, such as the interface, the script or the other sync
+ *     group member. For {@code SOCKET_FAILED} and {@code NOT_SUPPORTED} it is the complete message.
  */
 public record FaultReason(Kind kind, String subject) implements Comparable<FaultReason> {
 
-  /** The kinds of fault. */
+  /** The kinds of reason. {@link FaultReason#description} has the meaning of each. */
   public enum Kind {
     INTERFACE_MISSING,
     INTERFACE_DOWN,
@@ -34,20 +37,23 @@ public record FaultReason(Kind kind, String subject) implements Comparable<Fault
     NOT_SUPPORTED
   }
 
-  /** Whether it is the instance's own, not passed on by its sync group. */
-  public boolean own() {
-    return kind != Kind.SYNC_GROUP && !pending();
+  /**
+   * Returns whether this is a fault of the instance itself, as opposed to a pending result or a
+   * fault passed on by its sync group.
+   */
+  public boolean isOwnFault() {
+    return kind != Kind.SYNC_GROUP && !isPending();
   }
 
-  /** Whether it is no fault, but something that is awaited at a start. */
-  public boolean pending() {
+  /** Returns whether this is not a failure, but a first result that is awaited at startup. */
+  public boolean isPending() {
     return kind == Kind.SCRIPT_PENDING
         || kind == Kind.PROGRAM_PENDING
         || kind == Kind.PLANE_PENDING;
   }
 
-  /** A sentence part: "interface eth0 is down". */
-  public String words() {
+  /** Returns the reason as a phrase, such as "interface eth0 is down". */
+  public String description() {
     return switch (kind) {
       case INTERFACE_MISSING -> "interface " + subject + " does not exist";
       case INTERFACE_DOWN -> "interface " + subject + " is down";

@@ -4,19 +4,32 @@ import dev.sluice.config.model.vrrp.GarpSettings;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 
 /**
- * The settings of an instance that its machine needs.
+ * The settings of one {@code vrrp_instance} that its {@link VrrpMachine} needs, with defaults
+ * resolved and times in nanoseconds.
  *
- * @param preempt false with nopreempt; an owner always preempts
- * @param preemptDelayNanos 0: none
- * @param downTimerAdverts adverts missed before the master counts as dead
- * @param inSyncGroup whether becoming MASTER needs the group's consent
- * @param unicast whether adverts go to listed peers
- * @param fastRelease on priority 0 of the master the skew is left out
- * @param fastRelief a master whose priority falls below ours is relieved at once
- * @param nopreemptStrict a sitting master yields to a newcomer only if that insists
- * @param timerExpiredBackup 0: off; else the highest priority among the others: a master later than
- *     such a router's Master_Down_Interval steps back (needs nopreempt)
- * @param strict the RFC to the letter
+ * @param priority the configured base priority
+ * @param downTimerAdverts the number of missed adverts after which the master counts as dead
+ * @param startAsMaster whether the configuration says {@code state MASTER}
+ * @param preempt false with the keywords nopreempt or {@code nopreempt_strict}; an address owner
+ *     always preempts
+ * @param preemptDelayNanos the {@code preempt_delay}, or 0 for none
+ * @param lowerPrioNoAdvert whether a MASTER omits its immediate advert in response to a lower
+ *     priority
+ * @param higherPrioSendAdvert whether a MASTER sends one last advert before it yields to a better
+ *     router
+ * @param inSyncGroup whether the instance can become MASTER only together with its sync group
+ * @param unicast whether adverts go to listed peers instead of the multicast group
+ * @param garp the repeats and delays of gratuitous ARP
+ * @param fastRelease whether a backup skips the skew time when its master resigns with priority 0
+ * @param fastPreempt whether a backup preempts almost at once when the master's priority falls
+ *     below its own
+ * @param nopreemptStrict whether an established master yields to a better newcomer only if the
+ *     newcomer keeps sending adverts
+ * @param timerExpiredBackup the highest priority among the other routers, or 0 to turn {@code
+ *     timer_expired_backup} off. Without preemption, a master that has been silent for longer than
+ *     the Master_Down_Interval of that priority becomes BACKUP.
+ * @param strict whether the instance follows the RFC to the letter
+ * @param virtualMac whether the instance has a virtual MAC device
  */
 public record InstanceSettings(
     String name,
@@ -33,16 +46,19 @@ public record InstanceSettings(
     boolean unicast,
     GarpSettings garp,
     boolean fastRelease,
-    boolean fastRelief,
+    boolean fastPreempt,
     boolean nopreemptStrict,
     int timerExpiredBackup,
     boolean strict,
     boolean virtualMac) {
 
-  /** With {@code fast_failover}, three packets of 50 ms. */
+  /**
+   * The time in which BFD detects a failure with {@code fast_failover}: three packets at intervals
+   * of 50 ms.
+   */
   private static final long BFD_DETECTION_NANOS = 150_000_000L;
 
-  /** The settings of a configured instance. */
+  /** Derives the settings from an instance's configuration. */
   public static InstanceSettings of(VrrpInstance instance, boolean inSyncGroup) {
     return new InstanceSettings(
         instance.name(),
@@ -60,8 +76,9 @@ public record InstanceSettings(
         instance.unicast(),
         instance.held().garp(),
         fastRelease(instance),
-        // Not in every pair: where both watch the same thing, a moment tells that both have lost
-        // it.
+        // fastPreempt needs an explicit fast_release, and is not the default of a pair. If both
+        // routers track the same resource, waiting a moment shows that both have lost it, and
+        // avoids a useless failover.
         Boolean.TRUE.equals(instance.timing().fastRelease()) && !instance.election().strict(),
         instance.election().nopreemptStrict() && !instance.election().strict(),
         instance.timing().timerExpiredBackup(),
@@ -69,10 +86,10 @@ public record InstanceSettings(
         instance.link().vmac() != null);
   }
 
-  /** These settings under another name. */
-  InstanceSettings named(String other) {
+  /** Returns a copy with another instance name. */
+  InstanceSettings withName(String newName) {
     return new InstanceSettings(
-        other,
+        newName,
         version,
         priority,
         advertIntervalNanos,
@@ -86,14 +103,17 @@ public record InstanceSettings(
         unicast,
         garp,
         fastRelease,
-        fastRelief,
+        fastPreempt,
         nopreemptStrict,
         timerExpiredBackup,
         strict,
         virtualMac);
   }
 
-  /** For how long after an advert the backups surely wait for the next: a daemon may resume. */
+  /**
+   * Returns how long after an advert the backups are certain to wait for the next one. A daemon
+   * that restarts within this time may resume as MASTER.
+   */
   public static long backupsWaitNanos(VrrpInstance instance) {
     VrrpInstance.Timing timing = instance.timing();
     return timing.fastFailover()
@@ -101,10 +121,13 @@ public record InstanceSettings(
         : timing.downTimerAdverts() * timing.advertInterval().toNanos();
   }
 
-  /** With exactly one peer, or where it is written: nobody else can want to take over. */
+  /**
+   * Returns whether {@code fast_release} is on. By default it is on with exactly one unicast peer,
+   * because then no second backup can compete for the takeover. Strict mode turns it off.
+   */
   public static boolean fastRelease(VrrpInstance instance) {
-    Boolean written = instance.timing().fastRelease();
+    Boolean configured = instance.timing().fastRelease();
     return !instance.election().strict()
-        && (written != null ? written : instance.transport().unicastPeers().size() == 1);
+        && (configured != null ? configured : instance.transport().unicastPeers().size() == 1);
   }
 }

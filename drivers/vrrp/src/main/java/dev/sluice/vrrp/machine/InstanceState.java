@@ -11,200 +11,232 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The whole state of an instance.
+ * The complete, immutable protocol state of one VRRP instance. {@link VrrpMachine} computes a new
+ * state from the previous one for each event. The {@link VrrpPhase} holds the data that is specific
+ * to INIT, BACKUP, MASTER or FAULT, and the other components persist across state changes.
  *
- * @param local our source address; null while the interface has none
- * @param decisions what led to the present state, oldest first
- * @param holds what keeps it from preempting
- * @param standBack an offer of the mastership, or an operator's order to leave it; null: none
+ * @param sourceAddress the source address of this router's adverts, or null while the interface has
+ *     none
+ * @param faults the current reasons why the instance cannot be MASTER
+ * @param decisions the recent decisions that led to the current state, oldest first
+ * @param holds the conditions outside VRRP that keep the instance from preempting
+ * @param resignation the resignation in progress or the standby that an operator has requested, or
+ *     null if there is neither
  */
 public record InstanceState(
-    @Nullable InetAddress local,
+    @Nullable InetAddress sourceAddress,
     EffectivePriority priority,
     SortedSet<FaultReason> faults,
-    Phase phase,
-    List<Decision> decisions,
-    InstanceHolds holds,
-    @Nullable StandBack standBack) {
+    VrrpPhase phase,
+    List<ElectionDecision> decisions,
+    InstanceTakeoverHolds holds,
+    @Nullable Resignation resignation) {
 
-  /** Decisions that are remembered. */
-  static final int MEMORY = 12;
+  /** How many decisions the state keeps. */
+  static final int MAX_DECISIONS = 12;
 
-  /** A state before the start; it starts at {@code startAtNanos}. */
+  /** Returns the INIT state of a new instance that starts at {@code startAtNanos}. */
   public static InstanceState initial(InstanceSettings settings, long startAtNanos) {
     return new InstanceState(
         null,
         EffectivePriority.of(settings.priority()),
         Collections.emptySortedSet(),
-        new Phase.Init(startAtNanos),
+        new VrrpPhase.Init(startAtNanos),
         List.of(),
-        InstanceHolds.NONE,
+        InstanceTakeoverHolds.NONE,
         null);
   }
 
-  /** The state's name. */
+  /** Returns the VRRP state of the current phase. */
   public VrrpState kind() {
     return phase.kind();
   }
 
-  /** The priority that decides elections now: an owner that stepped down counts as 254. */
+  /**
+   * Returns the priority that currently counts in elections. An address owner that has yielded to
+   * another owner counts as 254.
+   */
   public int effectivePriority() {
-    return phase instanceof Phase.Backup b && b.steppedDown() ? 254 : priority.value();
+    return phase instanceof VrrpPhase.Backup b && b.yieldsToOwner() ? 254 : priority.value();
   }
 
-  /** Whether its own timer has expired, or it is MASTER already. */
+  /**
+   * Returns whether the instance is ready for its sync group to become MASTER: its own timer has
+   * expired, or it is MASTER already.
+   */
   public boolean wantsMaster() {
     return switch (phase) {
-      case Phase.Master _ -> true;
-      case Phase.Backup b -> b.wantsMaster();
-      case Phase.Init _, Phase.Fault _ -> false;
+      case VrrpPhase.Master _ -> true;
+      case VrrpPhase.Backup b -> b.wantsMaster();
+      case VrrpPhase.Init _, VrrpPhase.Fault _ -> false;
     };
   }
 
-  /** Whether a fault of its own keeps it down. */
-  public boolean ownFault() {
+  /**
+   * Returns whether the instance has a fault of its own, not just one passed on by its sync group.
+   */
+  public boolean hasOwnFault() {
     if (faults.isEmpty()) {
       return false;
     }
     for (FaultReason reason : faults) {
-      if (reason.own()) {
+      if (reason.isOwnFault()) {
         return true;
       }
     }
     return false;
   }
 
-  /** Whether the plane that is to forward is still being loaded. */
+  /** Returns whether the data plane that the instance needs is still loading. */
   public boolean awaitsPlane() {
     return !faults.isEmpty()
         && faults.stream().anyMatch(f -> f.kind() == FaultReason.Kind.PLANE_PENDING);
   }
 
-  /** Whether the connections of other directors are still on their way here. */
+  /** Returns whether the connections of other directors are still being received. */
   public boolean awaitsConnections() {
     return connectionsWaitNanos() != 0;
   }
 
-  /** See {@link InstanceHolds#connectionsWaitNanos}. */
+  /** Returns {@link InstanceTakeoverHolds#connectionsWaitNanos}. */
   public long connectionsWaitNanos() {
     return holds.connectionsWaitNanos();
   }
 
   /**
-   * Whether it must not preempt because this director cannot forward an address of the instance or
-   * of its sync group. The address owner is never barred.
+   * Returns whether the instance must not preempt, because this director cannot forward an address
+   * of the instance or of its sync group. The address owner is never ineligible.
    */
-  public boolean barred() {
-    return (holds.unforwarded() != null || holds.groupBarred()) && !owner();
+  public boolean isIneligible() {
+    return (holds.unforwardedAddress() != null || holds.groupIneligible()) && !isOwner();
   }
 
-  /** Whether an address of its own bars it, and so its sync group. */
-  boolean barsGroup() {
-    return holds.unforwarded() != null && !owner();
+  /**
+   * Returns whether one of the instance's own addresses makes it ineligible, and with it the whole
+   * sync group.
+   */
+  boolean makesGroupIneligible() {
+    return holds.unforwardedAddress() != null && !isOwner();
   }
 
-  boolean owner() {
+  boolean isOwner() {
     return priority.base() == EffectivePriority.OWNER;
   }
 
-  /** The priority that its timers go by: a barred instance lets every other backup go first. */
+  /**
+   * Returns the priority from which the timers are computed. An ineligible instance uses 1, so that
+   * every other backup takes over first.
+   */
   int timerPriority() {
-    return barred() ? 1 : effectivePriority();
+    return isIneligible() ? 1 : effectivePriority();
   }
 
-  /** Who is master: this router, the router heard last, or null. */
+  /**
+   * Returns the address of the master: this router, the sender of the last advert, or null if
+   * unknown.
+   */
   public @Nullable InetAddress master() {
     return switch (phase) {
-      case Phase.Master _ -> local;
-      case Phase.Backup backup -> backup.master();
-      case Phase.Init _, Phase.Fault _ -> null;
+      case VrrpPhase.Master _ -> sourceAddress;
+      case VrrpPhase.Backup backup -> backup.master();
+      case VrrpPhase.Init _, VrrpPhase.Fault _ -> null;
     };
   }
 
-  /** The priority of {@link #master}; 0: it has left, or there is none. */
+  /** Returns the priority of the {@link #master}, or 0 if the master has resigned or is unknown. */
   public int masterPriority() {
     return switch (phase) {
-      case Phase.Master _ -> effectivePriority();
-      case Phase.Backup backup -> backup.masterPriority();
-      case Phase.Init _, Phase.Fault _ -> 0;
+      case VrrpPhase.Master _ -> effectivePriority();
+      case VrrpPhase.Backup backup -> backup.masterPriority();
+      case VrrpPhase.Init _, VrrpPhase.Fault _ -> 0;
     };
   }
 
-  /** Whether it is in FAULT because its interface does not exist. */
+  /** Returns whether the instance is in FAULT because its interface does not exist. */
   public boolean interfaceGone() {
-    return phase instanceof Phase.Fault
+    return phase instanceof VrrpPhase.Fault
         && faults.stream().anyMatch(f -> f.kind() == FaultReason.Kind.INTERFACE_MISSING);
   }
 
-  /** Whether it was MASTER, left before this moment, and has heard no other router since. */
-  boolean leftUnheardBefore(long nanos) {
-    if (!(phase instanceof Phase.Backup backup) || backup.heard() != null) {
+  /**
+   * Returns whether the instance went from MASTER to BACKUP before the given time, and has received
+   * no advert since.
+   */
+  boolean leftMasterUnnoticedBefore(long nanos) {
+    if (!(phase instanceof VrrpPhase.Backup backup) || backup.lastAdvert() != null) {
       return false;
     }
-    long left = nanos;
-    for (Decision decision : decisions.reversed()) {
+    long leftMasterAt = nanos;
+    for (ElectionDecision decision : decisions.reversed()) {
       if (decision.state() != VrrpState.BACKUP) {
-        return decision.state() == VrrpState.MASTER && left < nanos;
+        return decision.state() == VrrpState.MASTER && leftMasterAt < nanos;
       }
-      left = decision.atNanos();
+      leftMasterAt = decision.atNanos();
     }
     return false;
   }
 
-  /** Whether it leaves a living master in place by an operator's order. */
-  public boolean standsBack() {
-    return standBack != null && standBack.ordered();
+  /**
+   * Returns whether an operator has put the instance on standby, in which it does not preempt a
+   * live master.
+   */
+  public boolean isStandby() {
+    return resignation != null && resignation.commanded();
   }
 
-  /** Whether it is a MASTER that has offered its addresses and waits for a successor. */
-  public boolean offering() {
-    return standBack != null && phase instanceof Phase.Master;
+  /**
+   * Returns whether the instance is a MASTER that has sent priority 0 and waits for a successor.
+   */
+  public boolean isResigning() {
+    return resignation != null && phase instanceof VrrpPhase.Master;
   }
 
-  InstanceState standingBack(@Nullable StandBack order) {
-    return new InstanceState(local, priority, faults, phase, decisions, holds, order);
+  InstanceState withResignation(@Nullable Resignation next) {
+    return new InstanceState(sourceAddress, priority, faults, phase, decisions, holds, next);
   }
 
-  InstanceState with(InstanceHolds next) {
-    return new InstanceState(local, priority, faults, phase, decisions, next, standBack);
+  InstanceState with(InstanceTakeoverHolds next) {
+    return new InstanceState(sourceAddress, priority, faults, phase, decisions, next, resignation);
   }
 
-  InstanceState in(Phase next) {
-    return new InstanceState(local, priority, faults, next, decisions, holds, standBack);
+  InstanceState withPhase(VrrpPhase next) {
+    return new InstanceState(sourceAddress, priority, faults, next, decisions, holds, resignation);
   }
 
   InstanceState with(EffectivePriority next) {
-    return new InstanceState(local, next, faults, phase, decisions, holds, standBack);
+    return new InstanceState(sourceAddress, next, faults, phase, decisions, holds, resignation);
   }
 
   InstanceState with(FaultReason reason) {
     SortedSet<FaultReason> next = new TreeSet<>(faults);
     next.add(reason);
     return new InstanceState(
-        local,
+        sourceAddress,
         priority,
         Collections.unmodifiableSortedSet(next),
         phase,
         decisions,
         holds,
-        standBack);
+        resignation);
   }
 
   InstanceState without(FaultReason reason) {
     SortedSet<FaultReason> next = new TreeSet<>(faults);
     next.remove(reason);
     return new InstanceState(
-        local,
+        sourceAddress,
         priority,
         Collections.unmodifiableSortedSet(next),
         phase,
         decisions,
         holds,
-        standBack);
+        resignation);
   }
 
-  /** Members of its group are called otherwise from now on. */
-  InstanceState renamed(Map<String, String> names) {
+  /**
+   * Returns a copy in which the faults passed on by the sync group refer to the members' new names.
+   */
+  InstanceState withRenamedMembers(Map<String, String> names) {
     if (faults.stream().noneMatch(reason -> reason.kind() == FaultReason.Kind.SYNC_GROUP)) {
       return this;
     }
@@ -217,33 +249,43 @@ public record InstanceState(
               : reason);
     }
     return new InstanceState(
-        local,
+        sourceAddress,
         priority,
         Collections.unmodifiableSortedSet(next),
         phase,
         decisions,
         holds,
-        standBack);
+        resignation);
   }
 
   InstanceState withoutFaults() {
     return new InstanceState(
-        local, priority, Collections.emptySortedSet(), phase, decisions, holds, standBack);
+        sourceAddress,
+        priority,
+        Collections.emptySortedSet(),
+        phase,
+        decisions,
+        holds,
+        resignation);
   }
 
-  InstanceState at(InetAddress address) {
-    return new InstanceState(address, priority, faults, phase, decisions, holds, standBack);
+  InstanceState withSourceAddress(InetAddress address) {
+    return new InstanceState(address, priority, faults, phase, decisions, holds, resignation);
   }
 
-  /** With one more decision; one that only repeats the last is left out. */
-  InstanceState because(Decision decision) {
-    if (!decisions.isEmpty() && decisions.getLast().repeats(decision)) {
+  /**
+   * Returns a copy with one more decision, and drops the oldest one if the list is full. A decision
+   * that repeats the last one is not added.
+   */
+  InstanceState withDecision(ElectionDecision decision) {
+    if (!decisions.isEmpty() && decisions.getLast().isRepeatedBy(decision)) {
       return this;
     }
-    List<Decision> next =
+    List<ElectionDecision> next =
         new ArrayList<>(
-            decisions.size() < MEMORY ? decisions : decisions.subList(1, decisions.size()));
+            decisions.size() < MAX_DECISIONS ? decisions : decisions.subList(1, decisions.size()));
     next.add(decision);
-    return new InstanceState(local, priority, faults, phase, List.copyOf(next), holds, standBack);
+    return new InstanceState(
+        sourceAddress, priority, faults, phase, List.copyOf(next), holds, resignation);
   }
 }

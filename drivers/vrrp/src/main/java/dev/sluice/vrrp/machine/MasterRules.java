@@ -2,212 +2,247 @@ package dev.sluice.vrrp.machine;
 
 import dev.sluice.linux.Addresses;
 import dev.sluice.vrrp.VrrpCounter;
-import dev.sluice.vrrp.codec.AddressOrder;
-import dev.sluice.vrrp.machine.Phase.Announcements;
-import dev.sluice.vrrp.machine.Phase.Bids;
-import dev.sluice.vrrp.machine.Phase.Rival;
-import dev.sluice.vrrp.machine.Phase.RogueOwner;
+import dev.sluice.vrrp.codec.RouterAddressOrder;
+import dev.sluice.vrrp.machine.VrrpPhase.GarpTimers;
+import dev.sluice.vrrp.machine.VrrpPhase.OtherMaster;
+import dev.sluice.vrrp.machine.VrrpPhase.OtherOwner;
+import dev.sluice.vrrp.machine.VrrpPhase.PreemptAttempts;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
 
 /**
- * The behaviour of an instance as MASTER (RFC 9568 6.4.3, keepalived's answers, and our own repair
- * of conflicts).
+ * The rules of the VRRP state machine for an instance in MASTER: RFC 9568 6.4.3, keepalived's
+ * extensions, and sluice's own handling of stalls and of conflicts between two masters. {@link
+ * VrrpMachine} calls them on the VRRP thread. Each method takes the current state, returns the next
+ * one, and appends any actions to {@code out}.
  *
- * <pre>
- * Adver_Timer .............................. advert
- * Adver_Timer, we overslept ................ nothing for one interval: we listen first
- * Adver_Timer, timer_expired_backup applies  BACKUP
- * advert 0 ................................. advert at once
- * BFD of another no longer hears us ........ advert at once
- * advert loses ............................. advert at once, addresses announced again now, after
- *                                            lower_prio_delay, and 1 s and 10 s after the last one
- * advert loses, nopreempt, we overslept .... BACKUP: it took over rightly
- * advert loses, connection sync, we overslept  BACKUP: we preempt when we have its connections
- * advert loses an interval after the first, nopreempt_strict, we are new ... BACKUP: it was there
- *                                            before
- * advert loses, we are barred and not new .. we offer the addresses, see {@link OfferRules}
- * advert wins .............................. one last advert, BACKUP
- * advert wins, nopreempt_strict, we are sitting ... advert at once for one Master_Down_Interval;
- *                                            then BACKUP
- * another owner (255) with the lower address  patience, then BACKUP as 254
- * </pre>
+ * <p>When the Adver_Timer expires, the master sends an advert. If it has stalled for longer than a
+ * Master_Down_Interval, another router may have taken over, so it first listens for one interval
+ * without sending anything. If {@code timer_expired_backup} applies, it becomes BACKUP instead. The
+ * master also sends an advert at once when it receives priority 0, or when a neighbor reports by
+ * BFD that it has lost contact.
+ *
+ * <p>An advert from another master <em>wins</em> if it has a higher priority, or the same priority
+ * and a higher source address. This router then becomes BACKUP, after one last advert if {@code
+ * higher_prio_send_advert} is set. With {@code nopreempt_strict}, an established master first keeps
+ * responding with adverts for one Master_Down_Interval.
+ *
+ * <p>If the other advert <em>loses</em>, this router sends an advert and gratuitous ARP (GARP) at
+ * once. It repeats the GARP after {@code garp_lower_prio_delay}, and 1 s and 10 s after the last
+ * losing advert, to repair the clients' ARP caches. There are these exceptions:
+ *
+ * <ul>
+ *   <li>After a stall with {@code nopreempt}, it becomes BACKUP, because the other router was right
+ *       to take over.
+ *   <li>After a stall with connection sync, it becomes BACKUP, and preempts when it has the other
+ *       router's connections.
+ *   <li>With {@code nopreempt_strict}, a new master becomes BACKUP if the other router still sends
+ *       adverts after one interval, because that router was master first.
+ *   <li>If this director cannot forward (it is ineligible), and has not only just taken over, it
+ *       resigns; see {@link ResignRules}.
+ *   <li>If both routers claim to be the address owner (255), and the other one does not yield in
+ *       time, this router becomes BACKUP and counts as 254.
+ * </ul>
  */
 final class MasterRules {
   private static final long SECOND = 1_000_000_000L;
 
-  /** The times at which the addresses are announced again after a conflict. */
-  private static final long FIRST_REPAIR = SECOND;
+  /**
+   * The delays, from the other master's last advert, of the two GARP bursts that follow a conflict.
+   */
+  private static final long FIRST_REPAIR_DELAY_NANOS = SECOND;
 
-  private static final long SECOND_REPAIR = 10 * SECOND;
+  private static final long SECOND_REPAIR_DELAY_NANOS = 10 * SECOND;
 
   /**
-   * How long a master that has stalled leaves the addresses with its successor at least. Its sync
-   * link may look healthy although it is stuck, and a stuck link takes 3 s to time out.
+   * The minimum time for which a master that has stalled leaves the addresses with its successor.
+   * Its sync link may appear healthy although it is stuck, and a stuck link takes 3 s to time out.
    */
   private static final long CATCH_UP_NANOS = 4 * SECOND;
 
   private final InstanceSettings settings;
-  private final Transitions transitions;
-  private final OfferRules offers;
+  private final MasterTransitions transitions;
+  private final ResignRules resignRules;
 
-  MasterRules(InstanceSettings settings, Transitions transitions, OfferRules offers) {
+  MasterRules(InstanceSettings settings, MasterTransitions transitions, ResignRules resignRules) {
     this.settings = settings;
     this.transitions = transitions;
-    this.offers = offers;
+    this.resignRules = resignRules;
   }
 
   // --- timers -----------------------------------------------------------------------------------
 
-  InstanceState tick(InstanceState state, Phase.Master before, long now, List<Action> out) {
-    Phase.Master master = before;
+  /** Handles the expired timers of a MASTER: the Adver_Timer and the GARP timers. */
+  InstanceState tick(InstanceState state, VrrpPhase.Master before, long now, List<VrrpAction> out) {
+    VrrpPhase.Master master = before;
     if (before.advertAtNanos() <= now) {
-      if (!before.listening() && expired(before, now)) {
+      if (!before.listeningAfterStall() && timerExpiredBackupApplies(before, now)) {
         return transitions.leaveMaster(
             state,
-            transitions.backup(state, now),
+            transitions.newBackupPhase(state, now),
             "our timer was "
-                + words(now - before.advertAtNanos())
+                + formatSeconds(now - before.advertAtNanos())
                 + " late, another router may be master (timer_expired_backup)",
             now,
             out);
       }
       master =
-          overslept(state, before, now)
-              ? listenFirst(before, now, out)
-              : speak(state, before, now, out);
+          hasStalled(state, before, now)
+              ? listenAfterStall(before, now, out)
+              : sendPeriodicAdvert(state, before, now, out);
     }
-    if (master.listening()) {
-      // Announcements that fell due meanwhile wait, too: they would draw a successor's clients
-      // here.
-      return state.in(master);
+    if (master.listeningAfterStall()) {
+      // GARP that became due during the stall also waits, because it would attract a successor's
+      // clients.
+      return state.withPhase(master);
     }
-    master = master.with(announce(master.announcements(), now, out));
-    Rival rival = master.rival();
-    if (rival != null && rival.repairAtNanos() <= now) {
-      out.add(new Action.AnnounceAddresses(Math.max(1, settings.garp().lowerPrioRepeat())));
-      long next = rival.secondRepair() ? VrrpTimers.NONE : rival.lastNanos() + SECOND_REPAIR;
-      master = master.with(rival.repairAt(next, true));
+    master = master.with(sendDueGarp(master.garpTimers(), now, out));
+    OtherMaster otherMaster = master.otherMaster();
+    if (otherMaster != null && otherMaster.repairAtNanos() <= now) {
+      out.add(new VrrpAction.SendGarp(Math.max(1, settings.garp().lowerPrioRepeat())));
+      long next =
+          otherMaster.secondRepair()
+              ? VrrpTimers.NONE
+              : otherMaster.lastAdvertNanos() + SECOND_REPAIR_DELAY_NANOS;
+      master = master.with(otherMaster.withRepairAt(next, true));
     }
-    return state.in(master);
+    return state.withPhase(master);
   }
 
-  private Announcements announce(Announcements due, long now, List<Action> out) {
-    long second = due.secondAtNanos();
-    long lower = due.lowerAtNanos();
-    long refresh = due.refreshAtNanos();
-    if (second <= now) {
-      out.add(new Action.AnnounceAddresses(settings.garp().repeat()));
-      second = VrrpTimers.NONE;
+  private GarpTimers sendDueGarp(GarpTimers garpTimers, long now, List<VrrpAction> out) {
+    long secondBurstAt = garpTimers.secondBurstAtNanos();
+    long lowerPrioBurstAt = garpTimers.lowerPrioBurstAtNanos();
+    long refreshAt = garpTimers.refreshAtNanos();
+    if (secondBurstAt <= now) {
+      out.add(new VrrpAction.SendGarp(settings.garp().repeat()));
+      secondBurstAt = VrrpTimers.NONE;
     }
-    if (lower <= now) {
-      out.add(new Action.AnnounceAddresses(settings.garp().lowerPrioRepeat()));
-      lower = VrrpTimers.NONE;
+    if (lowerPrioBurstAt <= now) {
+      out.add(new VrrpAction.SendGarp(settings.garp().lowerPrioRepeat()));
+      lowerPrioBurstAt = VrrpTimers.NONE;
     }
-    if (refresh <= now) {
-      out.add(new Action.AnnounceAddresses(settings.garp().refreshRepeat()));
-      refresh = now + settings.garp().refresh().toNanos();
+    if (refreshAt <= now) {
+      out.add(new VrrpAction.SendGarp(settings.garp().refreshRepeat()));
+      refreshAt = now + settings.garp().refresh().toNanos();
     }
-    return new Announcements(second, lower, refresh);
+    return new GarpTimers(secondBurstAt, lowerPrioBurstAt, refreshAt);
   }
 
-  private Phase.Master speak(InstanceState state, Phase.Master master, long now, List<Action> out) {
-    out.add(new Action.SendAdvert(state.priority().value()));
-    // Late by less than an interval: the rhythm is kept. Later: a new one begins.
+  private VrrpPhase.Master sendPeriodicAdvert(
+      InstanceState state, VrrpPhase.Master master, long now, List<VrrpAction> out) {
+    out.add(new VrrpAction.SendAdvert(state.priority().value()));
+    // If the timer is late by less than an interval, the schedule is kept. Otherwise a new schedule
+    // starts now.
     long interval = settings.advertIntervalNanos();
-    boolean inTime = now - master.advertAtNanos() < interval && !master.listening();
-    return master.spoke((inTime ? master.advertAtNanos() : now) + interval);
+    boolean inTime = now - master.advertAtNanos() < interval && !master.listeningAfterStall();
+    return master.withAdvertSent((inTime ? master.advertAtNanos() : now) + interval);
   }
 
-  /** Sends an advert out of turn, which restarts Adver_Timer. */
-  private Phase.Master speakNow(int priority, Phase.Master master, long now, List<Action> out) {
-    out.add(new Action.SendAdvert(priority));
-    return master.spoke(now + settings.advertIntervalNanos());
-  }
-
-  /** keepalived's timer_expired_backup. */
-  private boolean expired(Phase.Master master, long now) {
-    int highest = settings.timerExpiredBackup();
-    return highest > 0 && !settings.preempt() && silent(master, now) > down(highest);
-  }
-
-  /** Whether nobody has heard us for so long that another may have taken over. */
-  private boolean overslept(InstanceState state, Phase.Master master, long now) {
-    return !master.listening() && silent(master, now) > down(state.priority().value());
+  /** Sends an advert ahead of schedule, and restarts the Adver_Timer. */
+  private VrrpPhase.Master sendAdvertNow(
+      int priority, VrrpPhase.Master master, long now, List<VrrpAction> out) {
+    out.add(new VrrpAction.SendAdvert(priority));
+    return master.withAdvertSent(now + settings.advertIntervalNanos());
   }
 
   /**
-   * One interval of listening tells whether another has taken over; the addresses stay meanwhile,
-   * for nobody may have.
+   * Returns whether keepalived's {@code timer_expired_backup} requires this master to become
+   * BACKUP.
    */
-  private Phase.Master listenFirst(Phase.Master master, long now, List<Action> out) {
-    out.add(new Action.Count(VrrpCounter.OVERSLEPT, 1));
-    if (!master.oversleptReported()) {
+  private boolean timerExpiredBackupApplies(VrrpPhase.Master master, long now) {
+    int highestOtherPriority = settings.timerExpiredBackup();
+    return highestOtherPriority > 0
+        && !settings.preempt()
+        && nanosSinceLastAdvert(master, now) > masterDownNanos(highestOtherPriority);
+  }
+
+  /**
+   * Returns whether this master has sent no advert for so long that another router may have taken
+   * over.
+   */
+  private boolean hasStalled(InstanceState state, VrrpPhase.Master master, long now) {
+    return !master.listeningAfterStall()
+        && nanosSinceLastAdvert(master, now) > masterDownNanos(state.priority().value());
+  }
+
+  /**
+   * Suspends the adverts for one interval, which shows whether another router has taken over. The
+   * addresses stay meanwhile, because there may be no other master.
+   */
+  private VrrpPhase.Master listenAfterStall(
+      VrrpPhase.Master master, long now, List<VrrpAction> out) {
+    out.add(new VrrpAction.Count(VrrpCounter.OVERSLEPT, 1));
+    if (!master.stallReported()) {
       out.add(
-          new Action.Warned(
+          new VrrpAction.Warn(
               "this advert was due "
-                  + words(now - master.advertAtNanos())
+                  + formatSeconds(now - master.advertAtNanos())
                   + " ago, longer than Master_Down_Interval: listening for another master first"));
     }
     return master.listeningUntil(now + settings.advertIntervalNanos());
   }
 
-  /** The time since our last advert. */
-  private long silent(Phase.Master master, long now) {
+  /** Returns the time since this router's last advert. */
+  private long nanosSinceLastAdvert(VrrpPhase.Master master, long now) {
     return now - master.advertAtNanos() + settings.advertIntervalNanos();
   }
 
-  private long down(int priority) {
-    return transitions.downNanos(priority, settings.advertIntervalNanos());
+  private long masterDownNanos(int priority) {
+    return transitions.masterDownNanos(priority, settings.advertIntervalNanos());
   }
 
-  private static String words(long nanos) {
+  private static String formatSeconds(long nanos) {
     Duration late = Duration.ofNanos(nanos);
     return "%d.%03d s".formatted(late.toSeconds(), late.toMillisPart());
   }
 
   // --- adverts ----------------------------------------------------------------------------------
 
-  /** Shows that we are alive; after a standstill we listen first, as ever. */
-  InstanceState answer(InstanceState state, Phase.Master master, long now, List<Action> out) {
-    if (master.listening()) {
+  /**
+   * Sends an advert at once to prove that this master is alive. After a stall it listens first, as
+   * in all other cases.
+   */
+  InstanceState onAdvertRequested(
+      InstanceState state, VrrpPhase.Master master, long now, List<VrrpAction> out) {
+    if (master.listeningAfterStall()) {
       return state;
     }
-    return state.in(
-        overslept(state, master, now)
-            ? listenFirst(master, now, out)
-            : speakNow(state.priority().value(), master, now, out));
+    return state.withPhase(
+        hasStalled(state, master, now)
+            ? listenAfterStall(master, now, out)
+            : sendAdvertNow(state.priority().value(), master, now, out));
   }
 
-  InstanceState hears(
+  /** Handles another router's advert, and decides whether this router stays MASTER. */
+  InstanceState onAdvert(
       InstanceState state,
-      Phase.Master before,
-      MachineEvent.AdvertSeen advert,
+      VrrpPhase.Master before,
+      VrrpMachineEvent.AdvertReceived advert,
       long now,
-      List<Action> out) {
-    if (advert.source().equals(state.local())) {
-      out.add(new Action.Warned("received our own advert: the network loops it back"));
+      List<VrrpAction> out) {
+    if (advert.source().equals(state.sourceAddress())) {
+      out.add(new VrrpAction.Warn("received our own advert: the network loops it back"));
       return state;
     }
-    Phase.Master master =
-        before.advertAtNanos() <= now && overslept(state, before, now)
-            ? listenFirst(before, now, out)
+    VrrpPhase.Master master =
+        before.advertAtNanos() <= now && hasStalled(state, before, now)
+            ? listenAfterStall(before, now, out)
             : before;
-    int ours = state.priority().value();
+    int localPriority = state.priority().value();
     if (advert.priority() == 0) {
-      // The router that leaves was also master, and the network may still send our addresses'
-      // frames there.
-      return state.in(announceAgain(speakNow(ours, master, now, out), now, out));
+      // The resigning router was also master, so the network may still send the traffic of the
+      // virtual addresses to it.
+      return state.withPhase(resendGarp(sendAdvertNow(localPriority, master, now, out), now, out));
     }
-    if (wins(state, advert, ours)) {
-      return hearsWinner(state, master, advert, ours, now, out);
+    if (senderWins(state, advert, localPriority)) {
+      return onWinningAdvert(state, master, advert, localPriority, now, out);
     }
     if (advert.priority() == EffectivePriority.OWNER) {
-      return hearsLowerOwner(state, master, advert, now, out);
+      return onLowerOwnerAdvert(state, master, advert, now, out);
     }
-    if (master.listening() && !settings.preempt()) {
-      return giveWay(
+    if (master.listeningAfterStall() && !settings.preempt()) {
+      return yieldToSender(
           state,
           advert,
           false,
@@ -216,24 +251,27 @@ final class MasterRules {
           now,
           out);
     }
-    if (master.listening()
+    if (master.listeningAfterStall()
         && state.holds().sharesConnections()
-        && ours != EffectivePriority.OWNER) {
+        && localPriority != EffectivePriority.OWNER) {
       return yieldUntilCaughtUp(state, advert, now, out);
     }
-    // Barred backups have the same timer and take over together. The priority has to settle that:
-    // if the better one offered while the other yielded, all would begin again.
-    if (state.barred() && !justTookOver(master, now)) {
-      // Winning would take the addresses from a living master. It may have heard us and yielded
-      // already, so they are offered rather than dropped.
-      return offers.giveWay(state, master, now, out);
+    // Ineligible backups all have the same timer, and so take over together. The priorities must
+    // decide that tie. If the better router resigned while the other one yielded, the election
+    // would start over.
+    if (state.isIneligible() && !justTookOver(master, now)) {
+      // Winning would take the addresses from a live master. That master may have received our
+      // advert and yielded already, so this router resigns and waits for a successor instead of
+      // dropping the addresses.
+      return resignRules.stepDown(state, master, now, out);
     }
-    Rival rival = met(master, advert.source(), now, out).loses();
-    // Within the interval it may be another newcomer's last advert: had both yielded, nobody would
-    // be master, and both would come back together.
-    boolean insists = now - rival.firstNanos() >= settings.advertIntervalNanos();
-    if (settings.nopreemptStrict() && insists && !sitting(state, master, now)) {
-      return giveWay(
+    OtherMaster otherMaster =
+        trackOtherMaster(master, advert.source(), now, out).withLosingAdvert();
+    // Within the first interval, this may be the last advert of another new master. If both
+    // yielded, there would be no master, and both would take over together again.
+    boolean persists = now - otherMaster.firstAdvertNanos() >= settings.advertIntervalNanos();
+    if (settings.nopreemptStrict() && persists && !isEstablishedMaster(state, master, now)) {
+      return yieldToSender(
           state,
           advert,
           false,
@@ -241,40 +279,47 @@ final class MasterRules {
           now,
           out);
     }
-    InstanceState next = state.in(answerLower(master, rival, advert, ours, now, out));
-    // The last adverts of the master that we replace are no claim; they would hide why we took
-    // over.
-    Rival known = master.rival();
-    boolean first =
-        rival.losing() == 1 || (known != null && justTookOver(master, known.lastNanos()));
-    return first && !justTookOver(master, now) ? stayed(next, advert, now) : next;
+    InstanceState next =
+        state.withPhase(
+            respondToLosingAdvert(master, otherMaster, advert, localPriority, now, out));
+    // The last adverts of the master that this router has just replaced are not recorded as a
+    // claim, because they would hide the reason for the takeover.
+    OtherMaster previousOther = master.otherMaster();
+    boolean firstClaim =
+        otherMaster.losingAdverts() == 1
+            || (previousOther != null && justTookOver(master, previousOther.lastAdvertNanos()));
+    return firstClaim && !justTookOver(master, now) ? recordRejectedClaim(next, advert, now) : next;
   }
 
   /**
-   * Our connection table is outdated, and the clients use the successor. If we took them back at
-   * once, we would forward a reused port to its former server, and give out the successor's ports.
+   * Yields to the router that took over during a stall, until its connections are in sync. The
+   * local connection table is outdated, and the clients use the successor. If this router took the
+   * clients back at once, it would forward a reused client port to its former server, and allocate
+   * ports that the successor is using.
    */
   private InstanceState yieldUntilCaughtUp(
-      InstanceState state, MachineEvent.AdvertSeen advert, long now, List<Action> out) {
+      InstanceState state, VrrpMachineEvent.AdvertReceived advert, long now, List<VrrpAction> out) {
     String cause =
         Addresses.text(advert.source())
             + " took over while this director was stalled, and stays until its connections are in"
             + " sync";
-    InstanceState next = giveWay(state, advert, false, cause, now, out);
-    return next.phase() instanceof Phase.Backup backup
-        ? next.in(
-            backup.with(new Phase.Delays(VrrpTimers.NONE, VrrpTimers.NONE, now + CATCH_UP_NANOS)))
+    InstanceState next = yieldToSender(state, advert, false, cause, now, out);
+    return next.phase() instanceof VrrpPhase.Backup backup
+        ? next.withPhase(
+            backup.with(
+                new VrrpPhase.PreemptDelays(
+                    VrrpTimers.NONE, VrrpTimers.NONE, now + CATCH_UP_NANOS)))
         : next;
   }
 
-  private boolean justTookOver(Phase.Master master, long at) {
+  private boolean justTookOver(VrrpPhase.Master master, long at) {
     return at - master.sinceNanos() < settings.advertIntervalNanos() / 2;
   }
 
-  /** Records that another router claimed to be master, and why that changes nothing. */
-  private static InstanceState stayed(
-      InstanceState state, MachineEvent.AdvertSeen advert, long now) {
-    return Transitions.decided(
+  /** Records the decision that another router claims to be master, but has to yield. */
+  private static InstanceState recordRejectedClaim(
+      InstanceState state, VrrpMachineEvent.AdvertReceived advert, long now) {
+    return MasterTransitions.recordDecision(
         state,
         now,
         Addresses.text(advert.source())
@@ -285,191 +330,227 @@ final class MasterRules {
         advert.priority());
   }
 
-  /** Equal priority is decided by the address, compared as an unsigned number. */
-  private static boolean wins(InstanceState state, MachineEvent.AdvertSeen advert, int ours) {
-    if (advert.priority() != ours) {
-      return advert.priority() > ours;
+  /**
+   * Returns whether the advert's sender wins the election. With equal priorities, the higher
+   * address wins, compared as an unsigned number.
+   */
+  private static boolean senderWins(
+      InstanceState state, VrrpMachineEvent.AdvertReceived advert, int localPriority) {
+    if (advert.priority() != localPriority) {
+      return advert.priority() > localPriority;
     }
-    InetAddress local = state.local();
-    return local != null && AddressOrder.compare(advert.source(), local) > 0;
+    InetAddress local = state.sourceAddress();
+    return local != null && RouterAddressOrder.compare(advert.source(), local) > 0;
   }
 
-  /** The conflict with this router, a new one where the last advert is long ago. */
-  private Rival met(Phase.Master master, InetAddress source, long now, List<Action> out) {
-    Rival rival = master.rival();
-    if (rival == null || !rival.address().equals(source) || now - rival.lastNanos() > down(1)) {
-      return new Rival(source, now);
+  /**
+   * Returns the updated record of the conflict with this router, and counts the time spent with two
+   * masters. Starts a new record if the sender differs, or its last advert was long ago.
+   */
+  private OtherMaster trackOtherMaster(
+      VrrpPhase.Master master, InetAddress source, long now, List<VrrpAction> out) {
+    OtherMaster otherMaster = master.otherMaster();
+    if (otherMaster == null
+        || !otherMaster.address().equals(source)
+        || now - otherMaster.lastAdvertNanos() > masterDownNanos(1)) {
+      return new OtherMaster(source, now);
     }
-    long millis = (now - rival.lastNanos()) / 1_000_000;
+    long millis = (now - otherMaster.lastAdvertNanos()) / 1_000_000;
     if (millis > 0) {
-      out.add(new Action.Count(VrrpCounter.DUAL_MASTER_MILLIS, millis));
+      out.add(new VrrpAction.Count(VrrpCounter.DUAL_MASTER_MILLIS, millis));
     }
-    // The fraction that was not counted stays for the next time.
-    return rival.heardAt(rival.lastNanos() + millis * 1_000_000);
+    // The fraction of a millisecond that was not counted carries over to the next advert.
+    return otherMaster.withLastAdvertAt(otherMaster.lastAdvertNanos() + millis * 1_000_000);
   }
 
-  private boolean sitting(InstanceState state, Phase.Master master, long now) {
-    return now - master.sinceNanos() >= down(state.priority().value());
+  /** Returns whether this router has been MASTER for at least one Master_Down_Interval. */
+  private boolean isEstablishedMaster(InstanceState state, VrrpPhase.Master master, long now) {
+    return now - master.sinceNanos() >= masterDownNanos(state.priority().value());
   }
 
-  private InstanceState hearsWinner(
+  private InstanceState onWinningAdvert(
       InstanceState state,
-      Phase.Master master,
-      MachineEvent.AdvertSeen advert,
-      int ours,
+      VrrpPhase.Master master,
+      VrrpMachineEvent.AdvertReceived advert,
+      int localPriority,
       long now,
-      List<Action> out) {
-    String who = Addresses.text(advert.source());
+      List<VrrpAction> out) {
+    String sender = Addresses.text(advert.source());
     if (advert.priority() == EffectivePriority.OWNER) {
-      if (ours == EffectivePriority.OWNER) {
+      if (localPriority == EffectivePriority.OWNER) {
         out.add(
-            new Action.Warned(
-                who
+            new VrrpAction.Warn(
+                sender
                     + " claims to own the addresses as we do (priority 255 on both):"
                     + " configuration error; we yield to the higher address"));
       }
     } else if (settings.nopreemptStrict()
-        && sitting(state, master, now)
-        && !master.listening()
-        && !state.barred()) {
-      Phase.Master next = master.with(met(master, advert.source(), now, out));
-      Bids bids = bid(master.bids(), advert, ours, now, out);
-      if (now < bids.holdUntilNanos()) {
-        // At most one answer in an interval: the others may answer, too.
-        if (now - bids.answeredNanos() >= settings.advertIntervalNanos()) {
-          bids = new Bids(bids.lastNanos(), bids.holdUntilNanos(), now);
-          // It has announced the addresses as its own.
-          next = announceAgain(speakNow(ours, next, now, out), now, out);
+        && isEstablishedMaster(state, master, now)
+        && !master.listeningAfterStall()
+        && !state.isIneligible()) {
+      VrrpPhase.Master next = master.with(trackOtherMaster(master, advert.source(), now, out));
+      PreemptAttempts attempts =
+          trackPreemptAttempt(master.preemptAttempts(), advert, localPriority, now, out);
+      if (now < attempts.resistUntilNanos()) {
+        // Respond at most once per interval, because the other routers may respond to each
+        // response.
+        if (now - attempts.lastResponseNanos() >= settings.advertIntervalNanos()) {
+          attempts =
+              new PreemptAttempts(attempts.lastAttemptNanos(), attempts.resistUntilNanos(), now);
+          // The other router has sent GARP for the addresses, which must be undone.
+          next = resendGarp(sendAdvertNow(localPriority, next, now, out), now, out);
         }
-        return state.in(repairAgain(next.with(bids), now));
+        return state.withPhase(scheduleRepairGarp(next.with(attempts), now));
       }
     }
     String cause =
-        master.listening()
-            ? who + " took over while this director was stalled"
-            : Causes.preemptedBy(advert, ours);
-    return giveWay(state, advert, false, cause, now, out);
+        master.listeningAfterStall()
+            ? sender + " took over while this director was stalled"
+            : TransitionCauses.preemptedBy(advert, localPriority);
+    return yieldToSender(state, advert, false, cause, now, out);
   }
 
-  /** Another advert of one that wants to be MASTER. */
-  private Bids bid(
-      Bids before, MachineEvent.AdvertSeen advert, int ours, long now, List<Action> out) {
-    // The patience is that of all bidders together: two that take turns must not make us stay for
-    // ever.
-    long patience =
-        transitions.downNanos(
-            1, Math.max(settings.advertIntervalNanos(), transitions.learned(advert)));
-    if (before.lastNanos() != VrrpTimers.NONE && now - before.lastNanos() <= patience) {
-      return new Bids(now, before.holdUntilNanos(), before.answeredNanos());
+  /**
+   * Records an advert of a better router that tries to preempt despite {@code nopreempt_strict}.
+   * The first advert of an attempt causes a warning, and starts the period in which this master
+   * resists.
+   */
+  private PreemptAttempts trackPreemptAttempt(
+      PreemptAttempts before,
+      VrrpMachineEvent.AdvertReceived advert,
+      int localPriority,
+      long now,
+      List<VrrpAction> out) {
+    // All preempting routers share one period. Otherwise two routers that alternate could keep this
+    // master in place forever.
+    long attemptTimeoutNanos =
+        transitions.masterDownNanos(
+            1, Math.max(settings.advertIntervalNanos(), transitions.learnMasterInterval(advert)));
+    if (before.lastAttemptNanos() != VrrpTimers.NONE
+        && now - before.lastAttemptNanos() <= attemptTimeoutNanos) {
+      return new PreemptAttempts(now, before.resistUntilNanos(), before.lastResponseNanos());
     }
     out.add(
-        new Action.Warned(
+        new VrrpAction.Warn(
             Addresses.text(advert.source())
                 + " wants to be MASTER with priority "
                 + advert.priority()
                 + ", ours is "
-                + ours
+                + localPriority
                 + "; nopreempt_strict: we stay unless it persists"));
-    return new Bids(now, now + down(ours), now - settings.advertIntervalNanos());
+    return new PreemptAttempts(
+        now, now + masterDownNanos(localPriority), now - settings.advertIntervalNanos());
   }
 
-  private InstanceState giveWay(
+  /** Leaves MASTER and becomes a BACKUP of the advert's sender. */
+  private InstanceState yieldToSender(
       InstanceState state,
-      MachineEvent.AdvertSeen advert,
-      boolean steppedDown,
+      VrrpMachineEvent.AdvertReceived advert,
+      boolean yieldsToOwner,
       String cause,
       long now,
-      List<Action> out) {
-    // The winner hears it, and announces the addresses again. One to whom we yield although it
-    // loses would be driven away by it.
-    if (settings.higherPrioSendAdvert() && wins(state, advert, state.priority().value())) {
-      out.add(new Action.SendAdvert(state.priority().value()));
+      List<VrrpAction> out) {
+    // The last advert makes the winner repeat its GARP. It is omitted when yielding to a router
+    // that loses the election, because it would make that router yield too.
+    if (settings.higherPrioSendAdvert() && senderWins(state, advert, state.priority().value())) {
+      out.add(new VrrpAction.SendAdvert(state.priority().value()));
     }
-    long interval = transitions.learned(advert);
-    int ours = steppedDown ? 254 : state.timerPriority();
-    Phase.Backup backup =
-        new Phase.Backup(now + transitions.downNanos(ours, interval), interval)
-            .hearing(new Phase.MasterHeard(advert.source(), advert.priority(), now, null))
-            .steppedDown(steppedDown);
-    if (state.phase() instanceof Phase.Master master
-        && (master.listening() || overslept(state, master, now))) {
-      // The adverts that wait behind this one count by their age, and the last may be old.
+    long interval = transitions.learnMasterInterval(advert);
+    int timerPriority = yieldsToOwner ? 254 : state.timerPriority();
+    VrrpPhase.Backup backup =
+        new VrrpPhase.Backup(now + transitions.masterDownNanos(timerPriority, interval), interval)
+            .withLastAdvert(new VrrpPhase.LastAdvert(advert.source(), advert.priority(), now, null))
+            .yieldsToOwner(yieldsToOwner);
+    if (state.phase() instanceof VrrpPhase.Master master
+        && (master.listeningAfterStall() || hasStalled(state, master, now))) {
+      // Adverts queued behind this one count from their arrival time, and even the last may be old.
+      // Listening longer prevents an immediate takeover.
       backup =
-          backup.with(new Phase.Punctuality(now + interval + interval / 2, VrrpTimers.NONE, 0));
+          backup.with(new VrrpPhase.StallCheck(now + interval + interval / 2, VrrpTimers.NONE, 0));
     }
     return transitions.leaveMaster(state, backup, cause, now, out);
   }
 
-  private Phase.Master answerLower(
-      Phase.Master master,
-      Rival rival,
-      MachineEvent.AdvertSeen advert,
-      int ours,
+  private VrrpPhase.Master respondToLosingAdvert(
+      VrrpPhase.Master master,
+      OtherMaster otherMaster,
+      VrrpMachineEvent.AdvertReceived advert,
+      int localPriority,
       long now,
-      List<Action> out) {
-    out.add(new Action.LowerPrioritySeen(advert.source(), advert.priority()));
-    Phase.Master next = master.with(rival);
+      List<VrrpAction> out) {
+    out.add(new VrrpAction.LowerPrioritySeen(advert.source(), advert.priority()));
+    VrrpPhase.Master next = master.with(otherMaster);
     if (!settings.lowerPrioNoAdvert()) {
-      next = speakNow(ours, next, now, out);
+      next = sendAdvertNow(localPriority, next, now, out);
     }
-    next = announceAgain(next, now, out);
-    if (rival.losing() == 1) {
-      out.add(new Action.Count(VrrpCounter.CONFLICT_WON, 1));
-      out.add(new Action.ConflictWon(advert.source(), advert.priority()));
+    next = resendGarp(next, now, out);
+    if (otherMaster.losingAdverts() == 1) {
+      out.add(new VrrpAction.Count(VrrpCounter.CONFLICT_WON, 1));
+      out.add(new VrrpAction.ConflictWon(advert.source(), advert.priority()));
     }
-    return repairAgain(next, now);
+    return scheduleRepairGarp(next, now);
   }
 
-  private Phase.Master repairAgain(Phase.Master master, long now) {
-    Rival rival = master.rival();
-    return rival != null && settings.garp().lowerPrioRepeat() > 0
-        ? master.with(rival.repairAt(now + FIRST_REPAIR, false))
+  private VrrpPhase.Master scheduleRepairGarp(VrrpPhase.Master master, long now) {
+    OtherMaster otherMaster = master.otherMaster();
+    return otherMaster != null && settings.garp().lowerPrioRepeat() > 0
+        ? master.with(otherMaster.withRepairAt(now + FIRST_REPAIR_DELAY_NANOS, false))
         : master;
   }
 
-  Phase.Master announceAgain(Phase.Master master, long now, List<Action> out) {
+  /** Sends GARP now, and schedules a second burst after {@code garp_lower_prio_delay}. */
+  VrrpPhase.Master resendGarp(VrrpPhase.Master master, long now, List<VrrpAction> out) {
     int repeat = settings.garp().lowerPrioRepeat();
     long delay = settings.garp().lowerPrioDelay().toNanos();
     if (repeat > 0) {
-      out.add(new Action.AnnounceAddresses(repeat));
+      out.add(new VrrpAction.SendGarp(repeat));
     }
-    Announcements due = master.announcements();
-    return delay > 0 && repeat > 0 && due.lowerAtNanos() == VrrpTimers.NONE
-        ? master.with(due.lowerAt(now + delay))
+    GarpTimers garpTimers = master.garpTimers();
+    return delay > 0 && repeat > 0 && garpTimers.lowerPrioBurstAtNanos() == VrrpTimers.NONE
+        ? master.with(garpTimers.withLowerPrioBurstAt(now + delay))
         : master;
   }
 
   /**
-   * Both claim to own the addresses and ours is the higher one: the other gets the time of two of
-   * our adverts and 1.2 intervals to leave; if it stays, we count as 254 until it goes.
+   * Handles an advert of a second address owner (255) whose source address is lower, and which
+   * should therefore yield. That router gets 1.2 intervals, and at least two adverts of this
+   * router, to do so. If it stays master, this router yields, and counts as 254 until the other
+   * owner is gone.
    */
-  private InstanceState hearsLowerOwner(
+  private InstanceState onLowerOwnerAdvert(
       InstanceState state,
-      Phase.Master master,
-      MachineEvent.AdvertSeen advert,
+      VrrpPhase.Master master,
+      VrrpMachineEvent.AdvertReceived advert,
       long now,
-      List<Action> out) {
-    String who = Addresses.text(advert.source());
-    RogueOwner rogue = master.rogue();
-    Rival rival = met(master, advert.source(), now, out).loses();
-    Phase.Master next = master;
-    // One that yielded long ago gets its time again.
-    if (rogue == null || rival.losing() == 1 || !rogue.address().equals(advert.source())) {
+      List<VrrpAction> out) {
+    String sender = Addresses.text(advert.source());
+    OtherOwner otherOwner = master.otherOwner();
+    OtherMaster otherMaster =
+        trackOtherMaster(master, advert.source(), now, out).withLosingAdvert();
+    VrrpPhase.Master next = master;
+    // A router that yielded long ago and returns gets a new grace period.
+    if (otherOwner == null
+        || otherMaster.losingAdverts() == 1
+        || !otherOwner.address().equals(advert.source())) {
       out.add(
-          new Action.Warned(
-              who
+          new VrrpAction.Warn(
+              sender
                   + " claims to own the addresses as we do (priority 255 on both):"
                   + " configuration error"));
-      long slower = Math.max(settings.advertIntervalNanos(), advert.intervalNanos());
+      long longerInterval = Math.max(settings.advertIntervalNanos(), advert.intervalNanos());
       next =
-          master.rogue(
-              new RogueOwner(advert.source(), now + slower + slower / 5, master.advertsSent()));
-    } else if (now >= rogue.patienceUntilNanos()
-        && master.advertsSent() >= rogue.advertsBefore() + 2) {
-      String cause = who + " does not yield; this router uses priority 254 until it is gone";
-      out.add(new Action.Warned(cause));
-      return giveWay(state, advert, true, cause, now, out);
+          master.otherOwner(
+              new OtherOwner(
+                  advert.source(),
+                  now + longerInterval + longerInterval / 5,
+                  master.advertsSent()));
+    } else if (now >= otherOwner.yieldDeadlineNanos()
+        && master.advertsSent() >= otherOwner.advertsSentBefore() + 2) {
+      String cause = sender + " does not yield; this router uses priority 254 until it is gone";
+      out.add(new VrrpAction.Warn(cause));
+      return yieldToSender(state, advert, true, cause, now, out);
     }
-    return state.in(answerLower(next, rival, advert, EffectivePriority.OWNER, now, out));
+    return state.withPhase(
+        respondToLosingAdvert(next, otherMaster, advert, EffectivePriority.OWNER, now, out));
   }
 }

@@ -5,111 +5,125 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Instances that move together, as keepalived's {@code vrrp_sync_group}.
+ * The rules of a sync group, a set of instances that change state together, like keepalived's
+ * {@code vrrp_sync_group}. The rules are pure functions, which {@link SyncGroupState} and {@link
+ * VrrpRouter} call with the members' current states.
  *
- * <pre>
- * a member's timer expired, every other wants MASTER too ... all are promoted
- * a member's timer expired, another does not ............... nothing (it remembers its wish)
- * a member went from MASTER to BACKUP ...................... the others follow, without priority 0
- * a member has a fault of its own .......................... the others get a fault (MASTER: prio 0)
- * no member has a fault any more ........................... the others' fault is cleared
- * a member's master said that it leaves .................... the others' timers end with skew: on
- *                                                            a dead link nobody can say it
- * a member heard a lower advert ............................ the others announce again
- * a member that has joined follows another master .......... the others follow, with priority 0
- * </pre>
+ * <p>{@link #on} turns something that one member did into events for the members:
  *
- * The group's state: FAULT if any member is, MASTER if all are, INIT if any is, else BACKUP. It
- * begins with its first member, and is never INIT again. While some are MASTER and a new member
- * waits for its turn, the state is what it was: the others' addresses have not moved.
+ * <ul>
+ *   <li>A member's timer expires. If all other members also want to be MASTER, all are promoted.
+ *       Otherwise the member remembers that it is ready, and waits.
+ *   <li>A member goes from MASTER to BACKUP. The others follow, without sending priority 0.
+ *   <li>A member gets a fault of its own. The others get a fault too, and send priority 0 if they
+ *       are MASTER. Their fault is cleared when no member has a fault of its own any longer.
+ *   <li>A member's master resigns. The others' timers expire after the skew, because no priority 0
+ *       can arrive on a link that is dead.
+ *   <li>A member receives an advert with a lower priority. The others repeat their gratuitous ARP.
+ *   <li>A member that has joined the group follows another master. The others become BACKUP, and
+ *       send priority 0.
+ * </ul>
+ *
+ * <p>The state of the group is FAULT if any member is in FAULT, MASTER if all are MASTER, INIT if
+ * any is in INIT, and otherwise BACKUP. While some members are MASTER and a new member is not yet,
+ * the group keeps its previous state, because the others' addresses have not moved. The router
+ * starts a group with its first member, and never returns it to INIT.
  */
 public final class SyncGroupMachine {
   private SyncGroupMachine() {}
 
   /**
-   * A member as the group knows it.
+   * The state of one member, as far as the group's rules need it.
    *
-   * @param groupFaults those that others have passed on to it
+   * @param wantsMaster whether the member is MASTER, or its timer has expired
+   * @param groupFaults the faults that the group has passed on to this member from other members
    */
   public record Member(
       String name,
       VrrpState state,
       boolean wantsMaster,
-      boolean ownFault,
+      boolean hasOwnFault,
       List<FaultReason> groupFaults) {}
 
-  /** Something a member did. */
+  /**
+   * Something that happened to one member and concerns the whole group. {@code origin} is that
+   * member's name.
+   */
   public sealed interface Trigger {
-    /** The member's timer expired. */
-    record MasterWanted(String by) implements Trigger {}
+    /** The member's Master_Down_Timer has expired, so it is ready to become MASTER. */
+    record MasterWanted(String origin) implements Trigger {}
 
     /** The member went from MASTER to BACKUP. */
-    record LeftMaster(String by) implements Trigger {}
+    record LeftMaster(String origin) implements Trigger {}
 
-    /** A fault of the member's own came or went. */
-    record FaultsMoved(String by) implements Trigger {}
+    /** A fault of the member itself has appeared or disappeared. */
+    record FaultsChanged(String origin) implements Trigger {}
 
-    /** The master that the member follows said that it leaves. */
-    record MasterReleased(String by) implements Trigger {}
+    /** The member's master has resigned with priority 0. */
+    record MasterResigned(String origin) implements Trigger {}
 
-    /** The member is MASTER and heard a lower-priority advert. */
-    record LowerPriorityHeard(String by) implements Trigger {}
+    /** The member is MASTER and has received an advert with a lower priority. */
+    record LowerPrioritySeen(String origin) implements Trigger {}
 
-    /** The member is BACKUP of a living master, and other members are MASTER. */
-    record Follows(String by) implements Trigger {}
+    /** The member is BACKUP and follows a live master, while other members are MASTER. */
+    record FollowsOtherMaster(String origin) implements Trigger {}
   }
 
-  /** An event for a member. */
-  public record Directive(String member, MachineEvent event) {}
+  /** An event that the group sends to one of its members. */
+  public record Directive(String member, VrrpMachineEvent event) {}
 
-  /** The actions of the members, in this order. */
+  /**
+   * Returns the events that a trigger causes for the members, in the order in which they must be
+   * delivered.
+   */
   public static List<Directive> on(List<Member> members, Trigger trigger) {
     List<Directive> out = new ArrayList<>();
     switch (trigger) {
-      case Trigger.MasterWanted(String by) -> {
-        boolean all = members.stream().allMatch(m -> m.name().equals(by) || m.wantsMaster());
-        if (all) {
-          out.add(new Directive(by, new MachineEvent.Promoted()));
+      case Trigger.MasterWanted(String origin) -> {
+        boolean allReady =
+            members.stream().allMatch(m -> m.name().equals(origin) || m.wantsMaster());
+        if (allReady) {
+          out.add(new Directive(origin, new VrrpMachineEvent.Promoted()));
           for (Member member : members) {
-            if (!member.name().equals(by) && member.state() == VrrpState.BACKUP) {
-              out.add(new Directive(member.name(), new MachineEvent.Promoted()));
+            if (!member.name().equals(origin) && member.state() == VrrpState.BACKUP) {
+              out.add(new Directive(member.name(), new VrrpMachineEvent.Promoted()));
             }
           }
         }
       }
-      case Trigger.LeftMaster(String by) -> {
+      case Trigger.LeftMaster(String origin) -> {
         for (Member member : members) {
-          if (!member.name().equals(by) && member.state() == VrrpState.MASTER) {
+          if (!member.name().equals(origin) && member.state() == VrrpState.MASTER) {
             out.add(
                 new Directive(
                     member.name(),
-                    new MachineEvent.Demoted("sync group member " + by + " left MASTER")));
+                    new VrrpMachineEvent.Demoted("sync group member " + origin + " left MASTER")));
           }
         }
       }
-      case Trigger.Follows(String by) -> {
+      case Trigger.FollowsOtherMaster(String origin) -> {
         for (Member member : members) {
-          if (!member.name().equals(by) && member.state() == VrrpState.MASTER) {
+          if (!member.name().equals(origin) && member.state() == VrrpState.MASTER) {
             out.add(
                 new Directive(
                     member.name(),
-                    new MachineEvent.Demoted(
-                        "sync group member " + by + " follows another master", true)));
+                    new VrrpMachineEvent.Demoted(
+                        "sync group member " + origin + " follows another master", true)));
           }
         }
       }
-      case Trigger.FaultsMoved _ -> faults(members, out);
-      case Trigger.MasterReleased(String by) -> {
+      case Trigger.FaultsChanged _ -> propagateFaults(members, out);
+      case Trigger.MasterResigned(String origin) -> {
         for (Member member : members) {
-          if (!member.name().equals(by) && member.state() == VrrpState.BACKUP) {
-            out.add(new Directive(member.name(), new MachineEvent.ReleasedElsewhere()));
+          if (!member.name().equals(origin) && member.state() == VrrpState.BACKUP) {
+            out.add(new Directive(member.name(), new VrrpMachineEvent.GroupMasterResigned()));
           }
         }
       }
-      case Trigger.LowerPriorityHeard(String by) -> {
+      case Trigger.LowerPrioritySeen(String origin) -> {
         for (Member member : members) {
-          if (!member.name().equals(by) && member.state() == VrrpState.MASTER) {
-            out.add(new Directive(member.name(), new MachineEvent.LowerPriorityElsewhere()));
+          if (!member.name().equals(origin) && member.state() == VrrpState.MASTER) {
+            out.add(new Directive(member.name(), new VrrpMachineEvent.GroupSawLowerPriority()));
           }
         }
       }
@@ -117,47 +131,48 @@ public final class SyncGroupMachine {
     return List.copyOf(out);
   }
 
-  private static void faults(List<Member> members, List<Directive> out) {
-    // Each member has the first other one to blame; a thousand may recover one by one.
-    Member first = null;
-    Member second = null;
+  private static void propagateFaults(List<Member> members, List<Directive> out) {
+    // Each member's fault names the first other member that has a fault of its own, so the first
+    // two suffice. This keeps the work linear, as a thousand members may recover one by one.
+    Member firstFaulty = null;
+    Member secondFaulty = null;
     for (Member member : members) {
-      if (member.ownFault()) {
-        if (first != null) {
-          second = member;
+      if (member.hasOwnFault()) {
+        if (firstFaulty != null) {
+          secondFaulty = member;
           break;
         }
-        first = member;
+        firstFaulty = member;
       }
     }
     for (Member member : members) {
-      Member culprit = member.equals(first) ? second : first;
+      Member culprit = member.equals(firstFaulty) ? secondFaulty : firstFaulty;
       if (culprit == null) {
         for (FaultReason reason : member.groupFaults()) {
-          out.add(new Directive(member.name(), new MachineEvent.FaultCleared(reason)));
+          out.add(new Directive(member.name(), new VrrpMachineEvent.FaultCleared(reason)));
         }
       } else if (member.groupFaults().isEmpty()) {
         out.add(
             new Directive(
                 member.name(),
-                new MachineEvent.FaultRaised(
+                new VrrpMachineEvent.FaultRaised(
                     new FaultReason(FaultReason.Kind.SYNC_GROUP, culprit.name()))));
       }
     }
   }
 
-  /** The group's state, which was {@code before}. */
+  /** Computes the group's state from its members. {@code before} is its previous state. */
   public static VrrpState state(List<Member> members, VrrpState before) {
     boolean allMaster = !members.isEmpty();
     boolean anyMaster = false;
-    boolean init = false;
+    boolean anyInit = false;
     for (Member member : members) {
       if (member.state() == VrrpState.FAULT) {
         return VrrpState.FAULT;
       }
       allMaster &= member.state() == VrrpState.MASTER;
       anyMaster |= member.state() == VrrpState.MASTER;
-      init |= member.state() == VrrpState.INIT;
+      anyInit |= member.state() == VrrpState.INIT;
     }
     if (allMaster) {
       return VrrpState.MASTER;
@@ -165,6 +180,6 @@ public final class SyncGroupMachine {
     if (anyMaster) {
       return before;
     }
-    return init ? VrrpState.INIT : VrrpState.BACKUP;
+    return anyInit ? VrrpState.INIT : VrrpState.BACKUP;
   }
 }

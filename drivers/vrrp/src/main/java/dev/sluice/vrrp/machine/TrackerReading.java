@@ -1,62 +1,73 @@
 package dev.sluice.vrrp.machine;
 
-/** The state of a tracker. */
+/**
+ * The current state of something that an instance tracks, such as a script, an interface, a file or
+ * the data plane. {@link TrackerRules} turns a reading into a change of the instance's priority, or
+ * into a fault.
+ */
 public sealed interface TrackerReading {
 
-  /** Nothing is known, and nobody waits for it: it neither helps nor harms. */
+  /** Nothing is known, and no result is awaited. The tracker has no effect. */
   record Unknown() implements TrackerReading {
     @Override
-    public String words() {
+    public String description() {
       return "unknown";
     }
   }
 
   /**
-   * The first result is awaited; an instance that tracks it without weight does not start before.
+   * The first result is awaited. An instance that uses the tracker without a weight does not start
+   * until then.
    */
   record Pending() implements TrackerReading {
     @Override
-    public String words() {
+    public String description() {
       return "pending";
     }
   }
 
-  /** Good: the script succeeds, the interface runs, enough processes are there. */
+  /**
+   * The tracked thing is healthy: for example, the script succeeds, the interface is running, or
+   * enough processes exist.
+   */
   record Up() implements TrackerReading {
     @Override
-    public String words() {
+    public String description() {
       return "up";
     }
   }
 
-  /** Bad. */
+  /** The tracked thing has failed. */
   record Down() implements TrackerReading {
     @Override
-    public String words() {
+    public String description() {
       return "down";
     }
   }
 
-  /** A killed daemon's plane forwards on, and the new daemon cannot take it over. */
+  /**
+   * The data plane of a killed daemon is still forwarding, but the new daemon cannot adopt it. The
+   * instance gets priority 1.
+   */
   record LeftBehind() implements TrackerReading {
     @Override
-    public String words() {
+    public String description() {
       return "left behind";
     }
   }
 
-  /** The number in a file. */
-  record Amount(long value) implements TrackerReading {
+  /** The number in a tracked file. */
+  record FileValue(long value) implements TrackerReading {
     @Override
-    public String words() {
+    public String description() {
       return Long.toString(value);
     }
   }
 
-  /** In a word, for tables. */
-  String words();
+  /** Returns a short text for tables. */
+  String description();
 
-  /** {@link Up} or {@link Down}. */
+  /** Returns {@link Up} or {@link Down}. */
   static TrackerReading of(boolean up) {
     return up ? new Up() : new Down();
   }

@@ -7,218 +7,258 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One VRRP instance as a function of (state, event, now): RFC 3768 6.4, RFC 5798 6.4, RFC 9568 6.4
- * with keepalived's additions.
+ * The state machine of one VRRP instance (RFC 3768 6.4, RFC 5798 6.4, RFC 9568 6.4), with
+ * keepalived's and sluice's extensions.
  *
- * <pre>
- * INIT    start, owner with "state MASTER" ............................... MASTER
- * INIT    the same, connections of others are on their way here .......... BACKUP
- * INIT    start .......................................................... BACKUP
- * INIT    start with a fault ............................................. FAULT
- * INIT    start, an unweighted script has not reported ................... INIT
- * INIT    a killed predecessor was MASTER a moment ago, no fault ......... MASTER, advert at once
- * BACKUP  Master_Down_Timer, no sync group or the group agrees ........... MASTER
- * BACKUP  Master_Down_Timer, the sync group does not agree ............... BACKUP, wants MASTER
- * BACKUP  Master_Down_Timer, the plane is being loaded ................... BACKUP until it is
- * BACKUP  advert priority 0 of its master ................................ BACKUP, timer = skew or 0
- * BACKUP  advert not lower, or nopreempt, or preempt delay runs .......... BACKUP, timer restarted
- * BACKUP  advert lower, connections of others are on their way here ...... BACKUP, timer restarted
- * BACKUP  advert lower, this director cannot forward (barred) ............ BACKUP, timer restarted
- * BACKUP  advert lower ................................................... BACKUP, timer untouched
- * BACKUP  the same, fast_release on, it was not lower before ............. BACKUP, timer = short skew
- * BACKUP  priority moves ................................................. BACKUP, timer shifted
- * BACKUP  sync group promotes ............................................ MASTER
- * BACKUP  an advert is overdue ........................................... BACKUP, looks whether late
- * BACKUP  held up while an advert is overdue ............................. BACKUP, listens first
- * BACKUP  adverts may be lost, Master_Down_Timer ......................... BACKUP, listens first
- * BACKUP  another member's master left ................................... BACKUP, timer = skew or 0
- * BACKUP  BFD no longer hears the master ................................. BACKUP, timer = 10 ms + skew
- * MASTER  advert wins (higher priority, or equal and higher address) ..... BACKUP
- * MASTER  priority moves ................................................. MASTER, advert at once
- * MASTER  advert loses or priority 0 ..................................... MASTER, advert at once
- * MASTER  BFD of another no longer hears us .............................. MASTER, advert at once
- * MASTER  sync group or a stolen address demotes ......................... BACKUP
- * MASTER  sync group has a new member that follows another master ........ BACKUP (prio 0)
- * MASTER  another owner does not yield ................................... BACKUP, counts as 254
- * MASTER  overslept Master_Down_Interval ................................. MASTER, listens first
- * MASTER  the same, and hears a successor, with connection sync .......... BACKUP, preempts later
- * MASTER  told to leave (switchover) ..................................... MASTER, offers (prio 0)
- * MASTER  offers, another router speaks .................................. BACKUP, stands back
- * MASTER  told to give way, or barred and an advert loses ................ MASTER, offers (prio 0)
- * MASTER  offers so, another router speaks ............................... BACKUP
- * MASTER  offers, nobody speaks .......................................... MASTER, advert at once
- * BACKUP  told to return ................................................. MASTER if ordered
- * any     fault .......................................................... FAULT (from MASTER: prio 0)
- * FAULT   last fault cleared ............................................. BACKUP, full timer
- * any     stopped ........................................................ INIT (from MASTER: prio 0)
- * </pre>
+ * <p>It is a pure function: {@link #on} takes an {@link InstanceState}, a {@link VrrpMachineEvent}
+ * and the time, and returns the next state and the {@link VrrpAction}s to carry out. {@link
+ * VrrpRouter} stores the state, and calls the machine on the VRRP thread. This class handles
+ * startup, faults and changes of priority or settings. It delegates adverts and timers to {@link
+ * BackupRules}, {@link MasterRules} and {@link ResignRules}, which describe them in detail.
  *
- * The rules of BACKUP and MASTER stand in {@link BackupRules}, {@link MasterRules} and {@link
- * OfferRules}.
+ * <p>From INIT, at the start time:
+ *
+ * <ul>
+ *   <li>The instance normally becomes BACKUP. With a fault it enters FAULT, and it stays in INIT
+ *       while a script without a weight has not reported.
+ *   <li>An address owner with {@code state MASTER} becomes MASTER at once, unless it has to wait,
+ *       for example for the connections of other directors.
+ *   <li>If a killed daemon was MASTER a moment ago, an instance without faults resumes as MASTER
+ *       and sends an advert at once.
+ * </ul>
+ *
+ * <p>In BACKUP:
+ *
+ * <ul>
+ *   <li>When the Master_Down_Timer expires, the instance becomes MASTER. It first waits for its
+ *       sync group and for a data plane that is still loading.
+ *   <li>An advert restarts the timer, unless it has a lower priority and the instance may preempt.
+ *       {@code nopreempt}, the preempt delay, missing connections and an inability to forward all
+ *       prevent preemption.
+ *   <li>The timer is shortened if the master resigns with priority 0, if the master of another sync
+ *       group member resigns, if BFD loses the master, or if {@code fast_release} is explicitly on
+ *       and the master's priority falls below the local one.
+ *   <li>While an advert is overdue, the instance checks whether it has stalled itself. After a
+ *       stall or lost adverts, it listens longer before it takes over.
+ *   <li>A change of the local priority shifts the running timer.
+ *   <li>The instance also becomes MASTER when its sync group promotes it, or when an operator ends
+ *       its standby and it has the higher priority.
+ * </ul>
+ *
+ * <p>In MASTER:
+ *
+ * <ul>
+ *   <li>An advert with a higher priority, or with the same priority and a higher address, makes the
+ *       instance BACKUP.
+ *   <li>It sends an advert at once after a losing advert, priority 0, a change of its priority, or
+ *       a neighbor's report that BFD has lost contact.
+ *   <li>It becomes BACKUP when its sync group demotes it. It sends priority 0 if the cause is a new
+ *       member that follows another master.
+ *   <li>If a second address owner does not yield, it becomes BACKUP and counts as 254.
+ *   <li>After a stall longer than the Master_Down_Interval, it listens first. If it finds a
+ *       successor and connection sync is on, it becomes BACKUP and preempts later.
+ *   <li>It resigns with priority 0 on a switchover, when the director makes it step down, or when
+ *       it cannot forward and meets a losing master. It becomes BACKUP when a successor's advert
+ *       arrives, and is then on standby after a switchover. Without a successor it stays MASTER.
+ * </ul>
+ *
+ * <p>A fault leads to FAULT, and clearing the last fault leads to BACKUP with a full timer. A stop
+ * leads to INIT. A MASTER sends priority 0 both on a fault and on a stop.
  */
 public final class VrrpMachine {
-  /** The least time between an advert and one with a new priority: a weight may flap. */
-  private static final long NEWS_APART_NANOS = 10_000_000L;
+  /**
+   * The minimum time between an advert and an extra one that carries a new priority. It limits the
+   * advert rate when a tracker flaps.
+   */
+  private static final long MIN_ADVERT_GAP_NANOS = 10_000_000L;
 
-  private static final MachineEvent.TimerExpired TICK = new MachineEvent.TimerExpired();
-  private static final MachineEvent.AdvertsLost LOST = new MachineEvent.AdvertsLost();
+  private static final VrrpMachineEvent.TimerExpired TICK = new VrrpMachineEvent.TimerExpired();
+  private static final VrrpMachineEvent.AdvertsLost ADVERTS_LOST =
+      new VrrpMachineEvent.AdvertsLost();
 
   private final InstanceSettings settings;
-  private final Transitions transitions;
-  private final BackupRules inBackup;
-  private final MasterRules inMaster;
-  private final OfferRules offering;
+  private final MasterTransitions transitions;
+  private final BackupRules backupRules;
+  private final MasterRules masterRules;
+  private final ResignRules resignRules;
 
   public VrrpMachine(InstanceSettings settings) {
     this.settings = settings;
-    this.transitions = new Transitions(settings);
-    this.inBackup = new BackupRules(settings, transitions);
-    this.offering = new OfferRules(settings, transitions);
-    this.inMaster = new MasterRules(settings, transitions, offering);
+    this.transitions = new MasterTransitions(settings);
+    this.backupRules = new BackupRules(settings, transitions);
+    this.resignRules = new ResignRules(settings, transitions);
+    this.masterRules = new MasterRules(settings, transitions, resignRules);
   }
 
-  /** The new state and the actions that follow from an event. */
-  public record Step(InstanceState state, List<Action> actions) {
+  /** The result of an event: the new state, and the actions to carry out in order. */
+  public record Step(InstanceState state, List<VrrpAction> actions) {
     public Step {
       actions = List.copyOf(actions);
     }
   }
 
-  /** The settings in force. */
   public InstanceSettings settings() {
     return settings;
   }
 
-  /** The event to give when the state's deadline has come. */
-  public static MachineEvent tick() {
+  /** Returns the event to deliver when the deadline of the instance's phase has passed. */
+  public static VrrpMachineEvent tick() {
     return TICK;
   }
 
-  /** The event to give instead when the silence until then proves nothing. */
-  public static MachineEvent lost() {
-    return LOST;
+  /**
+   * Returns the event to deliver instead of {@link #tick} if adverts may have been lost before the
+   * deadline.
+   */
+  public static VrrpMachineEvent advertsLost() {
+    return ADVERTS_LOST;
   }
 
-  /** The answer to an event. */
-  public Step on(InstanceState state, MachineEvent event, long nowNanos) {
-    List<Action> out = new ArrayList<>();
+  /** Computes the next state and the actions for an event. */
+  public Step on(InstanceState state, VrrpMachineEvent event, long nowNanos) {
+    List<VrrpAction> out = new ArrayList<>();
     InstanceState next = on(state, event, nowNanos, out);
     return new Step(
-        event instanceof MachineEvent.MovePlanned ? next : underHolds(state, next, nowNanos), out);
+        event instanceof VrrpMachineEvent.MovePlanned
+            ? next
+            : applyChangedHolds(state, next, nowNanos),
+        out);
   }
 
-  /** A hold counts at once, also for a timer that already runs. */
-  private InstanceState underHolds(InstanceState before, InstanceState after, long now) {
-    boolean barBegins = after.barred() && !before.barred();
-    if (!barBegins
+  /**
+   * Applies a changed hold or standby at once, even to a Master_Down_Timer that is already running.
+   */
+  private InstanceState applyChangedHolds(InstanceState before, InstanceState after, long now) {
+    boolean becameIneligible = after.isIneligible() && !before.isIneligible();
+    if (!becameIneligible
         && before.holds().equals(after.holds())
-        && before.standsBack() == after.standsBack()) {
+        && before.isStandby() == after.isStandby()) {
       return after;
     }
     InstanceState next =
-        after.phase() instanceof Phase.Backup backup ? inBackup.rejudge(after, backup, now) : after;
-    return barBegins && next.phase() instanceof Phase.Backup backup
-        ? inBackup.onBarred(before, next, backup, now)
+        after.phase() instanceof VrrpPhase.Backup backup
+            ? backupRules.reevaluateLastAdvert(after, backup, now)
+            : after;
+    return becameIneligible && next.phase() instanceof VrrpPhase.Backup backup
+        ? backupRules.onBecameIneligible(before, next, backup, now)
         : next;
   }
 
-  /** When the bar ends, the timer goes by the instance's priority again. */
-  private InstanceState holding(InstanceState state, InstanceHolds holds, long now) {
+  /**
+   * Replaces the holds. If that makes the instance eligible again, the running timer is shifted
+   * from priority 1 back to the instance's own priority.
+   */
+  private InstanceState updateEligibility(
+      InstanceState state, InstanceTakeoverHolds holds, long now) {
     InstanceState next = state.with(holds);
-    return state.barred() && !next.barred() ? shift(next, 1, settings, now) : next;
+    return state.isIneligible() && !next.isIneligible()
+        ? shiftMasterDownTimer(next, 1, settings, now)
+        : next;
   }
 
-  /** Adds to {@code out} what is to be done. */
-  private InstanceState on(InstanceState state, MachineEvent event, long now, List<Action> out) {
+  /** Returns the next state, and appends the resulting actions to {@code out}. */
+  private InstanceState on(
+      InstanceState state, VrrpMachineEvent event, long now, List<VrrpAction> out) {
     return switch (event) {
-      case MachineEvent.TimerExpired _ -> tick(state, now, out);
-      case MachineEvent.AdvertSeen advert ->
+      case VrrpMachineEvent.TimerExpired _ -> tick(state, now, out);
+      case VrrpMachineEvent.AdvertReceived advert ->
           switch (state.phase()) {
-            case Phase.Init _, Phase.Fault _ -> state;
-            case Phase.Backup backup -> inBackup.hears(state, backup, advert, now, out);
-            case Phase.Master master -> {
-              StandBack order = state.standBack();
-              yield order == null
-                  ? inMaster.hears(state, master, advert, now, out)
-                  : offering.hears(state, master, order, advert, now);
+            case VrrpPhase.Init _, VrrpPhase.Fault _ -> state;
+            case VrrpPhase.Backup backup -> backupRules.onAdvert(state, backup, advert, now, out);
+            case VrrpPhase.Master master -> {
+              Resignation resignation = state.resignation();
+              yield resignation == null
+                  ? masterRules.onAdvert(state, master, advert, now, out)
+                  : resignRules.onAdvert(state, master, resignation, advert, now);
             }
           };
-      case MachineEvent.FaultRaised(FaultReason reason) -> faultRaised(state, reason, now, out);
-      case MachineEvent.FaultCleared(FaultReason reason) -> faultCleared(state, reason, now, out);
-      case MachineEvent.TermSet term ->
-          reprioritised(
+      case VrrpMachineEvent.FaultRaised(FaultReason reason) ->
+          onFaultRaised(state, reason, now, out);
+      case VrrpMachineEvent.FaultCleared(FaultReason reason) ->
+          onFaultCleared(state, reason, now, out);
+      case VrrpMachineEvent.PriorityTermSet term ->
+          onPriorityChanged(
               state, state.priority().with(term.source(), term.name(), term.value()), now, out);
-      case MachineEvent.ConnectionsAwaited(long mostNanos) ->
-          state.with(state.holds().awaitingConnections(mostNanos));
-      case MachineEvent.ConnectionsShared(boolean shared) ->
-          state.with(state.holds().sharingConnections(shared));
-      case MachineEvent.Unforwarded unforwarded ->
-          holding(state, state.holds().withUnforwarded(unforwarded.what()), now);
-      case MachineEvent.Unfit unfit -> state.with(state.holds().withUnfit(unfit.why()));
-      case MachineEvent.StopAhead _ -> state.with(state.holds().forStop());
-      case MachineEvent.GroupBarred(boolean barred) ->
-          holding(state, state.holds().withGroupBarred(barred), now);
-      case MachineEvent.MovePlanned planned -> state.with(state.holds().during(planned.move()));
-      case MachineEvent.GiveWay _ ->
-          state.phase() instanceof Phase.Master master
-              ? offering.giveWay(state, master, now, out)
+      case VrrpMachineEvent.ConnectionsAwaited(long timeoutNanos) ->
+          state.with(state.holds().withConnectionsWait(timeoutNanos));
+      case VrrpMachineEvent.ConnectionsShared(boolean shared) ->
+          state.with(state.holds().withSharesConnections(shared));
+      case VrrpMachineEvent.AddressUnforwarded unforwarded ->
+          updateEligibility(
+              state, state.holds().withUnforwardedAddress(unforwarded.description()), now);
+      case VrrpMachineEvent.PreemptionBlocked blocked ->
+          state.with(state.holds().withPreemptionBlocker(blocked.reason()));
+      case VrrpMachineEvent.DaemonStopping _ -> state.with(state.holds().withStopping());
+      case VrrpMachineEvent.GroupIneligible(boolean ineligible) ->
+          updateEligibility(state, state.holds().withGroupIneligible(ineligible), now);
+      case VrrpMachineEvent.MovePlanned planned ->
+          state.with(state.holds().withMove(planned.move()));
+      case VrrpMachineEvent.StepDownRequested _ ->
+          state.phase() instanceof VrrpPhase.Master master
+              ? resignRules.stepDown(state, master, now, out)
               : state;
-      case MachineEvent.LocalAddressIs(InetAddress address) -> state.at(address);
-      case MachineEvent.Promoted _ ->
-          state.phase() instanceof Phase.Backup backup
+      case VrrpMachineEvent.SourceAddressChanged(InetAddress address) ->
+          state.withSourceAddress(address);
+      case VrrpMachineEvent.Promoted _ ->
+          state.phase() instanceof VrrpPhase.Backup backup
               ? transitions.becomeMaster(
-                  state, now, Causes.withGroup(state, backup, transitions, now), out)
+                  state, now, TransitionCauses.groupTakeover(state, backup, transitions, now), out)
               : state;
-      case MachineEvent.Demoted(String cause, boolean announced) -> {
-        if (!(state.phase() instanceof Phase.Master)) {
+      case VrrpMachineEvent.Demoted(String cause, boolean sendPriorityZero) -> {
+        if (!(state.phase() instanceof VrrpPhase.Master)) {
           yield state;
         }
-        if (announced) {
-          out.add(new Action.SendAdvert(0));
+        if (sendPriorityZero) {
+          out.add(new VrrpAction.SendAdvert(0));
         }
-        yield transitions.leaveMaster(state, transitions.backup(state, now), cause, now, out);
+        yield transitions.leaveMaster(
+            state, transitions.newBackupPhase(state, now), cause, now, out);
       }
-      case MachineEvent.ToldToLeave _ ->
-          state.phase() instanceof Phase.Master master
-              ? offering.begin(state, master, true, now, out)
-              : state.standingBack(StandBack.ORDERED);
-      case MachineEvent.ToldToReturn(boolean takesOver) ->
+      case VrrpMachineEvent.StandbyRequested _ ->
+          state.phase() instanceof VrrpPhase.Master master
+              ? resignRules.resign(state, master, true, now, out)
+              : state.withResignation(Resignation.STANDBY);
+      case VrrpMachineEvent.StandbyEnded(boolean takesOver) ->
           switch (state.phase()) {
-            case Phase.Master master when state.standsBack() ->
-                offering.withdraw(state, master, "stays MASTER on request (switchover)", now, out);
-            case Phase.Master _ -> state;
-            case Phase.Backup _ when takesOver && !state.barred() ->
+            case VrrpPhase.Master master when state.isStandby() ->
+                resignRules.withdraw(
+                    state, master, "stays MASTER on request (switchover)", now, out);
+            case VrrpPhase.Master _ -> state;
+            case VrrpPhase.Backup _ when takesOver && !state.isIneligible() ->
                 transitions.becomeMaster(
-                    state, now, Causes.ordered(state, true, "took the addresses back"), out);
-            case Phase _ -> state.standingBack(null);
+                    state,
+                    now,
+                    TransitionCauses.withSwitchoverPrefix(state, true, "took the addresses back"),
+                    out);
+            case VrrpPhase _ -> state.withResignation(null);
           };
-      case MachineEvent.LowerPriorityElsewhere _ ->
-          state.phase() instanceof Phase.Master master && !state.offering()
-              ? state.in(inMaster.announceAgain(master, now, out))
+      case VrrpMachineEvent.GroupSawLowerPriority _ ->
+          state.phase() instanceof VrrpPhase.Master master && !state.isResigning()
+              ? state.withPhase(masterRules.resendGarp(master, now, out))
               : state;
-      case MachineEvent.ReleasedElsewhere _ ->
-          state.phase() instanceof Phase.Backup backup
-              ? inBackup.releasedElsewhere(state, backup, now)
+      case VrrpMachineEvent.GroupMasterResigned _ ->
+          state.phase() instanceof VrrpPhase.Backup backup
+              ? backupRules.onGroupMasterResigned(state, backup, now)
               : state;
-      case MachineEvent.HeldUp(long lateNanos) ->
-          state.phase() instanceof Phase.Backup backup
-              ? inBackup.heldUp(state, backup, lateNanos, now, out)
+      case VrrpMachineEvent.Stalled(long lateNanos) ->
+          state.phase() instanceof VrrpPhase.Backup backup
+              ? backupRules.onStall(state, backup, lateNanos, now, out)
               : state;
-      case MachineEvent.AdvertsLost _ ->
-          state.phase() instanceof Phase.Backup backup
-              ? inBackup.listen(state, backup, VrrpCounter.ADVERTS_LOST, now, out)
+      case VrrpMachineEvent.AdvertsLost _ ->
+          state.phase() instanceof VrrpPhase.Backup backup
+              ? backupRules.extendSilenceTimeout(state, backup, VrrpCounter.ADVERTS_LOST, now, out)
               : state;
-      case MachineEvent.NeighbourLost lost ->
-          state.phase() instanceof Phase.Backup backup
-              ? inBackup.lost(state, backup, lost, now)
+      case VrrpMachineEvent.NeighborLost lost ->
+          state.phase() instanceof VrrpPhase.Backup backup
+              ? backupRules.onNeighborLost(state, backup, lost, now)
               : state;
-      case MachineEvent.NeighbourAsks _ ->
-          state.phase() instanceof Phase.Master master && !state.offering()
-              ? inMaster.answer(state, master, now, out)
+      case VrrpMachineEvent.AdvertRequested _ ->
+          state.phase() instanceof VrrpPhase.Master master && !state.isResigning()
+              ? masterRules.onAdvertRequested(state, master, now, out)
               : state;
-      case MachineEvent.SettingsReplaced(InstanceSettings before) ->
-          resettled(state, before, now, out);
-      case MachineEvent.Resumed(int priority) ->
+      case VrrpMachineEvent.SettingsReplaced(InstanceSettings before) ->
+          onSettingsReplaced(state, before, now, out);
+      case VrrpMachineEvent.Resumed(int priority) ->
           mayResume(state)
               ? transitions.resume(
                   state.with(
@@ -231,146 +271,162 @@ public final class VrrpMachine {
                   now,
                   out)
               : state;
-      case MachineEvent.Stopped _ -> stopped(state, out);
+      case VrrpMachineEvent.Stopped _ -> onStopped(state, out);
     };
   }
 
-  private InstanceState tick(InstanceState state, long now, List<Action> out) {
+  private InstanceState tick(InstanceState state, long now, List<VrrpAction> out) {
     if (state.phase().deadlineNanos() > now) {
       return state;
     }
     return switch (state.phase()) {
-      case Phase.Init _ -> start(state, now, out);
-      case Phase.Backup backup ->
+      case VrrpPhase.Init _ -> start(state, now, out);
+      case VrrpPhase.Backup backup ->
           backup.silenceEndsNanos() <= now
-              ? inBackup.masterDown(state, backup, now, out)
-              : inBackup.watch(state, backup, now);
-      case Phase.Master master -> {
-        StandBack order = state.standBack();
-        yield order == null
-            ? inMaster.tick(state, master, now, out)
-            : offering.tick(state, master, order, now, out);
+              ? backupRules.onMasterDownTimer(state, backup, now, out)
+              : backupRules.scheduleStallCheck(state, backup, now);
+      case VrrpPhase.Master master -> {
+        Resignation resignation = state.resignation();
+        yield resignation == null
+            ? masterRules.tick(state, master, now, out)
+            : resignRules.tick(state, master, resignation, now, out);
       }
-      case Phase.Fault _ -> state;
+      case VrrpPhase.Fault _ -> state;
     };
   }
 
   // --- start and stop ---------------------------------------------------------------------------
 
-  /** Faults that are only awaited results do not matter: the predecessor was MASTER with them. */
+  /**
+   * Returns whether an instance may resume as MASTER: it has not started, and has no real fault.
+   * Pending first results do not matter, because the killed daemon was MASTER with the same
+   * trackers.
+   */
   static boolean mayResume(InstanceState state) {
-    return state.phase() instanceof Phase.Init
-        && state.faults().stream().allMatch(FaultReason::pending);
+    return state.phase() instanceof VrrpPhase.Init
+        && state.faults().stream().allMatch(FaultReason::isPending);
   }
 
-  private InstanceState start(InstanceState state, long now, List<Action> out) {
-    if (!state.faults().stream().allMatch(FaultReason::pending)) {
-      String cause = words(state);
-      out.add(new Action.StateChanged(VrrpState.INIT, VrrpState.FAULT, cause));
-      return Transitions.decided(state.in(new Phase.Fault()), now, cause, null, 0);
+  /**
+   * Leaves INIT for FAULT, MASTER or BACKUP, or stays in INIT while the first result of a script or
+   * program is pending.
+   */
+  private InstanceState start(InstanceState state, long now, List<VrrpAction> out) {
+    if (!state.faults().stream().allMatch(FaultReason::isPending)) {
+      String cause = describeFaults(state);
+      out.add(new VrrpAction.StateChanged(VrrpState.INIT, VrrpState.FAULT, cause));
+      return MasterTransitions.recordDecision(
+          state.withPhase(new VrrpPhase.Fault()), now, cause, null, 0);
     }
     boolean awaitsPlane = state.awaitsPlane();
     if (state.faults().size() > (awaitsPlane ? 1 : 0)) {
-      return state.in(new Phase.Init(VrrpTimers.NONE));
+      return state.withPhase(new VrrpPhase.Init(VrrpTimers.NONE));
     }
     boolean owner = state.priority().value() == EffectivePriority.OWNER;
     if (owner
         && settings.startAsMaster()
-        && !state.standsBack()
+        && !state.isStandby()
         && !settings.inSyncGroup()
         && !awaitsPlane
         && !state.awaitsConnections()) {
       return transitions.becomeMaster(state, now, "we own the addresses", out);
     }
-    out.add(new Action.StateChanged(VrrpState.INIT, VrrpState.BACKUP, "started"));
-    Phase.Backup backup = transitions.backup(state, now);
-    if (state.standsBack() || state.barred()) {
-      return Transitions.decided(state.in(backup), now, "started", null, 0);
+    out.add(new VrrpAction.StateChanged(VrrpState.INIT, VrrpState.BACKUP, "started"));
+    VrrpPhase.Backup backup = transitions.newBackupPhase(state, now);
+    if (state.isStandby() || state.isIneligible()) {
+      return MasterTransitions.recordDecision(state.withPhase(backup), now, "started", null, 0);
     }
     if (awaitsPlane && owner && settings.startAsMaster() && !state.awaitsConnections()) {
-      backup = backup.with(backup.takeover().awaitingPlane(true));
+      backup = backup.with(backup.takeover().withAwaitsPlane(true));
     } else if (settings.inSyncGroup() && settings.startAsMaster()) {
       if (owner) {
-        out.add(new Action.AskGroup());
+        out.add(new VrrpAction.RequestGroupPromotion());
       }
-      // keepalived: the configured master of a group need not wait for a master that is not there.
+      // As in keepalived, the configured master of a sync group waits only about one interval for
+      // another master.
       long interval = settings.advertIntervalNanos();
       backup =
           backup
-              .downAt(now + interval + interval / 256)
-              .with(backup.takeover().awaitingGroup(owner));
+              .withDownAt(now + interval + interval / 256)
+              .with(backup.takeover().withAwaitsGroup(owner));
     }
-    return Transitions.decided(state.in(backup), now, "started", null, 0);
+    return MasterTransitions.recordDecision(state.withPhase(backup), now, "started", null, 0);
   }
 
-  private InstanceState stopped(InstanceState state, List<Action> out) {
-    if (state.phase() instanceof Phase.Master) {
-      out.add(new Action.SendAdvert(0));
-      out.add(new Action.DropAnnouncements());
-      out.add(new Action.RemoveAddresses());
+  private InstanceState onStopped(InstanceState state, List<VrrpAction> out) {
+    if (state.phase() instanceof VrrpPhase.Master) {
+      out.add(new VrrpAction.SendAdvert(0));
+      out.add(new VrrpAction.CancelGarp());
+      out.add(new VrrpAction.RemoveAddresses());
     }
-    out.add(new Action.Ended(state.kind()));
-    return state.in(new Phase.Init(VrrpTimers.NONE));
+    out.add(new VrrpAction.Ended(state.kind()));
+    return state.withPhase(new VrrpPhase.Init(VrrpTimers.NONE));
   }
 
   // --- faults -----------------------------------------------------------------------------------
 
-  private InstanceState faultRaised(
-      InstanceState state, FaultReason reason, long now, List<Action> out) {
+  private InstanceState onFaultRaised(
+      InstanceState state, FaultReason reason, long now, List<VrrpAction> out) {
     if (state.faults().contains(reason)) {
       return state;
     }
     InstanceState next = state.with(reason);
     return switch (state.phase()) {
-      case Phase.Fault _ -> next;
-      case Phase.Init(long startAt) -> startAt == VrrpTimers.NONE ? start(next, now, out) : next;
-      case Phase.Backup _ -> {
-        // A script added to a running instance does not take it down before its first result.
-        if (reason.pending()) {
+      case VrrpPhase.Fault _ -> next;
+      case VrrpPhase.Init(long startAt) ->
+          startAt == VrrpTimers.NONE ? start(next, now, out) : next;
+      case VrrpPhase.Backup _ -> {
+        // A script that a reload adds to a running instance does not affect the instance before its
+        // first result.
+        if (reason.isPending()) {
           yield reason.kind() == FaultReason.Kind.PLANE_PENDING ? next : state;
         }
-        out.add(new Action.StateChanged(VrrpState.BACKUP, VrrpState.FAULT, reason.words()));
-        yield Transitions.decided(next.in(new Phase.Fault()), now, reason.words(), null, 0);
+        out.add(
+            new VrrpAction.StateChanged(VrrpState.BACKUP, VrrpState.FAULT, reason.description()));
+        yield MasterTransitions.recordDecision(
+            next.withPhase(new VrrpPhase.Fault()), now, reason.description(), null, 0);
       }
-      case Phase.Master _ ->
-          reason.pending()
+      case VrrpPhase.Master _ ->
+          reason.isPending()
               ? state
-              : transitions.leaveMaster(next, new Phase.Fault(), reason.words(), now, out);
+              : transitions.leaveMaster(
+                  next, new VrrpPhase.Fault(), reason.description(), now, out);
     };
   }
 
-  private InstanceState faultCleared(
-      InstanceState state, FaultReason reason, long now, List<Action> out) {
+  private InstanceState onFaultCleared(
+      InstanceState state, FaultReason reason, long now, List<VrrpAction> out) {
     if (!state.faults().contains(reason)) {
       return state;
     }
     InstanceState next = state.without(reason);
     return switch (state.phase()) {
-      case Phase.Init(long startAt) -> startAt == VrrpTimers.NONE ? start(next, now, out) : next;
-      case Phase.Fault _ ->
+      case VrrpPhase.Init(long startAt) ->
+          startAt == VrrpTimers.NONE ? start(next, now, out) : next;
+      case VrrpPhase.Fault _ ->
           next.faults().size() == (next.awaitsPlane() ? 1 : 0)
-              ? recovered(next, reason, now, out)
+              ? recoverFromFault(next, reason, now, out)
               : next;
-      case Phase.Backup backup ->
+      case VrrpPhase.Backup backup ->
           reason.kind() == FaultReason.Kind.PLANE_PENDING
-              ? inBackup.planeDecided(next, backup, now)
+              ? backupRules.onPlaneLoadFinished(next, backup, now)
               : next;
-      case Phase.Master _ -> next;
+      case VrrpPhase.Master _ -> next;
     };
   }
 
-  private InstanceState recovered(
-      InstanceState next, FaultReason reason, long now, List<Action> out) {
+  private InstanceState recoverFromFault(
+      InstanceState next, FaultReason reason, long now, List<VrrpAction> out) {
     if (settings.unicast()) {
-      out.add(new Action.AnnounceSource());
+      out.add(new VrrpAction.SendSourceGarp());
     }
-    String cause = "no longer: " + reason.words();
-    out.add(new Action.StateChanged(VrrpState.FAULT, VrrpState.BACKUP, cause));
-    Phase.Backup backup = transitions.backup(next, now);
+    String cause = "no longer: " + reason.description();
+    out.add(new VrrpAction.StateChanged(VrrpState.FAULT, VrrpState.BACKUP, cause));
+    VrrpPhase.Backup backup = transitions.newBackupPhase(next, now);
     if (next.priority().value() == EffectivePriority.OWNER) {
       long interval = settings.advertIntervalNanos();
       backup =
-          backup.downAt(
+          backup.withDownAt(
               now
                   + interval
                   + VrrpTimers.skewNanos(settings.version(), EffectivePriority.OWNER, interval));
@@ -378,97 +434,108 @@ public final class VrrpMachine {
     if (settings.preemptDelayNanos() > 0) {
       backup =
           backup.with(
-              new Phase.Delays(
+              new VrrpPhase.PreemptDelays(
                   now + settings.preemptDelayNanos(), VrrpTimers.NONE, VrrpTimers.NONE));
     }
-    return Transitions.decided(next.in(backup), now, cause, null, 0);
+    return MasterTransitions.recordDecision(next.withPhase(backup), now, cause, null, 0);
   }
 
   // --- priority and settings --------------------------------------------------------------------
 
-  private InstanceState reprioritised(
-      InstanceState state, EffectivePriority priority, long now, List<Action> out) {
+  private InstanceState onPriorityChanged(
+      InstanceState state, EffectivePriority priority, long now, List<VrrpAction> out) {
     int before = state.priority().value();
     int after = priority.value();
-    int decidedBefore = state.timerPriority();
+    int timerPriorityBefore = state.timerPriority();
     InstanceState next = state.with(priority);
     if (before == after) {
       return next;
     }
-    out.add(new Action.PriorityChanged(before, after));
-    if (next.offering()) {
+    out.add(new VrrpAction.PriorityChanged(before, after));
+    if (next.isResigning()) {
       return next;
     }
-    if (next.phase() instanceof Phase.Master master && !master.listening()) {
-      // A router that is better now, or no longer, need not wait for the next advert to learn it.
-      long last = master.advertAtNanos() - settings.advertIntervalNanos();
-      long soon = Math.max(now, last + NEWS_APART_NANOS);
-      return next.in(master.advertAt(Math.min(master.advertAtNanos(), soon)));
+    if (next.phase() instanceof VrrpPhase.Master master && !master.listeningAfterStall()) {
+      // The next advert is sent early, so that a backup learns at once whether it now has the
+      // higher priority.
+      long lastAdvertAt = master.advertAtNanos() - settings.advertIntervalNanos();
+      long earliestAdvertAt = Math.max(now, lastAdvertAt + MIN_ADVERT_GAP_NANOS);
+      return next.withPhase(
+          master.withAdvertAt(Math.min(master.advertAtNanos(), earliestAdvertAt)));
     }
-    return shift(next, decidedBefore, settings, now);
+    return shiftMasterDownTimer(next, timerPriorityBefore, settings, now);
   }
 
-  /** Moves the running Master_Down_Timer by the difference of the two down intervals. */
-  private InstanceState shift(
+  /**
+   * Moves a running Master_Down_Timer by the difference between the old and the new
+   * Master_Down_Interval.
+   */
+  private InstanceState shiftMasterDownTimer(
       InstanceState next, int priorityBefore, InstanceSettings settingsBefore, long now) {
-    if (!(next.phase() instanceof Phase.Backup backup)) {
+    if (!(next.phase() instanceof VrrpPhase.Backup backup)) {
       return next;
     }
     long interval =
         settings.version() == 2 ? settings.advertIntervalNanos() : backup.masterIntervalNanos();
-    Phase.MasterHeard heard = backup.heard();
-    if (heard != null
-        && backup.takeover().relieves()
-        && next.effectivePriority() <= heard.priority()) {
-      // We have fallen, too.
-      long down = transitions.downNanos(next.timerPriority(), interval);
-      return next.in(
+    VrrpPhase.LastAdvert lastAdvert = backup.lastAdvert();
+    if (lastAdvert != null
+        && backup.takeover().fastPreempt()
+        && next.effectivePriority() <= lastAdvert.priority()) {
+      // The local priority has also fallen and no longer exceeds the master's, so the fast
+      // preemption is canceled.
+      long downNanos = transitions.masterDownNanos(next.timerPriority(), interval);
+      return next.withPhase(
           backup
-              .with(backup.takeover().relieving(false))
-              .downAt(Math.max(now, heard.atNanos() + down)));
+              .with(backup.takeover().withFastPreempt(false))
+              .withDownAt(Math.max(now, lastAdvert.atNanos() + downNanos)));
     }
-    long old =
+    long oldDownNanos =
         VrrpTimers.masterDownNanos(
             settingsBefore.version(),
             priorityBefore,
             backup.masterIntervalNanos(),
             settingsBefore.downTimerAdverts());
-    long shift = transitions.downNanos(next.timerPriority(), interval) - old;
-    return next.in(
-        backup.downAt(Math.max(now, backup.downAtNanos() + shift)).masterInterval(interval));
+    long shift = transitions.masterDownNanos(next.timerPriority(), interval) - oldDownNanos;
+    return next.withPhase(
+        backup
+            .withDownAt(Math.max(now, backup.downAtNanos() + shift))
+            .withMasterInterval(interval));
   }
 
-  private InstanceState resettled(
-      InstanceState state, InstanceSettings before, long now, List<Action> out) {
-    int old = state.priority().value();
-    int decidedBefore = state.timerPriority();
+  private InstanceState onSettingsReplaced(
+      InstanceState state, InstanceSettings before, long now, List<VrrpAction> out) {
+    int oldPriority = state.priority().value();
+    int timerPriorityBefore = state.timerPriority();
     InstanceState next = state.with(state.priority().withBase(settings.priority()));
     int priority = next.priority().value();
-    if (old != priority) {
-      out.add(new Action.PriorityChanged(old, priority));
+    if (oldPriority != priority) {
+      out.add(new VrrpAction.PriorityChanged(oldPriority, priority));
     }
-    if (!(next.phase() instanceof Phase.Master master)) {
-      return shift(next, decidedBefore, before, now);
+    if (!(next.phase() instanceof VrrpPhase.Master master)) {
+      return shiftMasterDownTimer(next, timerPriorityBefore, before, now);
     }
-    if (next.offering()) {
+    if (next.isResigning()) {
       return next;
     }
     long refresh = settings.garp().refresh().toNanos();
-    Phase.Announcements due = master.announcements();
-    return next.in(
+    VrrpPhase.GarpTimers garpTimers = master.garpTimers();
+    return next.withPhase(
         master
-            // The peers learn at once, and no advert is missed.
-            .advertAt(now)
+            // An immediate advert shows the peers the new settings, and ensures that none is
+            // missed.
+            .withAdvertAt(now)
             .with(
-                due.refreshAt(
-                    refresh == 0 ? VrrpTimers.NONE : Math.min(due.refreshAtNanos(), now + refresh)))
-            .rogue(null));
+                garpTimers.withRefreshAt(
+                    refresh == 0
+                        ? VrrpTimers.NONE
+                        : Math.min(garpTimers.refreshAtNanos(), now + refresh)))
+            .otherOwner(null));
   }
 
-  private static String words(InstanceState state) {
+  private static String describeFaults(InstanceState state) {
     StringBuilder text = new StringBuilder();
     for (FaultReason reason : state.faults()) {
-      text.append(text.isEmpty() ? "" : "; ").append(reason.words());
+      text.append(text.isEmpty() ? "" : "; ").append(reason.description());
     }
     return text.toString();
   }

@@ -15,51 +15,74 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All instances of one daemon with their sync groups: passes an event to its instance and what
- * follows from it to the other members, until nothing follows. No clock and no socket; driver and
- * simulation both run it.
+ * Holds the state machines of all VRRP instances of one daemon, together with their sync groups and
+ * timers.
+ *
+ * <p>{@link #on} passes an event to one instance's {@link VrrpMachine}. If the instance is in a
+ * sync group, its step may cause events for the other members, which the router delivers until no
+ * more follow. The call returns all resulting {@link Effect}s, which the caller carries out in
+ * order.
+ *
+ * <p>The router has no clock or socket, so the driver and the simulator run the same code. {@code
+ * VrrpLifecycle} owns it. It is not thread-safe, and in the daemon only the VRRP thread uses it.
  */
 public final class VrrpRouter {
-  private final Map<String, InstanceSlot> slots = new LinkedHashMap<>();
-  private final Map<String, RunningGroup> groups = new LinkedHashMap<>();
+  private final Map<String, InstanceMachineEntry> slots = new LinkedHashMap<>();
+  private final Map<String, SyncGroupState> groups = new LinkedHashMap<>();
   private final DeadlineQueue deadlines = new DeadlineQueue();
 
-  /** The results of the present call. */
+  /** The effects collected during the current call. */
   private final List<Effect> effects = new ArrayList<>();
 
-  private final Queue<SyncGroupMachine.Directive> queue = new ArrayDeque<>();
-  private boolean moved;
+  /** The events from sync groups that are still to be delivered during the current call. */
+  private final Queue<SyncGroupMachine.Directive> directives = new ArrayDeque<>();
 
-  /** Instances whose status has changed since {@link #takeChanged}. */
-  private final Set<InstanceSlot> changed = new LinkedHashSet<>();
+  /** Whether an instance has changed its VRRP state during the current call to {@link #on}. */
+  private boolean stateChanged;
 
-  private long contests;
+  /** The instances whose status has changed since the last {@link #takeChanged}. */
+  private final Set<InstanceMachineEntry> changedSlots = new LinkedHashSet<>();
 
-  /** Whether the present call has begun a contest; a sync group's takeover is one. */
-  private boolean contested;
+  private long dualMasterCount;
 
-  /** Counts events; a master that leaves all links says so many times in one. */
-  private long turn;
+  /**
+   * Whether the current call has detected a dual master. It is counted once per call, so that the
+   * takeover of a whole sync group counts once.
+   */
+  private boolean dualMasterDetected;
 
-  /** A router without instances. */
+  /**
+   * Advances with every event except an advert with priority 0. When a master resigns on all links
+   * of a sync group, those adverts therefore fall into one round, and the group reacts only once.
+   */
+  private long round;
+
+  /** Creates a router without instances. */
   public VrrpRouter() {}
 
-  /** An action or a change of a group, in this order. */
+  /**
+   * An output of the router: an action of an instance, or a state change of a sync group. The
+   * caller must handle the effects in the order in which they are returned.
+   */
   public sealed interface Effect {
-    /** An action of an instance. */
-    record OfInstance(String instance, Action action) implements Effect {}
+    /** An action of the named instance. */
+    record OfInstance(String instance, VrrpAction action) implements Effect {}
 
     /**
-     * A group changed its state; comes after its members' actions, but before them when it starts
-     * as BACKUP, as keepalived's lines do.
+     * A sync group has changed its state. This effect follows the actions of the members, except
+     * when the group starts as BACKUP, where it precedes them. That matches the order of
+     * keepalived's log lines.
      */
     record OfGroup(String group, VrrpState from, VrrpState to) implements Effect {}
 
-    /** A group is MASTER, as before its daemon was killed; comes after its members' actions. */
+    /**
+     * A sync group continues as MASTER after the previous daemon was killed. This effect follows
+     * the actions of the members.
+     */
     record GroupResumed(String group) implements Effect {}
   }
 
-  /** A group by name. */
+  /** The definition of a sync group: its name and the names of its members. */
   public record GroupSpec(String name, List<String> members) {
     public GroupSpec {
       members = List.copyOf(members);
@@ -71,56 +94,60 @@ public final class VrrpRouter {
     if (slots.containsKey(settings.name())) {
       throw new IllegalArgumentException("instance " + settings.name() + " twice");
     }
-    InstanceSlot slot =
-        new InstanceSlot(new VrrpMachine(settings), InstanceState.initial(settings, startAtNanos));
+    InstanceMachineEntry slot =
+        new InstanceMachineEntry(
+            new VrrpMachine(settings), InstanceState.initial(settings, startAtNanos));
     slots.put(settings.name(), slot);
     deadlines.set(slot, slot.state.phase().deadlineNanos());
   }
 
-  /** Gives a running instance other settings. */
-  public List<Effect> replace(InstanceSettings settings, long nowNanos) {
-    InstanceSlot slot = slot(settings.name());
+  /** Replaces the settings of a running instance. */
+  public List<Effect> replaceSettings(InstanceSettings settings, long nowNanos) {
+    InstanceMachineEntry slot = slot(settings.name());
     InstanceSettings before = slot.machine.settings();
     if (before.equals(settings)) {
       return List.of();
     }
     slot.machine = new VrrpMachine(settings);
-    return on(settings.name(), new MachineEvent.SettingsReplaced(before), nowNanos);
+    return on(settings.name(), new VrrpMachineEvent.SettingsReplaced(before), nowNanos);
   }
 
-  /** Takes an instance away; give it {@link MachineEvent.Stopped} first. */
+  /** Removes an instance. The caller must first deliver {@link VrrpMachineEvent.Stopped} to it. */
   public void remove(String instance) {
-    InstanceSlot slot = slots.remove(instance);
+    InstanceMachineEntry slot = slots.remove(instance);
     if (slot != null) {
-      RunningGroup group = slot.group;
+      SyncGroupState group = slot.group;
       if (group != null && slot.state.kind() == VrrpState.MASTER) {
-        group.masters--;
+        group.masterCount--;
       }
       deadlines.remove(slot);
-      changed.remove(slot);
+      changedSlots.remove(slot);
     }
   }
 
-  /** Gives instances other names, all at once; states and timers stay. */
+  /**
+   * Renames instances, which keep their states and timers. All names change at once, so two
+   * instances may swap their names.
+   */
   public void rename(Map<String, String> names) {
-    Map<String, InstanceSlot> before = new LinkedHashMap<>(slots);
+    Map<String, InstanceMachineEntry> before = new LinkedHashMap<>(slots);
     slots.clear();
     before.forEach((old, slot) -> {
       String name = names.getOrDefault(old, old);
       if (!name.equals(old)) {
         slot.rename(name);
       }
-      slot.state = slot.state.renamed(names);
+      slot.state = slot.state.withRenamedMembers(names);
       slots.put(name, slot);
     });
-    for (RunningGroup group : groups.values()) {
+    for (SyncGroupState group : groups.values()) {
       group.members = group.members.stream().map(m -> names.getOrDefault(m, m)).toList();
     }
   }
 
-  /** Gives groups other names; they keep their states. */
+  /** Renames sync groups, which keep their states. */
   public void renameGroups(Map<String, String> names) {
-    Map<String, RunningGroup> before = new LinkedHashMap<>(groups);
+    Map<String, SyncGroupState> before = new LinkedHashMap<>(groups);
     groups.clear();
     before.forEach((old, group) -> {
       group.name = names.getOrDefault(old, old);
@@ -129,11 +156,11 @@ public final class VrrpRouter {
   }
 
   /**
-   * The groups from now on; members that do not exist are left out. A group that stays keeps its
-   * state.
+   * Replaces all sync groups. Members that do not exist are left out, and a group whose name stays
+   * keeps its state.
    */
   public List<Effect> groups(Collection<GroupSpec> specs, long nowNanos) {
-    Map<String, RunningGroup> before = new LinkedHashMap<>(groups);
+    Map<String, SyncGroupState> before = new LinkedHashMap<>(groups);
     groups.clear();
     slots.values().forEach(slot -> slot.group = null);
     for (GroupSpec spec : specs) {
@@ -141,40 +168,44 @@ public final class VrrpRouter {
       if (members.isEmpty()) {
         continue;
       }
-      RunningGroup group = new RunningGroup(spec.name(), members, slots);
-      RunningGroup old = before.get(spec.name());
+      SyncGroupState group = new SyncGroupState(spec.name(), members, slots);
+      SyncGroupState old = before.get(spec.name());
       if (old != null) {
         group.state = old.state;
       }
       groups.put(spec.name(), group);
       for (String member : members) {
-        InstanceSlot slot = slot(member);
+        InstanceMachineEntry slot = slot(member);
         slot.group = group;
-        group.masters += slot.state.kind() == VrrpState.MASTER ? 1 : 0;
-        group.barring += slot.state.barsGroup() ? 1 : 0;
+        group.masterCount += slot.state.kind() == VrrpState.MASTER ? 1 : 0;
+        group.ineligibleCount += slot.state.makesGroupIneligible() ? 1 : 0;
       }
     }
-    for (InstanceSlot slot : slots.values()) {
-      boolean barred = slot.group != null && slot.group.barring > 0;
-      if (barred != slot.state.holds().groupBarred()) {
-        step(slot, new MachineEvent.GroupBarred(barred), nowNanos, true);
+    for (InstanceMachineEntry slot : slots.values()) {
+      boolean ineligible = slot.group != null && slot.group.ineligibleCount > 0;
+      if (ineligible != slot.state.holds().groupIneligible()) {
+        step(slot, new VrrpMachineEvent.GroupIneligible(ineligible), nowNanos, true);
       }
     }
-    List<Effect> all = new ArrayList<>(taken());
-    for (InstanceSlot slot : List.copyOf(slots.values())) {
+    List<Effect> all = new ArrayList<>(takeEffects());
+    for (InstanceMachineEntry slot : List.copyOf(slots.values())) {
       String name = slot.machine.settings().name();
-      RunningGroup group = slot.group;
-      forgetStrangers(slot, nowNanos, all);
+      SyncGroupState group = slot.group;
+      clearFaultsOfFormerMembers(slot, nowNanos, all);
       if (group != null && group.members.getFirst().equals(name)) {
-        all.addAll(settle(group, new Trigger.FaultsMoved(name), nowNanos));
+        all.addAll(applyTrigger(group, new Trigger.FaultsChanged(name), nowNanos));
       }
     }
     return all;
   }
 
-  /** The fault of one that is no longer a member keeps nobody down; another member's does. */
-  private void forgetStrangers(InstanceSlot slot, long nowNanos, List<Effect> all) {
-    RunningGroup group = slot.group;
+  /**
+   * Clears the faults that an instance got from instances that are no longer in its sync group. If
+   * a current member has a fault, that fault is raised first, so that the instance stays in FAULT.
+   */
+  private void clearFaultsOfFormerMembers(
+      InstanceMachineEntry slot, long nowNanos, List<Effect> all) {
+    SyncGroupState group = slot.group;
     for (FaultReason reason : List.copyOf(slot.state.faults())) {
       if (reason.kind() != FaultReason.Kind.SYNC_GROUP
           || (group != null && group.members.contains(reason.subject()))) {
@@ -183,268 +214,298 @@ public final class VrrpRouter {
       String name = slot.name();
       if (group != null) {
         for (String member : group.members) {
-          if (!member.equals(name) && slot(member).state.ownFault()) {
+          if (!member.equals(name) && slot(member).state.hasOwnFault()) {
             FaultReason other = new FaultReason(FaultReason.Kind.SYNC_GROUP, member);
-            all.addAll(on(name, new MachineEvent.FaultRaised(other), nowNanos));
+            all.addAll(on(name, new VrrpMachineEvent.FaultRaised(other), nowNanos));
             break;
           }
         }
       }
-      all.addAll(on(name, new MachineEvent.FaultCleared(reason), nowNanos));
+      all.addAll(on(name, new VrrpMachineEvent.FaultCleared(reason), nowNanos));
     }
   }
 
   /**
-   * Lets instances that have not started yet go on as MASTER, see {@link MachineEvent.Resumed}. Of
-   * a sync group all members do, or none.
+   * Lets instances that have not started yet continue as MASTER; see {@link
+   * VrrpMachineEvent.Resumed}. In a sync group, either all members resume or none does.
    *
-   * @param priorities by instance, as the event has them
+   * @param priorities the instances that may resume, each with the priority for its event
    */
   public List<Effect> resume(Map<String, Integer> priorities, long nowNanos) {
-    List<InstanceSlot> going = new ArrayList<>();
-    for (InstanceSlot slot : slots.values()) {
-      if (together(slot).stream()
-          .allMatch(one -> priorities.containsKey(one) && VrrpMachine.mayResume(slot(one).state))) {
-        going.add(slot);
+    List<InstanceMachineEntry> resuming = new ArrayList<>();
+    for (InstanceMachineEntry slot : slots.values()) {
+      if (membersMovingWith(slot).stream()
+          .allMatch(member ->
+              priorities.containsKey(member) && VrrpMachine.mayResume(slot(member).state))) {
+        resuming.add(slot);
       }
     }
-    for (InstanceSlot slot : going) {
+    for (InstanceMachineEntry slot : resuming) {
       int priority = Objects.requireNonNull(priorities.get(slot.name()));
-      step(slot, new MachineEvent.Resumed(priority), nowNanos, true);
+      step(slot, new VrrpMachineEvent.Resumed(priority), nowNanos, true);
     }
-    for (RunningGroup group : groups.values()) {
-      if (going.stream().anyMatch(slot -> group.equals(slot.group))) {
+    for (SyncGroupState group : groups.values()) {
+      if (resuming.stream().anyMatch(slot -> group.equals(slot.group))) {
         group.state = VrrpState.MASTER;
         effects.add(new Effect.GroupResumed(group.name));
       }
     }
-    return taken();
+    return takeEffects();
   }
 
   /**
-   * Passes an event on.
+   * Delivers an event to an instance, and returns the effects of that instance and of its sync
+   * group.
    *
-   * @param nowNanos of an advert in BACKUP the time of its receipt, else the present
+   * @param nowNanos the current time or, for an advert received in BACKUP, the time of its arrival
    */
-  public List<Effect> on(String instance, MachineEvent event, long nowNanos) {
-    InstanceSlot slot = slot(instance);
-    moved = false;
-    if (!(event instanceof MachineEvent.AdvertSeen advert && advert.priority() == 0)) {
-      turn++;
+  public List<Effect> on(String instance, VrrpMachineEvent event, long nowNanos) {
+    InstanceMachineEntry slot = slot(instance);
+    stateChanged = false;
+    if (!(event instanceof VrrpMachineEvent.AdvertReceived advert && advert.priority() == 0)) {
+      round++;
     }
     step(slot, event, nowNanos, false);
-    drain(nowNanos);
-    if (moved) {
+    deliverDirectives(nowNanos);
+    if (stateChanged) {
       groupState(slot.group);
     }
-    return taken();
+    return takeEffects();
   }
 
   /**
-   * Has a MASTER that cannot forward, and its group, offer the addresses to another router. No
-   * order stays behind. Address owners do not: they would preempt their successor at once.
+   * Makes a MASTER that cannot forward resign, together with its sync group, without putting them
+   * on standby. Does nothing if all of them are address owners, because those would preempt their
+   * successor at once.
    */
-  public List<Effect> giveWay(String instance, long nowNanos) {
-    if (!has(instance) || together(slot(instance)).stream().allMatch(m -> slot(m).state.owner())) {
+  public List<Effect> stepDown(String instance, long nowNanos) {
+    if (!has(instance)
+        || membersMovingWith(slot(instance)).stream().allMatch(m -> slot(m).state.isOwner())) {
       return List.of();
     }
-    return ordered(instance, new MachineEvent.GiveWay(), nowNanos);
-  }
-
-  /** Has an instance and its group leave the mastership to another router. */
-  public List<Effect> leave(String instance, long nowNanos) {
-    return has(instance) ? ordered(instance, new MachineEvent.ToldToLeave(), nowNanos) : List.of();
+    return dispatchToGroup(instance, new VrrpMachineEvent.StepDownRequested(), nowNanos);
   }
 
   /**
-   * Ends that. They become MASTER at once where all of them have a higher priority than the router
-   * that they follow, even with {@code nopreempt}.
+   * Puts an instance and its sync group on standby. A MASTER resigns, and none of them preempts.
    */
-  public List<Effect> comeBack(String instance, long nowNanos) {
+  public List<Effect> enterStandby(String instance, long nowNanos) {
+    return has(instance)
+        ? dispatchToGroup(instance, new VrrpMachineEvent.StandbyRequested(), nowNanos)
+        : List.of();
+  }
+
+  /**
+   * Ends the standby of an instance and its sync group. They become MASTER at once if each of them
+   * has a higher priority than its current master, even with {@code nopreempt}.
+   */
+  public List<Effect> exitStandby(String instance, long nowNanos) {
     if (!has(instance)) {
       return List.of();
     }
-    boolean better =
-        together(slot(instance)).stream().map(this::slot).allMatch(s -> isBetter(s.state));
-    return ordered(instance, new MachineEvent.ToldToReturn(better), nowNanos);
+    boolean takesOver =
+        membersMovingWith(slot(instance)).stream()
+            .map(this::slot)
+            .allMatch(s -> outranksMaster(s.state));
+    return dispatchToGroup(instance, new VrrpMachineEvent.StandbyEnded(takesOver), nowNanos);
   }
 
-  private static boolean isBetter(InstanceState state) {
-    return state.phase() instanceof Phase.Backup backup
+  private static boolean outranksMaster(InstanceState state) {
+    return state.phase() instanceof VrrpPhase.Backup backup
         && !state.awaitsPlane()
-        && !state.barred()
+        && !state.isIneligible()
         && backup.masterPriority() < state.effectivePriority();
   }
 
-  private static List<String> together(InstanceSlot slot) {
+  private static List<String> membersMovingWith(InstanceMachineEntry slot) {
     return slot.group == null ? List.of(slot.name()) : slot.group.members;
   }
 
-  private List<Effect> ordered(String instance, MachineEvent event, long nowNanos) {
-    InstanceSlot first = slot(instance);
-    for (String member : together(first)) {
+  private List<Effect> dispatchToGroup(String instance, VrrpMachineEvent event, long nowNanos) {
+    InstanceMachineEntry target = slot(instance);
+    for (String member : membersMovingWith(target)) {
       step(slot(member), event, nowNanos, true);
     }
-    drain(nowNanos);
-    groupState(first.group);
-    return taken();
+    deliverDirectives(nowNanos);
+    groupState(target.group);
+    return takeEffects();
   }
 
-  /** Gives an instance the event that a deadline may have come. */
+  /** Notifies an instance that its deadline may have passed. */
   public List<Effect> tick(String instance, long nowNanos) {
     return on(instance, VrrpMachine.tick(), nowNanos);
   }
 
-  private List<Effect> settle(RunningGroup group, Trigger trigger, long nowNanos) {
-    queue.addAll(SyncGroupMachine.on(group.memberStates(), trigger));
-    drain(nowNanos);
+  private List<Effect> applyTrigger(SyncGroupState group, Trigger trigger, long nowNanos) {
+    directives.addAll(SyncGroupMachine.on(group.memberStates(), trigger));
+    deliverDirectives(nowNanos);
     groupState(group);
-    return taken();
+    return takeEffects();
   }
 
-  /** The collected effects, as a list of their own. */
-  private List<Effect> taken() {
+  /**
+   * Returns and clears the collected effects, and counts a dual master if this call has detected
+   * one.
+   */
+  private List<Effect> takeEffects() {
     List<Effect> all = List.copyOf(effects);
     effects.clear();
-    contests += contested ? 1 : 0;
-    contested = false;
+    dualMasterCount += dualMasterDetected ? 1 : 0;
+    dualMasterDetected = false;
     return all;
   }
 
-  private void drain(long nowNanos) {
+  private void deliverDirectives(long nowNanos) {
     SyncGroupMachine.Directive next;
-    while ((next = queue.poll()) != null) {
+    while ((next = directives.poll()) != null) {
       step(slot(next.member()), next.event(), nowNanos, true);
     }
   }
 
-  /** {@code directed}: the group gave the event, and has informed the other members. */
-  private void step(InstanceSlot slot, MachineEvent event, long nowNanos, boolean directed) {
+  /**
+   * Runs one step of an instance's state machine, and updates the deadlines, the sync group and the
+   * effects.
+   *
+   * @param fromGroup whether the event applies to the whole sync group, so that the step's actions
+   *     need not be passed on to the other members
+   */
+  private void step(
+      InstanceMachineEntry slot, VrrpMachineEvent event, long nowNanos, boolean fromGroup) {
     InstanceState before = slot.state;
-    List<Action> actions = slot.step(event, nowNanos);
-    contested |= slot.contests.onStep(slot.machine.settings(), before, event, slot.state, nowNanos);
-    if (!InstanceFacts.sameStatus(before, slot.state)) {
-      changed.add(slot);
+    List<VrrpAction> actions = slot.step(event, nowNanos);
+    dualMasterDetected |=
+        slot.dualMasterDetector.onStep(
+            slot.machine.settings(), before, event, slot.state, nowNanos);
+    if (!StaticInstanceStatus.sameStatus(before, slot.state)) {
+      changedSlots.add(slot);
     }
-    moved |= before.kind() != slot.state.kind();
+    stateChanged |= before.kind() != slot.state.kind();
     deadlines.set(slot, slot.state.phase().deadlineNanos());
-    RunningGroup group = slot.group;
+    SyncGroupState group = slot.group;
     if (group != null) {
-      group.count(before, slot.state);
+      group.updateCounts(before, slot.state);
       if (before.kind() == VrrpState.INIT) {
-        begin(group, slot.state.kind());
+        startGroup(group, slot.state.kind());
       }
-      if (!directed) {
-        group.onActions(slot, before, actions, turn, nowNanos, queue);
+      if (!fromGroup) {
+        group.onActions(slot, before, actions, round, nowNanos, directives);
       }
-      group.onStep(slot, before, event, queue);
+      group.onStep(slot, before, event, directives);
     }
-    for (Action action : actions) {
-      if (!(action instanceof Action.AskGroup || action instanceof Action.MasterReleased)) {
+    for (VrrpAction action : actions) {
+      if (!(action instanceof VrrpAction.RequestGroupPromotion
+          || action instanceof VrrpAction.MasterResigned)) {
         effects.add(new Effect.OfInstance(slot.name(), action));
       }
     }
   }
 
   /**
-   * How often addresses were about to come here from another living router. It has risen when the
-   * call returns whose effects draw the clients here.
+   * Returns how often addresses were about to move here from another live router; see {@link
+   * DualMasterDetector}. The count has already risen when the call returns whose effects attract
+   * that router's clients.
    */
-  public long contests() {
-    return contests;
+  public long dualMasterCount() {
+    return dualMasterCount;
   }
 
-  /** How often an instance has become MASTER or resumed as MASTER. */
-  public long terms(String instance) {
-    return slot(instance).terms;
+  /** Returns how often an instance has become MASTER or resumed as MASTER. */
+  public long masterTerms(String instance) {
+    return slot(instance).masterTerms;
   }
 
-  /** How often an instance went from FAULT to another state. */
+  /** Returns how often an instance has left FAULT. */
   public long recoveries(String instance) {
     return slot(instance).recoveries;
   }
 
-  /** Adds the instances whose {@link InstanceFacts#status} may have changed since the last call. */
-  public void takeChanged(List<String> to) {
-    if (!changed.isEmpty()) {
-      changed.forEach(slot -> to.add(slot.name()));
-      changed.clear();
+  /**
+   * Adds to the list the names of the instances whose {@link StaticInstanceStatus#status} may have
+   * changed since the last call.
+   */
+  public void takeChanged(List<String> names) {
+    if (!changedSlots.isEmpty()) {
+      changedSlots.forEach(slot -> names.add(slot.name()));
+      changedSlots.clear();
     }
   }
 
   /**
-   * A group begins with the first of its members; in FAULT with all of them, and where some are
-   * MASTER already when all are.
+   * Starts a sync group as BACKUP as soon as its first member does. A group that starts in FAULT,
+   * or that already has MASTER members, gets its state later from all its members.
    */
-  private void begin(RunningGroup group, VrrpState first) {
-    if (group.state == VrrpState.INIT && first == VrrpState.BACKUP && group.masters == 0) {
-      effects.add(new Effect.OfGroup(group.name, group.state, first));
-      group.state = first;
+  private void startGroup(SyncGroupState group, VrrpState firstMemberState) {
+    if (group.state == VrrpState.INIT
+        && firstMemberState == VrrpState.BACKUP
+        && group.masterCount == 0) {
+      effects.add(new Effect.OfGroup(group.name, group.state, firstMemberState));
+      group.state = firstMemberState;
     }
   }
 
-  private void groupState(@Nullable RunningGroup group) {
+  private void groupState(@Nullable SyncGroupState group) {
     if (group == null) {
       return;
     }
     VrrpState next = SyncGroupMachine.state(group.memberStates(), group.state);
-    // Members that start or stop pass through INIT; that is no news of the group.
+    // Members pass through INIT when they start or stop. That does not change the group's state.
     if (group.state != next && next != VrrpState.INIT) {
       effects.add(new Effect.OfGroup(group.name, group.state, next));
       group.state = next;
     }
   }
 
-  /** An instance's state. */
+  /** Returns the current state of an instance. */
   public InstanceState state(String instance) {
     return slot(instance).state;
   }
 
-  /** Whether there is such an instance. */
+  /** Returns whether an instance with this name exists. */
   public boolean has(String instance) {
     return slots.containsKey(instance);
   }
 
-  /** A group's state; INIT when there is no such group. */
+  /** Returns the state of a sync group, or INIT if there is no such group. */
   public VrrpState groupState(String name) {
-    RunningGroup group = groups.get(name);
+    SyncGroupState group = groups.get(name);
     return group == null ? VrrpState.INIT : group.state;
   }
 
-  /** The time at which the next instance needs {@link #tick}. */
+  /** Returns the earliest time at which an instance needs {@link #tick}. */
   public long deadlineNanos() {
-    return deadlines.first();
+    return deadlines.earliestDeadlineNanos();
   }
 
   /**
-   * To be called before anything that waits is read: tells those that are late by a good part of
-   * their master's interval that they were held up, see {@link MachineEvent.HeldUp}.
+   * Delivers {@link VrrpMachineEvent.Stalled} to each backup whose deadline is overdue by a
+   * significant part of its master's advert interval. Must be called before any queued packet is
+   * read.
    */
-  public List<Effect> woke(long nowNanos) {
-    if (nowNanos - VrrpTimers.CENTISECOND / 4 <= deadlines.first()) {
+  public List<Effect> checkForStall(long nowNanos) {
+    if (nowNanos - VrrpTimers.CENTISECOND / 4 <= deadlines.earliestDeadlineNanos()) {
       return List.of();
     }
-    List<String> late = new ArrayList<>();
-    deadlines.due(nowNanos, late);
+    List<String> expired = new ArrayList<>();
+    deadlines.collectExpired(nowNanos, expired);
     List<Effect> all = new ArrayList<>();
-    for (String name : late) {
-      if (slot(name).state.phase() instanceof Phase.Backup backup) {
+    for (String name : expired) {
+      if (slot(name).state.phase() instanceof VrrpPhase.Backup backup) {
         long lateNanos = nowNanos - backup.deadlineNanos();
-        if (BackupRules.provesNothing(backup, lateNanos)) {
-          all.addAll(on(name, new MachineEvent.HeldUp(lateNanos), nowNanos));
+        if (BackupRules.countsAsStall(backup, lateNanos)) {
+          all.addAll(on(name, new VrrpMachineEvent.Stalled(lateNanos), nowNanos));
         }
       }
     }
     return all;
   }
 
-  /** Adds the names of the instances that want {@link #tick} now. */
-  public void due(long nowNanos, List<String> to) {
-    deadlines.due(nowNanos, to);
+  /** Adds to the list the names of the instances that need {@link #tick} now. */
+  public void collectExpired(long nowNanos, List<String> names) {
+    deadlines.collectExpired(nowNanos, names);
   }
 
-  private InstanceSlot slot(String instance) {
-    InstanceSlot slot = slots.get(instance);
+  private InstanceMachineEntry slot(String instance) {
+    InstanceMachineEntry slot = slots.get(instance);
     if (slot == null) {
       throw new IllegalArgumentException("no instance " + instance);
     }

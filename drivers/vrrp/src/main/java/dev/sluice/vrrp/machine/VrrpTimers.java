@@ -1,14 +1,17 @@
 package dev.sluice.vrrp.machine;
 
 /**
- * Skew_Time and Master_Down_Interval (RFC 3768 6.1, RFC 5798 6.1) in nanoseconds, not rounded to
- * centiseconds.
+ * Computes VRRP's Skew_Time and Master_Down_Interval (RFC 3768 6.1, RFC 5798 6.1). The results are
+ * in nanoseconds, and are not rounded to centiseconds.
  */
 public final class VrrpTimers {
-  /** No deadline. The clock counts from boot, so no true deadline comes near. */
+  /**
+   * The deadline of a timer that is off. The monotonic clock counts from boot, so no real deadline
+   * comes close to this value.
+   */
   public static final long NONE = Long.MAX_VALUE;
 
-  /** Nanoseconds of a centisecond, the wire's unit of version 3. */
+  /** One centisecond in nanoseconds. Version 3 sends the advert interval in this unit. */
   public static final long CENTISECOND = 10_000_000L;
 
   private static final long SECOND = 1_000_000_000L;
@@ -16,17 +19,21 @@ public final class VrrpTimers {
   private VrrpTimers() {}
 
   /**
-   * How much later than the best the router of this priority moves: in version 2 a share of a
-   * second, in version 3 of the master's interval.
+   * Returns the Skew_Time, the delay by which a backup lets backups with higher priorities take
+   * over first. It is (256 − priority) / 256 of one second in version 2, and of the master's advert
+   * interval in version 3.
    */
   public static long skewNanos(int version, int priority, long masterIntervalNanos) {
-    long whole = version == 2 ? SECOND : masterIntervalNanos;
-    return (256 - priority) * whole / 256;
+    long maxSkewNanos = version == 2 ? SECOND : masterIntervalNanos;
+    return (256 - priority) * maxSkewNanos / 256;
   }
 
-  /** Silence after which the master counts as dead. */
+  /**
+   * Returns the Master_Down_Interval, the time without adverts after which the master counts as
+   * dead.
+   */
   public static long masterDownNanos(
-      int version, int priority, long masterIntervalNanos, int adverts) {
-    return adverts * masterIntervalNanos + skewNanos(version, priority, masterIntervalNanos);
+      int version, int priority, long masterIntervalNanos, int missedAdverts) {
+    return missedAdverts * masterIntervalNanos + skewNanos(version, priority, masterIntervalNanos);
   }
 }

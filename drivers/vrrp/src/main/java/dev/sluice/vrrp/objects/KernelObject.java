@@ -11,23 +11,28 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An address, route or rule that exists because an instance is MASTER, or because the daemon runs.
+ * An address, route or rule that sluice keeps in the kernel, either while an instance is MASTER or,
+ * as a static object, while the daemon runs. The records are immutable descriptions; the driver
+ * compares them by their {@link Key} and applies them through netlink.
  */
 public sealed interface KernelObject {
 
-  /** The identity: the kernel holds at most one object of each key. */
+  /** Returns the object's identity. The kernel holds at most one object with each key. */
   Key key();
 
-  /** Whether it is put back when someone else takes it away; not with {@code no_track}. */
+  /**
+   * Returns whether sluice restores the object when another program removes it. The option {@code
+   * no_track} turns that off.
+   */
   boolean tracked();
 
-  /** In iproute2's words: "address 10.0.0.1/24 on eth0". */
-  String words();
+  /** Returns the object in iproute2 notation, such as "address 10.0.0.1/24 on eth0". */
+  String description();
 
   /**
-   * An address.
+   * An address on a device.
    *
-   * @param device by name; empty: none is configured
+   * @param device the name of the device, or empty if none is configured
    */
   record Address(String device, VirtualAddress config) implements KernelObject {
     @Override
@@ -42,7 +47,7 @@ public sealed interface KernelObject {
     }
 
     @Override
-    public String words() {
+    public String description() {
       return "address "
           + Addresses.text(config.address())
           + "/"
@@ -54,23 +59,23 @@ public sealed interface KernelObject {
 
   /** A route. */
   record Route(RouteSpec spec) implements KernelObject {
-    /** The kernel's metric of an IPv6 route without one. */
-    private static final long METRIC_V6 = 1024;
+    /** The metric that the kernel gives to an IPv6 route that specifies none. */
+    private static final long DEFAULT_IPV6_METRIC = 1024;
 
     @Override
     public Key key() {
-      RouteSpec.Identity own = spec.identity();
-      Long metric = own.metric();
-      boolean several = !spec.insertion().equals("add");
+      RouteSpec.Identity identity = spec.identity();
+      Long metric = identity.metric();
+      boolean allowsDuplicates = !spec.insertion().equals("add");
       return new Key.OfRoute(
           new RouteSpec.Identity(
-              own.ipVersion(),
-              own.table(),
-              own.destination(),
-              own.from(),
-              own.tos(),
-              metric != null ? metric : own.ipVersion() == 6 ? METRIC_V6 : 0),
-          several ? spec.nextHops() : List.of());
+              identity.ipVersion(),
+              identity.table(),
+              identity.destination(),
+              identity.from(),
+              identity.tos(),
+              metric != null ? metric : identity.ipVersion() == 6 ? DEFAULT_IPV6_METRIC : 0),
+          allowsDuplicates ? spec.nextHops() : List.of());
     }
 
     @Override
@@ -79,13 +84,13 @@ public sealed interface KernelObject {
     }
 
     @Override
-    public String words() {
+    public String description() {
       StringBuilder text = new StringBuilder("route ");
       if (!spec.type().equals("unicast")) {
         text.append(spec.type()).append(' ');
       }
       Prefix destination = spec.identity().destination();
-      text.append(destination == null ? "default" : text(destination));
+      text.append(destination == null ? "default" : formatPrefix(destination));
       for (RouteSpec.NextHop hop : spec.nextHops()) {
         if (hop.gateway() != null) {
           text.append(" via ").append(Addresses.text(Objects.requireNonNull(hop.gateway())));
@@ -102,7 +107,7 @@ public sealed interface KernelObject {
     }
   }
 
-  /** A rule. */
+  /** A policy routing rule. */
   record Rule(RuleSpec spec) implements KernelObject {
     @Override
     public Key key() {
@@ -125,58 +130,63 @@ public sealed interface KernelObject {
     }
 
     @Override
-    public String words() {
+    public String description() {
       StringBuilder text = new StringBuilder("rule ").append(spec.preference()).append(':');
-      RuleSpec.Selector packets = spec.selector();
-      Prefix from = packets.from();
-      text.append(" from ").append(from == null ? "all" : text(from));
-      if (packets.to() != null) {
-        text.append(" to ").append(text(packets.to()));
+      RuleSpec.Selector selector = spec.selector();
+      Prefix from = selector.from();
+      text.append(" from ").append(from == null ? "all" : formatPrefix(from));
+      if (selector.to() != null) {
+        text.append(" to ").append(formatPrefix(selector.to()));
       }
-      if (packets.mark() != null) {
-        text.append(" fwmark ").append(packets.mark().value());
+      if (selector.mark() != null) {
+        text.append(" fwmark ").append(selector.mark().value());
       }
-      if (packets.devices().in() != null) {
-        text.append(" iif ").append(packets.devices().in());
+      if (selector.devices().in() != null) {
+        text.append(" iif ").append(selector.devices().in());
       }
-      if (packets.devices().out() != null) {
-        text.append(" oif ").append(packets.devices().out());
+      if (selector.devices().out() != null) {
+        text.append(" oif ").append(selector.devices().out());
       }
       switch (spec.action()) {
-        case RuleSpec.Action.Table(int number) -> text.append(" lookup ").append(number);
+        case RuleSpec.Action.Table(int table) -> text.append(" lookup ").append(table);
         case RuleSpec.Action.Goto(long preference) -> text.append(" goto ").append(preference);
-        case RuleSpec.Action.Plain(String word) -> text.append(' ').append(word);
+        case RuleSpec.Action.Plain(String keyword) -> text.append(' ').append(keyword);
       }
       return text.toString();
     }
   }
 
-  /** The identity of an object. */
+  /** The attributes by which the kernel distinguishes one object from another. */
   sealed interface Key {
-    /** The kernel tells addresses of an interface apart by these. */
+    /** The identity of an address. */
     record OfAddress(
         String device, InetAddress address, int prefixLength, @Nullable InetAddress peer)
         implements Key {}
 
     /**
-     * The kernel tells routes apart by these.
+     * The identity of a route.
      *
-     * @param identity with the metric that the kernel gives the route
-     * @param hops empty: only one route may be there
+     * @param identity the route's table, destination and other selectors, with the metric that the
+     *     kernel gives the route
+     * @param hops the next hops if several routes with this identity may coexist, and otherwise
+     *     empty
      */
     record OfRoute(RouteSpec.Identity identity, List<RouteSpec.NextHop> hops) implements Key {}
 
-    /** A rule is what it says. */
+    /** The identity of a rule, which consists of all its kernel attributes. */
     record OfRule(RuleSpec spec) implements Key {}
   }
 
-  /** RT_TABLE_MAIN. */
+  /** The main routing table, RT_TABLE_MAIN. */
   int MAIN_TABLE = 254;
 
-  /** Stands in a route for the table of its device, which is main or that of a VRF. */
+  /**
+   * A placeholder for the routing table of a route's device, which is the table of the device's VRF
+   * or else the main table.
+   */
   int TABLE_OF_DEVICE = -1;
 
-  private static String text(Prefix range) {
+  private static String formatPrefix(Prefix range) {
     return Addresses.text(range.address()) + "/" + range.length();
   }
 }

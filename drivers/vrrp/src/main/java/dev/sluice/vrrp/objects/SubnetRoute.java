@@ -11,37 +11,53 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The route to the subnet of an IPv6 virtual address, which we add ourselves.
+ * Builds the route to the subnet of an IPv6 virtual address, which sluice adds itself instead of
+ * leaving it to the kernel.
  *
- * <p>The kernel has one route for all addresses of a subnet on an interface. If one of them gets a
- * lifetime, so does that route (modify_prefix_route in net/ipv6/addrconf.c), and the machine loses
- * the way to its own subnet. So our addresses get none from the kernel (IFA_F_NOPREFIXROUTE), and
- * ours has a metric that hardly any other has. It is where the kernel's would be: in the table of
- * the device's VRF, or in main.
+ * <p>The kernel keeps one prefix route for all addresses of a subnet on an interface. If one of
+ * these addresses gets a finite lifetime, as a leased virtual address does, the route gets that
+ * lifetime too (modify_prefix_route in net/ipv6/addrconf.c). When it expires, the host loses the
+ * route to its own subnet.
+ *
+ * <p>Virtual addresses are therefore added with IFA_F_NOPREFIXROUTE, and get a separate route with
+ * a metric that other routes are unlikely to use. The route goes into the same table as the
+ * kernel's would: that of the device's VRF, or the main table.
  */
 public final class SubnetRoute {
   /**
-   * Behind the kernel's 256, which is the machine's own; before the 1024 of a route without a
-   * metric, as the kernel's for the virtual address would be.
+   * The route's metric. It ranks after the kernel's prefix route for the host's own address (256),
+   * and before a route without a metric (1024), just as the kernel's route for the virtual address
+   * would.
    */
   static final long METRIC = 512;
 
-  /** RTPROT_…: the number of VRRP's IP protocol, as on our addresses. */
+  /**
+   * The route's protocol field (RTPROT_…). sluice uses VRRP's IP protocol number, as it does to
+   * mark its addresses.
+   */
   private static final int PROTOCOL = 112;
 
   private SubnetRoute() {}
 
-  /** Whether the kernel would make a route that others use, too. */
-  public static boolean replaces(VirtualAddress address) {
+  /**
+   * Returns whether sluice must suppress the kernel's prefix route for this address, because other
+   * addresses might share that route.
+   */
+  public static boolean replacesPrefixRoute(VirtualAddress address) {
     return address.address() instanceof Inet6Address
         && address.prefixLength() < 128
         && address.peer().address() == null;
   }
 
-  /** The route for an address; empty: it needs none, or {@code no_prefix_route} forbids it. */
+  /**
+   * Returns the subnet route for an address. Returns empty if the address needs none, or if {@code
+   * no_prefix_route} forbids it.
+   */
   static Optional<KernelObject> of(KernelObject.Address object) {
     VirtualAddress address = object.config();
-    if (!replaces(address) || address.flags().noPrefixRoute() || object.device().isEmpty()) {
+    if (!replacesPrefixRoute(address)
+        || address.flags().noPrefixRoute()
+        || object.device().isEmpty()) {
       return Optional.empty();
     }
     Prefix subnet =
@@ -68,7 +84,7 @@ public final class SubnetRoute {
                 /* trackGroup= */ null)));
   }
 
-  /** The first address of a subnet. */
+  /** Returns the network address of the subnet, that is, the address with its host bits cleared. */
   public static InetAddress subnet(InetAddress address, int length) {
     byte[] bytes = address.getAddress();
     for (int bit = length; bit < 8 * bytes.length; bit++) {
@@ -77,8 +93,11 @@ public final class SubnetRoute {
     return Addresses.of(bytes);
   }
 
-  /** Whether it is a route or rule of another kind, which has to come and go with its addresses. */
-  public static boolean isOther(KernelObject.Key key) {
+  /**
+   * Returns whether the key is that of a route or rule from the configuration, as opposed to an
+   * address or a subnet route.
+   */
+  public static boolean isConfiguredRouteOrRule(KernelObject.Key key) {
     return switch (key) {
       case KernelObject.Key.OfAddress _ -> false;
       case KernelObject.Key.OfRoute(var identity, var _) ->

@@ -30,7 +30,7 @@ class AdvertDecoderTest {
   private static final List<InetAddress> VIPS = List.of(InetAddress.ofLiteral("10.77.0.100"));
 
   private static ExpectedAdvert expected(int version, AdvertAuthentication auth) {
-    return ExpectedAdvert.of(SELF)
+    return ExpectedAdvert.builder(SELF)
         .version(version)
         .addresses(VIPS)
         .authentication(auth)
@@ -44,7 +44,7 @@ class AdvertDecoderTest {
   }
 
   private static ExpectedAdvert unicast() {
-    return ExpectedAdvert.of(SELF)
+    return ExpectedAdvert.builder(SELF)
         .addresses(VIPS)
         .adaptUnicastChecksum(true)
         .peers(List.of(new UnicastPeer(SENDER, 200, 255)))
@@ -80,7 +80,9 @@ class AdvertDecoderTest {
     int length = bytes.length - 20;
     long sum = InternetChecksum.sum(s, 20, length);
     if (version == 3) {
-      sum += InternetChecksum.pseudoHeader(Ipv4.toInt(SENDER), Ipv4.toInt(GROUP), length);
+      sum +=
+          InternetChecksum.pseudoHeader(
+              Ipv4AddressBits.toInt(SENDER), Ipv4AddressBits.toInt(GROUP), length);
     }
     int checksum = InternetChecksum.fold(sum);
     bytes[26] = (byte) (checksum >> 8);
@@ -98,34 +100,34 @@ class AdvertDecoderTest {
   }
 
   /** The check is null where the packet is too short, the fault where it is accepted. */
-  private record Judged(@Nullable AdvertCheck result, @Nullable VrrpCounter fault) {
-    AdvertCheck check() {
+  private record Result(@Nullable AdvertValidator result, @Nullable VrrpCounter fault) {
+    AdvertValidator check() {
       return Objects.requireNonNull(result);
     }
   }
 
-  private static Judged decode(byte[] bytes, ExpectedAdvert expected) {
+  private static Result decode(byte[] bytes, ExpectedAdvert expected) {
     AdvertDecoder decoder = new AdvertDecoder();
     if (!decoder.load4(MemorySegment.ofArray(bytes), bytes.length)) {
-      return new Judged(null, VrrpCounter.TRUNCATED);
+      return new Result(null, VrrpCounter.TRUNCATED);
     }
-    AdvertCheck check = new AdvertCheck(decoder, expected, true, 0);
-    VrrpCounter fault = check.fault();
+    AdvertValidator check = new AdvertValidator(decoder, expected, true, 0);
+    VrrpCounter fault = check.dropReason();
     if (fault != null) {
       assertThat(check.explain(fault)).isNotBlank();
     }
-    return new Judged(check, fault);
+    return new Result(check, fault);
   }
 
   /** Nobody is to make the passwords of two unrelated groups the same. */
   @Test
-  void whoServesOthersIsOfAnotherGroupWhateverElseIsWrong() {
+  void anAdvertForOtherAddressesIsOfAnotherGroupDespiteOtherErrors() {
     AdvertAuthentication pass = AdvertAuthentication.SimplePassword.of("s3cret12");
-    Judged foreign = decode(changed(2, b -> b[31] = 7), expected(2, pass));
+    Result foreign = decode(changed(2, b -> b[31] = 7), expected(2, pass));
     assertThat(foreign.fault).isEqualTo(VrrpCounter.AUTH_TYPE_MISMATCH);
-    assertThat(foreign.check().ofOtherGroup()).isTrue();
-    Judged ours = decode(packet(2), expected(2, pass));
-    assertThat(ours.check().ofOtherGroup()).isFalse();
+    assertThat(foreign.check().isFromOtherGroup()).isTrue();
+    Result ours = decode(packet(2), expected(2, pass));
+    assertThat(ours.check().isFromOtherGroup()).isFalse();
   }
 
   /** ip_carp.h of FreeBSD: version 2, type 1, VHID, advskew, 7 words, pad, advbase, checksum. */
@@ -136,9 +138,9 @@ class AdvertDecoderTest {
     bytes[22] = 0;
     bytes[23] = 7;
     for (int version : new int[] {2, 3}) {
-      Judged carp = decode(bytes, expected(version, new AdvertAuthentication.None()));
+      Result carp = decode(bytes, expected(version, new AdvertAuthentication.None()));
       assertThat(carp.fault).isEqualTo(VrrpCounter.LENGTH);
-      assertThat(carp.check().ofOtherGroup()).isTrue();
+      assertThat(carp.check().isFromOtherGroup()).isTrue();
       assertThat(carp.check().explain(VrrpCounter.OTHER_GROUP)).contains("CARP", "VHID");
     }
   }
@@ -245,12 +247,12 @@ class AdvertDecoderTest {
         Arguments.of(
             "V-34 one address is another",
             packet(3),
-            ExpectedAdvert.of(SELF).addresses(List.of(SENDER, VIPS.getFirst())).build(),
+            ExpectedAdvert.builder(SELF).addresses(List.of(SENDER, VIPS.getFirst())).build(),
             List.of(VrrpCounter.ADDRESS_LIST)),
         Arguments.of(
             "V-34 what is advertised there is excluded here",
             packet(3),
-            ExpectedAdvert.of(SELF).addresses(List.of(SENDER)).excluded(VIPS).build(),
+            ExpectedAdvert.builder(SELF).addresses(List.of(SENDER)).excluded(VIPS).build(),
             List.of(VrrpCounter.ADDRESS_LIST)),
         Arguments.of(
             "V-34 no address, v2",
@@ -260,7 +262,7 @@ class AdvertDecoderTest {
         Arguments.of(
             "V-34 we have no address",
             packet(3),
-            ExpectedAdvert.of(SELF).excluded(List.of(SENDER)).build(),
+            ExpectedAdvert.builder(SELF).excluded(List.of(SENDER)).build(),
             List.of(VrrpCounter.ADDRESS_LIST)),
         Arguments.of("type 0 with data", changed(2, b -> b[35] = 7), v2, List.of()),
         Arguments.of(
@@ -275,7 +277,7 @@ class AdvertDecoderTest {
   @ParameterizedTest(name = "{0}")
   @MethodSource
   void accepted(String name, byte[] bytes, ExpectedAdvert expected, List<VrrpCounter> remarks) {
-    Judged judged = decode(bytes, expected);
+    Result judged = decode(bytes, expected);
     assertThat(judged.fault()).as(name).isNull();
     List<VrrpCounter> found = new ArrayList<>();
     if (judged.check().intervalDiffers()) {
@@ -291,10 +293,12 @@ class AdvertDecoderTest {
   @DisplayName("V-13 255 addresses fit")
   void many() {
     List<InetAddress> addresses =
-        IntStream.rangeClosed(1, 255).mapToObj(i -> (InetAddress) Ipv4.of(0x0a4d0100 + i)).toList();
+        IntStream.rangeClosed(1, 255)
+            .mapToObj(i -> (InetAddress) Ipv4AddressBits.of(0x0a4d0100 + i))
+            .toList();
     Advert advert = new Advert(3, 51, 100, 100, addresses, new AdvertAuthentication.None());
     byte[] bytes = packet(advert, GROUP, 255, ChecksumStyle.PSEUDO_HEADER);
-    Judged judged = decode(bytes, ExpectedAdvert.of(SELF).addresses(addresses).build());
+    Result judged = decode(bytes, ExpectedAdvert.builder(SELF).addresses(addresses).build());
     assertThat(judged.fault()).isNull();
     assertThat(judged.check().advert.addresses()).isEqualTo(addresses);
   }
@@ -322,11 +326,11 @@ class AdvertDecoderTest {
       expected(2, AdvertAuthentication.SimplePassword.of("x")),
       expected(3, new AdvertAuthentication.None()),
       unicast(),
-      ExpectedAdvert.of(SELF)
+      ExpectedAdvert.builder(SELF)
           .version(2)
           .addresses(VIPS)
           .authentication(new AdvertAuthentication.Ah())
-          .ah(new AhAssociation("x"))
+          .ah(new IpsecAhAuthenticator("x"))
           .build()
     };
     for (int i = 0; i < 100_000; i++) {
@@ -341,7 +345,7 @@ class AdvertDecoderTest {
         decode(cut, demands);
         AdvertDecoder v6 = new AdvertDecoder();
         if (v6.load6(MemorySegment.ofArray(cut), cut.length, 1, 2, 3, 4, 255)) {
-          var _ = new AdvertCheck(v6, demands, true, 0);
+          var _ = new AdvertValidator(v6, demands, true, 0);
         }
       } catch (RuntimeException e) {
         throw new AssertionError("seed " + seed + " run " + i, e);

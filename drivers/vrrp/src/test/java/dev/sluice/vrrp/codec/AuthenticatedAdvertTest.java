@@ -23,7 +23,7 @@ class AuthenticatedAdvertTest {
   private static final List<InetAddress> VIPS = List.of(InetAddress.ofLiteral("10.77.0.100"));
   private static final List<InetAddress> VIPS6 =
       List.of(InetAddress.ofLiteral("fe80::100"), InetAddress.ofLiteral("fd77::100"));
-  private static final long NOW = HmacAssociation.clock(1_795_417_692_000L);
+  private static final long NOW = AdvertHmacAuthenticator.clock(1_795_417_692_000L);
   private static final long SECOND = 1L << 32;
 
   private final byte[] bytes = new byte[AdvertEncoder.MAX_PACKET];
@@ -33,8 +33,8 @@ class AuthenticatedAdvertTest {
   private @Nullable VrrpCounter judge4(ExpectedAdvert expected, long clock) {
     AdvertDecoder decoder = new AdvertDecoder();
     assertThat(decoder.load4(packet, length)).isTrue();
-    AdvertCheck check = new AdvertCheck(decoder, expected, true, clock);
-    VrrpCounter fault = check.fault();
+    AdvertValidator check = new AdvertValidator(decoder, expected, true, clock);
+    VrrpCounter fault = check.dropReason();
     if (fault != null) {
       assertThat(check.explain(fault)).isNotBlank();
     }
@@ -43,12 +43,12 @@ class AuthenticatedAdvertTest {
 
   @Nested
   class Ah {
-    private final AdvertPacket image =
-        image(GROUP, new AhAssociation("s3cret12"), new AdvertAuthentication.Ah());
+    private final AdvertTemplate image =
+        image(GROUP, new IpsecAhAuthenticator("s3cret12"), new AdvertAuthentication.Ah());
 
-    private static AdvertPacket image(
-        InetAddress to, @Nullable AhAssociation ah, AdvertAuthentication authentication) {
-      return new AdvertPacket(
+    private static AdvertTemplate image(
+        InetAddress to, @Nullable IpsecAhAuthenticator ah, AdvertAuthentication authentication) {
+      return new AdvertTemplate(
           new Advert(2, 51, 150, 100, VIPS, authentication),
           new Envelope(SENDER, to, 255, 0, ChecksumStyle.PLAIN, GROUP),
           ah,
@@ -56,12 +56,12 @@ class AuthenticatedAdvertTest {
     }
 
     private static ExpectedAdvert.Builder expected(String password) {
-      return ExpectedAdvert.of(SELF)
+      return ExpectedAdvert.builder(SELF)
           .version(2)
           .addresses(VIPS)
           .checksum(ChecksumStyle.PLAIN)
           .authentication(new AdvertAuthentication.Ah())
-          .ah(new AhAssociation(password));
+          .ah(new IpsecAhAuthenticator(password));
     }
 
     @Test
@@ -78,12 +78,12 @@ class AuthenticatedAdvertTest {
     @Test
     @DisplayName("V-04 who takes over goes on with the number after the highest heard")
     void numbersGoOn() {
-      AhAssociation shared = new AhAssociation("s3cret12");
+      IpsecAhAuthenticator shared = new IpsecAhAuthenticator("s3cret12");
       ExpectedAdvert expected = expected("s3cret12").ah(shared).build();
       length = image.write(150, 1, null, packet);
       length = image.write(150, 2, null, packet);
       assertThat(judge4(expected, 0)).isNull();
-      AdvertPacket ours = image(GROUP, shared, new AdvertAuthentication.Ah());
+      AdvertTemplate ours = image(GROUP, shared, new AdvertAuthentication.Ah());
       length = ours.write(100, 1, null, packet);
       assertThat(packet.get(InternetChecksum.INT, 28)).isEqualTo(3);
     }
@@ -102,7 +102,11 @@ class AuthenticatedAdvertTest {
       length = image.write(150, 1, null, packet);
       assertThat(judge4(expected("other").build(), 0)).isEqualTo(VrrpCounter.AUTH_FAILURE);
       ExpectedAdvert plain =
-          ExpectedAdvert.of(SELF).version(2).addresses(VIPS).checksum(ChecksumStyle.PLAIN).build();
+          ExpectedAdvert.builder(SELF)
+              .version(2)
+              .addresses(VIPS)
+              .checksum(ChecksumStyle.PLAIN)
+              .build();
       assertThat(judge4(plain, 0)).isEqualTo(VrrpCounter.AUTH_TYPE_MISMATCH);
       length = image(GROUP, null, new AdvertAuthentication.None()).write(150, 1, null, packet);
       assertThat(judge4(expected("s3cret12").build(), 0)).isEqualTo(VrrpCounter.AUTH_TYPE_MISMATCH);
@@ -111,8 +115,8 @@ class AuthenticatedAdvertTest {
     @Test
     @DisplayName("V-05 in unicast the TTL may change on the way, in multicast it is sealed")
     void ttl() {
-      AdvertPacket unicast =
-          image(SELF, new AhAssociation("s3cret12"), new AdvertAuthentication.Ah());
+      AdvertTemplate unicast =
+          image(SELF, new IpsecAhAuthenticator("s3cret12"), new AdvertAuthentication.Ah());
       ExpectedAdvert expected =
           expected("s3cret12").peers(List.of(new UnicastPeer(SENDER, 0, 255))).build();
       length = unicast.write(150, 1, null, packet);
@@ -124,23 +128,25 @@ class AuthenticatedAdvertTest {
   @Nested
   class Hmac {
     private final HmacKey key = HmacKey.of(1, "an-ascii-key-of-thirty-two-bytes");
-    private final HmacAssociation sender = association(HmacAssociation.Mode.ENFORCE, key);
-    private final AdvertPacket image = image(true);
+    private final AdvertHmacAuthenticator sender =
+        association(AdvertHmacAuthenticator.Mode.ENFORCE, key);
+    private final AdvertTemplate image = image(true);
 
-    private static HmacAssociation association(HmacAssociation.Mode mode, HmacKey key) {
-      return new HmacAssociation(List.of(key), key.id(), mode, true, 5, 0);
+    private static AdvertHmacAuthenticator association(
+        AdvertHmacAuthenticator.Mode mode, HmacKey key) {
+      return new AdvertHmacAuthenticator(List.of(key), key.id(), mode, true, 5, 0);
     }
 
-    private static AdvertPacket image(boolean trailed) {
-      return new AdvertPacket(
+    private static AdvertTemplate image(boolean trailed) {
+      return new AdvertTemplate(
           new Advert(3, 51, 150, 100, VIPS, new AdvertAuthentication.None()),
           new Envelope(SENDER, GROUP, 255, 0, ChecksumStyle.PSEUDO_HEADER, GROUP),
           null,
           trailed);
     }
 
-    private ExpectedAdvert expected(HmacAssociation association) {
-      return ExpectedAdvert.of(SELF).addresses(VIPS).hmac(association).build();
+    private ExpectedAdvert expected(AdvertHmacAuthenticator association) {
+      return ExpectedAdvert.builder(SELF).addresses(VIPS).hmac(association).build();
     }
 
     private void send(long clock) {
@@ -150,7 +156,7 @@ class AuthenticatedAdvertTest {
     @Test
     @DisplayName("V-17 V-38 right, then a replay, then the next number")
     void replay() {
-      ExpectedAdvert expected = expected(association(HmacAssociation.Mode.ENFORCE, key));
+      ExpectedAdvert expected = expected(association(AdvertHmacAuthenticator.Mode.ENFORCE, key));
       send(NOW);
       assertThat(judge4(expected, NOW)).isNull();
       assertThat(judge4(expected, NOW)).isEqualTo(VrrpCounter.HMAC_REPLAY);
@@ -161,7 +167,7 @@ class AuthenticatedAdvertTest {
     @Test
     @DisplayName("V-38 each fault is counted apart")
     void faults() {
-      ExpectedAdvert expected = expected(association(HmacAssociation.Mode.ENFORCE, key));
+      ExpectedAdvert expected = expected(association(AdvertHmacAuthenticator.Mode.ENFORCE, key));
       send(NOW);
       assertThat(judge4(expected, NOW + 6 * SECOND)).isEqualTo(VrrpCounter.HMAC_STALE);
       bytes[length - 1] ^= 1;
@@ -178,11 +184,12 @@ class AuthenticatedAdvertTest {
     @DisplayName("permissive takes an advert without trailer; no auth_hmac takes none with one")
     void modes() {
       length = image(false).write(150, 1, null, packet);
-      HmacAssociation permissive = association(HmacAssociation.Mode.PERMISSIVE, key);
+      AdvertHmacAuthenticator permissive =
+          association(AdvertHmacAuthenticator.Mode.PERMISSIVE, key);
       assertThat(judge4(expected(permissive), NOW)).isNull();
       send(NOW);
       assertThat(judge4(expected(permissive), NOW)).isNull();
-      assertThat(judge4(ExpectedAdvert.of(SELF).addresses(VIPS).build(), NOW))
+      assertThat(judge4(ExpectedAdvert.builder(SELF).addresses(VIPS).build(), NOW))
           .isEqualTo(VrrpCounter.LENGTH);
     }
 
@@ -194,7 +201,8 @@ class AuthenticatedAdvertTest {
       assertThat(packet.get(InternetChecksum.SHORT, 2)).isEqualTo((short) length);
       long sum =
           InternetChecksum.sum(packet, 20, 12)
-              + InternetChecksum.pseudoHeader(Ipv4.toInt(SENDER), Ipv4.toInt(GROUP), 12);
+              + InternetChecksum.pseudoHeader(
+                  Ipv4AddressBits.toInt(SENDER), Ipv4AddressBits.toInt(GROUP), 12);
       assertThat(InternetChecksum.fold(sum)).isZero();
     }
 
@@ -216,12 +224,12 @@ class AuthenticatedAdvertTest {
     private final InetAddress from = InetAddress.ofLiteral("fe80::1");
     private final InetAddress group = InetAddress.ofLiteral("ff02::12");
     private final AdvertDecoder decoder = new AdvertDecoder();
-    private @Nullable AdvertCheck check;
+    private @Nullable AdvertValidator check;
 
     private @Nullable VrrpCounter judge(
         List<InetAddress> addresses, InetAddress to, int hops, ExpectedAdvert expected) {
-      AdvertPacket image =
-          new AdvertPacket(
+      AdvertTemplate image =
+          new AdvertTemplate(
               new Advert(3, 51, 150, 100, addresses, new AdvertAuthentication.None()),
               new Envelope(from, to, 255, 0, ChecksumStyle.PLAIN, group),
               null,
@@ -237,12 +245,12 @@ class AuthenticatedAdvertTest {
                   AddressBits.low(to),
                   hops))
           .isTrue();
-      check = new AdvertCheck(decoder, expected, true, 0);
-      return check.fault();
+      check = new AdvertValidator(decoder, expected, true, 0);
+      return check.dropReason();
     }
 
     private ExpectedAdvert.Builder expected() {
-      return ExpectedAdvert.of(InetAddress.ofLiteral("fe80::2")).addresses(VIPS6);
+      return ExpectedAdvert.builder(InetAddress.ofLiteral("fe80::2")).addresses(VIPS6);
     }
 
     @Test
@@ -252,7 +260,7 @@ class AuthenticatedAdvertTest {
       assertThat(decoder.addresses()).isEqualTo(VIPS6);
       assertThat(Objects.requireNonNull(check).firstNotLinkLocal()).isFalse();
       bytes[20] ^= 1;
-      assertThat(new AdvertCheck(decoder, expected().build(), true, 0).fault())
+      assertThat(new AdvertValidator(decoder, expected().build(), true, 0).dropReason())
           .isEqualTo(VrrpCounter.CHECKSUM);
     }
 
@@ -261,7 +269,7 @@ class AuthenticatedAdvertTest {
     void version2() {
       Advert advert = new Advert(2, 51, 150, 100, VIPS6, new AdvertAuthentication.None());
       Envelope envelope = new Envelope(from, group, 255, 0, ChecksumStyle.PLAIN, group);
-      length = new AdvertPacket(advert, envelope, null, false).write(150, 1, null, packet);
+      length = new AdvertTemplate(advert, envelope, null, false).write(150, 1, null, packet);
       assertThat(length).isEqualTo(8 + 16 * VIPS6.size());
       assertThat(judgeVersion2()).isNull();
       length += 8;
@@ -279,7 +287,7 @@ class AuthenticatedAdvertTest {
           AddressBits.high(group),
           AddressBits.low(group),
           255);
-      return new AdvertCheck(decoder, expected().version(2).build(), true, 0).fault();
+      return new AdvertValidator(decoder, expected().version(2).build(), true, 0).dropReason();
     }
 
     @Test
@@ -306,15 +314,17 @@ class AuthenticatedAdvertTest {
   @Test
   @DisplayName("V-10 old_unicast_checksum never: the old form is not accepted")
   void neverTheOldForm() {
-    AdvertPacket old =
-        new AdvertPacket(
+    AdvertTemplate old =
+        new AdvertTemplate(
             new Advert(3, 51, 150, 100, VIPS, new AdvertAuthentication.None()),
             new Envelope(SENDER, SELF, 255, 0, ChecksumStyle.PSEUDO_HEADER_OF_GROUP, GROUP),
             null,
             false);
     length = old.write(150, 1, null, packet);
     ExpectedAdvert.Builder peer =
-        ExpectedAdvert.of(SELF).addresses(VIPS).peers(List.of(new UnicastPeer(SENDER, 0, 255)));
+        ExpectedAdvert.builder(SELF)
+            .addresses(VIPS)
+            .peers(List.of(new UnicastPeer(SENDER, 0, 255)));
     assertThat(judge4(peer.adaptUnicastChecksum(true).build(), 0)).isNull();
     assertThat(judge4(peer.adaptUnicastChecksum(false).build(), 0))
         .isEqualTo(VrrpCounter.CHECKSUM_STYLE);

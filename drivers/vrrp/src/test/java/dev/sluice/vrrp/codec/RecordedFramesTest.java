@@ -87,10 +87,10 @@ class RecordedFramesTest {
   /** V-16. */
   private static void neighbourAdvertisement(RecordedFrames.Frame frame, Matcher m) {
     byte[] mac = Arrays.copyOfRange(frame.bytes(), 6, 12);
-    byte[] out = new byte[NeighbourAdvertisement.LENGTH];
+    byte[] out = new byte[NeighborAdvertisement.LENGTH];
     Inet6Address address = (Inet6Address) Inet6Address.ofLiteral(m.group(2));
     boolean router = "1".equals(m.group(3));
-    assertThat(NeighbourAdvertisement.encode(mac, address, router, MemorySegment.ofArray(out)))
+    assertThat(NeighborAdvertisement.encode(mac, address, router, MemorySegment.ofArray(out)))
         .isEqualTo(frame.bytes().length);
     assertThat(out).isEqualTo(frame.bytes());
   }
@@ -117,12 +117,12 @@ class RecordedFramesTest {
     Matcher trailer = TRAILER.matcher(comment);
     boolean trailed = trailer.find();
     ExpectedAdvert.Builder expected =
-        ExpectedAdvert.of(InetAddress.ofLiteral(ipv4 ? "10.77.0.99" : "fe80::99"))
+        ExpectedAdvert.builder(InetAddress.ofLiteral(ipv4 ? "10.77.0.99" : "fe80::99"))
             .version(version)
             .intervalCentis(wanted.intervalCentis())
             .addresses(wanted.addresses())
             .authentication(wanted.authentication())
-            .ah(new AhAssociation(password(frame)))
+            .ah(new IpsecAhAuthenticator(password(frame)))
             .checksum(version == 2 ? ChecksumStyle.PLAIN : style)
             .hmac(trailed ? hmac(trailer) : null);
     if (unicast) {
@@ -142,9 +142,9 @@ class RecordedFramesTest {
                 AddressBits.low(destination),
                 ip[7] & 0xff);
     assertThat(loaded).isTrue();
-    AdvertCheck check =
-        new AdvertCheck(decoder, expected.build(), true, trailed ? number(trailer) : 0);
-    assertThat(check.fault()).isNull();
+    AdvertValidator check =
+        new AdvertValidator(decoder, expected.build(), true, trailed ? number(trailer) : 0);
+    assertThat(check.dropReason()).isNull();
     assertThat(decoder.source()).isEqualTo(source);
     assertThat(decoder.destination()).isEqualTo(destination);
     assertThat(decoder.hopLimit()).isEqualTo(ttl);
@@ -178,15 +178,15 @@ class RecordedFramesTest {
     int identification = ((packet[4] & 0xff) << 8) | (packet[5] & 0xff);
     InetAddress group =
         InetAddress.ofLiteral(source instanceof Inet4Address ? "224.0.0.18" : "ff02::12");
-    AhAssociation ah = new AhAssociation(password(frame));
+    IpsecAhAuthenticator ah = new IpsecAhAuthenticator(password(frame));
     Matcher seal = SEAL.matcher(comment);
     if (seal.find()) {
-      ah.sentOrHeard(Long.parseLong(seal.group(2)) - 1);
+      ah.advanceSequenceTo(Long.parseLong(seal.group(2)) - 1);
     }
     Matcher trailer = TRAILER.matcher(comment);
     boolean trailed = trailer.find();
-    AdvertPacket image =
-        new AdvertPacket(
+    AdvertTemplate image =
+        new AdvertTemplate(
             advert,
             new AdvertEncoder.Envelope(source, destination, ttl, 0, style, group),
             ah,
@@ -230,10 +230,10 @@ class RecordedFramesTest {
     return frame.file().contains("unicast") ? "k1" : "s3cret12";
   }
 
-  private static HmacAssociation hmac(Matcher trailer) {
+  private static AdvertHmacAuthenticator hmac(Matcher trailer) {
     int key = Integer.parseInt(trailer.group(1));
-    return new HmacAssociation(
-        List.of(COUNTING, ASCII), key, HmacAssociation.Mode.ENFORCE, true, 5, 0);
+    return new AdvertHmacAuthenticator(
+        List.of(COUNTING, ASCII), key, AdvertHmacAuthenticator.Mode.ENFORCE, true, 5, 0);
   }
 
   private static long number(Matcher trailer) {

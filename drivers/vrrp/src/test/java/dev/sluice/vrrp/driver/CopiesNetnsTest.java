@@ -7,12 +7,12 @@ import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.linux.socket.RawIpSocket;
 import dev.sluice.linux.testing.TestNet;
+import dev.sluice.vrrp.DesiredVrrpConfig;
 import dev.sluice.vrrp.VrrpCounter;
-import dev.sluice.vrrp.VrrpDesired;
 import dev.sluice.vrrp.VrrpEvent;
 import dev.sluice.vrrp.VrrpSnapshot.Copies;
 import dev.sluice.vrrp.VrrpState;
-import dev.sluice.vrrp.copy.CopyCodec;
+import dev.sluice.vrrp.copy.AdvertCopyCodec;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.net.InetAddress;
@@ -48,7 +48,7 @@ class CopiesNetnsTest {
   }
 
   private static void keys(TestRouter router, String... names) {
-    router.driver.copyKeys(
+    router.driver.setCopyKeys(
         Stream.of(names).map(name -> name.getBytes(StandardCharsets.UTF_8)).toList());
   }
 
@@ -63,9 +63,9 @@ class CopiesNetnsTest {
             router.namespace,
             () ->
                 ConfigLoader.parse(
-                        "test.conf", text.replace(';', '\n'), ConfigEnvironment.ofThisMachine(id))
+                        "test.conf", text.replace(';', '\n'), ConfigEnvironment.ofThisHost(id))
                     .configuration());
-    router.driver.apply(VrrpDesired.of(file, Map.of())).join();
+    router.driver.apply(DesiredVrrpConfig.of(file, Map.of())).join();
   }
 
   /** Starts router 1 or 2 of a pair; PEER in the lines is the other one's address. */
@@ -113,8 +113,9 @@ class CopiesNetnsTest {
         TestRouter master = new TestRouter(net.host(1));
         TestRouter backup = new TestRouter(net.host(2))) {
       startFiltered(master, backup, prefix, vip, lines);
-      TestNet.await("the notice", () -> !copies(backup).onlyFrom().isEmpty(), backup::instance);
-      assertThat(copies(master).work()).isTrue();
+      TestNet.await(
+          "the notice", () -> !copies(backup).onlyCopiesFrom().isEmpty(), backup::instance);
+      assertThat(copies(master).isWorking()).isTrue();
 
       nft(backup, "delete table inet f");
       long sentBefore = master.counter(VrrpCounter.ADVERT_SENT);
@@ -122,7 +123,7 @@ class CopiesNetnsTest {
       awaitMore(master, VrrpCounter.ADVERT_SENT, 3);
       assertThat(backup.counter(VrrpCounter.ADVERT_RECEIVED) - receivedBefore)
           .isLessThanOrEqualTo(master.counter(VrrpCounter.ADVERT_SENT) - sentBefore + 1);
-      assertThat(copies(backup).onlyFrom()).isEmpty();
+      assertThat(copies(backup).onlyCopiesFrom()).isEmpty();
 
       dropVrrp(backup);
       awaitMore(backup, VrrpCounter.COPY_USED, 1);
@@ -178,7 +179,7 @@ class CopiesNetnsTest {
         TestRouter backup = new TestRouter(net.host(2));
         RawIpSocket recorder = udp(backup);
         RawIpSocket replayer = udp(master)) {
-      recorder.accept(CopyCodec.datagramsTo(8849));
+      recorder.attachFilter(AdvertCopyCodec.filterByPort(8849));
       startFiltered(master, backup, "10.77.0.", VIP, FAST);
       List<MemorySegment> recorded = recorded(recorder);
       assertThat(recorded).hasSizeGreaterThan(5);
@@ -212,7 +213,7 @@ class CopiesNetnsTest {
         TestRouter backup = new TestRouter(net.host(2));
         RawIpSocket recorder = udp(master);
         RawIpSocket replayer = udp(backup)) {
-      recorder.accept(CopyCodec.datagramsTo(8849));
+      recorder.attachFilter(AdvertCopyCodec.filterByPort(8849));
       startFiltered(master, backup, "10.77.0.", VIP, FAST);
       List<MemorySegment> recorded = recorded(recorder);
       assertThat(recorded).isNotEmpty();
@@ -222,7 +223,7 @@ class CopiesNetnsTest {
           recorded.forEach(one -> replayer.send(one, (int) one.byteSize(), MASTER));
         }
       }
-      long worst = master.driver.snapshot().lateness().worstNanos();
+      long worst = master.driver.snapshot().lateness().maxNanos();
       System.out.printf("the latest advert was %d microseconds late%n", worst / 1_000);
       assertThat(Duration.ofNanos(worst)).isLessThan(Duration.ofMillis(200));
       assertThat(backup.counter(VrrpCounter.BECAME_MASTER)).isZero();
@@ -275,7 +276,7 @@ class CopiesNetnsTest {
   }
 
   private static RawIpSocket udp(TestRouter on) {
-    return TestNet.in(on.namespace, () -> RawIpSocket.open(CopyCodec.IP_PROTOCOL));
+    return TestNet.in(on.namespace, () -> RawIpSocket.open(AdvertCopyCodec.IP_PROTOCOL));
   }
 
   /** The datagrams that wait in a socket, from their UDP header on. */
@@ -306,7 +307,8 @@ class CopiesNetnsTest {
       master.await(VrrpState.MASTER);
       start(backup, 2, "10.78.0.", VIP, FAST);
       backup.await(VrrpState.MASTER);
-      assertThat(copies(backup).obstacle()).isEqualTo(Copies.Obstacle.OTHER_NETWORK);
+      assertThat(copies(backup).unavailableReason())
+          .isEqualTo(Copies.UnavailableReason.OTHER_NETWORK);
     }
   }
 
@@ -336,7 +338,7 @@ class CopiesNetnsTest {
       assertThat(all)
           .extracting(router -> String.valueOf(router.instance().master()))
           .containsExactly("/10.77.0.1", "/10.77.0.1", "/10.77.0.3", "/10.77.0.3");
-      assertThat(d1.instance().adverts().heard() + d3.instance().adverts().heard()).isZero();
+      assertThat(d1.instance().adverts().received() + d3.instance().adverts().received()).isZero();
       net.cable(3, false);
       d4.await(VrrpState.MASTER);
       assertThat(d2.counter(VrrpCounter.BECAME_MASTER)).isZero();

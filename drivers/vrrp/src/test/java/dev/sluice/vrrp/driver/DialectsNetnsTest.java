@@ -43,7 +43,7 @@ class DialectsNetnsTest {
   }
 
   @Test
-  void adversariesWithoutTheKeyAreNotHeardOverIpv6() {
+  void advertsWithoutTheKeyAreIgnoredOverIpv6() {
     try (TestNet net = new TestNet();
         TestRouter one = new TestRouter(net.host(1));
         TestRouter two = new TestRouter(net.host(2));

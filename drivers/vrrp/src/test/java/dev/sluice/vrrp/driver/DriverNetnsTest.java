@@ -84,7 +84,7 @@ class DriverNetnsTest {
   }
 
   @Test
-  void announcesItsAddressesInTwoBursts() {
+  void sendsGarpInTwoBursts() {
     try (TestNet net = new TestNet()) {
       String observer = net.host(9);
       String director = net.host(1);
@@ -252,7 +252,7 @@ class DriverNetnsTest {
   }
 
   @Test
-  void aCutCableIsAFaultAndTheOtherTakesOver() {
+  void aLinkFailureIsAFaultAndThePeerTakesOver() {
     try (TestNet net = new TestNet();
         TestRouter one = new TestRouter(net.host(1));
         TestRouter two = new TestRouter(net.host(2))) {
@@ -310,19 +310,19 @@ class DriverNetnsTest {
       assertThat(one.state()).isEqualTo(VrrpState.INIT);
       assertThat(one.instance().faults()).containsExactly("script must has not run yet");
       two.await(VrrpState.MASTER);
-      one.driver.scriptResult("must", true, "exit status 0");
-      one.driver.scriptResult("chk", true, "exit status 0");
+      one.driver.onScriptResult("must", true, "exit status 0");
+      one.driver.onScriptResult("chk", true, "exit status 0");
       one.await(VrrpState.MASTER);
-      one.driver.scriptResult("chk", false, "exit status 1");
+      one.driver.onScriptResult("chk", false, "exit status 1");
       assertThat(one.instance().effectivePriority()).isEqualTo(150);
-      one.driver.scriptResult("chk", false, "exit status 1");
+      one.driver.onScriptResult("chk", false, "exit status 1");
       two.await(VrrpState.MASTER);
       assertThat(one.instance().terms()).isEqualTo("base 150 −60 chk");
       assertThat(one.instance().effectivePriority()).isEqualTo(90);
       assertThat(one.driver.snapshot().scripts())
           .extracting(VrrpSnapshot.Script::flaps)
           .containsExactly(1L, 0L);
-      one.driver.scriptResult("must", false, "killed by signal 9");
+      one.driver.onScriptResult("must", false, "killed by signal 9");
       one.await(VrrpState.FAULT);
       assertThat(one.instance().faults()).containsExactly("script must fails");
     }
@@ -342,7 +342,7 @@ class DriverNetnsTest {
   }
 
   @Test
-  void unicastTellsPeersApart() {
+  void unicastDistinguishesPeers() {
     try (TestNet net = new TestNet();
         TestRouter one = new TestRouter(net.host(1));
         TestRouter two = new TestRouter(net.host(2))) {
@@ -441,12 +441,12 @@ class DriverNetnsTest {
   }
 
   @Test
-  void whatCannotRunIsRefusedInWords() {
+  void anUnrunnableConfigurationIsRefusedWithAMessage() {
     try (TestNet net = new TestNet();
         TestRouter one = new TestRouter(net.host(1))) {
       Conf nowhere = Conf.of(150).device(null).peer("10.77.0.2");
-      assertThat(VrrpDriver.unsupported(nowhere.build())).isPresent();
-      assertThat(VrrpDriver.unsupported(Conf.of(100).build())).isEmpty();
+      assertThat(VrrpDriver.unsupportedReason(nowhere.build())).isPresent();
+      assertThat(VrrpDriver.unsupportedReason(Conf.of(100).build())).isEmpty();
       one.apply(nowhere);
       assertThat(one.instance("VI_1").state()).isEqualTo(VrrpState.FAULT);
       assertThat(one.instance("VI_1").faults().getFirst()).contains("unicast_src_ip is needed");

@@ -88,7 +88,9 @@ final class DriverProcess implements AutoCloseable {
     String text = Files.readString(Path.of(args[0]));
     VrrpDriver driver =
         VrrpDriver.start(
-            System.out::println, args.length > 1 ? Path.of(args[1]) : null, Firewall.TABLE);
+            System.out::println,
+            args.length > 1 ? Path.of(args[1]) : null,
+            VrrpNftablesFirewall.DEFAULT_TABLE);
     driver.apply(TestRouter.desired(text)).join();
     new CountDownLatch(1).await();
   }

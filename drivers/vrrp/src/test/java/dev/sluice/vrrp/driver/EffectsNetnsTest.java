@@ -4,7 +4,7 @@ import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.sluice.linux.netlink.RouteNetlink;
+import dev.sluice.linux.netlink.RtnetlinkClient;
 import dev.sluice.linux.socket.PacketSocket;
 import dev.sluice.linux.testing.TestNet;
 import dev.sluice.vrrp.VrrpCounter;
@@ -53,7 +53,7 @@ class EffectsNetnsTest {
         TestNet.in(
             namespace,
             () -> {
-              try (RouteNetlink netlink = RouteNetlink.open()) {
+              try (RtnetlinkClient netlink = RtnetlinkClient.open()) {
                 return PacketSocket.listen(
                     netlink.link("eth0").orElseThrow().index(), PacketSocket.ALL);
               }
@@ -80,7 +80,7 @@ class EffectsNetnsTest {
   }
 
   @Test
-  void anotherMulticastGroupIsAnotherWorld() {
+  void multicastGroupsAreIsolated() {
     try (TestNet net = new TestNet();
         TestRouter one = new TestRouter(net.host(1));
         TestRouter two = new TestRouter(net.host(2));
@@ -133,7 +133,7 @@ class EffectsNetnsTest {
   }
 
   @Test
-  void whoDoesNotTrackItsInterfaceStays() {
+  void aMasterThatDoesNotTrackItsInterfaceStaysMaster() {
     try (TestNet net = new TestNet();
         TestRouter one = new TestRouter(net.host(1))) {
       one.apply(instance(200, "dont_track_primary") + instance("VI_2", 52, 200, "10.77.0.102", ""));
@@ -187,9 +187,9 @@ class EffectsNetnsTest {
           }
           """
               + instance(100, "track_file {\nnumber\n}\ntrack_process {\nserver\nmust\n}"));
-      one.driver.fileValue("number", 5, "5");
-      one.driver.processes("server", true, 1, "1 runs");
-      one.driver.processes("must", true, 1, "1 runs");
+      one.driver.onFileValue("number", 5, "5");
+      one.driver.onProcessState("server", true, 1, "1 runs");
+      one.driver.onProcessState("must", true, 1, "1 runs");
       one.await(VrrpState.MASTER);
       TestNet.await(
           "the sum", () -> one.instance().effectivePriority() == 140, () -> one.instance().terms());
@@ -200,12 +200,12 @@ class EffectsNetnsTest {
       assertThat(one.instance().trackers())
           .extracting(t -> t.name() + " " + t.processes())
           .contains("number 0", "server 1", "must 1");
-      one.driver.processes("server", false, 0, "none runs");
+      one.driver.onProcessState("server", false, 0, "none runs");
       TestNet.await(
           "it is less", () -> one.instance().effectivePriority() == 110, () -> one.instance());
-      one.driver.processes("must", false, 0, "none runs");
+      one.driver.onProcessState("must", false, 0, "none runs");
       one.await(VrrpState.FAULT);
-      one.driver.processes("must", true, 1, "1 runs");
+      one.driver.onProcessState("must", true, 1, "1 runs");
       one.await(VrrpState.MASTER);
     }
   }
@@ -232,7 +232,7 @@ class EffectsNetnsTest {
               """
               + instance(100, "")
               + instance("VI_2", 52, 100, "10.77.0.102", ""));
-      one.driver.fileValue("number", 7, "7");
+      one.driver.onFileValue("number", 7, "7");
       TestNet.await(
           "both count it",
           () ->
@@ -283,7 +283,7 @@ class EffectsNetnsTest {
 
   /** V-34: two groups that have one id by chance. Nobody may lose its address by it. */
   @Test
-  void anotherGroupWithOurIdIsLetBe() {
+  void anotherGroupWithTheSameIdIsIgnored() {
     try (TestNet net = new TestNet();
         TestRouter one = new TestRouter(net.host(1));
         TestRouter two = new TestRouter(net.host(2))) {
@@ -303,7 +303,7 @@ class EffectsNetnsTest {
   }
 
   @Test
-  void announcementsAreRepeatedForEver() {
+  void garpIsRepeatedIndefinitely() {
     try (TestNet net = new TestNet();
         TestRouter one = new TestRouter(net.host(1))) {
       one.apply(
@@ -315,7 +315,7 @@ class EffectsNetnsTest {
 
   /** Groups of devices share a rate: two addresses on it go out one after the other. */
   @Test
-  void announcementsOfAGroupOfDevicesArePaced() {
+  void garpIsRateLimitedPerDeviceGroup() {
     try (TestNet net = new TestNet();
         TestRouter one = new TestRouter(net.host(1))) {
       long begin = System.nanoTime();
@@ -379,7 +379,7 @@ class EffectsNetnsTest {
 
   /** As when the network is set up again: then the kernel counts the machine's as one of ours. */
   @Test
-  void anAddressOfTheMachineThatCameLaterStays() {
+  void aHostAddressAddedLaterIsKept() {
     try (TestNet net = new TestNet()) {
       String host = net.host(1);
       TestNet.ip("-n", host, "link", "add", "lan", "type", "bridge");

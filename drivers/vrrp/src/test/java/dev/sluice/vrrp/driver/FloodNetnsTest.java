@@ -2,7 +2,7 @@ package dev.sluice.vrrp.driver;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.linux.netlink.RouteNetlink;
+import dev.sluice.linux.netlink.RtnetlinkClient;
 import dev.sluice.linux.socket.RawIpSocket;
 import dev.sluice.linux.testing.TestNet;
 import dev.sluice.vrrp.VrrpCounter;
@@ -25,7 +25,7 @@ class FloodNetnsTest {
         namespace,
         () -> {
           RawIpSocket socket = RawIpSocket.open(112);
-          try (RouteNetlink netlink = RouteNetlink.open()) {
+          try (RtnetlinkClient netlink = RtnetlinkClient.open()) {
             socket.setMulticastInterface(netlink.link("eth0").orElseThrow().index());
           }
           return socket;
@@ -33,7 +33,7 @@ class FloodNetnsTest {
   }
 
   @Test
-  void whereAdvertsMayBeLostSilenceIsDoubtedOnce() {
+  void possibleAdvertLossDelaysTheTakeoverOnce() {
     MemorySegment nonsense = Arena.ofAuto().allocate(64);
     try (TestNet net = new TestNet();
         TestRouter master = new TestRouter(net.host(1));

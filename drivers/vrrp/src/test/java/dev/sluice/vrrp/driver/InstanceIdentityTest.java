@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.vrrp.driver.TestRouter.Conf;
 import dev.sluice.vrrp.lifecycle.InstanceIdentity;
-import dev.sluice.vrrp.lifecycle.InstanceIdentity.Known;
+import dev.sluice.vrrp.lifecycle.InstanceIdentity.Running;
 import java.net.InetAddress;
 import java.util.Arrays;
 import java.util.List;
@@ -17,8 +17,8 @@ class InstanceIdentityTest {
   private static final InetAddress LOCAL = InetAddress.ofLiteral("10.77.0.1");
 
   private static Map<String, String> survivors(List<Conf> running, Conf... next) {
-    return InstanceIdentity.survivors(
-        running.stream().map(conf -> new Known(conf.build(), LOCAL)).toList(),
+    return InstanceIdentity.matchRunningInstances(
+        running.stream().map(conf -> new Running(conf.build(), LOCAL)).toList(),
         Arrays.stream(next).map(Conf::build).toList());
   }
 
@@ -58,7 +58,7 @@ class InstanceIdentityTest {
   }
 
   @Test
-  void whoSharesAnAddressIsASuccessor() {
+  void anInstanceThatSharesAnAddressIsASuccessor() {
     VrrpInstance before = conf("A", 1).build();
     assertThat(InstanceIdentity.shareAddress(before, conf("A", 2).build())).isTrue();
     assertThat(InstanceIdentity.shareAddress(before, conf("A", 2).vips("10.77.0.9").build()))

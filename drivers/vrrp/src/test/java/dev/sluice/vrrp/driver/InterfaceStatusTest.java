@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.linux.netlink.Link;
-import dev.sluice.vrrp.driver.device.Interfaces;
+import dev.sluice.vrrp.driver.device.InterfaceTable;
 import dev.sluice.vrrp.machine.FaultReason;
 import java.net.InetAddress;
 import java.util.List;
@@ -29,7 +29,7 @@ class InterfaceStatusTest {
     "0xc8, 'source address fd77::1 cannot be used: another machine on the link has it, too'"
   })
   void aSourceIsThereWhenTheKernelSaysSo(String flags, @Nullable String fault) {
-    Interfaces interfaces = new Interfaces();
+    InterfaceTable interfaces = new InterfaceTable();
     boolean _ = interfaces.put(Link.of(2).name("lo").flags(UP).build());
     boolean _ =
         interfaces.put(
@@ -52,7 +52,7 @@ class InterfaceStatusTest {
             .instances()
             .getFirst();
     InterfaceStatus status = InterfaceStatus.of(config, interfaces, Set.of());
-    assertThat(status.faults().stream().map(FaultReason::words).collect(joining()))
+    assertThat(status.faults().stream().map(FaultReason::description).collect(joining()))
         .isEqualTo(fault == null ? "" : fault);
     assertThat(status.local()).isEqualTo(fault == null ? SOURCE : null);
   }
@@ -67,7 +67,7 @@ class InterfaceStatusTest {
     "pink, 0, INTERFACE_MISSING"
   })
   void onlyASourceInItsVrfCounts(String vrf, int ifindex, FaultReason.@Nullable Kind fault) {
-    Interfaces interfaces = new Interfaces();
+    InterfaceTable interfaces = new InterfaceTable();
     List.of(
             Link.of(2).name("eth1").flags(UP),
             Link.of(3).name("red").flags(UP).vrfTable(10),

@@ -82,7 +82,7 @@ class KeepalivedTest {
 
   @ParameterizedTest
   @EnumSource(names = {"V2_PASS", "V3_IPV6"})
-  void weAreBetter(Dialect dialect) {
+  void sluiceHasTheHigherPriority(Dialect dialect) {
     Keepalived.assumePresent();
     try (TestNet net = new TestNet()) {
       String ourHost = net.host(1);
@@ -110,13 +110,13 @@ class KeepalivedTest {
   @EnumSource(
       names = {"V2_PASS", "V3_IPV6"},
       mode = EnumSource.Mode.EXCLUDE)
-  void weAreBetterInTheOtherDialects(Dialect dialect) {
-    weAreBetter(dialect);
+  void sluiceHasTheHigherPriorityInTheOtherDialects(Dialect dialect) {
+    sluiceHasTheHigherPriority(dialect);
   }
 
   @ParameterizedTest
   @EnumSource(names = "V3")
-  void keepalivedIsBetter(Dialect dialect) {
+  void keepalivedHasTheHigherPriority(Dialect dialect) {
     Keepalived.assumePresent();
     try (TestNet net = new TestNet()) {
       String ourHost = net.host(1);
@@ -159,8 +159,8 @@ class KeepalivedTest {
   @ParameterizedTest
   @Tag("rest")
   @EnumSource(names = "V3", mode = EnumSource.Mode.EXCLUDE)
-  void keepalivedIsBetterInTheOtherDialects(Dialect dialect) {
-    keepalivedIsBetter(dialect);
+  void keepalivedHasTheHigherPriorityInTheOtherDialects(Dialect dialect) {
+    keepalivedHasTheHigherPriority(dialect);
   }
 
   @Test

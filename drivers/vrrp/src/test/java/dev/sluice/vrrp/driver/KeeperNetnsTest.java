@@ -24,7 +24,7 @@ class KeeperNetnsTest {
   }
 
   @Test
-  void anAddressTakenByOthersIsPutBackAndNobodyNotices() {
+  void aRemovedAddressIsRestoredWithoutAStateChange() {
     try (TestNet net = new TestNet();
         TestRouter one = new TestRouter(net.host(1))) {
       one.apply(Conf.of(150).excluded("fd77::100"));
@@ -34,7 +34,7 @@ class KeeperNetnsTest {
         int times = i;
         TestNet.ip("-n", one.namespace, "address", "delete", VIP + "/32", "dev", "eth0");
         one.awaitEvent(
-            "put back", e -> e instanceof VrrpEvent.Restored restored && restored.times() == times);
+            "put back", e -> e instanceof VrrpEvent.Restored restored && restored.count() == times);
         assertThat(one.has(VIP)).isTrue();
       }
       TestNet.ip("-n", one.namespace, "address", "delete", "fd77::100/128", "dev", "eth0");
@@ -46,7 +46,7 @@ class KeeperNetnsTest {
   }
 
   @Test
-  void whatTheKernelRefusesIsToldAsLongAsItIsMissing() {
+  void aRefusedAddressIsReportedWhileItIsMissing() {
     try (TestNet net = new TestNet();
         TestRouter one = new TestRouter(net.host(1))) {
       ipv6(one.namespace, false);
@@ -71,7 +71,7 @@ class KeeperNetnsTest {
 
   /** It would take the address from a router that serves it, and serve nobody. */
   @Test
-  void whoMaySetNoAddressesIsNeverMaster() {
+  void aRouterThatMayNotAddAddressesIsNeverMaster() {
     try (TestNet net = new TestNet();
         DriverProcess one =
             new DriverProcess(
@@ -93,7 +93,7 @@ class KeeperNetnsTest {
   }
 
   @Test
-  void someoneWhoNeverStopsIsMetAtALimitedRate() {
+  void repeatedRemovalsAreRepairedAtALimitedRate() {
     try (TestNet net = new TestNet();
         TestRouter one = new TestRouter(net.host(1))) {
       one.apply(Conf.of(150));
@@ -119,7 +119,7 @@ class KeeperNetnsTest {
   }
 
   @Test
-  void addressesOfAKilledPredecessorGoWhenAnotherRouterIsHeard() {
+  void addressesOfAKilledPredecessorAreRemovedWhenAnotherRouterAdvertises() {
     try (TestNet net = new TestNet();
         TestRouter two = new TestRouter(net.host(2))) {
       two.apply(Conf.of(200));
@@ -159,7 +159,7 @@ class KeeperNetnsTest {
 
   /** The source address is the virtual one: no predecessor can have left it. */
   @Test
-  void theMachinesOwnAddressIsNeverTakenAway() {
+  void theHostsOwnAddressIsNeverRemoved() {
     try (TestNet net = new TestNet();
         TestRouter two = new TestRouter(net.host(2))) {
       String host = net.host(1);

@@ -87,7 +87,7 @@ class KeywordsNetnsTest {
   void theNewMasterOfATrackedProgramAnnouncesTwiceMore() {
     try (TestNet net = new TestNet();
         TestRouter one = new TestRouter(net.host(1))) {
-      one.driver.program("nginx", true, "");
+      one.driver.onProgramState("nginx", true, "");
       one.apply(
           "vrrp_track_program nginx {\n  port 80\n}\n"
               + instance(

@@ -24,7 +24,7 @@ final class KilledDriver implements AutoCloseable {
   final Path file;
   private final Path folder;
   private final String namespace;
-  private final LastAdverts adverts;
+  private final LastAdvertFile adverts;
 
   KilledDriver(String namespace) {
     Assumptions.assumeTrue(Files.isWritable(MEMORY), "needs /dev/shm");
@@ -38,8 +38,8 @@ final class KilledDriver implements AutoCloseable {
     adverts = open(file);
   }
 
-  private LastAdverts open(Path of) {
-    return TestNet.in(namespace, () -> LastAdverts.open(of));
+  private LastAdvertFile open(Path of) {
+    return TestNet.in(namespace, () -> LastAdvertFile.open(of));
   }
 
   /** It spoke for this instance a moment ago, and is waited for so long. */
@@ -47,10 +47,10 @@ final class KilledDriver implements AutoCloseable {
     return spoke(configuration, priority, down, 0);
   }
 
-  /** Leaves an advert's note in the file; {@code wire}: {@link InstancePackets#memory}. */
+  /** Leaves an advert's note in the file; {@code wire}: {@link InstanceWireState#resumeState}. */
   KilledDriver spoke(String configuration, int priority, Duration down, long wire) {
     VrrpInstance config = config(configuration);
-    adverts.spoke(adverts.place(adverts.key(config)), priority, down.toNanos(), wire);
+    adverts.recordAdvert(adverts.allocateSlot(adverts.key(config)), priority, down.toNanos(), wire);
     config
         .held()
         .addresses()
@@ -77,12 +77,12 @@ final class KilledDriver implements AutoCloseable {
   }
 
   /** The file's note about an instance; null: it is not MASTER. */
-  LastAdverts.@Nullable Last last(String configuration) {
+  LastAdvertFile.@Nullable Entry last(String configuration) {
     try {
       // A copy: closing it removes the file.
       Path copy = Files.copy(file, folder.resolve("copy"));
-      try (LastAdverts read = open(copy)) {
-        return read.last(read.place(read.key(config(configuration))));
+      try (LastAdvertFile read = open(copy)) {
+        return read.lastAdvert(read.allocateSlot(read.key(config(configuration))));
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);

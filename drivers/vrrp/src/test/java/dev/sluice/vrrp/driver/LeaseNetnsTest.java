@@ -54,13 +54,13 @@ class LeaseNetnsTest {
   }
 
   @Test
-  void theAddressesOfADeadMasterGoByThemselves() {
+  void theAddressesOfADeadMasterExpire() {
     addressesGoAfter("KILL");
   }
 
   @Test
   @Tag("rest")
-  void soDoThoseOfAFrozenOne() {
+  void theAddressesOfAFrozenMasterExpire() {
     addressesGoAfter("STOP");
   }
 
@@ -193,7 +193,7 @@ class LeaseNetnsTest {
   }
 
   @Test
-  void theWayToTheMachinesOwnSubnetHasNoLifetimeOfOurs() {
+  void theRouteToTheHostsSubnetGetsNoLifetime() {
     try (TestNet net = new TestNet();
         TestRouter two = new TestRouter(host(net, 2))) {
       String host = host(net, 1);
@@ -238,7 +238,7 @@ class LeaseNetnsTest {
   }
 
   @Test
-  void aRouteThatRunsOutByAnEarlierVersionIsMended() {
+  void anExpiringRouteOfAnEarlierVersionIsRepaired() {
     try (TestNet net = new TestNet()) {
       String host = host(net, 1);
       String before = subnet(host);

@@ -145,7 +145,7 @@ class ReloadNetnsTest {
   }
 
   @Test
-  void aGroupAndItsMembersMayAllBeCalledOtherwise() {
+  void aGroupAndItsMembersMayAllBeRenamed() {
     try (TestNet net = new TestNet();
         TestRouter one = new TestRouter(net.host(1))) {
       String tracking = "track_interface {\n eth9\n }";
@@ -221,7 +221,7 @@ class ReloadNetnsTest {
   }
 
   @Test
-  void anotherVersionIsSpokenFromNowOn() {
+  void aVersionChangeAppliesAtOnce() {
     try (TestNet net = new TestNet();
         TestRouter one = new TestRouter(net.host(1));
         TestRouter two = new TestRouter(net.host(2))) {

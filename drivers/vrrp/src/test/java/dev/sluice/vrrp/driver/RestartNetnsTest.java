@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.linux.testing.TestNet;
 import dev.sluice.vrrp.VrrpEvent;
-import dev.sluice.vrrp.VrrpHolds;
 import dev.sluice.vrrp.VrrpState;
+import dev.sluice.vrrp.VrrpTakeoverHolds;
 import dev.sluice.vrrp.machine.TrackerReading;
 import java.time.Duration;
 import java.util.List;
@@ -57,8 +57,9 @@ class RestartNetnsTest {
       try (KilledDriver killed = new KilledDriver(host).spoke(now, 150, Duration.ofMillis(-1));
           TestRouter one = new TestRouter(host, killed.file)) {
         if (plane) {
-          one.driver.holds(
-              new VrrpHolds(new TrackerReading.Pending(), "being loaded", Duration.ZERO, Map.of()));
+          one.driver.setHolds(
+              new VrrpTakeoverHolds(
+                  new TrackerReading.Pending(), "being loaded", Duration.ZERO, Map.of()));
         }
         one.applyWithServices(now);
         // Longer than two elections, of 0.8 s and a second to spare each.
@@ -71,8 +72,9 @@ class RestartNetnsTest {
             },
             () -> "");
         assertThat(one.state()).isEqualTo(plane ? VrrpState.BACKUP : VrrpState.INIT);
-        one.driver.holds(new VrrpHolds(new TrackerReading.Up(), "", Duration.ZERO, Map.of()));
-        one.driver.scriptResult("chk", true, "");
+        one.driver.setHolds(
+            new VrrpTakeoverHolds(new TrackerReading.Up(), "", Duration.ZERO, Map.of()));
+        one.driver.onScriptResult("chk", true, "");
         one.await(VrrpState.MASTER);
         assertThat(one.events).noneMatch(event -> event instanceof VrrpEvent.AddressRemoved);
       }
@@ -82,7 +84,7 @@ class RestartNetnsTest {
   /** While it waits it hears who has taken over. */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void aRouterThatSpeaksMeanwhileHasTheAddressAlone(boolean plane) {
+  void aRouterThatAdvertisesMeanwhileIsTheOnlyAddressOwner(boolean plane) {
     String now = plane ? conf("0.2", 150, "") : tracking("chk");
     try (TestNet net = new TestNet()) {
       String host = net.host(1);
@@ -90,8 +92,9 @@ class RestartNetnsTest {
           TestRouter one = new TestRouter(host, killed.file);
           TestRouter two = new TestRouter(net.host(2))) {
         if (plane) {
-          one.driver.holds(
-              new VrrpHolds(new TrackerReading.Pending(), "being loaded", Duration.ZERO, Map.of()));
+          one.driver.setHolds(
+              new VrrpTakeoverHolds(
+                  new TrackerReading.Pending(), "being loaded", Duration.ZERO, Map.of()));
         }
         one.applyWithServices(now);
         assertThat(one.has("10.77.0.100")).isTrue();
@@ -146,7 +149,7 @@ class RestartNetnsTest {
 
   /** Else a peer would take its adverts for replays, or for broken ones. */
   @Test
-  void theWireGoesOnToo() {
+  void wireStateSurvivesARestart() {
     String sealed =
         conf("1", 150, "authentication {\n auth_type AH\n auth_pass s3cret12\n }")
             .replace("version 3", "version 2");
@@ -163,10 +166,10 @@ class RestartNetnsTest {
             // Adverts are noted by a thread of its own, which may come a little later.
             TestNet.await(
                 "a note with a later number than " + wire,
-                () -> Objects.requireNonNull(killed.last(now)).wire() > wire,
+                () -> Objects.requireNonNull(killed.last(now)).resumeState() > wire,
                 () -> "");
           } else {
-            assertThat(Objects.requireNonNull(killed.last(now)).wire()).isEqualTo(wire);
+            assertThat(Objects.requireNonNull(killed.last(now)).resumeState()).isEqualTo(wire);
           }
         }
       }
@@ -175,7 +178,7 @@ class RestartNetnsTest {
 
   /** The file has another interval than the adverts that the peers heard. */
   @Test
-  void thePeersPatienceCountsNotTheNewInterval() {
+  void thePeersTimeoutAppliesNotTheNewInterval() {
     for (boolean patient : new boolean[] {true, false}) {
       try (TestNet net = new TestNet()) {
         String host = net.host(1);

@@ -4,8 +4,8 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.linux.testing.TestNet;
+import dev.sluice.vrrp.DesiredVrrpConfig;
 import dev.sluice.vrrp.VrrpCounter;
-import dev.sluice.vrrp.VrrpDesired;
 import dev.sluice.vrrp.VrrpEvent;
 import dev.sluice.vrrp.VrrpSnapshot;
 import dev.sluice.vrrp.VrrpState;
@@ -49,7 +49,7 @@ class StallNetnsTest {
     void apply(Conf... instances) {
       var _ =
           driver.apply(
-              new VrrpDesired(
+              new DesiredVrrpConfig(
                   Arrays.stream(instances).map(Conf::build).toList(),
                   List.of(),
                   List.of(),
@@ -87,7 +87,7 @@ class StallNetnsTest {
   }
 
   @Test
-  void aBackupThatWasHeldUpReadsBeforeItTakesOver() throws InterruptedException {
+  void aStalledBackupReadsAdvertsBeforeItTakesOver() throws InterruptedException {
     try (TestNet net = new TestNet();
         TestRouter master = new TestRouter(net.host(1));
         Stallable backup = new Stallable(net.host(2))) {
@@ -113,13 +113,13 @@ class StallNetnsTest {
               requireNonNull(backup.instance().counters().get(VrrpCounter.ADVERT_RECEIVED)) >= 13L,
           backup::instance);
       assertThat(backup.became(VrrpState.MASTER)).isFalse();
-      assertThat(backup.driver.snapshot().lateness().worstNanos())
+      assertThat(backup.driver.snapshot().lateness().maxNanos())
           .isGreaterThan(Duration.ofSeconds(1).toNanos());
     }
   }
 
   @Test
-  void aMasterThatWasHeldUpLeavesWhoTookOverUnderNopreempt() throws InterruptedException {
+  void aStalledMasterYieldsToItsSuccessorUnderNopreempt() throws InterruptedException {
     try (TestNet net = new TestNet();
         Stallable master = new Stallable(net.host(1));
         TestRouter other = new TestRouter(net.host(2))) {

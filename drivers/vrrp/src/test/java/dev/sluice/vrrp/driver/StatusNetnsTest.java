@@ -3,14 +3,14 @@ package dev.sluice.vrrp.driver;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.linux.testing.TestNet;
+import dev.sluice.vrrp.DesiredVrrpConfig;
 import dev.sluice.vrrp.VrrpCounter;
-import dev.sluice.vrrp.VrrpDesired;
 import dev.sluice.vrrp.VrrpEvent;
-import dev.sluice.vrrp.VrrpHolds;
 import dev.sluice.vrrp.VrrpListener;
 import dev.sluice.vrrp.VrrpSnapshot;
 import dev.sluice.vrrp.VrrpState;
 import dev.sluice.vrrp.VrrpStatus;
+import dev.sluice.vrrp.VrrpTakeoverHolds;
 import dev.sluice.vrrp.driver.TestRouter.Conf;
 import dev.sluice.vrrp.machine.TrackerReading;
 import java.net.InetAddress;
@@ -25,8 +25,8 @@ import org.junit.jupiter.api.Test;
 /** Holds in, status and contests out. */
 @Tag("netns")
 class StatusNetnsTest {
-  private static final VrrpHolds BARRED =
-      new VrrpHolds(
+  private static final VrrpTakeoverHolds BARRED =
+      new VrrpTakeoverHolds(
           new TrackerReading.Up(),
           "",
           Duration.ZERO,
@@ -50,7 +50,7 @@ class StatusNetnsTest {
     }
 
     @Override
-    public void changed(VrrpStatus status) {
+    public void onStatusChanged(VrrpStatus status) {
       if (!status.instances().isEmpty() && first(status).state() == VrrpState.MASTER) {
         addedWhenMaster.add(added);
       }
@@ -58,7 +58,7 @@ class StatusNetnsTest {
     }
 
     @Override
-    public void contested(long contests) {
+    public void onDualMaster(long contests) {
       whenContested.add(driver.snapshot().instances().getFirst());
     }
 
@@ -72,10 +72,10 @@ class StatusNetnsTest {
     return status.instances().getFirst();
   }
 
-  private static VrrpDesired desired(String name) {
+  private static DesiredVrrpConfig desired(String name) {
     // With fast adverts, a pause of the JVM would count as a contest of this one.
     Conf other = Conf.of(100).name("other").version(2).vrid(52).vips("10.77.0.101");
-    return new VrrpDesired(
+    return new DesiredVrrpConfig(
         List.of(Conf.of(150).name(name).version(2).build(), other.build()),
         List.of(),
         List.of(),
@@ -83,46 +83,48 @@ class StatusNetnsTest {
   }
 
   @Test
-  void standbySurvivesAReloadThatStartsTheInstanceAnew() {
+  void standbySurvivesAReloadThatRestartsTheInstance() {
     try (TestNet net = new TestNet();
         TestRouter master = new TestRouter(net.host(2))) {
       Recorder heard = new Recorder(net.host(1));
       try (VrrpDriver driver = heard.driver) {
         master.apply(Conf.of(200).version(2)).await(VrrpState.MASTER);
         driver.apply(desired("VI_1")).join();
-        driver.leave("VI_1").join();
+        driver.enterStandby("VI_1").join();
         var anew = Conf.of(150).name("VI_1").version(2).vrid(53).vips("10.77.0.102").build();
-        driver.apply(new VrrpDesired(List.of(anew), List.of(), List.of(), Duration.ZERO)).join();
-        driver.revision(1);
-        assertThat(first(heard.await("revision 1", s -> s.revision() == 1)).standsBackSince())
+        driver
+            .apply(new DesiredVrrpConfig(List.of(anew), List.of(), List.of(), Duration.ZERO))
+            .join();
+        driver.setRevision(1);
+        assertThat(first(heard.await("revision 1", s -> s.revision() == 1)).standbySince())
             .isNotNull();
       }
     }
   }
 
   @Test
-  void aBarredRouterFollowsThenPreemptsThenGivesWay() {
+  void anIneligibleRouterFollowsThenPreemptsThenStepsDown() {
     try (TestNet net = new TestNet();
         TestRouter lower = new TestRouter(net.host(2))) {
       Recorder heard = new Recorder(net.host(1));
       try (VrrpDriver driver = heard.driver) {
         lower.apply(Conf.of(100).version(2)).await(VrrpState.MASTER);
-        driver.holds(BARRED);
+        driver.setHolds(BARRED);
         driver.apply(desired("VI_1")).join();
-        driver.revision(1);
+        driver.setRevision(1);
         assertThat(first(heard.await("revision 1", s -> s.revision() == 1)).state())
             .isEqualTo(VrrpState.BACKUP);
         TestNet.await(
             "more adverts than a preemption takes",
-            () -> driver.snapshot().instances().getFirst().adverts().heard() > 5,
+            () -> driver.snapshot().instances().getFirst().adverts().received() > 5,
             () -> heard.statuses);
         VrrpStatus following = heard.statuses.getLast();
-        assertThat(first(following).terms()).isZero();
+        assertThat(first(following).masterTerms()).isZero();
         assertThat(first(following).master()).isEqualTo(InetAddress.ofLiteral("10.77.0.2"));
 
-        driver.holds(VrrpHolds.NONE);
-        VrrpStatus master = heard.await("MASTER", s -> first(s).terms() == 1);
-        assertThat(master.contests()).isOne();
+        driver.setHolds(VrrpTakeoverHolds.NONE);
+        VrrpStatus master = heard.await("MASTER", s -> first(s).masterTerms() == 1);
+        assertThat(master.dualMasterCount()).isOne();
         assertThat(master.revision()).isOne();
         assertThat(master.instances().getLast()).isSameAs(following.instances().getLast());
         assertThat(heard.addedWhenMaster).containsOnly(true);
@@ -131,17 +133,17 @@ class StatusNetnsTest {
             .containsEntry(VrrpCounter.ARP_SENT, 0L);
 
         lower.await(VrrpState.BACKUP);
-        driver.holds(BARRED);
+        driver.setHolds(BARRED);
         driver.apply(desired("renamed")).join();
-        driver.giveWay("VI_1");
-        driver.giveWay("renamed");
-        driver.revision(2);
-        heard.await("the offer", s -> first(s).offering());
+        driver.stepDown("VI_1");
+        driver.stepDown("renamed");
+        driver.setRevision(2);
+        heard.await("the offer", s -> first(s).resigning());
         VrrpStatus left =
             heard.await("BACKUP", s -> s.revision() == 2 && first(s).state() == VrrpState.BACKUP);
         assertThat(first(left).name()).isEqualTo("renamed");
-        assertThat(first(left).terms()).isOne();
-        assertThat(first(left).standsBackSince()).isNull();
+        assertThat(first(left).masterTerms()).isOne();
+        assertThat(first(left).standbySince()).isNull();
       }
       assertThat(heard.statuses.getLast().instances()).isEmpty();
     }

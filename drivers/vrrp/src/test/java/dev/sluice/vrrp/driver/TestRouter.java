@@ -20,9 +20,9 @@ import dev.sluice.config.model.vrrp.UnicastPeer;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.config.model.vrrp.VrrpSyncGroup;
 import dev.sluice.linux.testing.TestNet;
-import dev.sluice.vrrp.PlaneNeed;
+import dev.sluice.vrrp.DesiredVrrpConfig;
+import dev.sluice.vrrp.PlaneDependency;
 import dev.sluice.vrrp.VrrpCounter;
-import dev.sluice.vrrp.VrrpDesired;
 import dev.sluice.vrrp.VrrpEvent;
 import dev.sluice.vrrp.VrrpSnapshot;
 import dev.sluice.vrrp.VrrpState;
@@ -50,7 +50,7 @@ final class TestRouter implements AutoCloseable {
 
   /** With a file by which it goes on where a killed predecessor left off. */
   TestRouter(String namespace, @Nullable Path lastAdverts) {
-    this(namespace, lastAdverts, Firewall.TABLE);
+    this(namespace, lastAdverts, VrrpNftablesFirewall.DEFAULT_TABLE);
   }
 
   /** A router with its own table of nftables, as several in one namespace need. */
@@ -66,7 +66,7 @@ final class TestRouter implements AutoCloseable {
   TestRouter apply(List<VrrpSyncGroup> groups, List<VrrpScript> scripts, Conf... instances) {
     driver
         .apply(
-            new VrrpDesired(
+            new DesiredVrrpConfig(
                 Arrays.stream(instances).map(Conf::build).toList(), groups, scripts, Duration.ZERO))
         .join();
     return this;
@@ -80,12 +80,13 @@ final class TestRouter implements AutoCloseable {
 
   /** Applies a configuration whose virtual addresses need the plane. */
   TestRouter applyWithServices(String configuration) {
-    VrrpDesired all = TestNet.in(namespace, () -> desired(configuration));
-    Map<String, PlaneNeed> needs =
-        all.instances().stream().collect(toMap(VrrpInstance::name, _ -> PlaneNeed.ALL_ADDRESSES));
+    DesiredVrrpConfig all = TestNet.in(namespace, () -> desired(configuration));
+    Map<String, PlaneDependency> needs =
+        all.instances().stream()
+            .collect(toMap(VrrpInstance::name, _ -> PlaneDependency.ALL_ADDRESSES));
     driver
         .apply(
-            new VrrpDesired(
+            new DesiredVrrpConfig(
                 all.instances(),
                 all.syncGroups(),
                 all.scripts(),
@@ -95,23 +96,22 @@ final class TestRouter implements AutoCloseable {
                 all.garpGroups(),
                 all.statics(),
                 needs,
-                all.bfdNeighbours(),
+                all.hasBfdSessions(),
                 all.copies()))
         .join();
     return this;
   }
 
   /** All that a configuration wants of VRRP; an error in it fails. */
-  static VrrpDesired desired(String text) {
-    LoadResult result =
-        ConfigLoader.parse("test.conf", text, ConfigEnvironment.ofThisMachine("test"));
+  static DesiredVrrpConfig desired(String text) {
+    LoadResult result = ConfigLoader.parse("test.conf", text, ConfigEnvironment.ofThisHost("test"));
     for (Diagnostic diagnostic : result.diagnostics()) {
       if (diagnostic.severity() == Diagnostic.Severity.ERROR) {
         throw new AssertionError(diagnostic.toString());
       }
     }
     Configuration configuration = result.configuration();
-    return new VrrpDesired(
+    return new DesiredVrrpConfig(
         configuration.vrrpInstances(),
         configuration.syncGroups(),
         configuration.trackers().scripts(),

@@ -6,13 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.linux.netlink.RouteNetlink;
+import dev.sluice.linux.netlink.RtnetlinkClient;
 import dev.sluice.linux.nftables.NftTable;
-import dev.sluice.linux.nftables.Nftables;
+import dev.sluice.linux.nftables.NftablesClient;
 import dev.sluice.linux.socket.PacketSocket;
 import dev.sluice.linux.testing.TestNet;
+import dev.sluice.vrrp.DesiredVrrpConfig;
 import dev.sluice.vrrp.VrrpCounter;
-import dev.sluice.vrrp.VrrpDesired;
 import dev.sluice.vrrp.VrrpEvent;
 import dev.sluice.vrrp.VrrpState;
 import java.io.IOException;
@@ -36,11 +36,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 class VmacTest {
   private static final String MAC = "00005e000133";
 
-  private static VrrpDesired desired(String text) {
+  private static DesiredVrrpConfig desired(String text) {
     Configuration configuration =
         ConfigLoader.parse("test.conf", text, ConfigEnvironment.withEveryInterface("test"))
             .configuration();
-    return new VrrpDesired(
+    return new DesiredVrrpConfig(
         configuration.vrrpInstances(),
         configuration.syncGroups(),
         configuration.trackers().scripts(),
@@ -79,7 +79,7 @@ class VmacTest {
           TestNet.in(
               namespace,
               () -> {
-                try (RouteNetlink netlink = RouteNetlink.open()) {
+                try (RtnetlinkClient netlink = RtnetlinkClient.open()) {
                   return PacketSocket.listen(
                       netlink.link("eth0").orElseThrow().index(), PacketSocket.ALL);
                 }
@@ -352,14 +352,14 @@ class VmacTest {
   }
 
   private static boolean table(String namespace) {
-    return table(namespace, Firewall.TABLE);
+    return table(namespace, VrrpNftablesFirewall.DEFAULT_TABLE);
   }
 
   private static boolean table(String namespace, String name) {
     return TestNet.in(
         namespace,
         () -> {
-          try (Nftables nftables = Nftables.open()) {
+          try (NftablesClient nftables = NftablesClient.open()) {
             return nftables.handle(name).isPresent();
           }
         });
@@ -377,12 +377,13 @@ class VmacTest {
         TestNet.in(
             one.namespace,
             () -> {
-              try (Nftables others = Nftables.open()) {
+              try (NftablesClient others = NftablesClient.open()) {
                 if (copy) {
                   // An old copy of ours stood in the file of the firewall.
-                  others.replace(new NftTable(Firewall.TABLE, List.of(), List.of()));
+                  others.replace(
+                      new NftTable(VrrpNftablesFirewall.DEFAULT_TABLE, List.of(), List.of()));
                 } else {
-                  others.delete(Firewall.TABLE);
+                  others.delete(VrrpNftablesFirewall.DEFAULT_TABLE);
                 }
                 return true;
               }
@@ -391,7 +392,7 @@ class VmacTest {
             "it is back",
             e ->
                 e instanceof VrrpEvent.Restored(var _, String what, long n)
-                    && what.equals("nftables table inet " + Firewall.TABLE)
+                    && what.equals("nftables table inet " + VrrpNftablesFirewall.DEFAULT_TABLE)
                     && n == times);
         assertThat(table(one.namespace)).isTrue();
         assertThat(one.counter(VrrpCounter.RESTORED)).isEqualTo(times);
@@ -404,8 +405,8 @@ class VmacTest {
    */
   @ParameterizedTest
   @ValueSource(strings = {"", "global_defs {\n nftables other\n}\n"})
-  void aTableOfFormerTimesGoes(String global) {
-    String table = global.isEmpty() ? Firewall.TABLE : "other";
+  void aLegacyTableIsRemoved(String global) {
+    String table = global.isEmpty() ? VrrpNftablesFirewall.DEFAULT_TABLE : "other";
     NftTable.Rule drop =
         NftTable.Rule.of(
             new NftTable.Expression.NetworkHeader(19, 1),
@@ -414,7 +415,9 @@ class VmacTest {
     NftTable left =
         new NftTable(
             table,
-            List.of(new NftTable.KeySet(Firewall.TABLE, NftTable.KeyType.IPV4_ADDRESS, List.of())),
+            List.of(
+                new NftTable.KeySet(
+                    VrrpNftablesFirewall.DEFAULT_TABLE, NftTable.KeyType.IPV4_ADDRESS, List.of())),
             List.of(new NftTable.Chain("in", NftTable.Hook.INPUT, -1, List.of(drop))));
     try (TestNet net = new TestNet()) {
       String one = net.host(1);
@@ -434,7 +437,7 @@ class VmacTest {
         TestNet.in(
             namespace,
             () -> {
-              try (Nftables nftables = Nftables.open()) {
+              try (NftablesClient nftables = NftablesClient.open()) {
                 nftables.replace(table);
               }
               return true;
@@ -442,7 +445,7 @@ class VmacTest {
   }
 
   @Test
-  void twoDaemonsOfAMachineHaveATableEach() {
+  void twoDaemonsOnAHostHaveATableEach() {
     try (TestNet net = new TestNet()) {
       String one = net.host(1);
       String three = net.host(3);
@@ -514,7 +517,7 @@ class VmacTest {
   /** NetworkManager and DHCP clients give the route to the own subnet a metric. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void theMachineKeepsItsOwnAddressWhenItsRouteHasAMetric(boolean separateRoute) {
+  void theHostKeepsItsOwnAddressWhenItsRouteHasAMetric(boolean separateRoute) {
     try (TestNet net = new TestNet()) {
       String one = net.host(1);
       String client = net.host(3);

@@ -25,12 +25,12 @@ class BetterThanTheOriginalTest {
   private static final long DOWN = VrrpTimers.masterDownNanos(3, 100, SECOND, 3);
 
   private static boolean speaks(Bench bench) {
-    return bench.actions.stream().anyMatch(a -> a instanceof Action.SendAdvert);
+    return bench.actions.stream().anyMatch(a -> a instanceof VrrpAction.SendAdvert);
   }
 
   private static long counted(Bench bench, VrrpCounter counter) {
     return bench.actions.stream()
-        .mapToLong(a -> a instanceof Action.Count(var c, long by) && c == counter ? by : 0)
+        .mapToLong(a -> a instanceof VrrpAction.Count(var c, long by) && c == counter ? by : 0)
         .sum();
   }
 
@@ -38,17 +38,17 @@ class BetterThanTheOriginalTest {
   class ConflictRepair {
     @Test
     @DisplayName("the winner announces again at once, after 1 s and after 10 s")
-    void announcesThreeTimes() {
+    void theWinnerSendsGarpThreeTimes() {
       GarpSettings garp =
           new GarpSettings(Duration.ZERO, 5, Duration.ZERO, 1, Duration.ZERO, 2, Duration.ZERO);
       Bench bench = Bench.master(settings().garp(garp)).advert(50, LOWER);
       long met = bench.now;
       assertThat(bench.actions)
-          .contains(new Action.ConflictWon(LOWER, 50), new Action.AnnounceAddresses(2));
+          .contains(new VrrpAction.ConflictWon(LOWER, 50), new VrrpAction.SendGarp(2));
       List<Long> announced = new ArrayList<>();
       while (bench.now < met + 30 * SECOND) {
         bench.runToDeadline();
-        if (bench.actions.contains(new Action.AnnounceAddresses(2))) {
+        if (bench.actions.contains(new VrrpAction.SendGarp(2))) {
           announced.add(bench.now - met);
         }
       }
@@ -57,7 +57,7 @@ class BetterThanTheOriginalTest {
 
     @Test
     @DisplayName("one conflict is one event, and its time is counted")
-    void isCounted() {
+    void aConflictIsCountedOnceWithItsDuration() {
       Bench bench = Bench.master(settings());
       long wins = 0;
       long millis = 0;
@@ -81,7 +81,7 @@ class BetterThanTheOriginalTest {
   class Stalls {
     @Test
     @DisplayName("V-77 silence counts from the receipt of the last advert")
-    void silenceCountsFromReceipt() {
+    void theDownTimerCountsFromTheLastAdvertsReceipt() {
       Bench bench = Bench.started(settings());
       long woke = bench.now + 60 * SECOND;
       // The kernel received it 59.9 s into the stall; the driver gives it with that time.
@@ -95,11 +95,11 @@ class BetterThanTheOriginalTest {
 
     @Test
     @DisplayName("a backup that was held up, or lost packets, hears first whether somebody speaks")
-    void silenceThatProvesNothing() {
+    void aBackupWaitsForAdvertsAfterAStallOrPacketLoss() {
       Map.of(
-              new MachineEvent.HeldUp(0),
+              new VrrpMachineEvent.Stalled(0),
               VrrpCounter.OVERSLEPT,
-              VrrpMachine.lost(),
+              VrrpMachine.advertsLost(),
               VrrpCounter.ADVERTS_LOST)
           .forEach((event, counter) -> {
             Bench bench = Bench.started(settings()).advert(150, LOWER);
@@ -120,16 +120,16 @@ class BetterThanTheOriginalTest {
 
     @Test
     @DisplayName("a backup that stood still until just before its timer hears first, too")
-    void aPauseThatEndsBeforeTheTimer() {
+    void aBackupWaitsForAdvertsAfterAStallJustBeforeItsTimeout() {
       VrrpRouter router = new VrrpRouter();
       router.add(settings().build(), 0);
       long heard = SECOND;
       router.on("VI_1", VrrpMachine.tick(), 0);
-      router.on("VI_1", new MachineEvent.AdvertSeen(150, SECOND, LOWER), heard);
+      router.on("VI_1", new VrrpMachineEvent.AdvertReceived(150, SECOND, LOWER), heard);
       // Half an interval overdue: the first look at ourselves.
       assertThat(router.deadlineNanos()).isEqualTo(heard + SECOND * 3 / 2);
       long woke = heard + DOWN - 1;
-      assertThat(router.woke(woke)).isNotEmpty();
+      assertThat(router.checkForStall(woke)).isNotEmpty();
       router.tick("VI_1", heard + DOWN);
       assertThat(router.state("VI_1").kind()).isEqualTo(BACKUP);
       while (router.deadlineNanos() < woke + DOWN - 2 * SECOND) {
@@ -142,14 +142,14 @@ class BetterThanTheOriginalTest {
 
     @Test
     @DisplayName("a backup on time takes over when its timer ends, however often it looked")
-    void lookingCostsNothing() {
+    void stallPollingDoesNotDelayATakeover() {
       VrrpRouter router = new VrrpRouter();
       router.add(settings().build(), 0);
       router.on("VI_1", VrrpMachine.tick(), 0);
-      router.on("VI_1", new MachineEvent.AdvertSeen(150, SECOND, LOWER), SECOND);
+      router.on("VI_1", new VrrpMachineEvent.AdvertReceived(150, SECOND, LOWER), SECOND);
       int looks = 0;
       while (router.deadlineNanos() < SECOND + DOWN) {
-        assertThat(router.woke(router.deadlineNanos())).isEmpty();
+        assertThat(router.checkForStall(router.deadlineNanos())).isEmpty();
         router.tick("VI_1", router.deadlineNanos());
         looks++;
       }
@@ -160,15 +160,15 @@ class BetterThanTheOriginalTest {
 
     @Test
     @DisplayName("a backup that is always a little late takes over all the same")
-    void alwaysLate() {
+    void aBackupThatIsAlwaysLateStillTakesOver() {
       VrrpRouter router = new VrrpRouter();
       router.add(settings().build(), 0);
       router.on("VI_1", VrrpMachine.tick(), 0);
-      router.on("VI_1", new MachineEvent.AdvertSeen(150, SECOND, LOWER), SECOND);
+      router.on("VI_1", new VrrpMachineEvent.AdvertReceived(150, SECOND, LOWER), SECOND);
       long now = 0;
       for (int i = 0; i < 30 && router.state("VI_1").kind() == BACKUP; i++) {
         now = router.deadlineNanos() + SECOND / 3;
-        router.woke(now);
+        router.checkForStall(now);
         router.tick("VI_1", now);
       }
       assertThat(router.state("VI_1").kind()).isEqualTo(MASTER);
@@ -177,9 +177,10 @@ class BetterThanTheOriginalTest {
 
     @Test
     @DisplayName("the last advert of one that yields does not shorten the timer of the others")
-    void aPassingInterval() {
+    void aYieldingRoutersIntervalDoesNotShortenTheTimer() {
       Bench bench = Bench.started(settings()).advert(200, HIGHER).pass(SECOND / 2);
-      MachineEvent.AdvertSeen quick = new MachineEvent.AdvertSeen(150, SECOND / 10, LOWER);
+      VrrpMachineEvent.AdvertReceived quick =
+          new VrrpMachineEvent.AdvertReceived(150, SECOND / 10, LOWER);
       bench.give(quick);
       assertThat(bench.untilDeadline()).isEqualTo(DOWN - SECOND / 2);
       // It speaks again: then it is the master, and its interval counts (V-51).
@@ -190,16 +191,16 @@ class BetterThanTheOriginalTest {
 
     @Test
     @DisplayName("a master that said that it leaves is gone, even if adverts were lost since")
-    void whatWasLostAfterARelease() {
+    void packetLossAfterPriorityZeroDoesNotDelayATakeover() {
       Bench bench = Bench.started(settings()).advert(150, LOWER).advert(0, LOWER);
       bench.now = bench.deadline();
-      bench.give(VrrpMachine.lost()).give(VrrpMachine.tick());
+      bench.give(VrrpMachine.advertsLost()).give(VrrpMachine.tick());
       assertThat(bench.state.kind()).isEqualTo(MASTER);
     }
 
     @Test
     @DisplayName("a master that overslept its own down interval listens before it speaks")
-    void listensFirst() {
+    void aStalledMasterListensBeforeItAdvertises() {
       Bench bench = Bench.master(settings());
       bench.now = bench.deadline() + 5 * SECOND;
       bench.give(VrrpMachine.tick());
@@ -213,7 +214,7 @@ class BetterThanTheOriginalTest {
 
     @Test
     @DisplayName("who took over meanwhile keeps it, if it wins")
-    void yieldsToTheBetter() {
+    void aStalledMasterYieldsToAHigherPriority() {
       Bench bench = Bench.master(settings());
       bench.now = bench.deadline() + 5 * SECOND;
       bench.give(VrrpMachine.tick()).advert(150, LOWER);
@@ -223,9 +224,9 @@ class BetterThanTheOriginalTest {
     @Test
     @DisplayName(
         "with connection sync a lower successor stays until the woken master has caught up")
-    void yieldsUntilItHasCaughtUp() {
+    void aStalledMasterYieldsUntilItIsInSync() {
       Bench bench = Bench.master(settings());
-      bench.give(new MachineEvent.ConnectionsShared(true));
+      bench.give(new VrrpMachineEvent.ConnectionsShared(true));
       bench.now = bench.deadline() + 5 * SECOND;
       bench.give(VrrpMachine.tick()).advert(50, LOWER);
       assertThat(speaks(bench)).isFalse();
@@ -264,7 +265,7 @@ class BetterThanTheOriginalTest {
     @DisplayName("V-78 a learned interval below the wire's tick counts as one tick")
     void tinyInterval() {
       Bench bench = Bench.started(settings());
-      bench.give(new MachineEvent.AdvertSeen(150, 1, LOWER));
+      bench.give(new VrrpMachineEvent.AdvertReceived(150, 1, LOWER));
       assertThat(bench.untilDeadline()).isGreaterThan(3 * VrrpTimers.CENTISECOND);
     }
   }
@@ -283,25 +284,25 @@ class BetterThanTheOriginalTest {
 
     @Test
     @DisplayName("priority 0 of another than the master is ignored and counted")
-    void strangersAreIgnored() {
+    void priorityZeroFromANonMasterIsIgnored() {
       Bench bench = Bench.started(settings().fastRelease()).advert(150, LOWER);
       long deadline = bench.deadline();
       bench.pass(SECOND / 2).advert(0, HIGHER);
       assertThat(bench.deadline()).isEqualTo(deadline);
       assertThat(counted(bench, VrrpCounter.PRIORITY_ZERO_IGNORED)).isEqualTo(1);
-      assertThat(((Phase.Backup) bench.state.phase()).master()).isEqualTo(LOWER);
+      assertThat(((VrrpPhase.Backup) bench.state.phase()).master()).isEqualTo(LOWER);
     }
 
     @Test
     @DisplayName("before any master was heard priority 0 means the skew, as the RFC says")
-    void nobodyKnown() {
+    void priorityZeroWithoutAKnownMasterUsesTheSkew() {
       Bench bench = Bench.started(settings().fastRelease()).advert(0, LOWER);
       assertThat(bench.untilDeadline()).isEqualTo(VrrpTimers.skewNanos(3, 100, SECOND));
     }
 
     @Test
     @DisplayName("said twice, it does not wind the timer up again")
-    void saidTwice() {
+    void aRepeatedPriorityZeroDoesNotRestartTheTimer() {
       Bench bench = Bench.started(settings()).advert(150, LOWER).advert(0, LOWER);
       long deadline = bench.deadline();
       bench.pass(MILLI).advert(0, LOWER);
@@ -336,7 +337,7 @@ class BetterThanTheOriginalTest {
 
     @Test
     @DisplayName("a sitting master outlasts a newcomer, which steps back after an interval")
-    void newcomerStepsBack() {
+    void aNewMasterYieldsToTheEstablishedMaster() {
       Bench sitting = sitting().advert(200, HIGHER);
       assertThat(sitting.state.kind()).isEqualTo(MASTER);
       assertThat(speaks(sitting)).isTrue();
@@ -353,7 +354,7 @@ class BetterThanTheOriginalTest {
 
     @Test
     @DisplayName("one that insists, as keepalived does, is given way to after a down interval")
-    void insistence() {
+    void yieldsToAPersistentHigherPriorityAfterADownInterval() {
       Bench sitting = sitting();
       long first = sitting.now;
       while (sitting.advert(200, HIGHER).state.kind() == MASTER) {
@@ -367,11 +368,11 @@ class BetterThanTheOriginalTest {
   class Chain {
     @Test
     @DisplayName("the decisions that led to the state are remembered, oldest first")
-    void ofDecisions() {
+    void decisionsAreKeptOldestFirst() {
       Bench bench = Bench.started(settings()).advert(150, LOWER);
       bench.advert(150, LOWER).advert(0, LOWER).runToDeadline();
       assertThat(bench.state.decisions())
-          .extracting(Decision::text)
+          .extracting(ElectionDecision::text)
           .containsExactly(
               "started",
               "10.77.0.1 has the higher priority",
@@ -383,12 +384,12 @@ class BetterThanTheOriginalTest {
 
     @Test
     @DisplayName("when our priority moves, the same master is judged again")
-    void ofOurOwnPriority() {
+    void aLocalPriorityChangeReevaluatesTheMaster() {
       Bench bench = Bench.started(settings()).advert(90, LOWER);
-      bench.give(new MachineEvent.TermSet(EffectivePriority.Source.SCRIPT, "chk", -20));
+      bench.give(new VrrpMachineEvent.PriorityTermSet(EffectivePriority.Source.SCRIPT, "chk", -20));
       bench.advert(90, LOWER).advert(90, LOWER);
       assertThat(bench.state.decisions())
-          .extracting(Decision::text)
+          .extracting(ElectionDecision::text)
           .containsExactly(
               "started",
               "10.77.0.1 has the lower priority: we take over when the timer expires",
@@ -398,7 +399,7 @@ class BetterThanTheOriginalTest {
 
     @Test
     @DisplayName("a master that is contested keeps in mind why it stayed")
-    void ofAContest() {
+    void aDualMasterDecisionIsRecordedOnce() {
       Bench bench = Bench.started(settings()).runToDeadline().advert(50, LOWER);
       bench.pass(SECOND).advert(50, LOWER).advert(50, LOWER).pass(SECOND).advert(50, LOWER);
       assertThat(bench.state.decisions().getLast().text())
@@ -408,9 +409,9 @@ class BetterThanTheOriginalTest {
 
     @Test
     @DisplayName("the last adverts of the master before do not hide why we took over")
-    void ofATakeover() {
+    void lateAdvertsDoNotHideTheTakeoverReason() {
       Bench bench = Bench.started(settings()).runToDeadline();
-      Decision takeover = bench.state.decisions().getLast();
+      ElectionDecision takeover = bench.state.decisions().getLast();
       bench.advert(50, LOWER).pass(SECOND / 100).advert(50, LOWER);
       assertThat(bench.state.decisions().getLast()).isEqualTo(takeover);
     }

@@ -24,7 +24,7 @@ class DeadlineQueueTest {
   }
 
   @Test
-  void isAsGoodAsLookingAtAll() {
+  void matchesALinearScan() {
     Random random = new Random(42);
     DeadlineQueue deadlines = new DeadlineQueue();
     Map<Thing, Long> model = new HashMap<>();
@@ -42,11 +42,11 @@ class DeadlineQueueTest {
         deadlines.set(thing, deadline);
         model.put(thing, deadline);
       }
-      assertThat(deadlines.first())
+      assertThat(deadlines.earliestDeadlineNanos())
           .isEqualTo(model.values().stream().min(Long::compare).orElse(VrrpTimers.NONE));
       long now = random.nextInt(1000);
       List<String> due = new ArrayList<>();
-      deadlines.due(now, due);
+      deadlines.collectExpired(now, due);
       assertThat(due)
           .containsExactlyInAnyOrderElementsOf(
               model.entrySet().stream()

@@ -11,7 +11,7 @@ import static dev.sluice.vrrp.machine.SampleInstances.SECOND;
 import static dev.sluice.vrrp.machine.SampleInstances.settings;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.vrrp.PlaneNeed;
+import dev.sluice.vrrp.PlaneDependency;
 import dev.sluice.vrrp.machine.EffectivePriority.Source;
 import dev.sluice.vrrp.machine.SampleInstances.Bench;
 import dev.sluice.vrrp.machine.VrrpRouter.Effect;
@@ -25,78 +25,80 @@ class MasterRestartTest {
   private static final FaultReason SCRIPT = new FaultReason(FaultReason.Kind.SCRIPT_PENDING, "chk");
 
   private static Bench resumed(SampleInstances.Builder builder) {
-    return new Bench(builder).give(new MachineEvent.Resumed(0));
+    return new Bench(builder).give(new VrrpMachineEvent.Resumed(0));
   }
 
   @Test
-  void whoGoesOnSpeaksAtOnceAndChangesNoState() {
+  void aResumingMasterAdvertisesAtOnceWithoutAStateChange() {
     Bench bench = resumed(settings());
     assertThat(bench.state.kind()).isEqualTo(MASTER);
-    assertThat(bench.actions).first().isEqualTo(new Action.SendAdvert(100));
+    assertThat(bench.actions).first().isEqualTo(new VrrpAction.SendAdvert(100));
     assertThat(bench.actions)
-        .noneMatch(Action.StateChanged.class::isInstance)
-        .noneMatch(Action.AnnounceAddresses.class::isInstance);
+        .noneMatch(VrrpAction.StateChanged.class::isInstance)
+        .noneMatch(VrrpAction.SendGarp.class::isInstance);
     // Nobody answered: a router that had the address for a moment has it no more.
     bench.runToDeadline();
-    assertThat(bench.actions).contains(new Action.AnnounceAddresses(5));
+    assertThat(bench.actions).contains(new VrrpAction.SendGarp(5));
   }
 
   @Test
-  void whoeverIsBetterWinsAndKeepsTheAddress() {
+  void theHigherPriorityWinsAndKeepsTheAddress() {
     Bench bench = resumed(settings()).advert(150, HIGHER);
     assertThat(bench.state.kind()).isEqualTo(BACKUP);
-    assertThat(bench.actions).noneMatch(Action.AnnounceAddresses.class::isInstance);
+    assertThat(bench.actions).noneMatch(VrrpAction.SendGarp.class::isInstance);
   }
 
   @Test
-  void aMasterThatGoesOnIsNoNewcomer() {
+  void aResumingMasterCountsAsEstablished() {
     Bench bench = resumed(settings().nopreemptStrict()).advert(50, LOWER).pass(SECOND);
     assertThat(bench.advert(50, LOWER).state.kind()).isEqualTo(MASTER);
   }
 
   @Test
-  void aFaultIsAFault() {
+  void aFaultAppliesAfterARestart() {
     Bench bench =
         new Bench(settings())
             .give(
-                new MachineEvent.FaultRaised(
+                new VrrpMachineEvent.FaultRaised(
                     new FaultReason(FaultReason.Kind.INTERFACE_DOWN, "eth0")))
-            .give(new MachineEvent.Resumed(0));
+            .give(new VrrpMachineEvent.Resumed(0));
     assertThat(bench.state.kind()).isEqualTo(INIT);
     assertThat(bench.give(VrrpMachine.tick()).state.kind()).isEqualTo(FAULT);
   }
 
   /** The predecessor was MASTER with its script; the first result of ours decides. */
   @Test
-  void aScriptThatHasNotRunYetHoldsNobodyUp() {
+  void aPendingScriptDoesNotDelayResuming() {
     Bench bench =
         new Bench(settings())
-            .give(new MachineEvent.FaultRaised(SCRIPT))
-            .give(new MachineEvent.Resumed(0));
+            .give(new VrrpMachineEvent.FaultRaised(SCRIPT))
+            .give(new VrrpMachineEvent.Resumed(0));
     assertThat(bench.state.kind()).isEqualTo(MASTER);
     bench.give(
-        new MachineEvent.FaultRaised(new FaultReason(FaultReason.Kind.SCRIPT_FAILED, "chk")));
+        new VrrpMachineEvent.FaultRaised(new FaultReason(FaultReason.Kind.SCRIPT_FAILED, "chk")));
     assertThat(bench.state.kind()).isEqualTo(FAULT);
   }
 
   @Test
   void thePriorityIsThatOfBeforeUntilAllHasReported() {
-    Bench bench = new Bench(settings()).give(new MachineEvent.Resumed(150));
-    assertThat(bench.actions).first().isEqualTo(new Action.SendAdvert(150));
-    bench.give(new MachineEvent.TermSet(Source.SCRIPT, "a", 20));
+    Bench bench = new Bench(settings()).give(new VrrpMachineEvent.Resumed(150));
+    assertThat(bench.actions).first().isEqualTo(new VrrpAction.SendAdvert(150));
+    bench.give(new VrrpMachineEvent.PriorityTermSet(Source.SCRIPT, "a", 20));
     assertThat(bench.state.priority().value()).isEqualTo(150);
-    bench.give(new MachineEvent.TermSet(Source.PREDECESSOR, EffectivePriority.BEFORE_RESTART, 0));
+    bench.give(
+        new VrrpMachineEvent.PriorityTermSet(
+            Source.PREDECESSOR, EffectivePriority.BEFORE_RESTART, 0));
     assertThat(bench.state.priority().value()).isEqualTo(120);
   }
 
   @Test
-  void ofAGroupAllGoOnOrNone() {
+  void allGroupMembersResumeOrNone() {
     for (boolean all : new boolean[] {true, false}) {
       VrrpRouter router = new VrrpRouter();
       router.add(settings().name("A").group().build(), SECOND);
       router.add(settings().name("B").group().build(), SECOND);
       router.groups(List.of(new GroupSpec("G", List.of("A", "B"))), SECOND);
-      router.on("A", new MachineEvent.LocalAddressIs(LOCAL), SECOND);
+      router.on("A", new VrrpMachineEvent.SourceAddressChanged(LOCAL), SECOND);
       List<Effect> effects = router.resume(all ? Map.of("A", 0, "B", 0) : Map.of("A", 0), SECOND);
       if (all) {
         assertThat(effects).last().isEqualTo(new Effect.GroupResumed("G"));
@@ -112,14 +114,14 @@ class MasterRestartTest {
 
   // --- the plane --------------------------------------------------------------------------------
 
-  private static final Tracked PLANE = Tracked.plane(PlaneNeed.SOME_ADDRESSES);
+  private static final TrackerSpec PLANE = TrackerSpec.plane(PlaneDependency.SOME_ADDRESSES);
 
   private static void tell(Bench bench, TrackerReading reading) {
     tell(bench, PLANE, reading);
   }
 
-  private static void tell(Bench bench, Tracked plane, TrackerReading reading) {
-    for (MachineEvent event : Trackers.tell(plane, reading, bench.state)) {
+  private static void tell(Bench bench, TrackerSpec plane, TrackerReading reading) {
+    for (VrrpMachineEvent event : TrackerRules.eventsFor(plane, reading, bench.state)) {
       bench.give(event);
     }
   }
@@ -131,7 +133,7 @@ class MasterRestartTest {
   }
 
   @Test
-  void whoWaitsForThePlaneListensMeanwhile() {
+  void processesAdvertsWhileWaitingForThePlane() {
     Bench bench = waiting(settings());
     assertThat(bench.state.kind()).isEqualTo(BACKUP);
     long down = bench.deadline();
@@ -140,7 +142,7 @@ class MasterRestartTest {
   }
 
   @Test
-  void whoseTimeCameFollowsThePlaneAtOnce() {
+  void anExpiredTimerTakesEffectOnceThePlaneIsReady() {
     Bench bench = waiting(settings());
     bench.runToDeadline();
     assertThat(bench.state.kind()).isEqualTo(BACKUP);
@@ -148,7 +150,7 @@ class MasterRestartTest {
     tell(bench, new TrackerReading.Up());
     assertThat(bench.untilDeadline()).isZero();
     assertThat(bench.give(VrrpMachine.tick()).state.kind()).isEqualTo(MASTER);
-    assertThat(bench.actions).first().isEqualTo(new Action.SendAdvert(100));
+    assertThat(bench.actions).first().isEqualTo(new VrrpAction.SendAdvert(100));
   }
 
   @Test
@@ -173,14 +175,14 @@ class MasterRestartTest {
       // The other one dies.
       bench.runToDeadline();
       assertThat(bench.state.kind()).isEqualTo(MASTER);
-      assertThat(bench.actions).first().isEqualTo(new Action.SendAdvert(1));
+      assertThat(bench.actions).first().isEqualTo(new VrrpAction.SendAdvert(1));
     }
   }
 
   /** Nobody else speaks, and it leaves the addresses alone all the same, until the plane comes. */
   @Test
   void withoutAPlaneNobodyTakesAddressesThatOnlyServicesHave() {
-    Tracked plane = Tracked.plane(PlaneNeed.ALL_ADDRESSES);
+    TrackerSpec plane = TrackerSpec.plane(PlaneDependency.ALL_ADDRESSES);
     for (int priority : new int[] {100, 255}) {
       Bench bench = new Bench(settings().priority(priority).startAsMaster());
       tell(bench, plane, new TrackerReading.Pending());
@@ -198,10 +200,10 @@ class MasterRestartTest {
   /** It stayed MASTER while its plane was being loaded, which then fails. */
   @Test
   void aMasterGoesWithItsPlaneUnlessTheOldOneForwardsOn() {
-    Tracked plane = Tracked.plane(PlaneNeed.ALL_ADDRESSES);
+    TrackerSpec plane = TrackerSpec.plane(PlaneDependency.ALL_ADDRESSES);
     Bench bench = new Bench(settings());
     tell(bench, plane, new TrackerReading.Pending());
-    bench.give(new MachineEvent.Resumed(100));
+    bench.give(new VrrpMachineEvent.Resumed(100));
     assertThat(bench.state.kind()).isEqualTo(MASTER);
     tell(bench, plane, new TrackerReading.LeftBehind());
     assertThat(bench.state.kind()).isEqualTo(MASTER);

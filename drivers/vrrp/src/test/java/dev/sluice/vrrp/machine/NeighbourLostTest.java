@@ -13,7 +13,8 @@ import org.junit.jupiter.api.Test;
 /** BFD reports that it no longer hears a neighbour. */
 class NeighbourLostTest {
   private static final long MILLI = 1_000_000L;
-  private static final MachineEvent LOST = new MachineEvent.NeighbourLost(LOWER, 150 * MILLI);
+  private static final VrrpMachineEvent LOST =
+      new VrrpMachineEvent.NeighborLost(LOWER, 150 * MILLI);
 
   private static Bench following() {
     return Bench.started(settings().fastRelease()).advert(150, LOWER).pass(SECOND / 2);
@@ -36,7 +37,7 @@ class NeighbourLostTest {
 
   /** The answer takes another way through the machine than the news. */
   @Test
-  void theAnswerMayComeBeforeTheNews() {
+  void theMastersResponseMayPrecedeTheBfdNotification() {
     Bench bench = following().pass(MILLI).advert(150, LOWER);
     bench.pass(-MILLI).give(LOST);
     assertThat(bench.untilDeadline()).isGreaterThan(3 * SECOND);
@@ -53,7 +54,7 @@ class NeighbourLostTest {
   void anotherNeighbourIsOfNoInterest() {
     Bench bench = following();
     long deadline = bench.deadline();
-    bench.give(new MachineEvent.NeighbourLost(HIGHER, 150 * MILLI));
+    bench.give(new VrrpMachineEvent.NeighborLost(HIGHER, 150 * MILLI));
     assertThat(bench.deadline()).isEqualTo(deadline);
   }
 

@@ -160,13 +160,13 @@ final class SampleInstances {
     VrrpMachine machine;
     InstanceState state;
     long now = 1_000 * SECOND;
-    List<Action> actions = List.of();
+    List<VrrpAction> actions = List.of();
 
     Bench(Builder builder) {
       InstanceSettings settings = builder.build();
       machine = new VrrpMachine(settings);
       state = InstanceState.initial(settings, now);
-      give(new MachineEvent.LocalAddressIs(LOCAL));
+      give(new VrrpMachineEvent.SourceAddressChanged(LOCAL));
     }
 
     static Bench started(Builder builder) {
@@ -183,7 +183,7 @@ final class SampleInstances {
       return bench;
     }
 
-    Bench give(MachineEvent event) {
+    Bench give(VrrpMachineEvent event) {
       VrrpMachine.Step step = machine.on(state, event, now);
       state = step.state();
       actions = step.actions();
@@ -192,7 +192,8 @@ final class SampleInstances {
 
     Bench advert(int priority, Inet4Address from) {
       return give(
-          new MachineEvent.AdvertSeen(priority, machine.settings().advertIntervalNanos(), from));
+          new VrrpMachineEvent.AdvertReceived(
+              priority, machine.settings().advertIntervalNanos(), from));
     }
 
     Bench pass(long nanos) {
@@ -211,7 +212,7 @@ final class SampleInstances {
 
     /** When the state ends by itself; in BACKUP not when it only looks at itself. */
     long deadline() {
-      return state.phase() instanceof Phase.Backup backup
+      return state.phase() instanceof VrrpPhase.Backup backup
           ? backup.silenceEndsNanos()
           : state.phase().deadlineNanos();
     }

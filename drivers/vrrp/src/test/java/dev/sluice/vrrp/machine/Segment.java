@@ -2,10 +2,10 @@ package dev.sluice.vrrp.machine;
 
 import static dev.sluice.vrrp.machine.SampleInstances.SECOND;
 
-import dev.sluice.vrrp.PlaneNeed;
-import dev.sluice.vrrp.VrrpHolds;
+import dev.sluice.vrrp.PlaneDependency;
 import dev.sluice.vrrp.VrrpState;
 import dev.sluice.vrrp.VrrpStatus;
+import dev.sluice.vrrp.VrrpTakeoverHolds;
 import dev.sluice.vrrp.machine.VrrpRouter.Effect;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -22,29 +22,32 @@ import java.util.function.BooleanSupplier;
 final class Segment {
   static final long MILLI = SECOND / 1000;
   static final InetAddress VIP = InetAddress.ofLiteral("10.77.0.100");
-  static final VrrpHolds READY = holds(new TrackerReading.Up(), 0, Map.of());
-  static final VrrpHolds LOADING = holds(new TrackerReading.Pending(), 0, Map.of());
+  static final VrrpTakeoverHolds READY = holds(new TrackerReading.Up(), 0, Map.of());
+  static final VrrpTakeoverHolds LOADING = holds(new TrackerReading.Pending(), 0, Map.of());
 
   /** The address of the first instance is not forwarded. */
-  static final VrrpHolds BARRED = holds(new TrackerReading.Up(), 0, Map.of(VIP, "table refused"));
+  static final VrrpTakeoverHolds BARRED =
+      holds(new TrackerReading.Up(), 0, Map.of(VIP, "table refused"));
 
   long now = 1_000 * SECOND;
   private final List<String> names;
   private final List<Node> nodes = new ArrayList<>();
   private final Queue<Advert> wire = new ArrayDeque<>();
 
-  private record Advert(long atNanos, Node to, String instance, MachineEvent.AdvertSeen seen) {}
+  private record Advert(
+      long atNanos, Node to, String instance, VrrpMachineEvent.AdvertReceived seen) {}
 
   /** Several instances form a sync group. */
   Segment(String... names) {
     this.names = List.of(names);
   }
 
-  static VrrpHolds holds(TrackerReading plane, int waitSeconds, Map<InetAddress, String> not) {
-    return new VrrpHolds(plane, "", Duration.ofSeconds(waitSeconds), not);
+  static VrrpTakeoverHolds holds(
+      TrackerReading plane, int waitSeconds, Map<InetAddress, String> not) {
+    return new VrrpTakeoverHolds(plane, "", Duration.ofSeconds(waitSeconds), not);
   }
 
-  Node start(SampleInstances.Builder settings, VrrpHolds holds) {
+  Node start(SampleInstances.Builder settings, VrrpTakeoverHolds holds) {
     Node node = new Node(InetAddress.ofLiteral("10.77.0." + (1 + nodes.size())));
     nodes.add(node);
     for (String name : names) {
@@ -52,10 +55,10 @@ final class Segment {
       InetAddress vip = InetAddress.ofLiteral("10.77.0." + (100 + node.facts.size()));
       node.facts.put(
           name,
-          new InstanceFacts(
+          new StaticInstanceStatus(
               name, null, 51, "eth0", List.of(vip), List.of(), Duration.ofSeconds(1)));
       node.router.add(own, now);
-      node.give(name, new MachineEvent.LocalAddressIs(node.address));
+      node.give(name, new VrrpMachineEvent.SourceAddressChanged(node.address));
     }
     node.holds(holds);
     if (names.size() > 1) {
@@ -66,7 +69,7 @@ final class Segment {
   }
 
   /** Starts a router and waits until it is MASTER. */
-  Node master(SampleInstances.Builder settings, VrrpHolds holds) {
+  Node master(SampleInstances.Builder settings, VrrpTakeoverHolds holds) {
     Node node = start(settings, holds);
     until(node::isMaster);
     run(10 * SECOND);
@@ -124,29 +127,30 @@ final class Segment {
     /** Whether no advert reaches this router, while its own still reach the others. */
     boolean deaf;
 
-    private final Map<String, InstanceFacts> facts = new LinkedHashMap<>();
+    private final Map<String, StaticInstanceStatus> facts = new LinkedHashMap<>();
 
     private Node(InetAddress address) {
       this.address = address;
     }
 
-    void holds(VrrpHolds holds) {
+    void holds(VrrpTakeoverHolds holds) {
       facts.forEach((name, own) ->
-          HoldEvents.of(holds, PlaneNeed.ALL_ADDRESSES, own, router.state(name))
+          TakeoverHoldTranslator.eventsFor(
+                  holds, PlaneDependency.ALL_ADDRESSES, own, router.state(name))
               .forEach(event -> give(name, event)));
     }
 
-    void give(String instance, MachineEvent event) {
+    void give(String instance, VrrpMachineEvent event) {
       perform(router.on(instance, event, now));
     }
 
     void perform(List<Effect> effects) {
       for (Effect effect : effects) {
-        if (effect instanceof Effect.OfInstance(_, Action.AnnounceAddresses _)) {
+        if (effect instanceof Effect.OfInstance(_, VrrpAction.SendGarp _)) {
           announcements++;
         }
-        if (effect instanceof Effect.OfInstance(String name, Action.SendAdvert(int priority))) {
-          var seen = new MachineEvent.AdvertSeen(priority, SECOND, address);
+        if (effect instanceof Effect.OfInstance(String name, VrrpAction.SendAdvert(int priority))) {
+          var seen = new VrrpMachineEvent.AdvertReceived(priority, SECOND, address);
           for (Node to : nodes) {
             if (!to.equals(this) && !to.deaf && !cut.contains(name) && !to.cut.contains(name)) {
               wire.add(new Advert(now + MILLI, to, name, seen));
@@ -157,7 +161,7 @@ final class Segment {
     }
 
     void stop() {
-      names.forEach(name -> give(name, new MachineEvent.Stopped()));
+      names.forEach(name -> give(name, new VrrpMachineEvent.Stopped()));
     }
 
     List<VrrpStatus.Instance> status() {
@@ -174,7 +178,7 @@ final class Segment {
 
     /** How often any of its instances has become MASTER. */
     long terms() {
-      return names.stream().mapToLong(router::terms).sum();
+      return names.stream().mapToLong(router::masterTerms).sum();
     }
 
     /** The last decision of an instance. */

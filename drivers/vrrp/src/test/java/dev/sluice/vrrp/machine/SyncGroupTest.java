@@ -36,7 +36,7 @@ class SyncGroupTest {
     router.add(settings().name("B").group().build(), now);
     assertThat(router.groups(List.of(new GroupSpec("G", List.of("A", "B"))), now)).isEmpty();
     for (String name : List.of("A", "B")) {
-      router.on(name, new MachineEvent.LocalAddressIs(LOCAL), now);
+      router.on(name, new VrrpMachineEvent.SourceAddressChanged(LOCAL), now);
       router.tick(name, now);
     }
     assertThat(router.groupState("G")).isEqualTo(BACKUP);
@@ -69,10 +69,10 @@ class SyncGroupTest {
   @DisplayName("priority 0 on one link takes the others along within the skew, not a down interval")
   void releaseOnOneLinkIsReleaseOnAll() {
     for (String name : List.of("A", "B")) {
-      router.on(name, new MachineEvent.AdvertSeen(200, SECOND, LOWER), now);
+      router.on(name, new VrrpMachineEvent.AdvertReceived(200, SECOND, LOWER), now);
     }
     now += SECOND / 2;
-    router.on("A", new MachineEvent.AdvertSeen(0, SECOND, LOWER), now);
+    router.on("A", new VrrpMachineEvent.AdvertReceived(0, SECOND, LOWER), now);
     long released = now;
     expire("A");
     expire("B");
@@ -83,12 +83,12 @@ class SyncGroupTest {
 
   @Test
   @DisplayName("an advert after priority 0 on the other link takes the shortened timer back")
-  void aLinkWhoseMasterSpeaksOnIsNotTaken() {
+  void aLinkWhoseMasterStillAdvertisesIsNotTakenOver() {
     for (String name : List.of("A", "B")) {
-      router.on(name, new MachineEvent.AdvertSeen(200, SECOND, LOWER), now);
+      router.on(name, new VrrpMachineEvent.AdvertReceived(200, SECOND, LOWER), now);
     }
-    router.on("A", new MachineEvent.AdvertSeen(0, SECOND, LOWER), now);
-    router.on("B", new MachineEvent.AdvertSeen(200, SECOND, LOWER), now);
+    router.on("A", new VrrpMachineEvent.AdvertReceived(0, SECOND, LOWER), now);
+    router.on("B", new VrrpMachineEvent.AdvertReceived(200, SECOND, LOWER), now);
     expire("A");
     assertThat(router.state("A").kind()).isEqualTo(BACKUP);
     assertThat(router.state("B").wantsMaster()).isFalse();
@@ -96,19 +96,19 @@ class SyncGroupTest {
 
   @Test
   @DisplayName("a member's fault says priority 0 on every link")
-  void aFaultIsToldOnEveryLink() {
+  void aFaultIsAdvertisedOnEveryLink() {
     bothMaster();
-    List<Effect> effects = router.on("A", new MachineEvent.FaultRaised(DOWN), now);
+    List<Effect> effects = router.on("A", new VrrpMachineEvent.FaultRaised(DOWN), now);
     assertThat(effects)
         .contains(
-            new Effect.OfInstance("A", new Action.SendAdvert(0)),
-            new Effect.OfInstance("B", new Action.SendAdvert(0)));
+            new Effect.OfInstance("A", new VrrpAction.SendAdvert(0)),
+            new Effect.OfInstance("B", new VrrpAction.SendAdvert(0)));
   }
 
   @Test
-  void anAcceptedAdvertTakesTheWishBack() {
+  void anAcceptedAdvertCancelsAPendingTakeover() {
     expire("A");
-    router.on("A", new MachineEvent.AdvertSeen(200, SECOND, LOWER), now);
+    router.on("A", new VrrpMachineEvent.AdvertReceived(200, SECOND, LOWER), now);
     assertThat(router.state("A").wantsMaster()).isFalse();
     expire("B");
     assertThat(router.state("B").kind()).isEqualTo(BACKUP);
@@ -117,25 +117,26 @@ class SyncGroupTest {
   @Test
   void oneLosesAllLoseWithoutPriorityZero() {
     bothMaster();
-    List<Effect> effects = router.on("A", new MachineEvent.AdvertSeen(200, SECOND, LOWER), now);
+    List<Effect> effects =
+        router.on("A", new VrrpMachineEvent.AdvertReceived(200, SECOND, LOWER), now);
     assertThat(router.state("B").kind()).isEqualTo(BACKUP);
     assertThat(effects)
-        .doesNotContain(new Effect.OfInstance("B", new Action.SendAdvert(0)))
-        .contains(new Effect.OfInstance("B", new Action.RemoveAddresses()));
+        .doesNotContain(new Effect.OfInstance("B", new VrrpAction.SendAdvert(0)))
+        .contains(new Effect.OfInstance("B", new VrrpAction.RemoveAddresses()));
     assertThat(effects.getLast()).isEqualTo(new Effect.OfGroup("G", MASTER, BACKUP));
   }
 
   @Test
   void oneFaultAllFaultWithPriorityZeroAndAllComeBack() {
     bothMaster();
-    List<Effect> effects = router.on("A", new MachineEvent.FaultRaised(DOWN), now);
+    List<Effect> effects = router.on("A", new VrrpMachineEvent.FaultRaised(DOWN), now);
     assertThat(effects)
-        .contains(new Effect.OfInstance("A", new Action.SendAdvert(0)))
-        .contains(new Effect.OfInstance("B", new Action.SendAdvert(0)));
+        .contains(new Effect.OfInstance("A", new VrrpAction.SendAdvert(0)))
+        .contains(new Effect.OfInstance("B", new VrrpAction.SendAdvert(0)));
     assertThat(router.state("B").kind()).isEqualTo(FAULT);
-    assertThat(router.state("B").faults().first().words())
+    assertThat(router.state("B").faults().first().description())
         .isEqualTo("sync group member A is in FAULT");
-    router.on("A", new MachineEvent.FaultCleared(DOWN), now);
+    router.on("A", new VrrpMachineEvent.FaultCleared(DOWN), now);
     assertThat(router.state("A").kind()).isEqualTo(BACKUP);
     assertThat(router.state("B").kind()).isEqualTo(BACKUP);
     assertThat(router.groupState("G")).isEqualTo(BACKUP);
@@ -143,30 +144,31 @@ class SyncGroupTest {
 
   @Test
   void bothFaultyAndOneRecoversNoneGoesOn() {
-    router.on("A", new MachineEvent.FaultRaised(DOWN), now);
-    router.on("B", new MachineEvent.FaultRaised(DOWN), now);
-    router.on("A", new MachineEvent.FaultCleared(DOWN), now);
+    router.on("A", new VrrpMachineEvent.FaultRaised(DOWN), now);
+    router.on("B", new VrrpMachineEvent.FaultRaised(DOWN), now);
+    router.on("A", new VrrpMachineEvent.FaultCleared(DOWN), now);
     assertThat(router.state("A").kind()).isEqualTo(FAULT);
-    router.on("B", new MachineEvent.FaultCleared(DOWN), now);
+    router.on("B", new VrrpMachineEvent.FaultCleared(DOWN), now);
     assertThat(router.state("A").kind()).isEqualTo(BACKUP);
     assertThat(router.state("B").kind()).isEqualTo(BACKUP);
   }
 
   @Test
-  void aLowerAdvertMakesTheOthersAnnounceAgain() {
+  void aLowerAdvertMakesTheOtherMembersResendGarp() {
     bothMaster();
-    List<Effect> effects = router.on("A", new MachineEvent.AdvertSeen(1, SECOND, LOWER), now);
-    assertThat(effects).contains(new Effect.OfInstance("B", new Action.AnnounceAddresses(5)));
+    List<Effect> effects =
+        router.on("A", new VrrpMachineEvent.AdvertReceived(1, SECOND, LOWER), now);
+    assertThat(effects).contains(new Effect.OfInstance("B", new VrrpAction.SendGarp(5)));
   }
 
   /** The end of a split network: each link's other master is heard once more, all in a moment. */
   @Test
-  void membersThatHearLowerAdvertsTogetherAnnounceTwiceAtMost() {
+  void simultaneousLowerAdvertsCauseNoMoreThanTwoGarpBursts() {
     List<String> names = IntStream.range(0, 100).mapToObj(i -> "M" + i).toList();
     names.forEach(name -> router.add(settings().name(name).group().build(), now));
     router.groups(List.of(new GroupSpec("G", names)), now);
     for (String name : names) {
-      router.on(name, new MachineEvent.LocalAddressIs(LOCAL), now);
+      router.on(name, new VrrpMachineEvent.SourceAddressChanged(LOCAL), now);
       router.tick(name, now);
     }
     names.forEach(this::expire);
@@ -174,21 +176,21 @@ class SyncGroupTest {
 
     List<Effect> effects = new ArrayList<>();
     for (String name : names) {
-      effects.addAll(router.on(name, new MachineEvent.AdvertSeen(1, SECOND, LOWER), now));
+      effects.addAll(router.on(name, new VrrpMachineEvent.AdvertReceived(1, SECOND, LOWER), now));
     }
     for (String name : names) {
       assertThat(effects)
-          .filteredOn(new Effect.OfInstance(name, new Action.AnnounceAddresses(5))::equals)
+          .filteredOn(new Effect.OfInstance(name, new VrrpAction.SendGarp(5))::equals)
           .hasSizeBetween(1, 2);
     }
     now += SECOND;
-    assertThat(router.on("M0", new MachineEvent.AdvertSeen(1, SECOND, LOWER), now))
-        .contains(new Effect.OfInstance("M1", new Action.AnnounceAddresses(5)));
+    assertThat(router.on("M0", new VrrpMachineEvent.AdvertReceived(1, SECOND, LOWER), now))
+        .contains(new Effect.OfInstance("M1", new VrrpAction.SendGarp(5)));
   }
 
   /** When a link returns, so many recover one after the other. */
   @Test
-  void whoIsToBlameIsSoonFoundAmongVeryMany() {
+  void theFaultyMemberIsFoundQuicklyInALargeGroup() {
     int size = 1000;
     int[] reads = {0};
     List<Member> members =
@@ -204,7 +206,7 @@ class SyncGroupTest {
             return size;
           }
         };
-    assertThat(SyncGroupMachine.on(members, new Trigger.FaultsMoved("M0"))).hasSize(size - 1);
+    assertThat(SyncGroupMachine.on(members, new Trigger.FaultsChanged("M0"))).hasSize(size - 1);
     assertThat(reads[0]).isLessThanOrEqualTo(3 * size);
   }
 
@@ -212,13 +214,13 @@ class SyncGroupTest {
     router.add(settings().name(name).group().build(), now);
     List<Effect> effects =
         new ArrayList<>(router.groups(List.of(new GroupSpec("G", List.of(members))), now));
-    effects.addAll(router.on(name, new MachineEvent.LocalAddressIs(LOCAL), now));
+    effects.addAll(router.on(name, new VrrpMachineEvent.SourceAddressChanged(LOCAL), now));
     effects.addAll(router.tick(name, now));
     return effects;
   }
 
   @Test
-  void aNewMemberWaitsForItsTurnAndTheGroupStaysWhatItIs() {
+  void aNewMemberWaitsForItsTimerAndTheGroupKeepsItsState() {
     bothMaster();
     assertThat(join("C", "A", "B", "C")).noneMatch(Effect.OfGroup.class::isInstance);
     assertThat(router.state("C").kind()).isEqualTo(BACKUP);
@@ -231,20 +233,21 @@ class SyncGroupTest {
   void aNewMemberThatFollowsAnotherMasterTakesTheOthersAlong() {
     bothMaster();
     join("C", "A", "B", "C");
-    List<Effect> effects = router.on("C", new MachineEvent.AdvertSeen(200, SECOND, LOWER), now);
+    List<Effect> effects =
+        router.on("C", new VrrpMachineEvent.AdvertReceived(200, SECOND, LOWER), now);
     assertThat(effects)
         .contains(
-            new Effect.OfInstance("A", new Action.SendAdvert(0)),
-            new Effect.OfInstance("B", new Action.SendAdvert(0)));
+            new Effect.OfInstance("A", new VrrpAction.SendAdvert(0)),
+            new Effect.OfInstance("B", new VrrpAction.SendAdvert(0)));
     assertThat(router.state("A").kind()).isEqualTo(BACKUP);
     assertThat(effects.getLast()).isEqualTo(new Effect.OfGroup("G", MASTER, BACKUP));
   }
 
   @Test
-  void aNewMemberThatHearsALowerMasterTakesOverWithTheOthersInPlace() {
+  void aNewMemberPreemptsALowerMasterWithoutMovingTheOthers() {
     bothMaster();
     join("C", "A", "B", "C");
-    router.on("C", new MachineEvent.AdvertSeen(50, SECOND, LOWER), now);
+    router.on("C", new VrrpMachineEvent.AdvertReceived(50, SECOND, LOWER), now);
     assertThat(router.state("A").kind()).isEqualTo(MASTER);
     expire("C");
     assertThat(router.state("C").kind()).isEqualTo(MASTER);
@@ -259,7 +262,7 @@ class SyncGroupTest {
 
   @Test
   void theFaultOfAMemberThatLeavesGoesWithIt() {
-    router.on("B", new MachineEvent.FaultRaised(DOWN), now);
+    router.on("B", new VrrpMachineEvent.FaultRaised(DOWN), now);
     assertThat(router.state("A").kind()).isEqualTo(FAULT);
     join("C", "A", "C");
     assertThat(router.state("A").kind()).isEqualTo(BACKUP);
@@ -268,21 +271,21 @@ class SyncGroupTest {
   }
 
   @Test
-  void aFaultKnowsTheCulpritByItsNewName() {
-    router.on("B", new MachineEvent.FaultRaised(DOWN), now);
+  void aFaultNamesARenamedMemberByItsNewName() {
+    router.on("B", new VrrpMachineEvent.FaultRaised(DOWN), now);
     router.rename(Map.of("A", "B", "B", "A"));
     router.renameGroups(Map.of("G", "H"));
-    assertThat(router.state("B").faults().first().words())
+    assertThat(router.state("B").faults().first().description())
         .isEqualTo("sync group member A is in FAULT");
     assertThat(router.groupState("H")).isEqualTo(FAULT);
-    router.on("A", new MachineEvent.FaultCleared(DOWN), now);
+    router.on("A", new VrrpMachineEvent.FaultCleared(DOWN), now);
     assertThat(router.state("B").kind()).isEqualTo(BACKUP);
     assertThat(router.groupState("H")).isEqualTo(BACKUP);
   }
 
   @Test
   void dissolvingTheGroupFreesItsMembers() {
-    router.on("A", new MachineEvent.FaultRaised(DOWN), now);
+    router.on("A", new VrrpMachineEvent.FaultRaised(DOWN), now);
     router.groups(List.of(), now);
     assertThat(router.state("B").kind()).isEqualTo(BACKUP);
     assertThat(router.state("A").kind()).isEqualTo(FAULT);

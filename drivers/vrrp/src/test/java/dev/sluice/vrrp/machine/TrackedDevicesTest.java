@@ -11,9 +11,9 @@ import org.junit.jupiter.api.Test;
 
 /** An address on a dead link serves nobody: the devices of an instance's objects are tracked. */
 class TrackedDevicesTest {
-  private static final Tracked ETH4 = new Tracked(Source.INTERFACE, "eth4", 0, false);
+  private static final TrackerSpec ETH4 = new TrackerSpec(Source.INTERFACE, "eth4", 0, false);
 
-  private static List<Tracked> tracked(String lines) {
+  private static List<TrackerSpec> tracked(String lines) {
     Configuration configuration =
         ConfigLoader.parse(
                 "test.conf",
@@ -28,9 +28,9 @@ class TrackedDevicesTest {
                 }
                 """
                     .formatted(lines),
-                ConfigEnvironment.ofThisMachine("test"))
+                ConfigEnvironment.ofThisHost("test"))
             .configuration();
-    return Trackers.of(
+    return TrackerRules.trackersOf(
         configuration.vrrpInstances().getFirst(),
         configuration.syncGroups().stream().findFirst().orElse(null));
   }
@@ -70,6 +70,6 @@ class TrackedDevicesTest {
   void aWeightDoesNotHelpAnAddressThatNobodyCanReach() {
     String weights = "track_interface {\n eth4 weight -20\n eth5 weight -20\n}\n";
     assertThat(tracked(weights + addresses("10.1.0.1/24 dev eth4")))
-        .containsExactly(ETH4, new Tracked(Source.INTERFACE, "eth5", -20, false));
+        .containsExactly(ETH4, new TrackerSpec(Source.INTERFACE, "eth5", -20, false));
   }
 }

@@ -62,10 +62,10 @@ class VrrpMachineTest {
   @DisplayName("V-51, V-29 version 3 learns the master's interval, version 2 keeps its own")
   void learnedInterval() {
     Bench three = Bench.started(settings());
-    three.give(new MachineEvent.AdvertSeen(150, SECOND / 10, LOWER));
+    three.give(new VrrpMachineEvent.AdvertReceived(150, SECOND / 10, LOWER));
     assertThat(three.untilDeadline()).isEqualTo(VrrpTimers.masterDownNanos(3, 100, SECOND / 10, 3));
     Bench two = Bench.started(settings().version(2));
-    two.give(new MachineEvent.AdvertSeen(150, SECOND / 10, LOWER));
+    two.give(new VrrpMachineEvent.AdvertReceived(150, SECOND / 10, LOWER));
     assertThat(two.untilDeadline()).isEqualTo(3_609_375_000L);
   }
 
@@ -77,7 +77,7 @@ class VrrpMachineTest {
     bench.runToDeadline();
     assertThat(bench.state.kind()).isEqualTo(MASTER);
     assertThat(bench.actions)
-        .filteredOn(a -> a instanceof Action.StateChanged)
+        .filteredOn(a -> a instanceof VrrpAction.StateChanged)
         .singleElement()
         .asString()
         .contains("10.77.0.1 left");
@@ -88,7 +88,7 @@ class VrrpMachineTest {
   void priorityZeroInMaster() {
     Bench bench = Bench.master(settings()).pass(SECOND / 2).advert(0, LOWER);
     assertThat(bench.actions)
-        .containsExactly(new Action.SendAdvert(100), new Action.AnnounceAddresses(5));
+        .containsExactly(new VrrpAction.SendAdvert(100), new VrrpAction.SendGarp(5));
     assertThat(bench.state.kind()).isEqualTo(MASTER);
     assertThat(bench.untilDeadline()).isEqualTo(SECOND);
   }
@@ -113,13 +113,13 @@ class VrrpMachineTest {
     Bench bench = Bench.master(settings()).advert(50, LOWER);
     assertThat(bench.actions)
         .containsExactly(
-            new Action.LowerPrioritySeen(LOWER, 50),
-            new Action.SendAdvert(100),
-            new Action.AnnounceAddresses(5),
-            new Action.Count(VrrpCounter.CONFLICT_WON, 1),
-            new Action.ConflictWon(LOWER, 50));
-    Phase.Master master = (Phase.Master) bench.state.phase();
-    assertThat(master.announcements().lowerAtNanos()).isEqualTo(bench.now + 5 * SECOND);
+            new VrrpAction.LowerPrioritySeen(LOWER, 50),
+            new VrrpAction.SendAdvert(100),
+            new VrrpAction.SendGarp(5),
+            new VrrpAction.Count(VrrpCounter.CONFLICT_WON, 1),
+            new VrrpAction.ConflictWon(LOWER, 50));
+    VrrpPhase.Master master = (VrrpPhase.Master) bench.state.phase();
+    assertThat(master.garpTimers().lowerPrioBurstAtNanos()).isEqualTo(bench.now + 5 * SECOND);
   }
 
   @Test
@@ -127,8 +127,8 @@ class VrrpMachineTest {
   void lowerPrioNoAdvert() {
     Bench bench = Bench.master(settings().lowerPrioNoAdvert()).advert(50, LOWER);
     assertThat(bench.actions)
-        .startsWith(new Action.LowerPrioritySeen(LOWER, 50), new Action.AnnounceAddresses(5))
-        .noneMatch(a -> a instanceof Action.SendAdvert);
+        .startsWith(new VrrpAction.LowerPrioritySeen(LOWER, 50), new VrrpAction.SendGarp(5))
+        .noneMatch(a -> a instanceof VrrpAction.SendAdvert);
   }
 
   @Test
@@ -137,9 +137,9 @@ class VrrpMachineTest {
     Bench bench = Bench.master(settings()).advert(150, LOWER);
     assertThat(bench.actions)
         .containsExactly(
-            new Action.DropAnnouncements(),
-            new Action.RemoveAddresses(),
-            new Action.StateChanged(
+            new VrrpAction.CancelGarp(),
+            new VrrpAction.RemoveAddresses(),
+            new VrrpAction.StateChanged(
                 MASTER, BACKUP, "preempted by 10.77.0.1 (priority 150 over 100)"));
     assertThat(bench.untilDeadline()).isEqualTo(VrrpTimers.masterDownNanos(3, 100, SECOND, 3));
   }
@@ -148,7 +148,7 @@ class VrrpMachineTest {
   @DisplayName("V-58 higher_prio_send_advert: one last advert first")
   void higherPrioSendAdvert() {
     Bench bench = Bench.master(settings().higherPrioSendAdvert()).advert(150, LOWER);
-    assertThat(bench.actions).startsWith(new Action.SendAdvert(100));
+    assertThat(bench.actions).startsWith(new VrrpAction.SendAdvert(100));
     assertThat(bench.state.kind()).isEqualTo(BACKUP);
   }
 
@@ -164,7 +164,7 @@ class VrrpMachineTest {
     bench.runToDeadline();
     assertThat(bench.state.kind()).isEqualTo(MASTER);
     assertThat(bench.actions)
-        .filteredOn(a -> a instanceof Action.StateChanged)
+        .filteredOn(a -> a instanceof VrrpAction.StateChanged)
         .singleElement()
         .asString()
         .contains("preempted 10.77.0.1 (priority 150 over 100)");
@@ -195,7 +195,8 @@ class VrrpMachineTest {
     bench.advert(100, LOWER);
     assertThat(bench.deadline()).isEqualTo(deadline);
     bench.advert(200, LOWER);
-    assertThat(((Phase.Backup) bench.state.phase()).preemptAtNanos()).isEqualTo(VrrpTimers.NONE);
+    assertThat(((VrrpPhase.Backup) bench.state.phase()).preemptAtNanos())
+        .isEqualTo(VrrpTimers.NONE);
   }
 
   @Test
@@ -210,20 +211,20 @@ class VrrpMachineTest {
   @DisplayName("a living master stays until its connections are in sync, a dead one does not")
   void connectionsFirst() {
     Bench bench = Bench.started(settings().priority(150));
-    bench.give(new MachineEvent.ConnectionsAwaited(60 * SECOND));
+    bench.give(new VrrpMachineEvent.ConnectionsAwaited(60 * SECOND));
     for (int i = 0; i < 20; i++) {
       bench.pass(SECOND).advert(100, LOWER);
       assertThat(bench.untilDeadline()).isEqualTo(VrrpTimers.masterDownNanos(3, 150, SECOND, 3));
     }
     assertThat(bench.state.decisions().getLast().text())
         .contains("once its connections are in sync");
-    bench.give(new MachineEvent.ConnectionsAwaited(0));
+    bench.give(new VrrpMachineEvent.ConnectionsAwaited(0));
     long deadline = bench.deadline();
     bench.pass(SECOND).advert(100, LOWER);
     assertThat(bench.deadline()).isEqualTo(deadline);
 
     Bench alone = Bench.started(settings().priority(150));
-    alone.give(new MachineEvent.ConnectionsAwaited(60 * SECOND)).runToDeadline();
+    alone.give(new VrrpMachineEvent.ConnectionsAwaited(60 * SECOND)).runToDeadline();
     assertThat(alone.state.kind()).isEqualTo(MASTER);
   }
 
@@ -231,7 +232,7 @@ class VrrpMachineTest {
   @DisplayName("an owner listens first while connections of others are on their way here")
   void connectionsOfAnOwner() {
     Bench bench = new Bench(settings().priority(255).startAsMaster());
-    bench.give(new MachineEvent.ConnectionsAwaited(60 * SECOND)).give(VrrpMachine.tick());
+    bench.give(new VrrpMachineEvent.ConnectionsAwaited(60 * SECOND)).give(VrrpMachine.tick());
     assertThat(bench.state.kind()).isEqualTo(BACKUP);
     bench.runToDeadline();
     assertThat(bench.state.kind()).isEqualTo(MASTER);
@@ -241,7 +242,7 @@ class VrrpMachineTest {
   @DisplayName("connections that never come are waited for from the first lower advert on")
   void connectionsThatNeverCome() {
     Bench bench = Bench.started(settings().priority(150));
-    bench.give(new MachineEvent.ConnectionsAwaited(10 * SECOND));
+    bench.give(new VrrpMachineEvent.ConnectionsAwaited(10 * SECOND));
     bench.advert(200, HIGHER);
     for (int i = 0; i < 60; i++) {
       bench.pass(SECOND).advert(200, HIGHER);
@@ -261,12 +262,12 @@ class VrrpMachineTest {
   void connectionsAfterASlowPlane() {
     var loading = new FaultReason(FaultReason.Kind.PLANE_PENDING, "plane");
     Bench bench = Bench.started(settings().priority(150));
-    bench.give(new MachineEvent.ConnectionsAwaited(10 * SECOND));
-    bench.give(new MachineEvent.FaultRaised(loading));
+    bench.give(new VrrpMachineEvent.ConnectionsAwaited(10 * SECOND));
+    bench.give(new VrrpMachineEvent.FaultRaised(loading));
     for (int i = 0; i < 20; i++) {
       bench.pass(SECOND).advert(100, LOWER);
     }
-    bench.give(new MachineEvent.FaultCleared(loading));
+    bench.give(new VrrpMachineEvent.FaultCleared(loading));
     for (int i = 0; i < 9; i++) {
       bench.pass(SECOND).advert(100, LOWER);
       assertThat(bench.untilDeadline()).isEqualTo(VrrpTimers.masterDownNanos(3, 150, SECOND, 3));
@@ -285,10 +286,10 @@ class VrrpMachineTest {
     assertThat(bench.machine.settings().preempt()).isTrue();
     assertThat(bench.actions)
         .containsExactly(
-            new Action.SendAdvert(255),
-            new Action.AddAddresses(),
-            new Action.AnnounceAddresses(5),
-            new Action.StateChanged(INIT, MASTER, "we own the addresses"));
+            new VrrpAction.SendAdvert(255),
+            new VrrpAction.AddAddresses(),
+            new VrrpAction.SendGarp(5),
+            new VrrpAction.StateChanged(INIT, MASTER, "we own the addresses"));
   }
 
   @Test
@@ -296,7 +297,7 @@ class VrrpMachineTest {
   void ownerYields() {
     Bench bench = Bench.master(settings().priority(255).startAsMaster()).advert(255, HIGHER);
     assertThat(bench.state.kind()).isEqualTo(BACKUP);
-    assertThat(bench.actions).filteredOn(a -> a instanceof Action.Warned).hasSize(1);
+    assertThat(bench.actions).filteredOn(a -> a instanceof VrrpAction.Warn).hasSize(1);
   }
 
   @Test
@@ -314,7 +315,7 @@ class VrrpMachineTest {
     assertThat(bench.state.effectivePriority()).isEqualTo(254);
     bench.runToDeadline();
     assertThat(bench.state.kind()).isEqualTo(MASTER);
-    assertThat(bench.actions).startsWith(new Action.SendAdvert(255));
+    assertThat(bench.actions).startsWith(new VrrpAction.SendAdvert(255));
   }
 
   @Test
@@ -329,25 +330,26 @@ class VrrpMachineTest {
   @Test
   @DisplayName("V-65 a fault in MASTER: priority 0, then the addresses go")
   void faultInMaster() {
-    Bench bench = Bench.master(settings()).give(new MachineEvent.FaultRaised(DOWN));
+    Bench bench = Bench.master(settings()).give(new VrrpMachineEvent.FaultRaised(DOWN));
     assertThat(bench.actions)
         .containsExactly(
-            new Action.SendAdvert(0),
-            new Action.DropAnnouncements(),
-            new Action.RemoveAddresses(),
-            new Action.StateChanged(MASTER, FAULT, "interface eth0 is down"));
+            new VrrpAction.SendAdvert(0),
+            new VrrpAction.CancelGarp(),
+            new VrrpAction.RemoveAddresses(),
+            new VrrpAction.StateChanged(MASTER, FAULT, "interface eth0 is down"));
   }
 
   @Test
   @DisplayName("V-66 out of FAULT: BACKUP with the full timer; unicast announces its own address")
   void leaveFault() {
-    Bench bench = Bench.started(settings().unicast()).give(new MachineEvent.FaultRaised(DOWN));
-    bench.pass(10 * SECOND).give(new MachineEvent.FaultCleared(DOWN));
+    Bench bench = Bench.started(settings().unicast()).give(new VrrpMachineEvent.FaultRaised(DOWN));
+    bench.pass(10 * SECOND).give(new VrrpMachineEvent.FaultCleared(DOWN));
     assertThat(bench.state.kind()).isEqualTo(BACKUP);
-    assertThat(bench.actions).startsWith(new Action.AnnounceSource());
+    assertThat(bench.actions).startsWith(new VrrpAction.SendSourceGarp());
     assertThat(bench.untilDeadline()).isEqualTo(VrrpTimers.masterDownNanos(3, 100, SECOND, 3));
-    Bench owner = Bench.started(settings().priority(255)).give(new MachineEvent.FaultRaised(DOWN));
-    owner.give(new MachineEvent.FaultCleared(DOWN));
+    Bench owner =
+        Bench.started(settings().priority(255)).give(new VrrpMachineEvent.FaultRaised(DOWN));
+    owner.give(new VrrpMachineEvent.FaultCleared(DOWN));
     assertThat(owner.untilDeadline()).isEqualTo(SECOND + SECOND / 256);
   }
 
@@ -356,10 +358,12 @@ class VrrpMachineTest {
   void severalFaults() {
     FaultReason other = new FaultReason(FaultReason.Kind.SCRIPT_FAILED, "chk");
     Bench bench = Bench.started(settings());
-    bench.give(new MachineEvent.FaultRaised(DOWN)).give(new MachineEvent.FaultRaised(other));
-    bench.give(new MachineEvent.FaultCleared(DOWN)).advert(1, LOWER);
+    bench
+        .give(new VrrpMachineEvent.FaultRaised(DOWN))
+        .give(new VrrpMachineEvent.FaultRaised(other));
+    bench.give(new VrrpMachineEvent.FaultCleared(DOWN)).advert(1, LOWER);
     assertThat(bench.state.kind()).isEqualTo(FAULT);
-    bench.give(new MachineEvent.FaultCleared(other));
+    bench.give(new VrrpMachineEvent.FaultCleared(other));
     assertThat(bench.state.kind()).isEqualTo(BACKUP);
   }
 
@@ -385,10 +389,10 @@ class VrrpMachineTest {
   void timerShift() {
     Bench bench = Bench.started(settings().priority(100)).pass(SECOND);
     long before = bench.deadline();
-    bench.give(new MachineEvent.TermSet(EffectivePriority.Source.SCRIPT, "chk", 50));
+    bench.give(new VrrpMachineEvent.PriorityTermSet(EffectivePriority.Source.SCRIPT, "chk", 50));
     assertThat(bench.deadline() - before).isEqualTo(-50 * SECOND / 256);
-    assertThat(bench.actions).containsExactly(new Action.PriorityChanged(100, 150));
-    bench.give(new MachineEvent.TermSet(EffectivePriority.Source.SCRIPT, "chk", 0));
+    assertThat(bench.actions).containsExactly(new VrrpAction.PriorityChanged(100, 150));
+    bench.give(new VrrpMachineEvent.PriorityTermSet(EffectivePriority.Source.SCRIPT, "chk", 0));
     assertThat(bench.deadline()).isEqualTo(before);
   }
 
@@ -396,10 +400,10 @@ class VrrpMachineTest {
   @DisplayName("V-68 a priority change in MASTER waits for the next advert")
   void priorityInMaster() {
     Bench bench = Bench.master(settings());
-    bench.give(new MachineEvent.TermSet(EffectivePriority.Source.SCRIPT, "chk", -40));
-    assertThat(bench.actions).containsExactly(new Action.PriorityChanged(100, 60));
+    bench.give(new VrrpMachineEvent.PriorityTermSet(EffectivePriority.Source.SCRIPT, "chk", -40));
+    assertThat(bench.actions).containsExactly(new VrrpAction.PriorityChanged(100, 60));
     bench.runToDeadline();
-    assertThat(bench.actions).containsExactly(new Action.SendAdvert(60));
+    assertThat(bench.actions).containsExactly(new VrrpAction.SendAdvert(60));
   }
 
   @Test
@@ -408,25 +412,25 @@ class VrrpMachineTest {
     Bench bench = Bench.master(settings());
     InstanceSettings before = bench.machine.settings();
     bench.machine = new VrrpMachine(settings().priority(120).build());
-    bench.pass(SECOND / 3).give(new MachineEvent.SettingsReplaced(before));
+    bench.pass(SECOND / 3).give(new VrrpMachineEvent.SettingsReplaced(before));
     assertThat(bench.state.kind()).isEqualTo(MASTER);
-    assertThat(bench.actions).containsExactly(new Action.PriorityChanged(100, 120));
+    assertThat(bench.actions).containsExactly(new VrrpAction.PriorityChanged(100, 120));
     bench.give(VrrpMachine.tick());
-    assertThat(bench.actions).containsExactly(new Action.SendAdvert(120));
+    assertThat(bench.actions).containsExactly(new VrrpAction.SendAdvert(120));
   }
 
   @Test
   @DisplayName("V-70 stop: priority 0 before the addresses go")
   void stop() {
-    Bench bench = Bench.master(settings()).give(new MachineEvent.Stopped());
+    Bench bench = Bench.master(settings()).give(new VrrpMachineEvent.Stopped());
     assertThat(bench.actions)
         .containsExactly(
-            new Action.SendAdvert(0),
-            new Action.DropAnnouncements(),
-            new Action.RemoveAddresses(),
-            new Action.Ended(MASTER));
-    assertThat(Bench.started(settings()).give(new MachineEvent.Stopped()).actions)
-        .containsExactly(new Action.Ended(BACKUP));
+            new VrrpAction.SendAdvert(0),
+            new VrrpAction.CancelGarp(),
+            new VrrpAction.RemoveAddresses(),
+            new VrrpAction.Ended(MASTER));
+    assertThat(Bench.started(settings()).give(new VrrpMachineEvent.Stopped()).actions)
+        .containsExactly(new VrrpAction.Ended(BACKUP));
   }
 
   @Test
@@ -435,10 +439,10 @@ class VrrpMachineTest {
     Bench bench = Bench.started(settings()).runToDeadline();
     assertThat(bench.actions)
         .containsExactly(
-            new Action.SendAdvert(100),
-            new Action.AddAddresses(),
-            new Action.AnnounceAddresses(5),
-            new Action.StateChanged(BACKUP, MASTER, "no master heard"));
+            new VrrpAction.SendAdvert(100),
+            new VrrpAction.AddAddresses(),
+            new VrrpAction.SendGarp(5),
+            new VrrpAction.StateChanged(BACKUP, MASTER, "no master heard"));
   }
 
   @Test
@@ -456,20 +460,20 @@ class VrrpMachineTest {
     Bench bench = Bench.master(settings().garp(garp));
     long start = bench.now;
     bench.runToDeadline();
-    assertThat(bench.actions).containsExactly(new Action.SendAdvert(100));
+    assertThat(bench.actions).containsExactly(new VrrpAction.SendAdvert(100));
     bench.runToDeadline();
     assertThat(bench.now - start).isEqualTo(1_500_000_000L);
-    assertThat(bench.actions).containsExactly(new Action.AnnounceAddresses(3));
+    assertThat(bench.actions).containsExactly(new VrrpAction.SendGarp(3));
     bench.runToDeadline().runToDeadline();
     assertThat(bench.now - start).isEqualTo(2_500_000_000L);
-    assertThat(bench.actions).containsExactly(new Action.AnnounceAddresses(2));
+    assertThat(bench.actions).containsExactly(new VrrpAction.SendGarp(2));
 
     GarpSettings minimum =
         new GarpSettings(Duration.ZERO, 1, Duration.ZERO, 0, Duration.ZERO, 1, Duration.ZERO);
     Bench quiet = Bench.master(settings().garp(minimum));
     for (int i = 0; i < 20; i++) {
       quiet.runToDeadline();
-      assertThat(quiet.actions).containsExactly(new Action.SendAdvert(100));
+      assertThat(quiet.actions).containsExactly(new VrrpAction.SendAdvert(100));
     }
   }
 
@@ -488,7 +492,9 @@ class VrrpMachineTest {
     InstanceState state = InstanceState.initial(settings, 60 * SECOND);
     VrrpMachine.Step step = machine.on(state, VrrpMachine.tick(), 59 * SECOND);
     assertThat(step.state().kind()).isEqualTo(INIT);
-    step = machine.on(step.state(), new MachineEvent.AdvertSeen(1, SECOND, LOWER), 59 * SECOND);
+    step =
+        machine.on(
+            step.state(), new VrrpMachineEvent.AdvertReceived(1, SECOND, LOWER), 59 * SECOND);
     assertThat(step.actions()).isEmpty();
     step = machine.on(step.state(), VrrpMachine.tick(), 60 * SECOND);
     assertThat(step.state().kind()).isEqualTo(BACKUP);
@@ -498,7 +504,7 @@ class VrrpMachineTest {
   @DisplayName("V-78 the smallest interval still makes a timer that lies ahead")
   void smallestInterval() {
     Bench bench = Bench.started(settings().priority(254).interval(VrrpTimers.CENTISECOND));
-    bench.give(new MachineEvent.AdvertSeen(254, VrrpTimers.CENTISECOND, LOWER));
+    bench.give(new VrrpMachineEvent.AdvertReceived(254, VrrpTimers.CENTISECOND, LOWER));
     assertThat(bench.untilDeadline()).isGreaterThan(3 * VrrpTimers.CENTISECOND);
     bench.advert(0, LOWER);
     assertThat(bench.untilDeadline()).isPositive();
@@ -508,10 +514,10 @@ class VrrpMachineTest {
   @DisplayName("unweighted scripts hold the instance in INIT until each has run once")
   void pendingScript() {
     Bench bench = new Bench(settings().priority(255).startAsMaster());
-    bench.give(new MachineEvent.FaultRaised(PENDING)).give(VrrpMachine.tick());
+    bench.give(new VrrpMachineEvent.FaultRaised(PENDING)).give(VrrpMachine.tick());
     assertThat(bench.state.kind()).isEqualTo(INIT);
     assertThat(bench.deadline()).isEqualTo(VrrpTimers.NONE);
-    bench.pass(SECOND).give(new MachineEvent.FaultCleared(PENDING));
+    bench.pass(SECOND).give(new VrrpMachineEvent.FaultCleared(PENDING));
     assertThat(bench.state.kind()).isEqualTo(MASTER);
   }
 
@@ -519,23 +525,23 @@ class VrrpMachineTest {
   @DisplayName("a script whose first result is bad leads from INIT to FAULT, never through BACKUP")
   void pendingScriptFails() {
     Bench bench = new Bench(settings());
-    bench.give(new MachineEvent.FaultRaised(PENDING)).give(VrrpMachine.tick());
+    bench.give(new VrrpMachineEvent.FaultRaised(PENDING)).give(VrrpMachine.tick());
     bench.give(
-        new MachineEvent.FaultRaised(new FaultReason(FaultReason.Kind.SCRIPT_FAILED, "chk")));
+        new VrrpMachineEvent.FaultRaised(new FaultReason(FaultReason.Kind.SCRIPT_FAILED, "chk")));
     assertThat(bench.state.kind()).isEqualTo(FAULT);
-    bench.give(new MachineEvent.FaultCleared(PENDING));
+    bench.give(new VrrpMachineEvent.FaultCleared(PENDING));
     assertThat(bench.state.kind()).isEqualTo(FAULT);
   }
 
   @Test
   @DisplayName("an address taken away by others: BACKUP without priority 0 and with a full timer")
   void demoted() {
-    Bench bench = Bench.master(settings()).give(new MachineEvent.Demoted("stolen"));
+    Bench bench = Bench.master(settings()).give(new VrrpMachineEvent.Demoted("stolen"));
     assertThat(bench.actions)
         .containsExactly(
-            new Action.DropAnnouncements(),
-            new Action.RemoveAddresses(),
-            new Action.StateChanged(MASTER, BACKUP, "stolen"));
+            new VrrpAction.CancelGarp(),
+            new VrrpAction.RemoveAddresses(),
+            new VrrpAction.StateChanged(MASTER, BACKUP, "stolen"));
     assertThat(bench.untilDeadline()).isEqualTo(VrrpTimers.masterDownNanos(3, 100, SECOND, 3));
   }
 
@@ -543,18 +549,20 @@ class VrrpMachineTest {
   @DisplayName(
       "V-79 demoted while this link was split: the master hears that it has to announce again")
   void demotedInASplitNetwork() {
-    Bench bench = Bench.master(settings()).give(new MachineEvent.Demoted("the group left"));
+    Bench bench = Bench.master(settings()).give(new VrrpMachineEvent.Demoted("the group left"));
     bench.pass(SECOND / 2).advert(150, LOWER);
-    assertThat(bench.actions).as("it has just announced").doesNotContain(new Action.SendAdvert(0));
+    assertThat(bench.actions)
+        .as("it has just announced")
+        .doesNotContain(new VrrpAction.SendAdvert(0));
 
-    Bench split = Bench.master(settings()).give(new MachineEvent.Demoted("the group left"));
+    Bench split = Bench.master(settings()).give(new VrrpMachineEvent.Demoted("the group left"));
     split.pass(5 * SECOND / 2).advert(150, LOWER);
-    assertThat(split.actions).contains(new Action.SendAdvert(0));
+    assertThat(split.actions).contains(new VrrpAction.SendAdvert(0));
     split.pass(SECOND).advert(150, LOWER);
-    assertThat(split.actions).as("once").doesNotContain(new Action.SendAdvert(0));
+    assertThat(split.actions).as("once").doesNotContain(new VrrpAction.SendAdvert(0));
 
     Bench never = Bench.started(settings()).pass(5 * SECOND / 2).advert(150, LOWER);
-    assertThat(never.actions).as("it was not master").doesNotContain(new Action.SendAdvert(0));
+    assertThat(never.actions).as("it was not master").doesNotContain(new VrrpAction.SendAdvert(0));
   }
 
   @Test
@@ -562,7 +570,7 @@ class VrrpMachineTest {
   void looped() {
     Bench bench = Bench.master(settings()).advert(254, LOCAL);
     assertThat(bench.state.kind()).isEqualTo(MASTER);
-    assertThat(bench.actions).hasOnlyElementsOfType(Action.Warned.class);
+    assertThat(bench.actions).hasOnlyElementsOfType(VrrpAction.Warn.class);
   }
 
   @Test
@@ -576,6 +584,6 @@ class VrrpMachineTest {
     bench.now = first + 3 * SECOND;
     bench.give(VrrpMachine.tick());
     assertThat(bench.untilDeadline()).isEqualTo(SECOND);
-    assertThat(bench.actions).filteredOn(a -> a instanceof Action.SendAdvert).hasSize(1);
+    assertThat(bench.actions).filteredOn(a -> a instanceof VrrpAction.SendAdvert).hasSize(1);
   }
 }

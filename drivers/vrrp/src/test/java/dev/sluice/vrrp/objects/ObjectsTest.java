@@ -36,7 +36,7 @@ class ObjectsTest {
             label,
             null,
             0,
-            VirtualAddress.Flags.standard(),
+            VirtualAddress.Flags.defaults(),
             preferred,
             null));
   }
@@ -81,50 +81,50 @@ class ObjectsTest {
             null));
   }
 
-  private static ObjectDifference difference(List<KernelObject> held, List<KernelObject> wanted) {
+  private static KernelObjectDiff difference(List<KernelObject> held, List<KernelObject> wanted) {
     Map<KernelObject.Key, KernelObject> have = new HashMap<>();
     Map<KernelObject.Key, KernelObject> want = new HashMap<>();
     held.forEach(o -> have.put(o.key(), o));
     wanted.forEach(o -> want.put(o.key(), o));
     List<KernelObject.Key> keys =
         Stream.concat(held.stream(), wanted.stream()).map(KernelObject::key).distinct().toList();
-    return ObjectDifference.of(keys, want::get, have::get);
+    return KernelObjectDiff.of(keys, want::get, have::get);
   }
 
   @Test
   void addressesComeFirstAndGoLast() {
     assertThat(difference(List.of(), List.of(RULE, ROUTE, VIP, OTHER)))
-        .isEqualTo(new ObjectDifference(List.of(), List.of(VIP, OTHER, ROUTE, RULE)));
+        .isEqualTo(new KernelObjectDiff(List.of(), List.of(VIP, OTHER, ROUTE, RULE)));
     assertThat(difference(List.of(VIP, OTHER, ROUTE, RULE), List.of()))
-        .isEqualTo(new ObjectDifference(List.of(RULE, ROUTE, VIP, OTHER), List.of()));
+        .isEqualTo(new KernelObjectDiff(List.of(RULE, ROUTE, VIP, OTHER), List.of()));
   }
 
   @Test
   void whatStaysIsNotTouched() {
-    assertThat(difference(List.of(VIP, ROUTE, RULE), List.of(VIP, ROUTE, RULE)).empty()).isTrue();
+    assertThat(difference(List.of(VIP, ROUTE, RULE), List.of(VIP, ROUTE, RULE)).isEmpty()).isTrue();
   }
 
   @Test
   void whatTheKernelCannotChangeGoesAndComes() {
     KernelObject labelled = address("10.0.0.1", "eth0:v", null);
     assertThat(difference(List.of(VIP), List.of(labelled)))
-        .isEqualTo(new ObjectDifference(List.of(VIP), List.of(labelled)));
+        .isEqualTo(new KernelObjectDiff(List.of(VIP), List.of(labelled)));
     KernelObject elsewhere = route("192.0.2.2");
     assertThat(elsewhere.key()).isEqualTo(ROUTE.key());
     assertThat(difference(List.of(ROUTE), List.of(elsewhere)))
-        .isEqualTo(new ObjectDifference(List.of(ROUTE), List.of(elsewhere)));
+        .isEqualTo(new KernelObjectDiff(List.of(ROUTE), List.of(elsewhere)));
   }
 
   @Test
   void anotherPreferredLifetimeComesOverWhatIsThere() {
     KernelObject later = address("10.0.0.1", null, Duration.ofSeconds(5));
     assertThat(difference(List.of(VIP), List.of(later)))
-        .isEqualTo(new ObjectDifference(List.of(), List.of(later)));
+        .isEqualTo(new KernelObjectDiff(List.of(), List.of(later)));
   }
 
   @Test
   void anObjectOfTwoOwnersGoesWithTheLast() {
-    ObjectOwners claims = new ObjectOwners();
+    KernelObjectOwners claims = new KernelObjectOwners();
     assertThat(claims.set("A", List.of(VIP, ROUTE))).containsExactly(VIP.key(), ROUTE.key());
     assertThat(claims.set("B", List.of(VIP))).isEmpty();
     assertThat(claims.owner(VIP.key())).isEqualTo("A");
@@ -137,8 +137,8 @@ class ObjectsTest {
   }
 
   @Test
-  void aReloadTellsOnlyWhatDiffers() {
-    ObjectOwners claims = new ObjectOwners();
+  void aReloadAppliesOnlyDifferences() {
+    KernelObjectOwners claims = new KernelObjectOwners();
     Set<KernelObject.Key> _ = claims.set("A", List.of(VIP, ROUTE));
     assertThat(claims.set("A", List.of(VIP, OTHER, route("192.0.2.2"))))
         .containsExactly(OTHER.key(), ROUTE.key());
@@ -151,9 +151,9 @@ class ObjectsTest {
         new KernelObject.Address(
             "eth0", VirtualAddress.of(InetAddress.ofLiteral("2001:db8:0:7::10"), 62));
     KernelObject route = SubnetRoute.of(vip).orElseThrow();
-    assertThat(route.words()).isEqualTo("route 2001:db8:0:4::/62 dev eth0");
-    assertThat(SubnetRoute.isOther(route.key())).isFalse();
-    assertThat(SubnetRoute.isOther(ROUTE.key())).isTrue();
+    assertThat(route.description()).isEqualTo("route 2001:db8:0:4::/62 dev eth0");
+    assertThat(SubnetRoute.isConfiguredRouteOrRule(route.key())).isFalse();
+    assertThat(SubnetRoute.isConfiguredRouteOrRule(ROUTE.key())).isTrue();
     VirtualAddress host = VirtualAddress.of(InetAddress.ofLiteral("2001:db8::10"), 128);
     assertThat(SubnetRoute.of(new KernelObject.Address("eth0", host))).isEmpty();
     assertThat(SubnetRoute.of((KernelObject.Address) VIP)).isEmpty();
@@ -163,10 +163,12 @@ class ObjectsTest {
   void lifetimes() {
     VirtualAddress v4 = ((KernelObject.Address) VIP).config();
     VirtualAddress host = VirtualAddress.of(InetAddress.ofLiteral("fd00::1"), 128);
-    assertThat(Lifetime.of(v4, 0)).isEqualTo(new Lifetime(Lifetime.FOREVER, Lifetime.FOREVER));
-    assertThat(Lifetime.of(v4, 10)).isEqualTo(new Lifetime(10, 10));
-    assertThat(Lifetime.of(host, 0)).isEqualTo(new Lifetime(0, Lifetime.FOREVER));
-    assertThat(Lifetime.of(host, 10)).isEqualTo(new Lifetime(0, 10));
+    assertThat(AddressLifetime.of(v4, 0))
+        .isEqualTo(new AddressLifetime(AddressLifetime.FOREVER, AddressLifetime.FOREVER));
+    assertThat(AddressLifetime.of(v4, 10)).isEqualTo(new AddressLifetime(10, 10));
+    assertThat(AddressLifetime.of(host, 0))
+        .isEqualTo(new AddressLifetime(0, AddressLifetime.FOREVER));
+    assertThat(AddressLifetime.of(host, 10)).isEqualTo(new AddressLifetime(0, 10));
   }
 
   @Test
@@ -183,9 +185,9 @@ class ObjectsTest {
   }
 
   @Test
-  void words() {
-    assertThat(VIP.words()).isEqualTo("address 10.0.0.1/32 on eth0");
-    assertThat(ROUTE.words()).isEqualTo("route 10.9.0.0/16 via 192.0.2.1 dev eth0");
-    assertThat(RULE.words()).isEqualTo("rule 100: from 10.9.0.0/16 lookup 7");
+  void textRepresentations() {
+    assertThat(VIP.description()).isEqualTo("address 10.0.0.1/32 on eth0");
+    assertThat(ROUTE.description()).isEqualTo("route 10.9.0.0/16 via 192.0.2.1 dev eth0");
+    assertThat(RULE.description()).isEqualTo("rule 100: from 10.9.0.0/16 lookup 7");
   }
 }

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class Adverts {
   /** An advert a MASTER was given, and what it has done about it. */
   static final class Challenge {
-    final JudgedInstance seat;
+    final CheckedInstance seat;
     final int priority;
     final boolean wins;
 
@@ -38,7 +38,7 @@ final class Adverts {
     boolean announced;
 
     Challenge(
-        JudgedInstance seat,
+        CheckedInstance seat,
         int priority,
         boolean wins,
         boolean mayYield,
@@ -55,13 +55,13 @@ final class Adverts {
     }
   }
 
-  private record Sent(JudgedInstance seat, int priority, boolean asMaster) {}
+  private record Sent(CheckedInstance seat, int priority, boolean asMaster) {}
 
   private final List<Sent> sent = new ArrayList<>();
-  private final JudgedRouter[] desks;
+  private final CheckedRouter[] desks;
   private @Nullable Challenge challenge;
 
-  Adverts(JudgedRouter[] desks) {
+  Adverts(CheckedRouter[] desks) {
     this.desks = desks;
   }
 
@@ -77,7 +77,7 @@ final class Adverts {
    * @param arrived the same clock, when it came
    */
   Challenge heard(
-      JudgedInstance seat,
+      CheckedInstance seat,
       int priority,
       long interval,
       InetAddress from,
@@ -90,7 +90,7 @@ final class Adverts {
                 && priority != 0
                 && Arrays.compareUnsigned(from.getAddress(), seat.spec.address().getAddress()) > 0);
     boolean overslept =
-        clock - seat.spokeAt + JudgedInstance.SLACK
+        clock - seat.spokeAt + CheckedInstance.SLACK
             >= seat.down(ours, seat.settings.advertIntervalNanos());
     Challenge heard = challenge(seat, priority, wins, overslept, from, interval, clock, arrived);
     challenge = heard;
@@ -98,7 +98,7 @@ final class Adverts {
   }
 
   private static Challenge challenge(
-      JudgedInstance seat,
+      CheckedInstance seat,
       int priority,
       boolean wins,
       boolean overslept,
@@ -115,24 +115,24 @@ final class Adverts {
     if (seat.settings.nopreemptStrict()) {
       boolean sitting = seat.sitting(clock);
       boolean insists =
-          clock - seat.rivalSince + JudgedInstance.SLACK >= seat.settings.advertIntervalNanos();
-      mayYield |= !wins && again && insists && !seat.sitting(clock - 2 * JudgedInstance.SLACK);
+          clock - seat.rivalSince + CheckedInstance.SLACK >= seat.settings.advertIntervalNanos();
+      mayYield |= !wins && again && insists && !seat.sitting(clock - 2 * CheckedInstance.SLACK);
       mayStay =
           wins
               && priority != 255
               && sitting
-              && clock - seat.bid(clock, interval) < seat.patience + JudgedInstance.SLACK;
+              && clock - seat.bid(clock, interval) < seat.patience + CheckedInstance.SLACK;
     }
     if (priority == 255 && seat.priority() == 255 && !wins) {
       long patience = seat.settings.advertIntervalNanos();
       mayYield |=
-          again && clock - seat.rivalSince + JudgedInstance.SLACK >= patience + patience / 5;
+          again && clock - seat.rivalSince + CheckedInstance.SLACK >= patience + patience / 5;
     }
     return new Challenge(seat, priority, wins, mayYield, mayStay, clock, arrived);
   }
 
   /** An instance sends one. */
-  void sent(JudgedInstance seat, int priority) {
+  void sent(CheckedInstance seat, int priority) {
     sent.add(new Sent(seat, priority, seat.kind == VrrpState.MASTER));
     Challenge now = challenge;
     if (now != null && now.seat == seat) {
@@ -141,7 +141,7 @@ final class Adverts {
   }
 
   /** It announces its addresses. */
-  void announced(JudgedInstance seat) {
+  void announced(CheckedInstance seat) {
     Challenge now = challenge;
     if (now != null && now.seat == seat) {
       now.announced = true;
@@ -156,8 +156,8 @@ final class Adverts {
       met(desks[was.seat.router], was);
     }
     for (Sent one : sent) {
-      JudgedInstance seat = one.seat();
-      JudgedRouter desk = desks[seat.router];
+      CheckedInstance seat = one.seat();
+      CheckedRouter desk = desks[seat.router];
       boolean master = seat.kind == VrrpState.MASTER;
       if (one.priority() == 0) {
         if ((!one.asMaster() || master) && !seat.mayRecall) {
@@ -174,8 +174,8 @@ final class Adverts {
     sent.clear();
   }
 
-  private static void met(JudgedRouter desk, Challenge was) {
-    JudgedInstance seat = was.seat;
+  private static void met(CheckedRouter desk, Challenge was) {
+    CheckedInstance seat = was.seat;
     boolean master = seat.kind == VrrpState.MASTER;
     if (was.wins) {
       if (master && !was.mayStay) {

@@ -1,9 +1,9 @@
 package dev.sluice.vrrp.simulation;
 
 import dev.sluice.vrrp.VrrpState;
-import dev.sluice.vrrp.machine.Action;
 import dev.sluice.vrrp.machine.InstanceState;
-import dev.sluice.vrrp.machine.MachineEvent;
+import dev.sluice.vrrp.machine.VrrpAction;
+import dev.sluice.vrrp.machine.VrrpMachineEvent;
 import dev.sluice.vrrp.machine.VrrpTimers;
 import dev.sluice.vrrp.simulation.ClusterSpec.Place;
 import dev.sluice.vrrp.simulation.ClusterSpec.VirtualRouter;
@@ -172,7 +172,7 @@ public final class Cluster {
       case ClusterEvent.InterfaceDown(int r, String device) -> routers.get(r).device(device, false);
       case ClusterEvent.InterfaceUp(int r, String device) -> routers.get(r).device(device, true);
       case ClusterEvent.TermSet(int r, int instance, var source, String name, int value) ->
-          routers.get(r).term(instance, new MachineEvent.TermSet(source, name, value));
+          routers.get(r).term(instance, new VrrpMachineEvent.PriorityTermSet(source, name, value));
       case ClusterEvent.NeighbourLost(int r, int neighbour) -> {
         ask(r, neighbour);
         routers.get(r).lost(spec.routers().get(neighbour));
@@ -242,9 +242,9 @@ public final class Cluster {
     }
   }
 
-  private void perform(SimulatedRouter router, int instance, Action action) {
+  private void perform(SimulatedRouter router, int instance, VrrpAction action) {
     observer.acted(now, router.index, instance, action);
-    if (action instanceof Action.SendAdvert(int priority) && router.attached(instance)) {
+    if (action instanceof VrrpAction.SendAdvert(int priority) && router.attached(instance)) {
       send(router, instance, priority);
     }
   }

@@ -18,7 +18,7 @@ record ClusterScenario(
     Conditions conditions,
     List<Step> steps,
     long settleNanos,
-    BiFunction<ClusterSpec, Conditions, Judge> judges) {
+    BiFunction<ClusterSpec, Conditions, InvariantChecker> judges) {
 
   /** An event and its time. */
   record Timed(long atNanos, ClusterEvent happening) {}
@@ -40,11 +40,11 @@ record ClusterScenario(
 
   ClusterScenario(
       long seed, ClusterSpec spec, Conditions conditions, List<Step> steps, long settleNanos) {
-    this(seed, spec, conditions, steps, settleNanos, Judge::new);
+    this(seed, spec, conditions, steps, settleNanos, InvariantChecker::new);
   }
 
   /** This scenario with another judge. */
-  ClusterScenario judgedBy(BiFunction<ClusterSpec, Conditions, Judge> others) {
+  ClusterScenario judgedBy(BiFunction<ClusterSpec, Conditions, InvariantChecker> others) {
     return new ClusterScenario(seed, spec, conditions, steps, settleNanos, others);
   }
 
@@ -53,7 +53,7 @@ record ClusterScenario(
     return run(judges.apply(spec, conditions));
   }
 
-  private @Nullable String run(Judge judge) {
+  private @Nullable String run(InvariantChecker judge) {
     Cluster cluster = new Cluster(spec, conditions, seed, judge);
     judge.watch(cluster);
     long end = 0;
@@ -109,7 +109,7 @@ record ClusterScenario(
                   .append('\n'));
     }
     text.append(new ClusterEvent.NetworkIs(conditions).words(spec)).append('\n');
-    Judge judge = judges.apply(spec, conditions);
+    InvariantChecker judge = judges.apply(spec, conditions);
     judge.tellTo(
         (at, what) -> text.append(String.format(Locale.ROOT, "%12.6f  %s\n", at / 1e9, what)));
     String verdict = run(judge);

@@ -326,7 +326,7 @@ final class ClusterScenarios {
                   old.unicast(),
                   old.garp(),
                   old.fastRelease(),
-                  old.fastRelief(),
+                  old.fastPreempt(),
                   old.nopreemptStrict(),
                   old.timerExpiredBackup(),
                   old.strict(),

@@ -1,7 +1,7 @@
 package dev.sluice.vrrp.simulation;
 
 import dev.sluice.vrrp.machine.InstanceSettings;
-import dev.sluice.vrrp.machine.Tracked;
+import dev.sluice.vrrp.machine.TrackerSpec;
 import dev.sluice.vrrp.machine.VrrpRouter.GroupSpec;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -95,7 +95,7 @@ public record ClusterSpec(List<Router> routers) {
       List<InetAddress> peers,
       Object secret,
       boolean trackPrimary,
-      List<Tracked> tracked,
+      List<TrackerSpec> tracked,
       boolean fastFailover,
       Set<InetAddress> held) {
 
@@ -116,7 +116,7 @@ public record ClusterSpec(List<Router> routers) {
         List<InetAddress> peers,
         Object secret,
         boolean trackPrimary,
-        List<Tracked> tracked) {
+        List<TrackerSpec> tracked) {
       this(
           settings,
           family,

@@ -9,8 +9,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Clusters from seeds under the eyes of {@link Judge}. A failing seed prints itself and the least
- * that must happen for it to fail; {@code -Dsluice.vrrp.seed=N} runs it alone, {@code
+ * Clusters from seeds under the eyes of {@link InvariantChecker}. A failing seed prints itself and
+ * the least that must happen for it to fail; {@code -Dsluice.vrrp.seed=N} runs it alone, {@code
  * -Dsluice.vrrp.seeds=N} another number of them.
  */
 class ClusterTest {
@@ -47,13 +47,13 @@ class ClusterTest {
   }
 
   @Test
-  void whatOnceFailedDoesSoNoMore() {
+  void seedsThatOnceFailedPass() {
     judge(LongStream.of(ONCE_FAILED));
   }
 
   /** Under a rule that nobody can keep: of a long story only its breach is left. */
   @Test
-  void aFailingSeedTellsTheLeastThatMustHappen() {
+  void aFailingSeedIsShrunkToAMinimalScenario() {
     ClusterScenario failing =
         LongStream.range(1, 1_000)
             .mapToObj(seed -> ClusterScenarios.of(seed).judgedBy(Immortality::new))
@@ -66,7 +66,7 @@ class ClusterTest {
     assertThat(least.story()).contains(" is killed\n").endsWith("FAILS: nobody may die");
   }
 
-  private static final class Immortality extends Judge {
+  private static final class Immortality extends InvariantChecker {
     Immortality(ClusterSpec spec, Conditions conditions) {
       super(spec, conditions);
     }

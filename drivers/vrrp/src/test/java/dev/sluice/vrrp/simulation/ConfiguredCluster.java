@@ -6,7 +6,7 @@ import dev.sluice.config.model.vrrp.UnicastPeer;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.config.model.vrrp.VrrpSyncGroup;
 import dev.sluice.vrrp.machine.InstanceSettings;
-import dev.sluice.vrrp.machine.Trackers;
+import dev.sluice.vrrp.machine.TrackerRules;
 import dev.sluice.vrrp.machine.VrrpRouter.GroupSpec;
 import java.net.Inet6Address;
 import java.net.InetAddress;
@@ -78,7 +78,7 @@ public final class ConfiguredCluster {
                 instance.transport().unicastPeers().stream().map(UnicastPeer::address).toList(),
                 instance.adverts().authentication(),
                 instance.link().trackPrimary(),
-                Trackers.of(instance, group),
+                TrackerRules.trackersOf(instance, group),
                 instance.timing().fastFailover(),
                 held(instance)));
       }

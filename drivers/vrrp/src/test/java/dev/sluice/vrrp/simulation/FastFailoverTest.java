@@ -25,7 +25,7 @@ class FastFailoverTest {
   /** BFD's 50 ms × 3, from the last packet: that was sent up to 50 ms before the blow. */
   private static final long LEAST_SILENCE = 100 * MILLI;
 
-  private static final long MOST_SILENCE = 150 * MILLI;
+  private static final long MAX_SILENCE = 150 * MILLI;
 
   private static Cluster cluster(long seed, String more, int... priorities) {
     List<Member> members = new ArrayList<>();
@@ -64,7 +64,7 @@ class FastFailoverTest {
             }
             """
                 .formatted(priority, more),
-            ConfigEnvironment.ofThisMachine("test"));
+            ConfigEnvironment.ofThisHost("test"));
     return new Member(name, loaded.configuration(), List.of());
   }
 
@@ -90,10 +90,10 @@ class FastFailoverTest {
       Cluster cluster = cluster(seed, seed % 3 == 0 ? "fast_release on" : "", priorities);
       cluster.at(BLOW, new ClusterEvent.Killed(0));
       for (int backup = 1; backup < priorities.length; backup++) {
-        long silence = random.nextLong(LEAST_SILENCE, MOST_SILENCE);
+        long silence = random.nextLong(LEAST_SILENCE, MAX_SILENCE);
         cluster.at(BLOW + silence, new ClusterEvent.NeighbourLost(backup, 0));
       }
-      cluster.runUntil(BLOW + MOST_SILENCE + 61 * MILLI);
+      cluster.runUntil(BLOW + MAX_SILENCE + 61 * MILLI);
       assertThat(masters(cluster, priorities.length)).as("seed %d, taken over", seed).isNotEmpty();
       cluster.runUntil(BLOW + SECOND);
       assertThat(masters(cluster, priorities.length)).as("seed %d", seed).hasSize(1);
@@ -104,20 +104,20 @@ class FastFailoverTest {
   void aPairNeedsNoSkew() {
     Cluster cluster = cluster(1, "fast_release on", 150, 1);
     cluster.at(BLOW, new ClusterEvent.Killed(0));
-    cluster.at(BLOW + MOST_SILENCE, new ClusterEvent.NeighbourLost(1, 0));
-    cluster.runUntil(BLOW + MOST_SILENCE + 10 * MILLI);
+    cluster.at(BLOW + MAX_SILENCE, new ClusterEvent.NeighbourLost(1, 0));
+    cluster.runUntil(BLOW + MAX_SILENCE + 10 * MILLI);
     assertThat(cluster.master(1, 0)).isTrue();
   }
 
   /** BFD's thread alone stood still, or its packets alone are lost. */
   @Test
-  void aMasterThatOnlyBfdDoesNotHearStaysTheOnlyOne() {
+  void aBfdOnlyFailureCausesNoSecondMaster() {
     unheardByBfd(1, SEEDS / 10);
   }
 
   @Test
   @Tag("rest")
-  void aMasterThatOnlyBfdDoesNotHearStaysTheOnlyOneInTheOtherRounds() {
+  void aBfdOnlyFailureCausesNoSecondMasterInTheOtherRounds() {
     unheardByBfd(SEEDS / 10 + 1, SEEDS);
   }
 
@@ -148,7 +148,7 @@ class FastFailoverTest {
     for (int seed = first; seed <= last; seed++) {
       Cluster cluster = cluster(seed, "", 150, 100);
       cluster.at(BLOW, new ClusterEvent.Cut(0, 1, null));
-      cluster.at(BLOW + MOST_SILENCE, new ClusterEvent.NeighbourLost(1, 0));
+      cluster.at(BLOW + MAX_SILENCE, new ClusterEvent.NeighbourLost(1, 0));
       long mended = BLOW + 5 * SECOND + new Random(seed).nextLong(SECOND);
       cluster.at(mended, new ClusterEvent.Mended(0, 1, null));
       cluster.runUntil(mended - 1);

@@ -22,11 +22,11 @@ final class Invariants {
   /**
    * @param clock the router's own
    */
-  static void check(JudgedRouter desk, Cluster cluster, long clock) {
-    for (JudgedInstance seat : desk.seats) {
+  static void check(CheckedRouter desk, Cluster cluster, long clock) {
+    for (CheckedInstance seat : desk.seats) {
       check(desk, seat, cluster, clock);
     }
-    for (JudgedInstance seat : desk.seats) {
+    for (CheckedInstance seat : desk.seats) {
       if (desk.group(seat) != null && seat.kind != desk.seats[0].kind) {
         boolean starting = seat.kind == VrrpState.INIT || desk.seats[0].kind == VrrpState.INIT;
         if (!starting) {
@@ -43,7 +43,7 @@ final class Invariants {
     }
   }
 
-  private static void check(JudgedRouter desk, JudgedInstance seat, Cluster cluster, long clock) {
+  private static void check(CheckedRouter desk, CheckedInstance seat, Cluster cluster, long clock) {
     boolean master = seat.kind == VrrpState.MASTER;
     if (seat.held != master) {
       throw desk.violation(
@@ -61,7 +61,7 @@ final class Invariants {
       throw desk.violation(seat, "reported priority " + seat.reported + ", has " + seat.priority());
     }
     if (master
-        && clock - seat.lastSent > seat.settings.advertIntervalNanos() + JudgedInstance.SLACK) {
+        && clock - seat.lastSent > seat.settings.advertIntervalNanos() + CheckedInstance.SLACK) {
       throw desk.violation(seat, "is MASTER and was silent for " + (clock - seat.lastSent) + " ns");
     }
     String unrepaired = master ? seat.unrepaired(clock) : null;
@@ -71,12 +71,12 @@ final class Invariants {
     boolean own = false;
     boolean others = false;
     for (FaultReason reason : state.faults()) {
-      own |= reason.own();
-      others |= !reason.own();
+      own |= reason.isOwnFault();
+      others |= !reason.isOwnFault();
     }
     boolean ownExpected = desk.broken(seat);
     boolean othersExpected = false;
-    for (JudgedInstance mate : desk.mates(seat)) {
+    for (CheckedInstance mate : desk.mates(seat)) {
       othersExpected |= mate != seat && desk.broken(mate);
     }
     if (own != ownExpected || others != othersExpected) {

@@ -1,6 +1,6 @@
 package dev.sluice.vrrp.simulation;
 
-import dev.sluice.vrrp.machine.Action;
+import dev.sluice.vrrp.machine.VrrpAction;
 import java.net.InetAddress;
 
 /**
@@ -35,7 +35,7 @@ public interface Observer {
   default void refused(long atNanos, int router, int instance, int fromRouter, String why) {}
 
   /** An instance acts. */
-  default void acted(long atNanos, int router, int instance, Action action) {}
+  default void acted(long atNanos, int router, int instance, VrrpAction action) {}
 
   /** The router has done all that follows from what it was given. */
   default void settled(long atNanos, int router) {}

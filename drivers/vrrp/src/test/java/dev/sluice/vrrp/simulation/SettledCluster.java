@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class SettledCluster {
   private static final long NEVER = Long.MAX_VALUE;
 
-  private final Judge judge;
+  private final InvariantChecker judge;
   private final List<VirtualRouter> virtual;
   private final int routers;
   private final List<ClusterEvent.Cut> cuts = new ArrayList<>();
@@ -40,7 +40,7 @@ final class SettledCluster {
   private String complaint = "";
   private @Nullable List<List<List<Place>>> components;
 
-  SettledCluster(Judge judge, Conditions conditions) {
+  SettledCluster(InvariantChecker judge, Conditions conditions) {
     this.judge = judge;
     this.conditions = conditions;
     virtual = judge.spec.virtualRouters();
@@ -57,8 +57,8 @@ final class SettledCluster {
     maxInterval = slowest;
     grouped = groups;
     long longest = 0;
-    for (JudgedRouter desk : judge.desks) {
-      for (JudgedInstance seat : desk.seats) {
+    for (CheckedRouter desk : judge.desks) {
+      for (CheckedInstance seat : desk.seats) {
         if (seat.settings.nopreemptStrict()) {
           longest = Math.max(longest, seat.down(1, slowest) + slowest);
         }
@@ -90,7 +90,7 @@ final class SettledCluster {
   }
 
   /** Somebody changed its state. */
-  void changed(long at, JudgedInstance seat) {
+  void changed(long at, CheckedInstance seat) {
     dirty = true;
     if (quiet() && at > disturbed + rest()) {
       throw judge.desks[seat.router].violation(
@@ -126,12 +126,12 @@ final class SettledCluster {
 
   private void reckon(int v, List<Place> component) {
     long base = Math.max(disturbed, lastChange[v]);
-    JudgedInstance master = null;
-    JudgedInstance best = null;
+    CheckedInstance master = null;
+    CheckedInstance best = null;
     int masters = 0;
     long down = NEVER;
     for (Place place : component) {
-      JudgedInstance seat = seat(place);
+      CheckedInstance seat = seat(place);
       if (seat.kind == VrrpState.MASTER) {
         masters++;
         master = seat;
@@ -142,7 +142,7 @@ final class SettledCluster {
       }
     }
     String where = " for " + virtual.get(v).name() + " among " + component;
-    long way = 2 * conditions.maxDelayNanos() + 2 * JudgedInstance.SLACK;
+    long way = 2 * conditions.maxDelayNanos() + 2 * CheckedInstance.SLACK;
     if (masters == 0) {
       claim(base + slow(down) + way, "no master" + where);
     } else if (masters > 1) {
@@ -168,9 +168,9 @@ final class SettledCluster {
   }
 
   /** In a group the last member's timer counts. */
-  private long groupDown(JudgedInstance seat) {
+  private long groupDown(CheckedInstance seat) {
     long longest = 0;
-    for (JudgedInstance mate : judge.desks[seat.router].mates(seat)) {
+    for (CheckedInstance mate : judge.desks[seat.router].mates(seat)) {
       longest = Math.max(longest, mate.down(mate.priority(), maxInterval));
     }
     return longest;
@@ -180,8 +180,8 @@ final class SettledCluster {
   private long rest() {
     long worst = 0;
     long delay = 0;
-    for (JudgedRouter desk : judge.desks) {
-      for (JudgedInstance seat : desk.seats) {
+    for (CheckedRouter desk : judge.desks) {
+      for (CheckedInstance seat : desk.seats) {
         worst = Math.max(worst, seat.down(1, maxInterval));
         delay = Math.max(delay, seat.settings.preemptDelayNanos());
       }
@@ -198,7 +198,7 @@ final class SettledCluster {
     return (long) (nanos * (1 + 1.2 * ClusterScenarios.DRIFT));
   }
 
-  private JudgedInstance seat(Place place) {
+  private CheckedInstance seat(Place place) {
     return judge.desks[place.router()].seats[place.instance()];
   }
 
@@ -232,7 +232,7 @@ final class SettledCluster {
     }
     List<List<Place>> found = new ArrayList<>();
     for (Place place : one.places()) {
-      JudgedRouter desk = judge.desks[place.router()];
+      CheckedRouter desk = judge.desks[place.router()];
       if (!desk.running || desk.frozen || desk.faulty(seat(place))) {
         continue;
       }

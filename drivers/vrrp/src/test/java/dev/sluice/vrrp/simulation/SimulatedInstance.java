@@ -4,7 +4,7 @@ import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.vrrp.lifecycle.ManagedInstance;
-import dev.sluice.vrrp.lifecycle.RouterPlan;
+import dev.sluice.vrrp.lifecycle.VrrpInstancesPlan;
 import dev.sluice.vrrp.machine.InstanceSettings;
 import dev.sluice.vrrp.machine.VrrpRouter.GroupSpec;
 import java.time.Duration;
@@ -20,7 +20,7 @@ final class SimulatedInstance extends ManagedInstance {
 
   boolean adopted;
 
-  SimulatedInstance(RouterPlan.Instance plan, int index) {
+  SimulatedInstance(VrrpInstancesPlan.Instance plan, int index) {
     super(plan);
     this.index = index;
   }
@@ -40,14 +40,14 @@ final class SimulatedInstance extends ManagedInstance {
         }
         """
             .formatted(address);
-    return ConfigLoader.parse("template", file, ConfigEnvironment.ofThisMachine("test"))
+    return ConfigLoader.parse("template", file, ConfigEnvironment.ofThisHost("test"))
         .configuration()
         .vrrpInstances()
         .getFirst();
   }
 
   /** Random settings have no file, so a template gets their name, ID and timers. */
-  static RouterPlan.Instance planOf(
+  static VrrpInstancesPlan.Instance planOf(
       ClusterSpec.Instance spec, InstanceSettings settings, @Nullable GroupSpec group) {
     VrrpInstance base = spec.family() == 4 ? IPV4 : IPV6;
     var timing =
@@ -70,7 +70,7 @@ final class SimulatedInstance extends ManagedInstance {
             base.held(),
             base.tracking(),
             base.notification());
-    return new RouterPlan.Instance(
+    return new VrrpInstancesPlan.Instance(
         config, settings, group == null ? null : group.name(), spec.tracked());
   }
 }

@@ -1,7 +1,7 @@
 package dev.sluice.vrrp.simulation;
 
-import dev.sluice.vrrp.lifecycle.AdvertRecord;
-import dev.sluice.vrrp.lifecycle.HostObjects;
+import dev.sluice.vrrp.lifecycle.KernelObjectInstaller;
+import dev.sluice.vrrp.lifecycle.LastAdvertStore;
 import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /** What survives a killed daemon: addresses without a lease, and the last adverts. */
 final class SimulatedKernel
-    implements HostObjects<SimulatedInstance>, AdvertRecord<SimulatedInstance> {
+    implements KernelObjectInstaller<SimulatedInstance>, LastAdvertStore<SimulatedInstance> {
   private final LongSupplier clock;
   private final Set<Integer> held = new HashSet<>();
   private final Map<Integer, Sent> adverts = new HashMap<>();
@@ -61,7 +61,7 @@ final class SimulatedKernel
   }
 
   @Override
-  public void sent(SimulatedInstance instance, int priority, long waitNanos) {
+  public void recordSent(SimulatedInstance instance, int priority, long waitNanos) {
     adverts.put(instance.index, new Sent(priority, clock.getAsLong() + waitNanos));
   }
 

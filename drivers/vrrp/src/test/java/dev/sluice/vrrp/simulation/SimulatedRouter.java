@@ -1,15 +1,15 @@
 package dev.sluice.vrrp.simulation;
 
 import dev.sluice.vrrp.lifecycle.InstanceHost;
-import dev.sluice.vrrp.lifecycle.RouterPlan;
+import dev.sluice.vrrp.lifecycle.VrrpInstancesPlan;
 import dev.sluice.vrrp.lifecycle.VrrpLifecycle;
-import dev.sluice.vrrp.machine.Action;
 import dev.sluice.vrrp.machine.FaultReason;
 import dev.sluice.vrrp.machine.InstanceSettings;
 import dev.sluice.vrrp.machine.InstanceState;
-import dev.sluice.vrrp.machine.MachineEvent;
-import dev.sluice.vrrp.machine.Tracked;
 import dev.sluice.vrrp.machine.TrackerReading;
+import dev.sluice.vrrp.machine.TrackerSpec;
+import dev.sluice.vrrp.machine.VrrpAction;
+import dev.sluice.vrrp.machine.VrrpMachineEvent;
 import dev.sluice.vrrp.machine.VrrpTimers;
 import java.net.InetAddress;
 import java.util.ArrayDeque;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 /** One router: the clock, interfaces and socket of a machine for the real {@link VrrpLifecycle}. */
 final class SimulatedRouter implements InstanceHost<SimulatedInstance> {
   /** Packets that wait while it stands still; what comes after them is lost. */
-  private static final int MOST_KEPT = 64;
+  private static final int MAX_KEPT = 64;
 
   /** BFD's detection time: 50 ms × 3. */
   private static final long DETECTION_NANOS = 150_000_000L;
@@ -37,7 +37,7 @@ final class SimulatedRouter implements InstanceHost<SimulatedInstance> {
 
   /** Carries out the actions of the state machines. */
   interface Outlet {
-    void perform(SimulatedRouter router, int instance, Action action);
+    void perform(SimulatedRouter router, int instance, VrrpAction action);
   }
 
   final int index;
@@ -51,7 +51,7 @@ final class SimulatedRouter implements InstanceHost<SimulatedInstance> {
   private final Map<Integer, InstanceSettings> settings = new HashMap<>();
 
   /** Trackers' terms outlive a restart of the daemon, as the things do that they watch. */
-  private final Map<Integer, Map<String, MachineEvent.TermSet>> terms = new HashMap<>();
+  private final Map<Integer, Map<String, VrrpMachineEvent.PriorityTermSet>> terms = new HashMap<>();
 
   private final SimulatedKernel kernel = new SimulatedKernel(this::nowNanos);
 
@@ -114,19 +114,20 @@ final class SimulatedRouter implements InstanceHost<SimulatedInstance> {
   }
 
   private void configure() {
-    List<RouterPlan.Instance> plans = new ArrayList<>();
+    List<VrrpInstancesPlan.Instance> plans = new ArrayList<>();
     for (int i = 0; i < spec.instances().size(); i++) {
       plans.add(
           SimulatedInstance.planOf(spec.instances().get(i), settings(i), spec.groupOf(name(i))));
     }
     daemon.apply(
-        new RouterPlan(plans, spec.groups(), Set.of()), nowNanos() + spec.startupDelayNanos());
+        new VrrpInstancesPlan(plans, spec.groups(), Set.of()),
+        nowNanos() + spec.startupDelayNanos());
   }
 
   /** Stops without waiting for a successor. */
   void stop() {
     if (daemon != null) {
-      daemon.handOver(0, () -> {});
+      daemon.beginGracefulStop(0, () -> {});
       daemon.stopAll();
       kill();
     }
@@ -147,7 +148,7 @@ final class SimulatedRouter implements InstanceHost<SimulatedInstance> {
       return;
     }
     frozen = false;
-    daemon.woke();
+    daemon.checkForStall();
     Kept kept;
     while ((kept = inbox.poll()) != null) {
       cluster.deliver(this, kept.instance(), kept.packet(), kept.arrivedNanos());
@@ -161,7 +162,7 @@ final class SimulatedRouter implements InstanceHost<SimulatedInstance> {
    * not stand still.
    */
   boolean keep(int instance, Packet packet, long now) {
-    if (frozen && inbox.size() < MOST_KEPT) {
+    if (frozen && inbox.size() < MAX_KEPT) {
       inbox.add(new Kept(instance, packet, now));
     }
     return frozen;
@@ -170,7 +171,8 @@ final class SimulatedRouter implements InstanceHost<SimulatedInstance> {
   void hear(int instance, Packet packet, long arrivedNanos) {
     daemon.onAdvert(
         daemon.instances().get(name(instance)),
-        new MachineEvent.AdvertSeen(packet.priority(), packet.intervalNanos(), packet.source()),
+        new VrrpMachineEvent.AdvertReceived(
+            packet.priority(), packet.intervalNanos(), packet.source()),
         spec.clock(arrivedNanos));
   }
 
@@ -181,7 +183,7 @@ final class SimulatedRouter implements InstanceHost<SimulatedInstance> {
     }
   }
 
-  void term(int instance, MachineEvent.TermSet term) {
+  void term(int instance, VrrpMachineEvent.PriorityTermSet term) {
     terms.computeIfAbsent(instance, _ -> new HashMap<>()).put(term.name(), term);
     if (running()) {
       daemon.dispatch(daemon.instances().get(name(instance)), term);
@@ -192,7 +194,7 @@ final class SimulatedRouter implements InstanceHost<SimulatedInstance> {
   void lost(ClusterSpec.Router neighbour) {
     if (running()) {
       for (ClusterSpec.Instance of : neighbour.instances()) {
-        daemon.onNeighbourLost(BFD_SESSION, of.address(), DETECTION_NANOS, nowNanos());
+        daemon.onNeighborLost(BFD_SESSION, of.address(), DETECTION_NANOS, nowNanos());
       }
     }
   }
@@ -200,7 +202,7 @@ final class SimulatedRouter implements InstanceHost<SimulatedInstance> {
   /** A neighbour's BFD no longer hears this router. */
   void asked(InetAddress neighbour) {
     if (running()) {
-      daemon.onNeighbourAsks(neighbour);
+      daemon.onNeighborReportsDown(neighbour);
     }
   }
 
@@ -235,7 +237,7 @@ final class SimulatedRouter implements InstanceHost<SimulatedInstance> {
   }
 
   @Override
-  public SimulatedInstance create(RouterPlan.Instance plan) {
+  public SimulatedInstance create(VrrpInstancesPlan.Instance plan) {
     return new SimulatedInstance(plan, places.get(plan.config().name()));
   }
 
@@ -248,17 +250,17 @@ final class SimulatedRouter implements InstanceHost<SimulatedInstance> {
       daemon.dispatch(
           instance,
           attached(instance.index)
-              ? new MachineEvent.FaultCleared(down)
-              : new MachineEvent.FaultRaised(down));
+              ? new VrrpMachineEvent.FaultCleared(down)
+              : new VrrpMachineEvent.FaultRaised(down));
     }
     daemon.updateTrackedInterfaces(instance);
-    for (MachineEvent term : terms.getOrDefault(instance.index, Map.of()).values()) {
+    for (VrrpMachineEvent term : terms.getOrDefault(instance.index, Map.of()).values()) {
       daemon.dispatch(instance, term);
     }
   }
 
   @Override
-  public TrackerReading reading(Tracked tracked) {
+  public TrackerReading reading(TrackerSpec tracked) {
     return switch (tracked.source()) {
       case INTERFACE -> TrackerReading.of(!devicesDown.contains(tracked.name()));
       case SCRIPT, PROCESS, PROGRAM, BFD, PLANE -> new TrackerReading.Up();
@@ -267,7 +269,7 @@ final class SimulatedRouter implements InstanceHost<SimulatedInstance> {
   }
 
   @Override
-  public void onAction(SimulatedInstance instance, Action action) {
+  public void onAction(SimulatedInstance instance, VrrpAction action) {
     outlet.perform(this, instance.index, action);
   }
 

@@ -27,8 +27,8 @@ final class StateChanges {
    * @param by what a MASTER heard last; null: nothing
    */
   static void check(
-      JudgedRouter desk,
-      JudgedInstance seat,
+      CheckedRouter desk,
+      CheckedInstance seat,
       VrrpState to,
       String cause,
       long clock,
@@ -51,7 +51,7 @@ final class StateChanges {
       }
       case BACKUP -> {
         if (seat.kind != VrrpState.MASTER) {
-          if (seat.kind == VrrpState.INIT && goesOn(desk, seat, clock, JudgedInstance.SLACK)) {
+          if (seat.kind == VrrpState.INIT && goesOn(desk, seat, clock, CheckedInstance.SLACK)) {
             throw desk.violation(seat, "starts as BACKUP though it was MASTER a moment ago");
           }
           seat.listen(clock, seat.kind == VrrpState.FAULT);
@@ -80,16 +80,16 @@ final class StateChanges {
   }
 
   /** A killed MASTER goes on. */
-  static void resumed(JudgedRouter desk, JudgedInstance seat, long clock) {
-    if (seat.kind != VrrpState.INIT || !goesOn(desk, seat, clock, -JudgedInstance.SLACK)) {
+  static void resumed(CheckedRouter desk, CheckedInstance seat, long clock) {
+    if (seat.kind != VrrpState.INIT || !goesOn(desk, seat, clock, -CheckedInstance.SLACK)) {
       throw desk.violation(seat, "goes on as MASTER though it was not, or too long ago");
     }
     // It is no newcomer.
     seat.becameMaster(clock - seat.down(1, seat.settings.advertIntervalNanos()));
   }
 
-  private static boolean goesOn(JudgedRouter desk, JudgedInstance seat, long clock, long slack) {
-    for (JudgedInstance mate : desk.mates(seat)) {
+  private static boolean goesOn(CheckedRouter desk, CheckedInstance seat, long clock, long slack) {
+    for (CheckedInstance mate : desk.mates(seat)) {
       long down = mate.settings.downTimerAdverts() * mate.settings.advertIntervalNanos();
       // Those of a group go on one by one.
       long spoke = mate.kind == VrrpState.MASTER ? clock : mate.spokeAt;
@@ -101,12 +101,12 @@ final class StateChanges {
   }
 
   /** timer_expired_backup: it, or the member of its group that took it along, spoke too late. */
-  private static boolean expired(JudgedRouter desk, JudgedInstance seat, long clock) {
-    for (JudgedInstance mate : desk.mates(seat)) {
+  private static boolean expired(CheckedRouter desk, CheckedInstance seat, long clock) {
+    for (CheckedInstance mate : desk.mates(seat)) {
       int highest = mate.settings.timerExpiredBackup();
       if (highest > 0
           && !mate.settings.preempt()
-          && clock - mate.spokeAt + JudgedInstance.SLACK
+          && clock - mate.spokeAt + CheckedInstance.SLACK
               >= mate.down(highest, mate.settings.advertIntervalNanos())) {
         seat.leftUnheard(clock, clock);
         return true;

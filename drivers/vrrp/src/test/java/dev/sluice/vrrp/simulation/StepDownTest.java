@@ -53,8 +53,7 @@ class StepDownTest {
       members.add(
           new Member(
               name,
-              ConfigLoader.parse(name, text, ConfigEnvironment.ofThisMachine("test"))
-                  .configuration(),
+              ConfigLoader.parse(name, text, ConfigEnvironment.ofThisHost("test")).configuration(),
               List.of()));
     }
     var cluster = new Cluster(ConfiguredCluster.of(members), NETWORK, seed, new Observer() {});
@@ -155,7 +154,7 @@ class StepDownTest {
 
   /** A service that dies on both, on the backup while its skew still runs. */
   @Test
-  void whoFallsAsWellRelievesNobody() {
+  void aBackupThatIsAlsoDegradedDoesNotTakeOver() {
     Cluster cluster = cluster(1, "fast_release on", 150, 100);
     cluster.at(BLOW, weight(0, -60));
     cluster.at(BLOW + 20 * MILLI, weight(1, -60));

@@ -6,7 +6,7 @@ import dev.sluice.vrrp.VrrpState;
 import dev.sluice.vrrp.machine.FaultReason;
 import dev.sluice.vrrp.machine.InstanceSettings;
 import dev.sluice.vrrp.machine.InstanceState;
-import dev.sluice.vrrp.machine.Phase;
+import dev.sluice.vrrp.machine.VrrpPhase;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,24 +35,24 @@ class VrrpReloadEquivalenceTest {
   private static final long SECOND = 1_000_000_000L;
 
   /** An instance's state as an operator sees it. */
-  private record Standing(
+  private record Snapshot(
       VrrpState state,
       int priority,
       SortedSet<FaultReason> faults,
       @Nullable InetAddress master,
       int masterPriority,
       long masterInterval) {
-    static Standing of(InstanceState state) {
-      return state.phase() instanceof Phase.Backup backup
-          ? new Standing(
+    static Snapshot of(InstanceState state) {
+      return state.phase() instanceof VrrpPhase.Backup backup
+          ? new Snapshot(
               state.kind(),
               state.priority().value(),
               state.faults(),
               backup.master(),
               backup.masterPriority(),
               backup.masterIntervalNanos())
-          : new Standing(
-              state.kind(), state.priority().value(), state.faults(), state.local(), 0, 0);
+          : new Snapshot(
+              state.kind(), state.priority().value(), state.faults(), state.sourceAddress(), 0, 0);
     }
   }
 
@@ -109,11 +109,11 @@ class VrrpReloadEquivalenceTest {
     return cluster;
   }
 
-  private static List<Standing> standings(ClusterSpec spec, Cluster cluster) {
-    List<Standing> all = new ArrayList<>();
+  private static List<Snapshot> standings(ClusterSpec spec, Cluster cluster) {
+    List<Snapshot> all = new ArrayList<>();
     for (int r = 0; r < spec.routers().size(); r++) {
       for (int i = 0; i < spec.routers().get(r).instances().size(); i++) {
-        all.add(Standing.of(Objects.requireNonNull(cluster.state(r, i))));
+        all.add(Snapshot.of(Objects.requireNonNull(cluster.state(r, i))));
       }
     }
     return all;
@@ -163,7 +163,7 @@ class VrrpReloadEquivalenceTest {
                 old.unicast(),
                 old.garp(),
                 old.fastRelease(),
-                old.fastRelief(),
+                old.fastPreempt(),
                 false,
                 0,
                 old.strict(),

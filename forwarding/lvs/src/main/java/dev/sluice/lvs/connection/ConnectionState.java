@@ -3,8 +3,12 @@ package dev.sluice.lvs.connection;
 import dev.sluice.lvs.ServiceTable.Timeouts;
 
 /**
- * The states of an entry: numbers, names and times as IPVS has them, and some of our own. The
- * numbers never change their meaning: programs in the kernel and other directors know them.
+ * The state of an entry in the connection table, for TCP, UDP, SCTP and persistence templates. The
+ * numbers, names and timeouts are those of IPVS, plus a few states that only sluice has.
+ *
+ * <p>Each constant has its number, its display name, its default timeout in seconds, and whether it
+ * counts as an active connection. A number must never change its meaning, because the BPF programs
+ * and other directors use it too.
  */
 public enum ConnectionState {
   NONE(0, "NONE", 2, false),
@@ -19,13 +23,16 @@ public enum ConnectionState {
   LISTEN(9, "LISTEN", 120, false),
   SYNACK(10, "SYNACK", 120, true),
   UDP(11, "UDP", 300, false),
-  /** UDP, with packets of less than half a second. */
+  /** A UDP flow whose packets so far span less than half a second. */
   UDP_NEW(12, "UDP", 300, false),
-  /** Established, and that was its only sign of life. */
+  /** A TCP connection that has completed its handshake, but has shown no activity since. */
   ESTABLISHED_NEW(13, "ESTABLISHED", 900, true),
-  /** A persistence template; its timeout is the service's. */
+  /**
+   * A template, which is the entry that keeps a persistent client on its server. Its real timeout
+   * is the service's persistence timeout.
+   */
   TEMPLATE(14, "NONE", 1_000_000, false),
-  /** A template, after one of its connections was established. */
+  /** A template for which at least one connection was established. */
   TEMPLATE_ASSURED(15, "ASSURED", 1_000_000, false),
   SCTP_NONE(16, "NONE", 2, false),
   SCTP_INIT1(17, "INIT1", 4, false),
@@ -41,19 +48,19 @@ public enum ConnectionState {
   SCTP_SHUTDOWN_ACK_SENT(27, "S-ACK-SENT", 61, false),
   SCTP_REJECTED(28, "REJECTED", 4, false),
   SCTP_CLOSED(29, "CLOSED", 61, false),
-  /** Established, and that was its only sign of life. */
+  /** An SCTP association that has completed its handshake, but has shown no activity since. */
   SCTP_ESTABLISHED_NEW(30, "ESTABLISHED", 900, true);
 
   private static final ConnectionState[] BY_NUMBER = values();
 
   private final int number;
-  private final String shown;
+  private final String displayName;
   private final int timeoutSeconds;
   private final boolean active;
 
-  ConnectionState(int number, String shown, int timeoutSeconds, boolean active) {
+  ConnectionState(int number, String displayName, int timeoutSeconds, boolean active) {
     this.number = number;
-    this.shown = shown;
+    this.displayName = displayName;
     this.timeoutSeconds = timeoutSeconds;
     this.active = active;
   }
@@ -66,17 +73,20 @@ public enum ConnectionState {
     return number;
   }
 
-  /** As ipvsadm shows it. */
-  public String shown() {
-    return shown;
+  /** Returns the name of the state as ipvsadm shows it. */
+  public String displayName() {
+    return displayName;
   }
 
-  /** The timeout of an entry in this state, with the times of {@code --set}. */
-  public int timeoutSeconds(Timeouts set) {
+  /**
+   * Returns the idle timeout of an entry in this state, given the timeouts that {@code ipvsadm
+   * --set} configures.
+   */
+  public int timeoutSeconds(Timeouts configured) {
     return switch (this) {
-      case ESTABLISHED, ESTABLISHED_NEW -> set.tcp();
-      case FIN_WAIT -> set.tcpFin();
-      case UDP, UDP_NEW -> set.udp();
+      case ESTABLISHED, ESTABLISHED_NEW -> configured.tcp();
+      case FIN_WAIT -> configured.tcpFin();
+      case UDP, UDP_NEW -> configured.udp();
       case NONE,
           SYN_SENT,
           SYN_RECV,
@@ -107,13 +117,16 @@ public enum ConnectionState {
     };
   }
 
-  /** Whether this is a persistence template. */
-  public boolean template() {
+  /** Returns whether the entry is a persistence template. */
+  public boolean isTemplate() {
     return this == TEMPLATE || this == TEMPLATE_ASSURED;
   }
 
-  /** In the embryonic table: the handshake is not complete, or was refused. */
-  public boolean begins() {
+  /**
+   * Returns whether an entry in this state can belong to the embryonic table, the separate table of
+   * half-open connections. That is the case if the handshake is incomplete or was refused.
+   */
+  public boolean isEmbryonic() {
     return switch (this) {
       case SYN_RECV,
           SYN_SENT,
@@ -126,16 +139,19 @@ public enum ConnectionState {
           SCTP_COOKIE,
           SCTP_COOKIE_ECHOED ->
           true;
-      default -> refused();
+      default -> isRefused();
     };
   }
 
-  /** In the embryonic table: the server refused. */
-  public boolean refused() {
+  /**
+   * Returns whether the server has refused the connection. This is meaningful only for an entry of
+   * the embryonic (half-open) table.
+   */
+  public boolean isRefused() {
     return this == CLOSE || this == SCTP_REJECTED;
   }
 
-  /** Whether it counts as an active connection. */
+  /** Returns whether an entry in this state counts as an active connection of its server. */
   public boolean active() {
     return active;
   }

@@ -6,168 +6,195 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A plane's connections, for other directors: those that changed since the last message, and a way
- * in for theirs. Half open connections are not among them, but in {@link #halfOpen}.
+ * Connection sync's access to the connection table of a data plane. The sending side reads the
+ * connections that have changed, and the receiving side inserts the connections of other directors.
  *
- * <p>Looks are numbered from 1. A peer that knows everything up to one look needs only the changes
- * after it, so the store remembers nothing about its peers. Connections of other directors are not
- * changes here, as their own director reports them; they become changes when their packets come
- * here.
+ * <p>Changes are found by scans. The sender calls {@link #scan()} periodically, and then pages
+ * through {@link #readChanges}. Scans are numbered from 1. A peer that has everything up to one
+ * scan needs only the changes after that scan, so the store keeps no state about peers.
  *
- * <p>{@link #enter} belongs to the thread that owns the plane, and {@link #enterRecords} to a
- * thread of its own; all else to others, one at a time.
+ * <p>A connection inserted from another director does not count as a change, because that director
+ * reports it. It becomes a change once its packets arrive here. Scans also omit half-open
+ * connections, which {@link #halfOpen} returns.
+ *
+ * <p>{@link #insert} must be called on the thread that owns the data plane, and {@link
+ * #insertSyncRecords} on one dedicated thread. Other threads call the remaining methods, one thread
+ * at a time.
  */
 public interface ConnectionStore {
   /**
-   * Identifies the tables. Another number means other tables, perhaps of another plane: then looks
-   * are numbered from 1 again.
+   * Returns an ID of the connection tables. A different ID means different tables, possibly of
+   * another data plane, and scan numbers then start from 1 again.
    */
   long table();
 
   /**
-   * Another number when connections that were entered may be missing: then all have to be taken
-   * again.
+   * Returns an ID that changes whenever previously inserted connections may be missing. The peers
+   * then have to send all of their connections again.
    */
-  default long holding() {
+  default long contentsId() {
     return table();
   }
 
-  /** The size of the table, for any thread; 0: unknown. */
-  default long slots() {
+  /**
+   * Returns the number of slots in the connection table, or 0 if it is unknown. May be called from
+   * any thread.
+   */
+  default long capacity() {
     return 0;
   }
 
   /**
-   * Another number when a full table has evicted a live connection, ours or another director's. It
-   * may change only once in a clock tick.
+   * Returns a value that changes when a full table has evicted a live connection, whether local or
+   * from a peer. The value may change only once per clock tick.
    */
   default int lastEviction() {
     return 0;
   }
 
-  /** Finds what has changed. Returns this look's number. */
-  long look();
+  /** Scans the table for changes, and returns the number of this scan. */
+  long scan();
 
   /**
-   * The same, but a new connection of these services may be withheld while it goes to the server
-   * that the service's {@code maglev} table has for its client. It becomes a change at the first
-   * look at which that is no longer so, or its service is not named.
+   * Scans like {@link #scan()}, but may withhold new connections that a peer can reconstruct by
+   * hashing. A connection of one of the given services may be withheld while it goes to the server
+   * that the service's {@code maglev} table selects for its client. It becomes a change at the
+   * first scan at which that no longer holds, or at which its service is no longer in the set.
    */
-  default long look(Set<VirtualServer.Key> byTable) {
-    return look();
+  default long scan(Set<VirtualServer.Key> exemptServices) {
+    return scan();
   }
 
   /**
-   * The same, but connections of the services in {@code elsewhere} may be ignored. They are found
-   * by the first look that no longer names their service.
+   * Scans like {@link #scan(Set)}, but may ignore the connections of {@code excludedServices},
+   * which other directors serve. The first scan that no longer excludes a service finds its
+   * connections.
    */
-  default long look(Set<VirtualServer.Key> byTable, Set<VirtualServer.Key> elsewhere) {
-    return look(byTable);
+  default long scan(
+      Set<VirtualServer.Key> exemptServices, Set<VirtualServer.Key> excludedServices) {
+    return scan(exemptServices);
   }
 
-  /** Whether a look would find nothing that cannot wait for a second. Cheaper than a look. */
+  /**
+   * Returns whether a scan would find nothing that cannot wait for a second. This is cheaper than a
+   * scan.
+   */
   default boolean isQuiet() {
     return false;
   }
 
   /**
-   * Connections that changed after a look, each as it is now; a page at a time.
+   * Returns one page of the connections that changed after the given scan, each in its current
+   * state.
    *
-   * @param after 0: all connections
-   * @param from where the page before ended; 0: the first one
+   * @param afterScan the number of a scan, or 0 for all connections
+   * @param cursor the {@code next} value of the previous page, or 0 for the first page
    */
-  Page changed(long after, long from);
+  Page readChanges(long afterScan, long cursor);
 
   /**
-   * Servers that were removed after a look, whether or not they have connections; those of long ago
-   * may be left out.
+   * Returns the servers that were removed after the given scan, whether or not they have
+   * connections. Servers that were removed long ago may be omitted.
    *
-   * @param after 0: none
+   * @param afterScan the number of a scan; for 0 the result is empty
    */
-  default List<SharedConnection.Server> removed(long after) {
+  default List<SyncedConnection.Server> removedServers(long afterScan) {
     return List.of();
   }
 
   /**
-   * Connections whose handshake is under way, begun within the last seconds. Directors tell each
-   * other of them only while addresses change hands.
+   * Returns the connections whose handshake began within the last few seconds and is still in
+   * progress. Directors exchange these lists only while VIPs move between them.
    */
-  default List<SharedConnection> halfOpen() {
+  default List<SyncedConnection> halfOpen() {
     return List.of();
   }
 
   /**
-   * Like {@link #halfOpen}, without those that a peer has sent and that no packet has continued.
+   * Returns the same as {@link #halfOpen}, except for handshakes that came from a peer and that no
+   * packet has continued here.
    */
-  default List<SharedConnection> ownHalfOpen() {
+  default List<SyncedConnection> localHalfOpen() {
     return halfOpen();
   }
 
   /**
-   * Takes connections of other directors. One that is here with a newer packet stays as it is. A
-   * half-open one changes no established one, and implies its client's template. A server that is
-   * not here is remembered as if it had been removed.
+   * Inserts connections of other directors into the table. A local entry that has seen a newer
+   * packet stays unchanged. A half-open connection never changes an established one, and it also
+   * creates its client's persistence template. A server that is unknown here is recorded as a
+   * removed server.
    */
-  Entered enter(List<SharedConnection> connections);
+  InsertResult insert(List<SyncedConnection> connections);
 
   /**
-   * The same if other directors serve these services. An entry of theirs may have ended unseen, so
-   * it gives its local port up to a newer connection.
+   * Inserts like {@link #insert(List)}, given that other directors serve {@code excludedServices}.
+   * The connection behind an entry of such a service may have ended unnoticed, so the entry yields
+   * its full NAT local port to a newer connection.
    */
-  default Entered enter(List<SharedConnection> connections, Set<VirtualServer.Key> elsewhere) {
-    return enter(connections);
+  default InsertResult insert(
+      List<SyncedConnection> connections, Set<VirtualServer.Key> excludedServices) {
+    return insert(connections);
   }
 
   /**
-   * Enters half-open connections without waiting for the thread that owns the plane. One other
-   * thread may call it, at any time.
+   * Inserts the half-open connections of sync records without waiting for the thread that owns the
+   * data plane. A single other thread may call this method, at any time.
    *
-   * @return those that need the owner, for {@link #enter}; for example, their server is not in use
+   * @return the connections that only the owner thread can insert, by {@link #insert}, for example
+   *     because their server is not in use here
    */
-  default List<SharedConnection> enterRecords(List<SharedConnection> handshakes) {
-    return enterRecords(handshakes, Set.of());
+  default List<SyncedConnection> insertSyncRecords(List<SyncedConnection> handshakes) {
+    return insertSyncRecords(handshakes, Set.of());
   }
 
-  /** The same if other directors serve these services, as in {@link #enter(List, Set)}. */
-  default List<SharedConnection> enterRecords(
-      List<SharedConnection> handshakes, Set<VirtualServer.Key> elsewhere) {
+  /**
+   * Inserts like {@link #insertSyncRecords(List)}, and treats {@code excludedServices} as {@link
+   * #insert(List, Set)} does.
+   */
+  default List<SyncedConnection> insertSyncRecords(
+      List<SyncedConnection> handshakes, Set<VirtualServer.Key> excludedServices) {
     return handshakes;
   }
 
   /**
-   * Keeps the TCP handshakes whose last packet is between these ages for as long as established
-   * connections, as the director that could say how they went is gone. They count as inactive until
-   * a packet shows that they live. On the thread of {@link #enter}.
+   * Gives orphaned TCP handshakes the timeout of established connections. A handshake is orphaned
+   * when the director that could report its outcome is gone. This applies to the handshakes whose
+   * last packet is between the two ages. They count as inactive until a packet shows that they are
+   * alive. Call this on the same thread as {@link #insert}.
    */
-  default void keepOrphans(Duration youngest, Duration oldest) {}
+  default void keepOrphans(Duration minAge, Duration maxAge) {}
 
   /**
-   * Some connections, perhaps none.
+   * One page of changed connections. A page may be empty even if it is not the last.
    *
-   * @param next where the next page begins; -1: this is the last one
+   * @param next the cursor of the next page, or -1 if this is the last page
    */
-  record Page(List<SharedConnection> connections, long next) {
+  record Page(List<SyncedConnection> connections, long next) {
     public Page {
       connections = List.copyOf(connections);
     }
   }
 
   /**
-   * The result of entering connections.
+   * The number of connections with each outcome of an insertion.
    *
-   * @param taken in the table now, or already there
-   * @param unknown those of services that are not here
-   * @param homeless live ones that found no room, or displaced another live one
-   * @param clashed those of full NAT that are lost, because another connection has their local
-   *     address and port here; one that was counted before may be left out
-   * @param recycled those of {@code taken} that evicted the longest idle of the UDP flows or
-   *     templates that fill the table; a sender whose table is no larger evicts such entries, too
+   * @param inserted the connections that are in the table now, including those that were there
+   *     already
+   * @param unknownService the connections whose service does not exist here
+   * @param tableFull the live connections that found no free slot, or that evicted another live
+   *     connection
+   * @param portConflicts the full NAT connections that are lost because another connection has
+   *     their local address and port here; a connection that was counted before may be omitted
+   * @param recycled those of {@code inserted} that evicted the longest-idle entry from a table
+   *     filled with UDP flows or templates; a sender whose table is no larger evicts such entries
+   *     too
    */
-  record Entered(int taken, int unknown, int homeless, int clashed, int recycled) {
+  record InsertResult(
+      int inserted, int unknownService, int tableFull, int portConflicts, int recycled) {
 
-    /** Without clashes. */
-    public Entered(int taken, int unknown, int homeless) {
-      this(taken, unknown, homeless, 0, 0);
+    /** Creates a result without port conflicts and recycled entries. */
+    public InsertResult(int inserted, int unknownService, int tableFull) {
+      this(inserted, unknownService, tableFull, 0, 0);
     }
   }
 }

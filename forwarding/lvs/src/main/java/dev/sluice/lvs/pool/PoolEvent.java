@@ -5,13 +5,19 @@ import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import org.jspecify.annotations.Nullable;
 
-/** An event that a pool reports. Events of one step are in the order in which scripts shall run. */
+/**
+ * A change that a {@link ServicePool} reports, such as a real server going down or a lost quorum.
+ * The director logs these events and has their notify scripts run. The events of one step are in
+ * the order in which the scripts must run.
+ *
+ * <p>The names of the records appear as event kinds in the API, and therefore must not change.
+ */
 public sealed interface PoolEvent {
 
-  /** The service it is about. */
+  /** Returns the service concerned. */
   VirtualServer.Key service();
 
-  /** The command that the configuration wants run now; null: none. */
+  /** Returns the notify script that is configured for this event, or null if there is none. */
   @Nullable Script script();
 
   /** A real server is alive again ({@code notify_up}). */
@@ -25,7 +31,8 @@ public sealed interface PoolEvent {
   /**
    * A real server's weight has changed.
    *
-   * @param cause the server's report; null: a script or a file has changed it
+   * @param cause a description of the server's own report; null if something else, such as a script
+   *     or a file, changed the weight
    */
   record WeightChanged(
       VirtualServer.Key service, RealKey real, int before, int after, @Nullable String cause)
@@ -37,11 +44,11 @@ public sealed interface PoolEvent {
   }
 
   /**
-   * The alive weight reaches the quorum ({@code quorum_up}).
+   * The total weight of the alive servers has reached the quorum ({@code quorum_up}).
    *
-   * @param initial at start, not regained
-   * @param weight the sum of the alive weights
-   * @param threshold what it was compared with: quorum + hysteresis
+   * @param initial true if the service had its quorum from the start, false if it has regained it
+   * @param weight the total weight of the alive servers
+   * @param threshold the value with which the weight was compared, normally quorum + hysteresis
    */
   record QuorumGained(
       VirtualServer.Key service,
@@ -52,10 +59,12 @@ public sealed interface PoolEvent {
       implements PoolEvent {}
 
   /**
-   * The alive weight misses the quorum ({@code quorum_down}).
+   * The total weight of the alive servers is below the quorum, or the service has ended ({@code
+   * quorum_down}).
    *
-   * @param threshold what it was compared with: quorum - hysteresis
-   * @param cause {@code below quorum}, {@code service removed}, {@code stopping}
+   * @param initial whether the quorum was missing from the start
+   * @param threshold the value with which the weight was compared, normally quorum - hysteresis
+   * @param cause {@code below quorum}, {@code service removed} or {@code stopping}
    */
   record QuorumLost(
       VirtualServer.Key service,
@@ -66,7 +75,7 @@ public sealed interface PoolEvent {
       @Nullable Script script)
       implements PoolEvent {}
 
-  /** The sorry server takes all traffic. */
+  /** The sorry server, the service's fallback, has become active and takes all traffic. */
   record SorryServerIn(VirtualServer.Key service, RealKey sorry) implements PoolEvent {
     @Override
     public @Nullable Script script() {
@@ -74,7 +83,7 @@ public sealed interface PoolEvent {
     }
   }
 
-  /** The sorry server is out, the alive real servers are in. */
+  /** The sorry server is no longer active, and the alive real servers take the traffic again. */
   record SorryServerOut(VirtualServer.Key service, RealKey sorry) implements PoolEvent {
     @Override
     public @Nullable Script script() {
@@ -83,11 +92,11 @@ public sealed interface PoolEvent {
   }
 
   /**
-   * Too few servers are alive: all of them get traffic.
+   * Too few servers are alive, so {@code fail_open} sends traffic to all servers, alive or not.
    *
-   * @param alive how many are
-   * @param servers how many there are
-   * @param below what it was compared with
+   * @param alive the number of alive servers
+   * @param servers the number of all servers
+   * @param below the minimum that {@code alive} has fallen below
    */
   record FailOpenBegan(VirtualServer.Key service, int alive, int servers, int below)
       implements PoolEvent {
@@ -97,23 +106,31 @@ public sealed interface PoolEvent {
     }
   }
 
-  /** Too few of the site's own servers are left: those of other sites get clients, too. */
-  record BorrowingBegan(VirtualServer.Key service, OwnServers own) implements PoolEvent {
+  /**
+   * Too few servers of the director's own site are left, so the servers of other sites get clients
+   * too.
+   */
+  record BorrowingBegan(VirtualServer.Key service, LocalSiteServers localServers)
+      implements PoolEvent {
     @Override
     public @Nullable Script script() {
       return null;
     }
   }
 
-  /** The site's own servers suffice again. */
-  record BorrowingEnded(VirtualServer.Key service, OwnServers own) implements PoolEvent {
+  /** The servers of the director's own site are sufficient again. */
+  record BorrowingEnded(VirtualServer.Key service, LocalSiteServers localServers)
+      implements PoolEvent {
     @Override
     public @Nullable Script script() {
       return null;
     }
   }
 
-  /** Enough servers are alive again: only they get traffic. */
+  /**
+   * Enough servers are alive again, so {@code fail_open} has ended and only alive servers get
+   * traffic.
+   */
   record FailOpenEnded(VirtualServer.Key service, int alive, int servers) implements PoolEvent {
     @Override
     public @Nullable Script script() {

@@ -11,58 +11,66 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** An event for a pool. */
+/**
+ * An input of the {@link ServicePool} state machine, such as a health check result or a reload. The
+ * director creates the inputs and passes them to {@link ServicePool#on}.
+ */
 public sealed interface PoolInput {
 
   /**
-   * The service begins: the daemon starts, or a reload brought a new service.
+   * The service starts, because the daemon has started or a reload has added the service.
    *
-   * @param announce {@code rs_init_notifies}: servers that count as alive at once are announced
+   * @param notifyInitial {@code rs_init_notifies}: whether servers that count as alive from the
+   *     start get an up event
    */
-  record Started(boolean announce) implements PoolInput {}
+  record Started(boolean notifyInitial) implements PoolInput {}
 
   /**
-   * The state of a checker. May be repeated; a verdict about a checker that is not configured (any
-   * more) is ignored.
+   * The current state of one health checker. The same state may be passed repeatedly. An update for
+   * a checker that is not, or no longer, configured is ignored.
    *
-   * @param index the checker's place in {@code RealServer.checkers()}
-   * @param checker the definition the verdict was reached with
-   * @param decided false: no verdict yet, {@code up} means nothing
-   * @param turning up and failing its retries, or down and about to come up
-   * @param dynamicWeight the weight a script asks for; null: the configured one
-   * @param evidence in words, as "connection refused"
-   * @param verifiedNanos when the last check began that reached or confirmed the verdict; {@link
-   *     Long#MIN_VALUE}: there was none
-   * @param returnedNanos when this director last returned: an earlier check takes no server out
-   * @param refusing it is down, and the checked port is closed while the machine answers
-   * @param report what the server has said of its weight
+   * @param index the checker's index in {@code RealServer.checkers()}
+   * @param checker the configuration with which the result was obtained
+   * @param decided false if the checker has no result yet, in which case {@code up} is meaningless
+   * @param transitioning whether the checker is up but retrying after a failure, or down but about
+   *     to come up
+   * @param dynamicWeight the weight that a script requests, or null for the configured weight
+   * @param evidence a message for the operator, such as "connection refused"
+   * @param verifiedNanos the start time of the last check that reached or confirmed the result, or
+   *     {@link Long#MIN_VALUE} if there was none
+   * @param rejoinedNanos when this director last rejoined, for example after a restart or a freeze;
+   *     a check that began earlier takes no server down
+   * @param refusing whether the checker is down because the host responds but the checked port is
+   *     closed
+   * @param report what the server has reported about its own weight
    */
-  record Verdict(
+  record CheckUpdate(
       ServiceTable.RealKey real,
       int index,
       Checker checker,
       boolean decided,
       boolean up,
-      boolean turning,
+      boolean transitioning,
       @Nullable Integer dynamicWeight,
       String evidence,
       long verifiedNanos,
-      long returnedNanos,
+      long rejoinedNanos,
       boolean refusing,
       WeightReport report)
       implements PoolInput {}
 
   /**
-   * Whether servers are up on the master. It applies to those that this director has not checked
-   * since it returned.
+   * The master director's view of which servers are up. It applies only to servers that this
+   * director has not checked since it rejoined at {@code rejoinedNanos}.
    */
-  record Adopted(Map<ServiceTable.RealKey, Boolean> up, long returnedNanos) implements PoolInput {}
+  record MasterResults(Map<ServiceTable.RealKey, Boolean> up, long rejoinedNanos)
+      implements PoolInput {}
 
   /**
-   * Which servers no packet can reach as the service has it, whatever their checks say. One that is
-   * not named can be reached.
+   * The servers that the service's packets cannot reach, regardless of their health checks. All
+   * other servers are reachable.
    *
-   * @param reasons why, for people
+   * @param reasons for each unreachable server, an explanation for the operator
    */
   record Unusable(Map<ServiceTable.RealKey, Diagnosis> reasons) implements PoolInput {
     public Unusable {
@@ -70,31 +78,36 @@ public sealed interface PoolInput {
     }
   }
 
-  /** The networks of the other sites that are drained: their servers are borrowed last. */
+  /**
+   * The networks of the other sites that are drained. The pool borrows their servers only as a last
+   * resort.
+   */
   record SitesDrained(List<Net> networks) implements PoolInput {}
 
-  /** Time has passed: weights that grow slowly are looked at. */
+  /** Time has passed, so the weights of servers in slow start are raised. */
   record Tick() implements PoolInput {}
 
   /**
-   * A reload: the same service, other settings or servers.
+   * The service's settings or servers have changed, as after a reload.
    *
-   * @param announce as in {@link Started}, for servers that are new
-   * @param checked false: the checks are suspended
-   * @param added the new servers that an operator has added, which wait for a check
-   * @param inCluster the file has a {@code cluster} block, so other new servers wait, too
+   * @param notifyInitial as in {@link Started}, for the new servers
+   * @param checksRunning false if the service's health checks are suspended
+   * @param added the new servers that an operator has added, which get no clients until they have
+   *     been checked
+   * @param inCluster whether the configuration has a {@code cluster} block, in which case other new
+   *     servers wait for a check too
    */
   record Reconfigured(
       VirtualServer desired,
-      boolean announce,
-      boolean checked,
+      boolean notifyInitial,
+      boolean checksRunning,
       Set<ServiceTable.RealKey> added,
       boolean inCluster)
       implements PoolInput {}
 
-  /** A reload dropped the service. */
+  /** A reload has removed the service. */
   record Removed() implements PoolInput {}
 
-  /** The daemon stops; {@code flush}: with {@code lvs_flush_on_stop}. */
+  /** The daemon is stopping. {@code flush} is true with {@code lvs_flush_on_stop}. */
   record Stopping(boolean flush) implements PoolInput {}
 }

@@ -8,12 +8,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A service for people.
+ * An immutable snapshot of one service's health: its quorum, and the state and weights of each real
+ * server. {@link ServicePool#status} creates it for status reports, notifications and the
+ * director's rules.
  *
- * @param sinceNanos when the state was entered, on the clock of the steps' {@code now}
- * @param aliveWeight the sum that is compared with the quorum
- * @param sorry the configured sorry server; null: none
- * @param sorryActive whether it takes the traffic now
+ * @param sinceNanos when the service entered its state, on the clock that is passed to {@link
+ *     ServicePool#on}
+ * @param aliveWeight the total weight of the alive servers, which is compared with the quorum
+ * @param sorry the configured sorry server (the fallback for a lost quorum), or null if there is
+ *     none
+ * @param sorryActive whether the sorry server currently takes the traffic
  */
 public record PoolStatus(
     VirtualServer.Key key,
@@ -32,20 +36,25 @@ public record PoolStatus(
   }
 
   /**
-   * A configured real server, alive or not.
+   * The status of one configured real server, alive or not.
    *
-   * @param weight in the table now; 0 also when it is not in the table
-   * @param effectiveWeight configured, as changed by scripts and by its own report
-   * @param checkedWeight the same without its report: what it adds to the quorum while it is alive
-   * @param weightSource where the effective weight comes from, in words; null: the configuration
-   * @param inTable whether the plane has it
-   * @param evidence of the checker that decides, in words; empty: nothing known
-   * @param unusable why no packet can reach it, whatever its checks say; null: they can
-   * @param reserve it is another site's, and gets no new clients while this one has enough servers
+   * @param weight its current weight in the data plane's table, or 0 if it is not in the table
+   * @param effectiveWeight the configured weight as adjusted by checks and by the server's own
+   *     report
+   * @param checkedWeight the same without the server's report; this is what the server adds to the
+   *     quorum while it is alive
+   * @param weightSource a description of where the effective weight comes from, or null for the
+   *     configuration
+   * @param inTable whether the server is in the data plane's table
+   * @param evidence the message of the checker that determines the state, or empty if nothing is
+   *     known
+   * @param unusable why packets cannot reach the server, regardless of its checks; null if they can
+   * @param reserve whether the server belongs to another site, and gets no new clients because the
+   *     local site has enough servers
    */
   public record Real(
       RealKey key,
-      RealState state,
+      RealServerHealthState state,
       long sinceNanos,
       boolean alive,
       int weight,

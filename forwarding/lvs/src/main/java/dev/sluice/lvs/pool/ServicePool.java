@@ -20,46 +20,68 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The pool of one virtual service: which of its real servers take traffic. An immutable value; each
- * step answers the next one. The rules are keepalived's:
+ * The state machine that decides which real servers of one virtual service get traffic, and with
+ * what weight. It combines health check results, the quorum, the sorry server (the fallback for a
+ * lost quorum), drains and slow start. The basic rules are keepalived's.
  *
- * <pre>
- *   Started       alpha off: every server counts as alive at once, without a notification (with
- *                 rs_init_notifies: RealUp);
- *                 then the quorum is looked at: QuorumGained, or with a sorry server
- *                 SorryServerIn + QuorumLost; without one a missing quorum is silent
- *   Verdict       alive changes        RealUp / RealDown, then the quorum
- *                 first one, not alive RealDown (an alpha server that did not come up)
- *                 weight changes       WeightChanged, then the quorum
- *   Unusable      as Verdict, for all servers
- *   Adopted       up on the master     presumed alive, RealUp where that is new
- *                 down on the master   on probation
- *   probation     also after a drain or maintenance, and when an operator adds a server: weight 0
- *                 until a later check has ended; no event but those of the quorum. In a cluster
- *                 also for other added servers: {@link NewServers}
- *   quorum        up and alive weight &lt; quorum - hysteresis, or 0:
- *                   SorryServerIn (where configured and out), QuorumLost
- *                 down and alive weight &gt;= quorum + hysteresis:
- *                   SorryServerOut (where in), QuorumGained
- *   slow_start    a server that begins to get clients ({@link SlowStart}) has a tenth of its weight,
- *                 and more with every Tick; all weights are multiplied by ten meanwhile
- *   fail_open     fewer alive than its first number, each other one seen failed: FailOpenBegan,
- *                 all servers are in the table; as many as its second one: FailOpenEnded
- *   advisory      such checks leave one server alive: {@link LastServer}
- *   reports       of agents and headers set weights, and leave a server: {@link ReportedWeights}
- *   site          fewer own servers than borrow_below: BorrowingBegan, those of other sites have
- *                 their weights; else BorrowingEnded, they have weight 0
- *   Reconfigured  removed servers that were alive: RealDown; kept servers keep their verdicts;
- *                 then as Started
- *   Removed       every alive server: RealDown; QuorumLost when it was up
- *   Stopping      omega: every alive server: RealDown, unless flushed; then QuorumLost; else nothing
- * </pre>
+ * <p>A pool is an immutable value without a clock or I/O. The director keeps one for each {@code
+ * virtual_server}, and uses it on the core thread. {@link #on} takes a {@link PoolInput}, and
+ * returns the next pool with the {@link PoolEvent}s to report. {@link #desiredService} returns the
+ * service as the data plane should forward it.
  *
- * <p>{@link Quorum} has the rules of the quorum, {@link DesiredService} what the table gets.
+ * <p>The inputs have these effects:
+ *
+ * <ul>
+ *   <li>{@link PoolInput.Started}: without {@code alpha}, every server counts as alive at once, and
+ *       gets {@code RealUp} only with {@code rs_init_notifies}. Then the quorum is evaluated. The
+ *       result is {@code QuorumGained}, or with a sorry server {@code SorryServerIn} and {@code
+ *       QuorumLost}. Without a sorry server, a missing quorum causes no event.
+ *   <li>{@link PoolInput.CheckUpdate}: a server that becomes alive or stops being alive causes
+ *       {@code RealUp} or {@code RealDown}, and a new weight causes {@code WeightChanged}. A failed
+ *       first check of a server with {@code alpha} also causes {@code RealDown}. Then the quorum is
+ *       evaluated.
+ *   <li>{@link PoolInput.Unusable}: the same, for all servers at once.
+ *   <li>{@link PoolInput.MasterResults}: a server that is up on the master is presumed alive, with
+ *       {@code RealUp} if that is new. A server that is down on the master goes on probation.
+ *   <li>{@link PoolInput.Reconfigured}: removed servers that were alive cause {@code RealDown}, and
+ *       remaining servers keep their check results. The rest is as for {@code Started}.
+ *   <li>{@link PoolInput.Removed}: every alive server causes {@code RealDown}, followed by {@code
+ *       QuorumLost} if the quorum was up.
+ *   <li>{@link PoolInput.Stopping}: with {@code omega}, every alive server causes {@code RealDown}
+ *       unless the table is flushed, followed by {@code QuorumLost}. Without {@code omega} there is
+ *       no event.
+ * </ul>
+ *
+ * <p>These rules apply across the inputs:
+ *
+ * <ul>
+ *   <li>Probation: a server has weight 0 until a new check has finished, which causes no events
+ *       except those of the quorum. Probation also follows a drain or maintenance, and applies to a
+ *       server that an operator adds. In a cluster it applies to other new servers too ({@link
+ *       NewServerProbationRule}).
+ *   <li>Quorum ({@link QuorumState}): if the alive weight falls below quorum - hysteresis, or to 0,
+ *       the events are {@code SorryServerIn} (if one is configured and not active yet) and {@code
+ *       QuorumLost}. When the alive weight reaches quorum + hysteresis, they are {@code
+ *       SorryServerOut} (if it was active) and {@code QuorumGained}.
+ *   <li>{@code slow_start} ({@link SlowStartRule}): a server that begins to get clients has a tenth
+ *       of its weight, and more with each {@link PoolInput.Tick}. All weights are multiplied by ten
+ *       meanwhile.
+ *   <li>{@code fail_open}: if fewer servers than its first number are alive, and all others are
+ *       known to have failed, all servers go into the table ({@code FailOpenBegan}). This ends when
+ *       its second number of servers is alive ({@code FailOpenEnded}).
+ *   <li>{@code advisory} checks always leave one server alive ({@link KeepLastServerRule}).
+ *   <li>Reports from agents and HTTP headers set weights, but never withdraw all servers ({@link
+ *       ReportedWeightRule}).
+ *   <li>Sites: with fewer local servers than {@code borrow_below}, the servers of other sites get
+ *       their weights ({@code BorrowingBegan}). Otherwise they have weight 0 ({@code
+ *       BorrowingEnded}).
+ * </ul>
+ *
+ * <p>{@link DesiredServiceBuilder} turns the resulting state into the data plane's table entry.
  */
 public final class ServicePool {
 
-  /** The next pool and what it has to tell. */
+  /** The result of an input: the next pool, and the events to report. */
   public record Step(ServicePool pool, List<PoolEvent> events) {
     public Step {
       events = List.copyOf(events);
@@ -67,134 +89,159 @@ public final class ServicePool {
   }
 
   private final VirtualServer config;
-  private final List<Member> members;
-  private final Quorum quorum;
+  private final List<PoolMember> members;
+  private final QuorumState quorum;
   private final boolean started;
-  private final boolean gone;
+  private final boolean terminated;
   private final long sinceNanos;
 
-  /** The answer of {@link #desired}, once it was asked for. */
-  private ServiceTable.@Nullable Service desired;
+  /** The cached result of {@link #desiredService()}, or null before the first call. */
+  private ServiceTable.@Nullable Service desiredService;
 
-  /** The same for {@link #state}, which is read of all pools every few seconds. */
+  /** The cached result of {@link #state()}, which is read for all pools every few seconds. */
   private @Nullable ServiceState state;
 
   private ServicePool(
       VirtualServer config,
-      List<Member> members,
-      Quorum quorum,
+      List<PoolMember> members,
+      QuorumState quorum,
       boolean started,
-      boolean gone,
+      boolean terminated,
       long sinceNanos) {
     this.config = config;
     this.members = List.copyOf(members);
     this.quorum = quorum;
     this.started = started;
-    this.gone = gone;
+    this.terminated = terminated;
     this.sinceNanos = sinceNanos;
   }
 
-  /** A pool that has not begun; its first input is {@link PoolInput.Started}. */
+  /** Creates a pool that has not started yet. It starts with {@link PoolInput.Started}. */
   public static ServicePool of(VirtualServer config, long nowNanos) {
-    var members = new ArrayList<Member>();
+    var members = new ArrayList<PoolMember>();
     for (RealServer r : config.realServers()) {
-      members.add(Member.fresh(r, nowNanos));
+      members.add(PoolMember.create(r, nowNanos));
     }
     return new ServicePool(
-        config, members, Quorum.NONE, /* started= */ false, /* gone= */ false, nowNanos);
+        config, members, QuorumState.NONE, /* started= */ false, /* terminated= */ false, nowNanos);
   }
 
-  /** The configuration it follows. */
   public VirtualServer config() {
     return config;
   }
 
-  /** Identifies the service. */
   public VirtualServer.Key key() {
     return config.key();
   }
 
-  /** Takes an input, and answers with the changes that follow. */
+  /**
+   * Applies an input, and returns the next pool with the resulting events. A pool that was removed
+   * or stopped ignores all inputs.
+   */
   public Step on(PoolInput input, long nowNanos) {
-    if (gone) {
+    if (terminated) {
       return new Step(this, List.of());
     }
     return switch (input) {
-      case PoolInput.Started(boolean announce) ->
-          settle(
+      case PoolInput.Started(boolean notifyInitial) ->
+          applyRules(
               config,
               members,
-              announce && !started ? initially(members) : new ArrayList<>(),
+              notifyInitial && !started ? initialUpEvents(members) : new ArrayList<>(),
               !started,
               nowNanos);
-      case PoolInput.Verdict verdict -> verdict(verdict, nowNanos);
+      case PoolInput.CheckUpdate update -> onCheckUpdate(update, nowNanos);
       case PoolInput.Unusable(Map<RealKey, Diagnosis> reasons) ->
-          changeAll(
-              m -> m.reached(reasons.get(m.key()), nowNanos), "packets can reach it now", nowNanos);
-      case PoolInput.Adopted(Map<RealKey, Boolean> up, long returned) ->
-          changeAll(
-              m -> up.containsKey(m.key()) ? m.adopted(up.get(m.key()), returned, nowNanos) : m,
+          updateAllMembers(
+              m -> m.withUnusableReason(reasons.get(m.key()), nowNanos),
+              "packets can reach it now",
+              nowNanos);
+      case PoolInput.MasterResults(Map<RealKey, Boolean> up, long rejoinedNanos) ->
+          updateAllMembers(
+              m ->
+                  up.containsKey(m.key())
+                      ? m.withMasterResult(up.get(m.key()), rejoinedNanos, nowNanos)
+                      : m,
               "up on the master",
               nowNanos);
       case PoolInput.SitesDrained(List<Net> networks) -> {
-        var told =
-            new ServicePool(config, members, quorum.with(networks), started, gone, sinceNanos);
+        var updated =
+            new ServicePool(
+                config,
+                members,
+                quorum.withDrainedSites(networks),
+                started,
+                terminated,
+                sinceNanos);
         yield started
-            ? told.settle(config, members, new ArrayList<>(), false, nowNanos)
-            : new Step(told, List.of());
+            ? updated.applyRules(config, members, new ArrayList<>(), false, nowNanos)
+            : new Step(updated, List.of());
       }
-      case PoolInput.Tick() -> grown(nowNanos);
-      case PoolInput.Reconfigured change -> reconfigured(change, nowNanos);
-      case PoolInput.Removed() -> removed(nowNanos);
-      case PoolInput.Stopping(boolean flush) -> stopping(flush, nowNanos);
+      case PoolInput.Tick() -> advanceSlowStart(nowNanos);
+      case PoolInput.Reconfigured change -> onReconfigured(change, nowNanos);
+      case PoolInput.Removed() -> onRemoved(nowNanos);
+      case PoolInput.Stopping(boolean flush) -> onStopping(flush, nowNanos);
     };
   }
 
   /**
-   * The service as the plane shall have it now. It is the same object until the pool changes, so
-   * that ten thousand services are compared quickly. Not to be asked after Removed or Stopping.
+   * Returns the service as the data plane should currently have it. The result is the same object
+   * until the pool changes, so that ten thousand services can be compared quickly. Must not be
+   * called after {@link PoolInput.Removed} or {@link PoolInput.Stopping}.
    */
-  public ServiceTable.Service desired() {
-    ServiceTable.Service known = desired;
-    if (known == null) {
-      known = DesiredService.of(config, members, quorum);
-      desired = known;
+  public ServiceTable.Service desiredService() {
+    ServiceTable.Service cached = desiredService;
+    if (cached == null) {
+      cached = DesiredServiceBuilder.build(config, members, quorum);
+      desiredService = cached;
     }
-    return known;
+    return cached;
   }
 
-  /** Every server as it would be if it served. */
-  public List<Real> configured() {
+  /**
+   * Returns a table entry for every configured server with its configured weight, regardless of its
+   * health.
+   */
+  public List<Real> configuredServers() {
     var reals = new ArrayList<Real>(members.size());
-    for (Member m : members) {
-      reals.add(DesiredService.real(m, m.config().weight()));
+    for (PoolMember m : members) {
+      reals.add(DesiredServiceBuilder.toReal(m, m.config().weight()));
     }
     return reals;
   }
 
-  /** How the servers of the director's own site stand; null: it has no site. */
-  public @Nullable OwnServers ownServers() {
-    return quorum.own();
+  /**
+   * Returns the state of the servers in the director's own site, or null if the director belongs to
+   * no site.
+   */
+  public @Nullable LocalSiteServers localSiteServers() {
+    return quorum.localServers();
   }
 
-  /** The servers of the director's own site, and whether each is alive and has a weight. */
-  public Map<RealKey, Boolean> ownServing() {
-    return OwnServers.serving(config, members);
+  /**
+   * Returns, for each server in the director's own site, whether it is alive and has a weight above
+   * 0.
+   */
+  public Map<RealKey, Boolean> localServingByServer() {
+    return LocalSiteServers.serving(config, members);
   }
 
-  /** The servers, alive or not, in the order of {@link #status}. */
+  /** Returns the keys of all servers, alive or not, in the same order as {@link #status}. */
   public List<RealKey> servers() {
     var keys = new ArrayList<RealKey>(members.size());
-    for (Member m : members) {
+    for (PoolMember m : members) {
       keys.add(m.key());
     }
     return keys;
   }
 
-  /** Whether no packet can reach one of the servers, as {@link PoolInput.Unusable} said. */
+  /**
+   * Returns whether packets cannot reach some server, according to the last {@link
+   * PoolInput.Unusable}.
+   */
   public boolean hasUnusable() {
-    for (Member m : members) {
-      if (m.unusable() != null) {
+    for (PoolMember m : members) {
+      if (m.unusableReason() != null) {
         return true;
       }
     }
@@ -202,224 +249,261 @@ public final class ServicePool {
   }
 
   /**
-   * Whether a server gets clients that is more than presumed alive: it has passed its checks, or
-   * has none.
+   * Returns whether clients go to at least one server that is not merely presumed alive: the server
+   * has passed all of its checks, or has none.
    */
-  public boolean proven() {
-    Set<RealKey> serving = serving();
+  public boolean hasProvenServer() {
+    Set<RealKey> serving = serversWithWeight();
     return members.stream()
         .filter(m -> serving.contains(m.key()))
-        .anyMatch(m -> m.checks().stream().allMatch(c -> !c.pending() && c.up()));
+        .anyMatch(m -> m.checks().stream().allMatch(c -> !c.isPending() && c.isUp()));
   }
 
-  /** The servers that are alive only because their first checks have no verdict yet. */
-  public List<RealKey> presumed() {
-    return members.stream().filter(Member::presumed).map(Member::key).toList();
+  /** Returns the servers that count as alive only because their first checks have no result yet. */
+  public List<RealKey> presumedServers() {
+    return members.stream().filter(PoolMember::isPresumedAlive).map(PoolMember::key).toList();
   }
 
-  /** The servers that keep their connections, and get no new ones until a check has passed. */
-  public Set<RealKey> waiting() {
-    return members.stream().filter(Member::waiting).map(Member::key).collect(Collectors.toSet());
-  }
-
-  /** The servers that have drained themselves, and keep their connections. */
-  public Set<RealKey> selfDrained() {
+  /**
+   * Returns the servers on probation, which keep their connections but get no new ones until a
+   * check has passed.
+   */
+  public Set<RealKey> serversOnProbation() {
     return members.stream()
-        .filter(Member::drainsItself)
-        .map(Member::key)
+        .filter(PoolMember::isOnProbation)
+        .map(PoolMember::key)
         .collect(Collectors.toSet());
   }
 
-  /** The servers that are down, and that only {@code lost_server graceful} keeps in the table. */
-  public Set<RealKey> finishing() {
-    return !DesiredService.letsFinish(config)
+  /**
+   * Returns the servers that have drained themselves by their own report, and keep their
+   * connections.
+   */
+  public Set<RealKey> selfDrainedServers() {
+    return members.stream()
+        .filter(PoolMember::isSelfDrained)
+        .map(PoolMember::key)
+        .collect(Collectors.toSet());
+  }
+
+  /**
+   * Returns the servers that are down, and that stay in the table only because {@code lost_server
+   * graceful} lets them finish their connections.
+   */
+  public Set<RealKey> finishingServers() {
+    return !DesiredServiceBuilder.isGraceful(config)
         ? Set.of()
         : members.stream()
-            .filter(m -> m.refuses() && !m.config().inhibitOnFailure())
-            .map(Member::key)
+            .filter(m -> m.isRefusingConnections() && !m.config().inhibitOnFailure())
+            .map(PoolMember::key)
             .collect(Collectors.toSet());
   }
 
-  /** The servers that have failed, and that a passed check would bring back. */
-  public Set<RealKey> recoverable() {
+  /** Returns the servers that have failed, and that a passed check would put back into service. */
+  public Set<RealKey> recoverableServers() {
     return members.stream()
-        .filter(Member::recoverable)
-        .map(Member::key)
+        .filter(PoolMember::isRecoverable)
+        .map(PoolMember::key)
         .collect(Collectors.toSet());
   }
 
-  /** Whether this server is alive, and no other one is fit for new clients. */
-  public boolean isLast(RealKey server) {
+  /** Returns whether the given server is alive and no other server can take new clients. */
+  public boolean isLastServer(RealKey server) {
     return members.stream()
-        .allMatch(m -> m.key().equals(server) ? m.alive() : !m.alive() || m.effectiveWeight() == 0);
+        .allMatch(
+            m -> m.key().equals(server) ? m.isAlive() : !m.isAlive() || m.effectiveWeight() == 0);
   }
 
-  /** The servers that stay in the table whatever their checks say, and whether those pass. */
-  public Map<RealKey, Boolean> kept() {
+  /**
+   * Returns the servers that stay in the table regardless of their checks, such as drained ones.
+   * The value for each server says whether its checks pass.
+   */
+  public Map<RealKey, Boolean> retainedServers() {
     return members.stream()
         .filter(m ->
-            m.waiting()
-                || m.drainsItself()
+            m.isOnProbation()
+                || m.isSelfDrained()
                 || m.config().admin() != null
-                || m.use() == NodeChoice.Use.AVOIDED)
+                || m.nodeSelection() == KubernetesNodeRule.Selection.AVOIDED)
         .collect(
             Collectors.toMap(
-                Member::key,
-                m -> m.alive() && (!m.waiting() || m.checks().stream().noneMatch(Check::pending)),
+                PoolMember::key,
+                m ->
+                    m.isAlive()
+                        && (!m.isOnProbation()
+                            || m.checks().stream().noneMatch(ServerCheckState::isPending)),
                 Boolean::logicalAnd));
   }
 
-  /** Whether a server has not ended a check that began at this time or later. */
+  /**
+   * Returns whether some server has a checker that has not finished a check which began at the
+   * given time or later.
+   */
   public boolean hasUnverified(long nanos) {
-    return members.stream().anyMatch(m -> m.unverifiedSince(nanos));
+    return members.stream().anyMatch(m -> m.isUnverifiedSince(nanos));
   }
 
-  /** Whether {@code fail_open} sends new clients to a server that is not alive. */
+  /** Returns whether {@code fail_open} sends new clients to a server that is not alive. */
   public boolean failsOpen() {
-    return !failedOpen().isEmpty();
+    return !failOpenServers().isEmpty();
   }
 
-  /** The servers that are not alive, and get new clients by {@code fail_open}. */
-  public List<RealKey> failedOpen() {
+  /** Returns the servers that are not alive, but get new clients because of {@code fail_open}. */
+  public List<RealKey> failOpenServers() {
     if (!quorum.failOpen()
-        && (quorum.up() || members.stream().noneMatch(m -> m.use() == NodeChoice.Use.CHOSEN))) {
+        && (quorum.up()
+            || members.stream()
+                .noneMatch(m -> m.nodeSelection() == KubernetesNodeRule.Selection.CHOSEN))) {
       return List.of();
     }
-    Set<RealKey> serving = serving();
+    Set<RealKey> serving = serversWithWeight();
     return members.stream()
-        .filter(m -> !m.alive())
-        .map(Member::key)
+        .filter(m -> !m.isAlive())
+        .map(PoolMember::key)
         .filter(serving::contains)
         .toList();
   }
 
-  /** Whether the sorry server takes all traffic. */
-  public boolean sorryActive() {
-    return quorum.sorry() != null;
+  /** Returns whether the sorry server takes all traffic. */
+  public boolean isSorryServerActive() {
+    return quorum.activeSorryServer() != null;
   }
 
-  private Set<RealKey> serving() {
+  private Set<RealKey> serversWithWeight() {
     Set<RealKey> serving = new HashSet<>();
-    desired().reals().stream().filter(r -> r.weight() > 0).forEach(r -> serving.add(r.key()));
+    desiredService().reals().stream()
+        .filter(r -> r.weight() > 0)
+        .forEach(r -> serving.add(r.key()));
     return serving;
   }
 
-  /** Whether a weight grows, so that {@link PoolInput.Tick} is wanted. */
-  public boolean growing() {
-    for (Member m : members) {
-      if (m.growing()) {
+  /**
+   * Returns whether some server is in slow start, in which case the pool needs {@link
+   * PoolInput.Tick} inputs.
+   */
+  public boolean isInSlowStart() {
+    for (PoolMember m : members) {
+      if (m.isInSlowStart()) {
         return true;
       }
     }
     return false;
   }
 
-  private Step grown(long nowNanos) {
+  private Step advanceSlowStart(long nowNanos) {
     PoolPolicy policy = config.pool().policy();
     long slowStart = policy == null ? 0 : policy.slowStart().toNanos();
-    var next = new ArrayList<Member>();
+    var next = new ArrayList<PoolMember>();
     boolean same = true;
-    for (Member m : members) {
-      Member now = m.grown(slowStart, nowNanos);
-      same &= now.equals(m);
-      next.add(now);
+    for (PoolMember m : members) {
+      PoolMember advanced = m.advanceSlowStart(slowStart, nowNanos);
+      same &= advanced.equals(m);
+      next.add(advanced);
     }
     return new Step(
-        same ? this : new ServicePool(config, next, quorum, started, gone, sinceNanos), List.of());
+        same ? this : new ServicePool(config, next, quorum, started, terminated, sinceNanos),
+        List.of());
   }
 
-  /** The service for people. */
+  /** Returns a snapshot of the service and its servers for status reports. */
   public PoolStatus status() {
-    List<Real> table = desired().reals();
-    boolean whole = isWhole(table);
+    List<Real> table = desiredService().reals();
+    boolean aligned = isAlignedWithMembers(table);
     Map<RealKey, Real> byKey = new HashMap<>();
-    if (!whole) {
+    if (!aligned) {
       table.forEach(r -> byKey.put(r.key(), r));
     }
     var reals = new ArrayList<PoolStatus.Real>(members.size());
     for (int i = 0; i < members.size(); i++) {
-      Member m = members.get(i);
-      Real entry = whole ? table.get(i) : byKey.get(m.key());
+      PoolMember m = members.get(i);
+      Real entry = aligned ? table.get(i) : byKey.get(m.key());
       reals.add(
           new PoolStatus.Real(
               m.key(),
               m.state(),
-              m.sinceNanos(),
-              m.alive(),
+              m.stateSinceNanos(),
+              m.isAlive(),
               entry == null ? 0 : entry.weight(),
               m.effectiveWeight(),
               m.checkedWeight(),
-              ReportedWeights.source(m),
+              ReportedWeightRule.describeWeightSource(m),
               m.config().weight(),
               m.config().forwarding().method(),
               entry != null,
               m.evidence(),
-              m.unusable(),
-              quorum.reserves(config, m)));
+              m.unusableReason(),
+              quorum.isInReserve(config, m)));
     }
     return new PoolStatus(
         key(),
         state(),
         sinceNanos,
         quorum.up(),
-        Quorum.aliveWeight(members),
+        QuorumState.aliveWeight(members),
         config.pool().quorum(),
         config.pool().hysteresis(),
-        Quorum.sorryServer(config),
-        sorryActive(),
+        QuorumState.configuredSorryServer(config),
+        isSorryServerActive(),
         reals);
   }
 
-  /** Whether the table has each server, and nothing else: then they are in the same order. */
-  private boolean isWhole(List<Real> table) {
-    boolean whole = table.size() == members.size();
-    for (int i = 0; whole && i < table.size(); i++) {
-      whole = table.get(i).key().equals(members.get(i).key());
+  /**
+   * Returns whether the table has exactly the pool's members in the same order, so that entries can
+   * be matched by index.
+   */
+  private boolean isAlignedWithMembers(List<Real> table) {
+    boolean aligned = table.size() == members.size();
+    for (int i = 0; aligned && i < table.size(); i++) {
+      aligned = table.get(i).key().equals(members.get(i).key());
     }
-    return whole;
+    return aligned;
   }
 
-  /** The service in one word. */
+  /** Returns the overall health of the service. */
   public ServiceState state() {
-    ServiceState known = state;
-    if (known == null) {
-      known = computeState();
-      state = known;
+    ServiceState cached = state;
+    if (cached == null) {
+      cached = computeState();
+      state = cached;
     }
-    return known;
+    return cached;
   }
 
   private ServiceState computeState() {
     if (!quorum.up()) {
-      return Quorum.aliveWeight(members) > 0 ? ServiceState.BELOW_QUORUM : ServiceState.DOWN;
+      return QuorumState.aliveWeight(members) > 0 ? ServiceState.BELOW_QUORUM : ServiceState.DOWN;
     }
-    for (Member m : members) {
-      if ((!m.alive() && m.use() != NodeChoice.Use.AVOIDED) || m.lacksProxy()) {
+    for (PoolMember m : members) {
+      if ((!m.isAlive() && m.nodeSelection() != KubernetesNodeRule.Selection.AVOIDED)
+          || m.isKubeProxyDown()) {
         return ServiceState.DEGRADED;
       }
     }
     return ServiceState.UP;
   }
 
-  private Step verdict(PoolInput.Verdict verdict, long nowNanos) {
+  private Step onCheckUpdate(PoolInput.CheckUpdate update, long nowNanos) {
     for (int i = 0; i < members.size(); i++) {
-      Member before = members.get(i);
-      if (!before.key().equals(verdict.real())) {
+      PoolMember before = members.get(i);
+      if (!before.key().equals(update.real())) {
         continue;
       }
-      Member after = before.with(verdict, nowNanos);
+      PoolMember after = before.withCheckResult(update, nowNanos);
       if (after == null || after.equals(before)) {
         break;
       }
       var next = new ArrayList<>(members);
       next.set(i, after);
       var events = new ArrayList<PoolEvent>();
-      if (before.alive() != after.alive()) {
-        events.add(after.alive() ? up(after, verdict.evidence()) : down(after, verdict.evidence()));
-      } else if (!before.alive() && !before.failed() && after.failed()) {
-        events.add(down(after, verdict.evidence()));
+      if (before.isAlive() != after.isAlive()) {
+        events.add(
+            after.isAlive()
+                ? upEvent(after, update.evidence())
+                : downEvent(after, update.evidence()));
+      } else if (!before.isAlive() && !before.hasFailed() && after.hasFailed()) {
+        events.add(downEvent(after, update.evidence()));
       }
-      if (before.effectiveWeight() != after.effectiveWeight() && !before.waiting()) {
+      if (before.effectiveWeight() != after.effectiveWeight() && !before.isOnProbation()) {
         events.add(
             new PoolEvent.WeightChanged(
                 key(), after.key(), before.effectiveWeight(), after.effectiveWeight(), null));
@@ -427,46 +511,47 @@ public final class ServicePool {
       if (!started) {
         return new Step(
             new ServicePool(
-                config, next, quorum, /* started= */ false, /* gone= */ false, sinceNanos),
+                config, next, quorum, /* started= */ false, /* terminated= */ false, sinceNanos),
             events);
       }
-      Step step = settle(config, next, events, false, nowNanos);
+      Step step = applyRules(config, next, events, false, nowNanos);
       boolean same =
           before.isSameToClients(after) && before.isSameToClients(step.pool.members.get(i));
       if (same && quorum.equals(step.pool.quorum) && events.isEmpty()) {
-        step.pool.desired = desired;
+        // Nothing changes for clients, so the next pool reuses the cached service object.
+        step.pool.desiredService = desiredService;
       }
       return step;
     }
     return new Step(this, List.of());
   }
 
-  private Step changeAll(UnaryOperator<Member> change, String whyUp, long nowNanos) {
-    var next = new ArrayList<Member>();
+  private Step updateAllMembers(UnaryOperator<PoolMember> change, String upCause, long nowNanos) {
+    var next = new ArrayList<PoolMember>();
     var events = new ArrayList<PoolEvent>();
-    for (Member before : members) {
-      Member after = change.apply(before);
+    for (PoolMember before : members) {
+      PoolMember after = change.apply(before);
       next.add(after);
-      if (before.alive() != after.alive()) {
-        events.add(after.alive() ? up(after, whyUp) : down(after, after.evidence()));
+      if (before.isAlive() != after.isAlive()) {
+        events.add(after.isAlive() ? upEvent(after, upCause) : downEvent(after, after.evidence()));
       }
     }
     return next.equals(members)
         ? new Step(this, List.of())
-        : settle(config, next, events, !started, nowNanos);
+        : applyRules(config, next, events, !started, nowNanos);
   }
 
-  private List<PoolEvent> initially(List<Member> members) {
+  private List<PoolEvent> initialUpEvents(List<PoolMember> members) {
     List<PoolEvent> events = new ArrayList<>();
-    for (Member m : members) {
-      if (m.alive()) {
-        events.add(up(m, "assumed to be up until its checks say otherwise"));
+    for (PoolMember m : members) {
+      if (m.isAlive()) {
+        events.add(upEvent(m, "assumed to be up until its checks say otherwise"));
       }
     }
     return events;
   }
 
-  private Step reconfigured(PoolInput.Reconfigured change, long nowNanos) {
+  private Step onReconfigured(PoolInput.Reconfigured change, long nowNanos) {
     VirtualServer desired = change.desired();
     if (!desired.key().equals(key())) {
       throw new IllegalArgumentException(
@@ -477,76 +562,96 @@ public final class ServicePool {
     for (RealServer r : desired.realServers()) {
       wanted.add(new RealKey(r.address(), r.port()));
     }
-    var known = new HashMap<RealKey, Member>();
-    for (Member m : members) {
-      known.put(m.key(), m);
-      if (m.alive() && !wanted.contains(m.key())) {
-        events.add(down(m, "removed from the configuration"));
+    var oldMembers = new HashMap<RealKey, PoolMember>();
+    for (PoolMember m : members) {
+      oldMembers.put(m.key(), m);
+      if (m.isAlive() && !wanted.contains(m.key())) {
+        events.add(downEvent(m, "removed from the configuration"));
       }
     }
-    var next = new ArrayList<Member>();
+    var next = new ArrayList<PoolMember>();
     for (RealServer r : desired.realServers()) {
-      Member old = known.get(new RealKey(r.address(), r.port()));
+      PoolMember old = oldMembers.get(new RealKey(r.address(), r.port()));
       if (old == null) {
-        Member fresh = Member.fresh(r, nowNanos);
-        next.add(added(fresh, change, nowNanos));
-        if (change.announce()) {
-          events.addAll(initially(List.of(fresh)));
+        PoolMember newMember = PoolMember.create(r, nowNanos);
+        next.add(withProbationIfNeeded(newMember, change, nowNanos));
+        if (change.notifyInitial()) {
+          events.addAll(initialUpEvents(List.of(newMember)));
         }
         continue;
       }
-      Member m = old.reconfigured(r, change.checked(), nowNanos);
-      boolean worksOn =
+      PoolMember m = old.reconfigured(r, change.checksRunning(), nowNanos);
+      boolean inMaintenance =
           old.config().admin() == AdminState.MAINTENANCE || r.admin() == AdminState.MAINTENANCE;
-      if (m.alive() != old.alive() && !worksOn) {
+      if (m.isAlive() != old.isAlive() && !inMaintenance) {
         String cause = "the checks were changed in the configuration";
-        events.add(m.alive() ? up(m, cause) : down(m, cause));
+        events.add(m.isAlive() ? upEvent(m, cause) : downEvent(m, cause));
       }
       next.add(m);
     }
-    return settle(desired, next, events, !started, nowNanos);
+    return applyRules(desired, next, events, !started, nowNanos);
   }
 
-  private static Member added(Member fresh, PoolInput.Reconfigured change, long nowNanos) {
-    if (change.checked() && change.added().contains(fresh.key())) {
-      return fresh.onProbation(Member.Probation.Reason.OPERATOR, nowNanos);
+  private static PoolMember withProbationIfNeeded(
+      PoolMember newMember, PoolInput.Reconfigured change, long nowNanos) {
+    if (change.checksRunning() && change.added().contains(newMember.key())) {
+      return newMember.beginProbation(PoolMember.Probation.Reason.OPERATOR, nowNanos);
     }
-    return change.checked() && change.inCluster()
-        ? fresh.onProbation(Member.Probation.Reason.NEW, nowNanos)
-        : fresh;
+    return change.checksRunning() && change.inCluster()
+        ? newMember.beginProbation(PoolMember.Probation.Reason.NEW, nowNanos)
+        : newMember;
   }
 
-  /** Looks at the quorum after everything else of a step is known. */
-  private Step settle(
-      VirtualServer now,
-      List<Member> checked,
+  /**
+   * Finishes a step. Applies the rules that span several servers, then evaluates the quorum, and
+   * builds the next pool.
+   */
+  private Step applyRules(
+      VirtualServer newConfig,
+      List<PoolMember> checked,
       List<PoolEvent> events,
       boolean initial,
       long nowNanos) {
-    List<Member> weighed =
-        ReportedWeights.apply(now, spare(checked, events, nowNanos), events, nowNanos);
-    List<Member> chosen =
-        NodeChoice.apply(now, NewServers.releaseIfNeeded(now, weighed, nowNanos), events, nowNanos);
-    List<Member> next = SlowStart.apply(now, members, chosen, nowNanos);
-    Quorum settled = quorum.settle(now, next, initial, events);
+    List<PoolMember> weighed =
+        ReportedWeightRule.apply(
+            newConfig, keepLastServer(checked, events, nowNanos), events, nowNanos);
+    List<PoolMember> chosen =
+        KubernetesNodeRule.apply(
+            newConfig,
+            NewServerProbationRule.releaseIfNeeded(newConfig, weighed, nowNanos),
+            events,
+            nowNanos);
+    List<PoolMember> next = SlowStartRule.apply(newConfig, members, chosen, nowNanos);
+    QuorumState newQuorum = quorum.evaluate(newConfig, next, initial, events);
     var pool =
-        new ServicePool(now, next, settled, /* started= */ true, /* gone= */ false, sinceNanos);
+        new ServicePool(
+            newConfig, next, newQuorum, /* started= */ true, /* terminated= */ false, sinceNanos);
     if (pool.state() != state() || !started) {
       pool =
           new ServicePool(
-              now, pool.members, settled, /* started= */ true, /* gone= */ false, nowNanos);
+              newConfig,
+              pool.members,
+              newQuorum,
+              /* started= */ true,
+              /* terminated= */ false,
+              nowNanos);
     }
     return new Step(pool, events);
   }
 
-  /** Applies {@link LastServer}. A change that it undoes is not reported. */
-  @SuppressWarnings("ReferenceEquality") // most pools get their own list back
-  private List<Member> spare(List<Member> checked, List<PoolEvent> events, long nowNanos) {
-    List<Member> next = LastServer.apply(members, checked, nowNanos);
+  /**
+   * Applies {@link KeepLastServerRule}. If that undoes a server's up or down transition of this
+   * step, the transition's event is removed.
+   */
+  @SuppressWarnings("ReferenceEquality") // most pools get the same list back
+  private List<PoolMember> keepLastServer(
+      List<PoolMember> checked, List<PoolEvent> events, long nowNanos) {
+    List<PoolMember> next = KeepLastServerRule.apply(members, checked, nowNanos);
     for (int i = 0; next != checked && i < next.size(); i++) {
-      Member m = next.get(i);
-      if (m.alive() != checked.get(i).alive() && !events.removeIf(e -> isUpOrDown(e, m.key()))) {
-        events.add(m.alive() ? up(m, m.evidence()) : down(m, m.evidence()));
+      PoolMember m = next.get(i);
+      if (m.isAlive() != checked.get(i).isAlive()
+          && !events.removeIf(e -> isUpOrDown(e, m.key()))) {
+        events.add(m.isAlive() ? upEvent(m, m.evidence()) : downEvent(m, m.evidence()));
       }
     }
     return next;
@@ -557,35 +662,35 @@ public final class ServicePool {
         || (event instanceof PoolEvent.RealDown down && down.real().equals(server));
   }
 
-  private Step removed(long nowNanos) {
+  private Step onRemoved(long nowNanos) {
     String cause = "service removed";
     var events = new ArrayList<PoolEvent>();
-    for (Member m : members) {
-      if (m.alive()) {
-        events.add(down(m, cause));
+    for (PoolMember m : members) {
+      if (m.isAlive()) {
+        events.add(downEvent(m, cause));
       }
     }
     if (quorum.up()) {
-      events.add(lost(cause));
+      events.add(quorumLostEvent(cause));
     }
-    return new Step(ended(nowNanos), events);
+    return new Step(terminatedPool(nowNanos), events);
   }
 
-  private Step stopping(boolean flush, long nowNanos) {
+  private Step onStopping(boolean flush, long nowNanos) {
     String cause = "stopping";
     var events = new ArrayList<PoolEvent>();
     if (config.pool().omega()) {
-      for (Member m : members) {
-        if (m.alive() && !flush) {
-          events.add(down(m, cause));
+      for (PoolMember m : members) {
+        if (m.isAlive() && !flush) {
+          events.add(downEvent(m, cause));
         }
       }
-      events.add(lost(cause));
+      events.add(quorumLostEvent(cause));
     }
-    return new Step(ended(nowNanos), events);
+    return new Step(terminatedPool(nowNanos), events);
   }
 
-  private PoolEvent lost(String cause) {
+  private PoolEvent quorumLostEvent(String cause) {
     return new PoolEvent.QuorumLost(
         key(),
         false,
@@ -595,15 +700,15 @@ public final class ServicePool {
         config.notification().down());
   }
 
-  private ServicePool ended(long nowNanos) {
-    return new ServicePool(config, List.of(), Quorum.NONE, started, true, nowNanos);
+  private ServicePool terminatedPool(long nowNanos) {
+    return new ServicePool(config, List.of(), QuorumState.NONE, started, true, nowNanos);
   }
 
-  private PoolEvent up(Member m, String cause) {
+  private PoolEvent upEvent(PoolMember m, String cause) {
     return new PoolEvent.RealUp(key(), m.key(), cause, m.config().notification().up());
   }
 
-  private PoolEvent down(Member m, String cause) {
+  private PoolEvent downEvent(PoolMember m, String cause) {
     return new PoolEvent.RealDown(key(), m.key(), cause, m.config().notification().down());
   }
 }

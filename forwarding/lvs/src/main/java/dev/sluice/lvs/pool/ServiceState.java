@@ -1,24 +1,27 @@
 package dev.sluice.lvs.pool;
 
-/** The state of a service, in the words of the status display. */
+/**
+ * The overall health of a virtual service, as status output shows it. {@link ServicePool#state}
+ * derives it from the quorum, which is the total weight of alive servers that the service needs.
+ */
 public enum ServiceState {
-  /** The quorum holds and every configured server is alive. */
+  /** The service has its quorum, and every configured server is alive. */
   UP("up"),
-  /** The quorum holds, some server is not alive. */
+  /** The service has its quorum, but some server is not alive. */
   DEGRADED("degraded"),
-  /** Servers are alive, but too few. */
+  /** Some servers are alive, but their total weight is below the quorum. */
   BELOW_QUORUM("below_quorum"),
-  /** No alive server with a weight. */
+  /** No server with a weight above 0 is alive. */
   DOWN("down");
 
-  private final String word;
+  private final String wireName;
 
-  ServiceState(String word) {
-    this.word = word;
+  ServiceState(String wireName) {
+    this.wireName = wireName;
   }
 
-  /** The word shown to users. */
-  public String word() {
-    return word;
+  /** Returns the name that is shown to users. */
+  public String wireName() {
+    return wireName;
   }
 }

@@ -3,10 +3,13 @@ package dev.sluice.lvs.scheduler;
 import java.util.List;
 
 /**
- * {@code rr}: each usable server in turn, in list order. Weights matter only when 0.
+ * The round-robin scheduler {@code rr}, as an immutable value that picks exactly as IPVS does. It
+ * picks the servers one after the other in list order. Weights are ignored, except that a server
+ * with weight 0 is skipped.
  *
- * @param servers in list order
- * @param last index of the server chosen last; -1: the search starts at the head
+ * @param servers the servers in list order
+ * @param last the index of the server picked last, or -1 if the next search starts at the head of
+ *     the list
  */
 public record RoundRobin<K>(List<Server<K>> servers, int last) implements Scheduler<K> {
 
@@ -14,7 +17,7 @@ public record RoundRobin<K>(List<Server<K>> servers, int last) implements Schedu
     servers = List.copyOf(servers);
   }
 
-  /** Without servers. */
+  /** Returns a scheduler without servers. */
   public static <K> RoundRobin<K> empty() {
     return new RoundRobin<>(List.of(), -1);
   }
@@ -31,14 +34,17 @@ public record RoundRobin<K>(List<Server<K>> servers, int last) implements Schedu
     return new Pick<>(null, this);
   }
 
-  /** Before what was chosen last: that moves one place down. */
+  /**
+   * Adds a server. If it is inserted at or before the last pick, the cursor shifts so that it still
+   * points to the same server.
+   */
   @Override
   public RoundRobin<K> add(K key, int weight, int index) {
     return new RoundRobin<>(
         ServerList.add(servers, key, weight, index), index <= last ? last + 1 : last);
   }
 
-  /** When the one chosen last goes, the memory moves to the one before it. */
+  /** Removes a server. If it was the last pick, the cursor moves to the server before it. */
   @Override
   public RoundRobin<K> remove(K key) {
     int i = ServerList.indexOf(servers, key);
@@ -46,7 +52,7 @@ public record RoundRobin<K>(List<Server<K>> servers, int last) implements Schedu
   }
 
   @Override
-  public RoundRobin<K> edit(K key, int weight) {
-    return new RoundRobin<>(ServerList.edit(servers, key, weight), last);
+  public RoundRobin<K> withWeight(K key, int weight) {
+    return new RoundRobin<>(ServerList.withWeight(servers, key, weight), last);
   }
 }

@@ -6,34 +6,41 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** The schedulers by IPVS's names, and one of our own. */
+/**
+ * The scheduling algorithms that a service can use ({@code lb_algo}). All except {@link #MAGLEV}
+ * are those of IPVS and have its names, such as {@code wlc} for weighted least connections.
+ * docs/development/ipvs.md#schedulers describes each of them.
+ */
 public enum SchedulerKind {
-  RR(Family.TURN),
-  WRR(Family.TURN),
-  LC(Family.LEAST),
-  WLC(Family.LEAST),
-  SED(Family.LEAST),
-  NQ(Family.LEAST),
-  FO(Family.LEAST),
-  OVF(Family.LEAST),
-  LBLC(Family.LEAST),
-  LBLCR(Family.LEAST),
-  TWOS(Family.DRAW),
+  RR(Family.ROTATION),
+  WRR(Family.ROTATION),
+  LC(Family.LOAD),
+  WLC(Family.LOAD),
+  SED(Family.LOAD),
+  NQ(Family.LOAD),
+  FO(Family.LOAD),
+  OVF(Family.LOAD),
+  LBLC(Family.LOAD),
+  LBLCR(Family.LOAD),
+  TWOS(Family.RANDOM),
   SH(Family.HASH),
   DH(Family.HASH),
   MH(Family.HASH),
-  /** As {@code mh} with fallback, but every director with the same live servers chooses alike. */
+  /**
+   * A scheduler that only sluice has. It works like {@code mh} with fallback, but all directors
+   * with the same alive servers choose the same server for a client.
+   */
   MAGLEV(Family.HASH);
 
-  /** The input that a choice depends on. */
+  /** Groups the schedulers by the input on which their choice depends. */
   public enum Family {
-    /** On the choices before. */
-    TURN,
-    /** On the servers' connections. */
-    LEAST,
-    /** On chance. */
-    DRAW,
-    /** On the packet's addresses. */
+    /** The choice depends on the previous choices. */
+    ROTATION,
+    /** The choice depends on the servers' connection counts. */
+    LOAD,
+    /** The choice is random. */
+    RANDOM,
+    /** The choice depends on a hash of the packet's addresses. */
     HASH
   }
 
@@ -47,22 +54,24 @@ public enum SchedulerKind {
     this.family = family;
   }
 
-  /** The input that a choice of this scheduler depends on. */
   public Family family() {
     return family;
   }
 
-  /** Whether it matters which server a client gets, so that a lost packet must not change it. */
+  /**
+   * Returns whether this scheduler prefers a particular server for a client, so that a lost packet
+   * must not move the client to another server.
+   */
   public boolean prefersServer() {
     return family == Family.HASH || this == FO || this == OVF || this == LBLC || this == LBLCR;
   }
 
-  /** As configurations and listings write it. */
+  /** Returns the lowercase name that configurations and listings use. */
   public String label() {
     return label;
   }
 
-  /** The one of this name; empty: not known. */
+  /** Returns the scheduler with the given name, or empty if the name is unknown. */
   public static Optional<SchedulerKind> named(String label) {
     return BY_LABEL.getOrDefault(label, Optional.empty());
   }

@@ -1,10 +1,14 @@
 package dev.sluice.lvs.scheduler;
 
-import dev.sluice.lvs.scheduler.ServerOrder.Server;
+import dev.sluice.lvs.scheduler.SchedulerServerOrder.Server;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Changes of a list of servers. */
+/**
+ * Copy-on-write operations on an immutable list of weighted servers, shared by the implementations
+ * of {@link SchedulerServerOrder}. They throw {@link IllegalArgumentException} for a server that is
+ * unknown, or that is added twice.
+ */
 final class ServerList {
   private ServerList() {}
 
@@ -35,7 +39,7 @@ final class ServerList {
     return List.copyOf(copy);
   }
 
-  static <K> List<Server<K>> edit(List<Server<K>> servers, K key, int weight) {
+  static <K> List<Server<K>> withWeight(List<Server<K>> servers, K key, int weight) {
     List<Server<K>> copy = new ArrayList<>(servers);
     copy.set(indexOf(servers, key), new Server<>(key, weight));
     return List.copyOf(copy);

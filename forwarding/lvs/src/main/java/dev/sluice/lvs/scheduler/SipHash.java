@@ -3,7 +3,11 @@ package dev.sluice.lvs.scheduler;
 import java.nio.ByteBuffer;
 
 /**
- * SipHash (Aumasson and Bernstein, 2012), as {@code include/siphash.h} of the BPF programs has it.
+ * The keyed hash function SipHash (Aumasson and Bernstein, 2012), matching {@code
+ * include/siphash.h} of the BPF programs. SipHash-2-4 verifies the signatures of connection sync
+ * records, and SipHash-1-3 fills the Maglev tables of {@link HashSchedulerTable}.
+ *
+ * <p>The static methods are thread-safe. An instance holds the state of a single computation.
  */
 public final class SipHash {
   private long v0;
@@ -19,15 +23,16 @@ public final class SipHash {
   }
 
   /**
-   * SipHash-2-4 of whole words.
+   * Computes SipHash-2-4 of a byte range whose length is a multiple of 8.
    *
-   * @param words little-endian
+   * @param words the buffer, whose byte order must be little-endian
+   * @param from the index of the first byte
    * @param to the index after the last byte
    */
   public static long of(ByteBuffer words, int from, int to, long firstKey, long secondKey) {
     SipHash s = new SipHash(firstKey, secondKey);
-    for (int at = from; at < to; at += Long.BYTES) {
-      s.absorb(words.getLong(at));
+    for (int offset = from; offset < to; offset += Long.BYTES) {
+      s.absorb(words.getLong(offset));
     }
     s.absorb((long) (to - from) << 56);
     s.v2 ^= 0xff;
@@ -45,11 +50,12 @@ public final class SipHash {
   }
 
   /**
-   * The lower half of SipHash-1-3 of one 32-bit word, as the kernel's Maglev uses it.
+   * Returns the lower 32 bits of SipHash-1-3 of one 32-bit value, as the kernel's Maglev scheduler
+   * uses it.
    *
-   * @param key both halves of the key
+   * @param key the value of both halves of the 128-bit key
    */
-  static int word(int value, long key) {
+  static int hashInt(int value, long key) {
     SipHash s = new SipHash(key, key);
     long message = 4L << 56 | Integer.toUnsignedLong(value);
     s.v3 ^= message;

@@ -3,15 +3,23 @@ package dev.sluice.lvs.scheduler;
 import java.util.List;
 
 /**
- * {@code wrr}: interleaved weighted round robin. Passes over the list at a falling level; a pass
- * takes the servers whose weight reaches the level. A change starts again at the head, and keeps
- * the level where it still makes sense.
+ * The interleaved weighted round-robin scheduler {@code wrr}, as an immutable value that picks
+ * exactly as IPVS does.
  *
- * @param servers in list order
- * @param last index of the server chosen last; -1: the head of the list, before all servers
- * @param level the current weight (IPVS's cw)
- * @param step how far the level falls after a pass: the greatest common divisor of the weights
- * @param top the level a round starts at; 0: no server is usable
+ * <p>The scheduler makes repeated passes over the server list, and each pass picks the servers
+ * whose weight is at least the current level. The level falls after each pass, and starts from the
+ * top again when it reaches 0. For example, servers A and B with weights 3 and 1 are picked as A,
+ * A, A, B.
+ *
+ * <p>After a change of the servers, the next pick starts at the head of the list. The level is
+ * kept, as far as it still fits the new weights.
+ *
+ * @param servers the servers in list order
+ * @param last the index of the server picked last, or -1 to start at the head of the list
+ * @param level the current weight threshold, which IPVS calls {@code cw}
+ * @param step how far the level falls after a pass, which is the greatest common divisor of the
+ *     weights
+ * @param top the level at which a round starts, or 0 if no server has a weight above 0
  */
 public record WeightedRoundRobin<K>(List<Server<K>> servers, int last, int level, int step, int top)
     implements Scheduler<K> {
@@ -20,14 +28,14 @@ public record WeightedRoundRobin<K>(List<Server<K>> servers, int last, int level
     servers = List.copyOf(servers);
   }
 
-  /** Without servers. */
+  /** Returns a scheduler without servers. */
   public static <K> WeightedRoundRobin<K> empty() {
     return new WeightedRoundRobin<>(List.of(), -1, 0, 1, 0);
   }
 
-  /** With these servers from the start. */
+  /** Returns the initial state of a scheduler with these servers. */
   public static <K> WeightedRoundRobin<K> of(List<Server<K>> servers) {
-    return WeightedRoundRobin.<K>empty().changed(servers);
+    return WeightedRoundRobin.<K>empty().withServers(servers);
   }
 
   @Override
@@ -35,16 +43,16 @@ public record WeightedRoundRobin<K>(List<Server<K>> servers, int last, int level
     if (top == 0) {
       return new Pick<>(null, this);
     }
-    int at = last;
+    int cursor = last;
     int current = level;
     while (true) {
-      for (int i = at + 1; i < servers.size(); i++) {
+      for (int i = cursor + 1; i < servers.size(); i++) {
         if (servers.get(i).weight() > 0 && servers.get(i).weight() >= current) {
           return new Pick<>(
               servers.get(i).key(), new WeightedRoundRobin<>(servers, i, current, step, top));
         }
       }
-      at = -1;
+      cursor = -1;
       current -= step;
       if (current <= 0) {
         current = top;
@@ -54,42 +62,42 @@ public record WeightedRoundRobin<K>(List<Server<K>> servers, int last, int level
 
   @Override
   public WeightedRoundRobin<K> add(K key, int weight, int index) {
-    return changed(ServerList.add(servers, key, weight, index));
+    return withServers(ServerList.add(servers, key, weight, index));
   }
 
   @Override
   public WeightedRoundRobin<K> remove(K key) {
-    return changed(ServerList.remove(servers, key));
+    return withServers(ServerList.remove(servers, key));
   }
 
   @Override
-  public WeightedRoundRobin<K> edit(K key, int weight) {
-    return changed(ServerList.edit(servers, key, weight));
+  public WeightedRoundRobin<K> withWeight(K key, int weight) {
+    return withServers(ServerList.withWeight(servers, key, weight));
   }
 
-  private WeightedRoundRobin<K> changed(List<Server<K>> next) {
-    int divisor = divisor(next);
+  private WeightedRoundRobin<K> withServers(List<Server<K>> next) {
+    int divisor = gcdOfWeights(next);
     int highest = top(next, divisor);
-    int kept;
+    int newLevel;
     if (level > highest || level == 0) {
-      kept = highest;
+      newLevel = highest;
     } else if (divisor > 1) {
-      kept = level / divisor * divisor + 1;
+      newLevel = level / divisor * divisor + 1;
     } else {
-      kept = level;
+      newLevel = level;
     }
-    return new WeightedRoundRobin<>(next, -1, kept, divisor, highest);
+    return new WeightedRoundRobin<>(next, -1, newLevel, divisor, highest);
   }
 
-  private static <K> int divisor(List<Server<K>> servers) {
+  private static <K> int gcdOfWeights(List<Server<K>> servers) {
     int divisor = 0;
     for (Server<K> s : servers) {
       int a = divisor;
       int b = s.weight();
       while (b != 0) {
-        int rest = a % b;
+        int remainder = a % b;
         a = b;
-        b = rest;
+        b = remainder;
       }
       divisor = a;
     }
@@ -97,10 +105,10 @@ public record WeightedRoundRobin<K>(List<Server<K>> servers, int last, int level
   }
 
   private static <K> int top(List<Server<K>> servers, int divisor) {
-    int most = 0;
+    int maxWeight = 0;
     for (Server<K> s : servers) {
-      most = Math.max(most, s.weight());
+      maxWeight = Math.max(maxWeight, s.weight());
     }
-    return most == 0 ? 0 : most - (divisor - 1);
+    return maxWeight == 0 ? 0 : maxWeight - (divisor - 1);
   }
 }

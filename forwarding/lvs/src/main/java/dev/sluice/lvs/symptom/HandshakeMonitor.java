@@ -2,10 +2,10 @@ package dev.sluice.lvs.symptom;
 
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.lvs.Plane.Handshakes;
+import dev.sluice.lvs.DataPlane.Handshakes;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.symptom.Symptom.FailedAttempts;
 import dev.sluice.lvs.symptom.Symptom.Scope;
-import dev.sluice.lvs.symptom.Symptom.Tried;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -13,384 +13,478 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether the clients of a service are served, by what the plane counts. An immutable value; each
- * look answers the next one.
+ * Detects that the clients of one service are not being served, from the data plane's handshake
+ * counters. This catches faults that health checks miss, such as a broken return path or a routing
+ * loop.
  *
- * <p>A symptom is that no connection is completed, however few there are. SYNs of strangers (a
- * flood) are no symptom as long as others are served: where only a part was completed before, more
- * must fail, or for a minute. For one server it is a symptom only when at the others' rate some
- * would have been completed. Many clients of whom hardly one repeats its SYN are no symptom either:
- * a client that waits for an answer repeats it. Where the servers' resets bypass the director, they
- * are a symptom that is not significant.
+ * <p>The object is an immutable state machine. The diagnostics keep one for each service on the
+ * core thread. They pass in the counters with {@link #onCounters} about once a second, and read the
+ * {@link Symptom}s from the state that it returns.
  *
- * <p>Connections that hang count as load, so a scheduler such as {@code wlc} soon gives their
- * server no more of them. One is therefore enough for a symptom that is not significant: it is
- * reported only if it {@linkplain Symptom#isConfirmed is confirmed}.
+ * <p>The basic symptom is that no handshake completes, even if there are only a few attempts. These
+ * rules prevent false alarms:
+ *
+ * <ul>
+ *   <li>A SYN flood is not a symptom as long as other clients are served. If only some handshakes
+ *       completed before, more attempts must fail, or they must fail for a minute.
+ *   <li>A single server has a symptom only if some of its handshakes would have completed at the
+ *       other servers' rate.
+ *   <li>Many attempts with hardly any retransmitted SYN count as a flood, because a real client
+ *       that waits for a reply retransmits. However, servers whose resets bypass the director cause
+ *       the same pattern. With direct routing and tunnels, the pattern is therefore a symptom that
+ *       is not significant.
+ *   <li>Hanging connections count as load, so a scheduler such as {@code wlc} soon sends their
+ *       server no more. A single hanging connection is therefore enough for a symptom that is not
+ *       significant.
+ * </ul>
+ *
+ * <p>A symptom that is not significant is reported only if it {@linkplain Symptom#isConfirmed is
+ * confirmed}.
+ *
+ * <p>The monitor also ejects a server whose packets loop back to the director, so that the server
+ * gets no new connections:
  *
  * <pre>
- *   in      what is sent to the server comes back: out, at first for 10 s
- *   out     the time is over: in again, on trial
- *   trial   it comes back again: out for twice as long, at most a minute
- *           a connection is completed, or none comes back: in
+ *   in service  packets sent to the server come back: ejected, at first for 10 s
+ *   ejected     the ejection time is over: in service again, on trial
+ *   on trial    packets come back again: ejected for twice as long, at most a minute
+ *               a handshake completes, or no packet comes back: in service
  * </pre>
  */
 public final class HandshakeMonitor {
-  private static final long SECOND = 1_000_000_000L;
-
-  /** Fewer may be anybody's: a port scan, a client that was switched off. */
-  private static final long FEW = 4;
-
-  /** As many have to be expected where only a part is completed anyway. */
-  private static final long MORE = 10;
-
-  /** With so many connections it matters that no SYN is repeated. */
-  private static final long MANY = 100;
-
-  /** After so long without any that is completed, a part is no excuse. */
-  private static final long LONG = 60 * SECOND;
-
-  /** Packets for each first or repeated SYN: only a loop of routers makes so many. */
-  public static final long ROUNDS = 16;
-
-  private static final long SHORTEST = 10 * SECOND;
-  private static final long LONGEST = 60 * SECOND;
-
-  private final Map<RealKey, Server> servers;
-  private final HandshakeHistory all;
-  private final Share share;
-  private final List<Symptom> signs;
-
-  /** Whether servers that were not looked at had counted nothing then. */
-  private final boolean unused;
+  private static final long SECOND_NANOS = 1_000_000_000L;
 
   /**
-   * How much was completed lately of what was opened; the older the less it counts.
-   *
-   * @param nanos when the last one was completed
+   * The minimum number of failed attempts for a significant symptom. Fewer may come from a port
+   * scan, or from a client that was switched off.
    */
-  private record Share(double opened, double completed, long nanos) {
-    private static final double MEMORY = 0.9;
+  private static final long MIN_FAILURES = 4;
+
+  /**
+   * The number of handshakes that must have been expected to complete, if only some of them
+   * complete even in normal operation.
+   */
+  private static final long MIN_EXPECTED_COMPLETIONS = 10;
+
+  /** The number of attempts from which a lack of retransmitted SYNs indicates a flood. */
+  private static final long MIN_FLOOD_CONNECTIONS = 100;
+
+  /**
+   * After this time without any completed handshake, a low completion rate no longer explains the
+   * failures.
+   */
+  private static final long NO_COMPLETION_TIMEOUT_NANOS = 60 * SECOND_NANOS;
+
+  /**
+   * The number of packets per original or retransmitted SYN that indicates a routing loop. Nothing
+   * else produces so many.
+   */
+  public static final long LOOP_PACKETS_PER_SYN = 16;
+
+  private static final long MIN_EJECTION_NANOS = 10 * SECOND_NANOS;
+  private static final long MAX_EJECTION_NANOS = 60 * SECOND_NANOS;
+
+  private final Map<RealKey, ServerState> servers;
+  private final HandshakeHistory serviceHistory;
+  private final CompletionRate completionRate;
+  private final List<Symptom> symptoms;
+
+  /**
+   * Whether {@link #compact} has dropped the servers' states because all of their counters were
+   * zero. A server without a state then counts from zero.
+   */
+  private final boolean compacted;
+
+  /**
+   * The share of opened connections that completed their handshake recently, as exponentially
+   * decaying sums.
+   *
+   * @param lastCompletedNanos when the last handshake completed
+   */
+  private record CompletionRate(double opened, double completed, long lastCompletedNanos) {
+    private static final double DECAY = 0.9;
 
     /**
-     * Connections were completed again.
+     * Adds the counts since the last completed handshake, provided that another handshake has
+     * completed.
      *
-     * @param explained there was a symptom until now, so failures do not speak against the clients
+     * @param hadSymptom whether a symptom existed until now; the failures were then not the
+     *     clients' fault, and do not lower the rate
      */
-    Share plus(HandshakeTotals since, boolean explained, long now) {
-      long tried = explained ? since.completed() : since.opened();
-      return since.completed() <= 0
+    CompletionRate plus(HandshakeTotals delta, boolean hadSymptom, long now) {
+      long tried = hadSymptom ? delta.completed() : delta.opened();
+      return delta.completed() <= 0
           ? this
-          : new Share(MEMORY * opened + tried, MEMORY * completed + since.completed(), now);
+          : new CompletionRate(DECAY * opened + tried, DECAY * completed + delta.completed(), now);
     }
 
-    /** Whether so many would not fail by chance. */
+    /** Returns whether this many overdue handshakes are too many to be chance. */
     boolean isSignificant(long overdue, long now) {
-      double part = completed >= opened ? 1 : completed / opened;
-      return overdue >= FEW && (now - nanos >= LONG || enough(part, overdue));
+      double rate = completed >= opened ? 1 : completed / opened;
+      return overdue >= MIN_FAILURES
+          && (now - lastCompletedNanos >= NO_COMPLETION_TIMEOUT_NANOS
+              || isEnoughEvidence(rate, overdue));
     }
 
-    static boolean enough(double part, long overdue) {
-      return part * overdue >= (part > 0.9 ? 0.9 * FEW : MORE);
+    static boolean isEnoughEvidence(double rate, long overdue) {
+      return rate * overdue >= (rate > 0.9 ? 0.9 * MIN_FAILURES : MIN_EXPECTED_COMPLETIONS);
     }
   }
 
   /**
-   * A server.
+   * The state of one real server.
    *
-   * @param seen the totals at the last look
-   * @param returned how it was seen that packets come back; null: they do not
-   * @param untilNanos out until then
-   * @param penaltyNanos how long it was out last; 0: never, or it served since
-   * @param lags it completes none where others do
+   * @param lastTotals the counters at the last sample
+   * @param loopEvidence the attempts which showed that packets loop back, or null if they do not
+   * @param ejectedUntilNanos when the ejection ends
+   * @param ejectionNanos the length of the last ejection; 0 if there was none, or if the server has
+   *     completed a handshake since
+   * @param outlier whether the server completes no handshakes while other servers do
    */
-  private record Server(
+  private record ServerState(
       HandshakeHistory history,
-      HandshakeTotals seen,
-      @Nullable Tried returned,
-      boolean out,
-      long untilNanos,
-      long penaltyNanos,
-      boolean lags) {
-    static Server from(HandshakeTotals totals, HandshakeTotals all, long now) {
-      return new Server(
-          HandshakeHistory.from(totals, all, now),
+      HandshakeTotals lastTotals,
+      @Nullable FailedAttempts loopEvidence,
+      boolean ejected,
+      long ejectedUntilNanos,
+      long ejectionNanos,
+      boolean outlier) {
+    static ServerState from(HandshakeTotals totals, HandshakeTotals serviceTotals, long now) {
+      return new ServerState(
+          HandshakeHistory.startAt(totals, serviceTotals, now),
           totals,
-          /* returned= */ null,
-          /* out= */ false,
+          /* loopEvidence= */ null,
+          /* ejected= */ false,
           0,
           0,
-          /* lags= */ false);
+          /* outlier= */ false);
     }
 
-    /** Whether nothing that it did is still to be judged. */
-    boolean idle() {
-      return returned == null && !out && !lags && history.idle();
+    /**
+     * Returns whether the server has no symptom and no attempts that still have to be evaluated.
+     */
+    boolean isIdle() {
+      return loopEvidence == null && !ejected && !outlier && history.isIdle();
     }
 
-    Server judged(boolean symptom, boolean lags) {
-      HandshakeHistory next = history.withSymptom(symptom || lags);
-      return new Server(next, seen, returned, out, untilNanos, penaltyNanos, lags);
+    ServerState withEvaluation(boolean symptom, boolean outlier) {
+      HandshakeHistory next = history.withSymptom(symptom || outlier);
+      return new ServerState(
+          next, lastTotals, loopEvidence, ejected, ejectedUntilNanos, ejectionNanos, outlier);
     }
   }
 
   private HandshakeMonitor(
-      Map<RealKey, Server> servers,
-      HandshakeHistory all,
-      Share share,
-      List<Symptom> signs,
-      boolean unused) {
-    this.unused = unused;
+      Map<RealKey, ServerState> servers,
+      HandshakeHistory serviceHistory,
+      CompletionRate completionRate,
+      List<Symptom> symptoms,
+      boolean compacted) {
+    this.compacted = compacted;
     this.servers = Map.copyOf(servers);
-    this.all = all;
-    this.share = share;
-    this.signs = List.copyOf(signs);
+    this.serviceHistory = serviceHistory;
+    this.completionRate = completionRate;
+    this.symptoms = List.copyOf(symptoms);
   }
 
-  /** Nothing is known yet. */
-  public static HandshakeMonitor fresh(long now) {
+  /** Returns the state before the first sample. */
+  public static HandshakeMonitor initial(long now) {
     HandshakeHistory history =
-        HandshakeHistory.from(HandshakeTotals.NONE, HandshakeTotals.NONE, now);
-    return new HandshakeMonitor(Map.of(), history, new Share(0, 0, now), List.of(), false);
-  }
-
-  /** Whether looks are of no use as long as the counts stay as they are. */
-  public boolean idle() {
-    return signs.isEmpty() && all.idle() && servers.values().stream().allMatch(Server::idle);
+        HandshakeHistory.startAt(HandshakeTotals.NONE, HandshakeTotals.NONE, now);
+    return new HandshakeMonitor(Map.of(), history, new CompletionRate(0, 0, now), List.of(), false);
   }
 
   /**
-   * The part of an idle object that has to be kept: next to nothing for a service that was never
-   * used.
+   * Returns whether there is nothing to evaluate, so that the caller can skip samples until the
+   * counters change.
    */
-  public HandshakeMonitor resting() {
-    boolean nothing = servers.values().stream().allMatch(s -> s.seen.equals(HandshakeTotals.NONE));
-    return nothing ? new HandshakeMonitor(Map.of(), all, share, List.of(), true) : this;
+  public boolean isIdle() {
+    return symptoms.isEmpty()
+        && serviceHistory.isIdle()
+        && servers.values().stream().allMatch(ServerState::isIdle);
   }
 
-  /** An idle object as if it had looked at {@code now}, and had seen the same totals as last. */
-  public HandshakeMonitor rested(long now) {
-    Map<RealKey, Server> next = new HashMap<>();
-    HandshakeTotals sum = all.marks().getLast().count();
+  /**
+   * Returns the part of an idle monitor that has to be kept. For a service that was never used,
+   * this drops the servers' states to save memory.
+   */
+  public HandshakeMonitor compact() {
+    boolean neverUsed =
+        servers.values().stream().allMatch(s -> s.lastTotals.equals(HandshakeTotals.NONE));
+    return neverUsed
+        ? new HandshakeMonitor(Map.of(), serviceHistory, completionRate, List.of(), true)
+        : this;
+  }
+
+  /**
+   * Resumes an idle monitor, as if it had taken a sample at {@code now} and had found the counters
+   * unchanged.
+   */
+  public HandshakeMonitor resumeAt(long now) {
+    Map<RealKey, ServerState> next = new HashMap<>();
+    HandshakeTotals sum = serviceHistory.snapshots().getLast().totals();
     servers.forEach((real, s) -> {
-      HandshakeHistory history = HandshakeHistory.from(s.seen, sum, now);
+      HandshakeHistory history = HandshakeHistory.startAt(s.lastTotals, sum, now);
       next.put(
           real,
-          new Server(
+          new ServerState(
               history,
-              s.seen,
-              /* returned= */ null,
-              /* out= */ false,
+              s.lastTotals,
+              /* loopEvidence= */ null,
+              /* ejected= */ false,
               0,
-              s.penaltyNanos,
-              /* lags= */ false));
+              s.ejectionNanos,
+              /* outlier= */ false));
     });
-    return new HandshakeMonitor(next, HandshakeHistory.from(sum, sum, now), share, signs, unused);
+    return new HandshakeMonitor(
+        next, HandshakeHistory.startAt(sum, sum, now), completionRate, symptoms, compacted);
   }
 
-  /** The symptoms now, in the order of the servers. */
-  public List<Symptom> signs() {
-    return signs;
+  /** Returns the current symptoms, in the order of the servers. */
+  public List<Symptom> symptoms() {
+    return symptoms;
   }
 
-  /** Whether packets that are sent to the server come back, so that it gets no new connections. */
-  public boolean out(RealKey real) {
-    Server s = servers.get(real);
-    return s != null && s.out;
+  /** Returns whether the server gets no new connections, because packets sent to it loop back. */
+  public boolean isEjected(RealKey real) {
+    ServerState s = servers.get(real);
+    return s != null && s.ejected;
   }
 
-  /** Whether any server is out. */
-  public boolean anyOut() {
-    return servers.values().stream().anyMatch(Server::out);
+  public boolean hasEjectedServers() {
+    return servers.values().stream().anyMatch(ServerState::ejected);
   }
 
-  /** Whether the server has completed connections that are not forgotten yet. */
-  public boolean serves(RealKey real) {
-    Server s = servers.get(real);
-    return s != null && s.seen.lasting() > 0;
+  /** Returns whether the server has established connections whose entries have not expired yet. */
+  public boolean hasEstablishedConnections(RealKey real) {
+    ServerState s = servers.get(real);
+    return s != null && s.lastTotals.establishedEntries() > 0;
   }
 
-  /** Takes in new totals of the service's servers. */
-  public HandshakeMonitor look(
+  /**
+   * Processes a new sample of the running totals of the service's servers, and returns the next
+   * state.
+   */
+  public HandshakeMonitor onCounters(
       VirtualServer.Key service, ForwardingMethod method, List<Handshakes> totals, long now) {
-    HandshakeTotals sum = sum(totals);
-    HandshakeHistory whole = all.next(sum, sum, now);
-    Map<RealKey, Server> next = new HashMap<>();
+    HandshakeTotals sum = serviceTotals(totals);
+    HandshakeHistory nextServiceHistory = serviceHistory.next(sum, sum, now);
+    Map<RealKey, ServerState> next = new HashMap<>();
     for (Handshakes h : totals) {
-      next.put(h.real(), server(before(h.real()), HandshakeTotals.of(h), sum, method, now));
+      next.put(
+          h.real(), updateServer(previousState(h.real()), HandshakeTotals.of(h), sum, method, now));
     }
     var found = new ArrayList<Symptom>();
-    List<RealKey> tried = new ArrayList<>();
+    List<RealKey> attemptedServers = new ArrayList<>();
     for (Handshakes h : totals) {
-      Server s = next.get(h.real());
-      Tried returned = s == null ? null : s.returned;
-      if (returned != null) {
-        boolean only = totals.size() == 1;
+      ServerState s = next.get(h.real());
+      FailedAttempts loopEvidence = s == null ? null : s.loopEvidence;
+      if (loopEvidence != null) {
+        boolean onlyServer = totals.size() == 1;
         found.add(
-            new Symptom.Returning(new Scope(service, method, List.of(h.real()), only), returned));
+            new Symptom.Returning(
+                new Scope(service, method, List.of(h.real()), onlyServer), loopEvidence));
       } else if (s != null && s.history.sum().opened() > 0) {
-        tried.add(h.real());
+        attemptedServers.add(h.real());
       }
     }
     long overdue = 0;
-    for (RealKey real : tried) {
+    for (RealKey real : attemptedServers) {
       overdue += overdue(next.get(real), now);
     }
-    boolean nobody =
-        !tried.isEmpty()
-            && (whole.symptom()
-                || (!flood(whole.sum())
-                    && share.isSignificant(Math.min(overdue, whole.overdue(now)), now)));
-    if (nobody) {
-      found.add(sign(new Scope(service, method, tried, true), whole, true, now));
+    boolean nobodyServed =
+        !attemptedServers.isEmpty()
+            && (nextServiceHistory.hasSymptom()
+                || (!isSynFlood(nextServiceHistory.sum())
+                    && completionRate.isSignificant(
+                        Math.min(overdue, nextServiceHistory.overdueConnections(now)), now)));
+    if (nobodyServed) {
+      found.add(
+          classify(
+              new Scope(service, method, attemptedServers, true), nextServiceHistory, true, now));
     } else if (!method.translates()
-        && flood(whole.sum())
-        && share.isSignificant(Math.min(overdue, whole.overdue(now)), now)) {
-      // Resets that bypass the director look like a flood, too. Only a probe can confirm them.
-      found.add(sign(new Scope(service, method, tried, true), whole, false, now));
+        && isSynFlood(nextServiceHistory.sum())
+        && completionRate.isSignificant(
+            Math.min(overdue, nextServiceHistory.overdueConnections(now)), now)) {
+      // Resets that bypass the director produce the same counts as a flood. Only a probe of the
+      // server can confirm this symptom.
+      found.add(
+          classify(
+              new Scope(service, method, attemptedServers, true), nextServiceHistory, false, now));
     }
-    for (RealKey real : tried) {
-      Server s = next.get(real);
+    for (RealKey real : attemptedServers) {
+      ServerState s = next.get(real);
       if (s != null) {
-        boolean lags = !nobody && lags(s, now);
-        boolean starved = !nobody && isStarved(s, now);
-        next.put(real, s.judged(nobody || starved, lags));
-        if (lags || starved) {
-          found.add(sign(new Scope(service, method, List.of(real), false), s.history, lags, now));
+        boolean outlier = !nobodyServed && isOutlier(s, now);
+        boolean starved = !nobodyServed && isStarved(s, now);
+        next.put(real, s.withEvaluation(nobodyServed || starved, outlier));
+        if (outlier || starved) {
+          found.add(
+              classify(new Scope(service, method, List.of(real), false), s.history, outlier, now));
         }
       }
     }
     return new HandshakeMonitor(
         next,
-        whole.withSymptom(nobody),
-        share.plus(sum.since(all.begin().count()), all.symptom(), now),
+        nextServiceHistory.withSymptom(nobodyServed),
+        completionRate.plus(
+            sum.since(serviceHistory.begin().totals()), serviceHistory.hasSymptom(), now),
         found,
         false);
   }
 
-  private @Nullable Server before(RealKey real) {
-    Server known = servers.get(real);
-    return known == null && unused
-        ? Server.from(HandshakeTotals.NONE, all.begin().count(), all.begin().nanos())
+  private @Nullable ServerState previousState(RealKey real) {
+    ServerState known = servers.get(real);
+    return known == null && compacted
+        ? ServerState.from(
+            HandshakeTotals.NONE, serviceHistory.begin().totals(), serviceHistory.begin().nanos())
         : known;
   }
 
-  /** The service's totals: they go on when servers come and go. */
-  private HandshakeTotals sum(List<Handshakes> totals) {
-    HandshakeTotals sum = all.marks().getLast().count();
-    long lasting = 0;
+  /**
+   * Returns the running totals of the whole service. They accumulate each server's increase, so
+   * they do not jump when servers are added or removed.
+   */
+  private HandshakeTotals serviceTotals(List<Handshakes> totals) {
+    HandshakeTotals sum = serviceHistory.snapshots().getLast().totals();
+    long establishedEntries = 0;
     for (Handshakes h : totals) {
-      Server before = servers.get(h.real());
-      HandshakeTotals seen = before != null ? before.seen : unused ? HandshakeTotals.NONE : null;
-      HandshakeTotals now = HandshakeTotals.of(h);
-      lasting += now.lasting();
-      if (seen != null && now.opened() >= seen.opened()) {
-        sum = sum.plus(now.after(seen).since(seen));
+      ServerState before = servers.get(h.real());
+      HandshakeTotals previous =
+          before != null ? before.lastTotals : compacted ? HandshakeTotals.NONE : null;
+      HandshakeTotals current = HandshakeTotals.of(h);
+      establishedEntries += current.establishedEntries();
+      if (previous != null && current.opened() >= previous.opened()) {
+        sum = sum.plus(current.notBelow(previous).since(previous));
       }
     }
-    return sum.withCurrent(lasting, totals.isEmpty() ? sum.noPort() : totals.getFirst().noPort());
+    return sum.withCurrent(
+        establishedEntries, totals.isEmpty() ? sum.noPortDrops() : totals.getFirst().noPortDrops());
   }
 
-  private static long overdue(@Nullable Server s, long now) {
-    return s == null ? 0 : s.history.overdue(now);
+  private static long overdue(@Nullable ServerState s, long now) {
+    return s == null ? 0 : s.history.overdueConnections(now);
   }
 
-  private static Server server(
-      @Nullable Server s,
+  private static ServerState updateServer(
+      @Nullable ServerState s,
       HandshakeTotals totals,
-      HandshakeTotals all,
+      HandshakeTotals serviceTotals,
       ForwardingMethod method,
       long now) {
-    if (s == null || totals.opened() < s.seen.opened()) {
-      return Server.from(totals, all, now); // its counters restarted
+    if (s == null || totals.opened() < s.lastTotals.opened()) {
+      return ServerState.from(
+          totals, serviceTotals, now); // The server is new, or its counters have restarted.
     }
-    HandshakeTotals count = totals.after(s.seen);
-    if (s.out) {
-      return now - s.untilNanos < 0
-          ? new Server(s.history, count, s.returned, true, s.untilNanos, s.penaltyNanos, false)
-          : new Server(
-              HandshakeHistory.from(count, all, now),
-              count,
-              s.returned,
+    HandshakeTotals current = totals.notBelow(s.lastTotals);
+    if (s.ejected) {
+      return now - s.ejectedUntilNanos < 0
+          ? new ServerState(
+              s.history, current, s.loopEvidence, true, s.ejectedUntilNanos, s.ejectionNanos, false)
+          : new ServerState(
+              HandshakeHistory.startAt(current, serviceTotals, now),
+              current,
+              s.loopEvidence,
               false,
               0,
-              s.penaltyNanos,
+              s.ejectionNanos,
               false);
     }
-    HandshakeHistory history = s.history.next(count, all, now);
-    HandshakeTotals tried = history.sum();
+    HandshakeHistory history = s.history.next(current, serviceTotals, now);
+    HandshakeTotals sinceBegin = history.sum();
     if (!method.translates()
-        && tried.opened() > 0
-        && history.alone()
-        && tried.received() >= ROUNDS * (tried.opened() + tried.retries())) {
-      long penalty = Math.clamp(2 * s.penaltyNanos, SHORTEST, LONGEST);
-      return new Server(
-          history, count, tried(history, true, now), true, now + penalty, penalty, false);
+        && sinceBegin.opened() > 0
+        && history.hasNoOlderConnections()
+        && sinceBegin.clientPackets()
+            >= LOOP_PACKETS_PER_SYN * (sinceBegin.opened() + sinceBegin.retries())) {
+      long ejection = Math.clamp(2 * s.ejectionNanos, MIN_EJECTION_NANOS, MAX_EJECTION_NANOS);
+      return new ServerState(
+          history,
+          current,
+          failedAttempts(history, true, now),
+          true,
+          now + ejection,
+          ejection,
+          false);
     }
-    boolean completed = count.completed() > s.seen.completed();
-    boolean well = completed || history.overdue(now) > 0;
-    return new Server(
+    boolean completed = current.completed() > s.lastTotals.completed();
+    boolean loopEnded = completed || history.overdueConnections(now) > 0;
+    return new ServerState(
         history,
-        count,
-        well ? null : s.returned,
+        current,
+        loopEnded ? null : s.loopEvidence,
         false,
         0,
-        completed ? 0 : s.penaltyNanos,
-        s.lags && !completed && history.symptom());
+        completed ? 0 : s.ejectionNanos,
+        s.outlier && !completed && history.hasSymptom());
   }
 
-  /** Whether nobody waits for an answer; some invented clients are the same by chance. */
-  private static boolean flood(HandshakeTotals sum) {
-    return sum.opened() >= MANY
+  /**
+   * Returns whether the attempts appear to be a SYN flood: there are many, none was refused, and
+   * hardly any SYN was retransmitted. A few apparent retransmissions are tolerated, because some
+   * spoofed clients coincide by chance.
+   */
+  private static boolean isSynFlood(HandshakeTotals sum) {
+    return sum.opened() >= MIN_FLOOD_CONNECTIONS
         && sum.refused() == 0
-        && sum.received() - sum.opened() < FEW + sum.opened() / 1000;
+        && sum.clientPackets() - sum.opened() < MIN_FAILURES + sum.opened() / 1000;
   }
 
-  /** Whether it completes none where others do. */
-  private static boolean lags(Server s, long now) {
-    if (s.lags) {
+  /** Returns whether the server completes no handshakes while other servers do. */
+  private static boolean isOutlier(ServerState s, long now) {
+    if (s.outlier) {
       return true;
     }
-    long overdue = s.history.overdue(now);
-    HandshakeTotals all = s.history.sumOfAll();
-    long others = all.opened() - s.history.sum().opened();
-    if (overdue < FEW || others <= 0) {
+    long overdue = s.history.overdueConnections(now);
+    HandshakeTotals serviceSum = s.history.serviceSum();
+    long openedByOthers = serviceSum.opened() - s.history.sum().opened();
+    if (overdue < MIN_FAILURES || openedByOthers <= 0) {
       return false;
     }
-    return Share.enough(Math.clamp((double) all.completed() / others, 0, 1), overdue);
+    return CompletionRate.isEnoughEvidence(
+        Math.clamp((double) serviceSum.completed() / openedByOthers, 0, 1), overdue);
   }
 
-  /** Whether its few connections hang, while the others go on completing theirs. */
-  private static boolean isStarved(Server s, long now) {
-    return s.history.overdue(now) > 0
-        && s.history.sum().opened() < MORE
-        && s.history.sumOfAll().completed() >= MORE;
+  /**
+   * Returns whether the server's few connections hang while the other servers keep completing
+   * theirs.
+   */
+  private static boolean isStarved(ServerState s, long now) {
+    return s.history.overdueConnections(now) > 0
+        && s.history.sum().opened() < MIN_EXPECTED_COMPLETIONS
+        && s.history.serviceSum().completed() >= MIN_EXPECTED_COMPLETIONS;
   }
 
-  private static Symptom sign(
+  private static Symptom classify(
       Scope scope, HandshakeHistory history, boolean significant, long now) {
     HandshakeTotals sum = history.sum();
-    Tried tried = tried(history, significant, now);
+    FailedAttempts attempts = failedAttempts(history, significant, now);
     if (2 * sum.refused() >= sum.opened()) {
-      return new Symptom.Refused(scope, tried);
+      return new Symptom.Refused(scope, attempts);
     }
-    // A SYN without a local port has opened a connection, but never reached the server.
-    long dropped = history.sumOfAll().noPort();
+    // A SYN that was dropped for lack of a local port counts as opened, but never reached the
+    // server.
+    long dropped = history.serviceSum().noPortDrops();
     if (2 * dropped >= sum.opened()) {
-      return new Symptom.NoPort(scope, tried, dropped);
+      return new Symptom.NoPort(scope, attempts, dropped);
     }
     boolean nat = scope.method().translates();
-    boolean silent = history.answeredLately() == 0;
-    // Answers of older connections say nothing of these.
-    if (nat && !silent && sum.lasting() == 0) {
-      return new Symptom.Unfinished(scope, tried);
+    boolean silent = history.recentReplyPackets() == 0;
+    // While older connections exist, the replies may belong to them and say nothing about the new
+    // attempts.
+    if (nat && !silent && sum.establishedEntries() == 0) {
+      return new Symptom.Unfinished(scope, attempts);
     }
-    return new Symptom.Unanswered(scope, tried, nat && silent);
+    return new Symptom.Unanswered(scope, attempts, nat && silent);
   }
 
-  private static Tried tried(HandshakeHistory history, boolean significant, long now) {
+  private static FailedAttempts failedAttempts(
+      HandshakeHistory history, boolean significant, long now) {
     HandshakeTotals sum = history.sum();
-    // With NAT a server's repeated answer counts as a retry, too; it is no packet of a client.
-    boolean retried = sum.retries() > 0 && sum.received() > sum.opened();
-    return new Tried(sum.opened(), sum.received(), history.nanos(now), retried, significant);
+    // With NAT, a server's retransmitted reply also counts as a retry. So also require that the
+    // clients sent more packets than they opened connections.
+    boolean retried = sum.retries() > 0 && sum.clientPackets() > sum.opened();
+    return new FailedAttempts(
+        sum.opened(), sum.clientPackets(), history.durationNanos(now), retried, significant);
   }
 }

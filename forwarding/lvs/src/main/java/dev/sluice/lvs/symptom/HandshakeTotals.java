@@ -1,22 +1,26 @@
 package dev.sluice.lvs.symptom;
 
-import dev.sluice.lvs.Plane.Handshakes;
+import dev.sluice.lvs.DataPlane.Handshakes;
 
 /**
- * Totals of connections and of their packets.
+ * The handshake and packet counters of one server or of a whole service, with the arithmetic that
+ * {@link HandshakeMonitor} needs. A value holds either running totals or the difference between two
+ * samples. The components correspond to those of {@link Handshakes}.
  *
- * @param lasting completed ones that are open now: a current number, which {@link #since} keeps
- * @param noPort packets dropped for lack of a local port; known only of a whole service
+ * @param establishedEntries the current number of entries of established connections; it is a
+ *     gauge, so {@link #since} does not subtract it
+ * @param noPortDrops the packets that full NAT dropped for lack of a local port; known only for a
+ *     whole service
  */
 record HandshakeTotals(
     long opened,
     long completed,
     long refused,
-    long received,
-    long answered,
-    long lasting,
+    long clientPackets,
+    long replyPackets,
+    long establishedEntries,
     long retries,
-    long noPort) {
+    long noPortDrops) {
   static final HandshakeTotals NONE = new HandshakeTotals(0, 0, 0, 0, 0, 0, 0, 0);
 
   static HandshakeTotals of(Handshakes h) {
@@ -24,9 +28,9 @@ record HandshakeTotals(
         h.opened(),
         h.established(),
         h.refused(),
-        h.received(),
-        h.answered(),
-        h.lasting(),
+        h.clientPackets(),
+        h.replyPackets(),
+        h.establishedEntries(),
         h.retries(),
         0);
   }
@@ -36,11 +40,11 @@ record HandshakeTotals(
         opened + o.opened,
         completed + o.completed,
         refused + o.refused,
-        received + o.received,
-        answered + o.answered,
-        lasting + o.lasting,
+        clientPackets + o.clientPackets,
+        replyPackets + o.replyPackets,
+        establishedEntries + o.establishedEntries,
         retries + o.retries,
-        noPort + o.noPort);
+        noPortDrops + o.noPortDrops);
   }
 
   HandshakeTotals since(HandshakeTotals before) {
@@ -48,24 +52,44 @@ record HandshakeTotals(
         opened - before.opened,
         completed - before.completed,
         refused - before.refused,
-        received - before.received,
-        answered - before.answered,
-        lasting,
+        clientPackets - before.clientPackets,
+        replyPackets - before.replyPackets,
+        establishedEntries,
         retries - before.retries,
-        noPort - before.noPort);
+        noPortDrops - before.noPortDrops);
   }
 
-  /** Never fewer completed ones than before: what a plane says of them may lag behind. */
-  HandshakeTotals after(HandshakeTotals before) {
+  /**
+   * Returns these totals with {@code completed} at least as high as in {@code before}, because the
+   * data plane's count may lag behind.
+   */
+  HandshakeTotals notBelow(HandshakeTotals before) {
     return completed >= before.completed
         ? this
         : new HandshakeTotals(
-            opened, before.completed, refused, received, answered, lasting, retries, noPort);
+            opened,
+            before.completed,
+            refused,
+            clientPackets,
+            replyPackets,
+            establishedEntries,
+            retries,
+            noPortDrops);
   }
 
-  /** With the numbers that are not added up from look to look. */
-  HandshakeTotals withCurrent(long lastingNow, long noPortNow) {
+  /**
+   * Returns a copy with the two values that are taken from the latest sample instead of being
+   * accumulated.
+   */
+  HandshakeTotals withCurrent(long currentEntries, long currentDrops) {
     return new HandshakeTotals(
-        opened, completed, refused, received, answered, lastingNow, retries, noPortNow);
+        opened,
+        completed,
+        refused,
+        clientPackets,
+        replyPackets,
+        currentEntries,
+        retries,
+        currentDrops);
   }
 }

@@ -8,16 +8,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A symptom that no health check shows: clients of a service are not served, or soon will not be.
- * It has the facts only; probable causes are worked out elsewhere.
+ * An observation that a service's clients are not served, or soon will not be, although no health
+ * check fails. {@link HandshakeMonitor} derives most symptoms from the data plane's counters.
+ * {@link BehindRouter} and {@link AddressTaken} come from probes of the local network.
+ *
+ * <p>A symptom holds only the facts. The module {@code diagnose} works out the probable causes and
+ * the message for the operator.
  */
 public sealed interface Symptom {
 
   /**
-   * The service and the servers concerned.
+   * The service and the servers that a symptom concerns.
    *
-   * @param servers the service's servers that it concerns
-   * @param all whether these are all that had clients: then nobody is served
+   * @param servers the affected servers
+   * @param all whether these are all servers that had clients, in which case no client is served
    */
   record Scope(
       VirtualServer.Key service, ForwardingMethod method, List<RealKey> servers, boolean all) {
@@ -27,102 +31,120 @@ public sealed interface Symptom {
   }
 
   /**
-   * Attempts of clients since the last completed connection.
+   * The clients' connection attempts since the last completed handshake.
    *
-   * @param connections that clients opened
-   * @param packets that these clients sent
-   * @param nanos since the first of them
-   * @param retried whether clients repeated their SYN, as those do that wait for an answer
-   * @param significant whether so many would not fail by chance
+   * @param connections the number of connections that clients opened
+   * @param packets the number of packets that these clients sent
+   * @param durationNanos the time since the first attempt
+   * @param retried whether clients retransmitted their SYNs, as real clients do while they wait for
+   *     a reply
+   * @param significant whether the failures are too many to be chance
    */
-  record Tried(long connections, long packets, long nanos, boolean retried, boolean significant) {}
+  record FailedAttempts(
+      long connections, long packets, long durationNanos, boolean retried, boolean significant) {}
 
   /**
-   * Whether it is a fault, and not the work of a port scanner or of a monitor that never completes
-   * a handshake. Either the server is seen to fail, or enough clients are seen to wait.
+   * Returns whether the symptom is a real fault, and not caused by a port scanner or by a
+   * monitoring tool that never completes a handshake. That requires evidence that the server fails,
+   * or that enough clients are waiting.
    *
-   * @param serverFails a closer look has shown that the server does not serve
+   * @param serverFails whether a probe or a health check has shown that the server does not serve
    */
   default boolean isConfirmed(boolean serverFails) {
     return switch (this) {
-      case Unanswered(var _, Tried tried, boolean silent) ->
+      case Unanswered(var _, FailedAttempts tried, boolean silent) ->
           serverFails
               || (silent ? tried.retried || tried.significant : tried.retried && tried.significant);
-      case Unfinished(var _, Tried tried) -> serverFails || (tried.retried && tried.significant);
-      case Refused(var _, Tried tried) -> tried.significant;
+      case Unfinished(var _, FailedAttempts tried) ->
+          serverFails || (tried.retried && tried.significant);
+      case Refused(var _, FailedAttempts tried) -> tried.significant;
       case NoPort _, Returning _, BehindRouter _, AddressTaken _ -> true;
     };
   }
 
-  /** Identifies the symptom while it lasts, so that it is reported once. */
-  Object subject();
+  /**
+   * Returns a key that stays equal while the symptom lasts, so that the symptom is reported only
+   * once.
+   */
+  Object identity();
 
   /**
-   * Connections were opened and none was completed.
+   * Clients opened connections, and no handshake completed.
    *
-   * @param silent NAT: no packet of the servers' came back this way, either
+   * @param silent with NAT, whether no packet from the servers came back through this director
+   *     either
    */
-  record Unanswered(Scope scope, Tried tried, boolean silent) implements Symptom {
+  record Unanswered(Scope scope, FailedAttempts tried, boolean silent) implements Symptom {
     @Override
-    public Object subject() {
+    public Object identity() {
       return List.of("unanswered", scope.service, servers(scope));
     }
   }
 
-  /** NAT: the servers answer, this way, and no client goes on. */
-  record Unfinished(Scope scope, Tried tried) implements Symptom {
+  /**
+   * With NAT, the servers' replies pass through this director, but no client completes the
+   * handshake.
+   */
+  record Unfinished(Scope scope, FailedAttempts tried) implements Symptom {
     @Override
-    public Object subject() {
+    public Object identity() {
       return List.of("unfinished", scope.service, servers(scope));
     }
   }
 
-  /** NAT: the servers refuse the connections, all or most of them. */
-  record Refused(Scope scope, Tried tried) implements Symptom {
+  /** With NAT, the servers refuse at least half of the connections. */
+  record Refused(Scope scope, FailedAttempts tried) implements Symptom {
     @Override
-    public Object subject() {
+    public Object identity() {
       return List.of("refused", scope.service, servers(scope));
     }
   }
 
   /**
-   * Full NAT: this director drops the SYNs, because it has no free local port.
+   * With full NAT, this director drops the SYNs because it has no free local port.
    *
-   * @param dropped packets of the whole service meanwhile
+   * @param dropped the packets dropped in the whole service during these attempts
    */
-  record NoPort(Scope scope, Tried tried, long dropped) implements Symptom {
+  record NoPort(Scope scope, FailedAttempts tried, long dropped) implements Symptom {
     @Override
-    public Object subject() {
+    public Object identity() {
       return List.of("no port", scope.service, servers(scope));
     }
   }
 
-  /** Packets for the server come back, again and again, until their time to live is over. */
-  record Returning(Scope scope, Tried tried) implements Symptom {
+  /**
+   * A routing loop: packets sent to the server keep coming back to the director until their TTL
+   * expires.
+   */
+  record Returning(Scope scope, FailedAttempts tried) implements Symptom {
     @Override
-    public Object subject() {
+    public Object identity() {
       return List.of("returning", scope.service, servers(scope));
     }
   }
 
-  /** Direct routing, and the way to the server leads through a router. */
+  /**
+   * The server uses direct routing, which needs it to be on the local link, but the route to it
+   * leads through a router.
+   */
   record BehindRouter(Scope scope, InetAddress router) implements Symptom {
     @Override
-    public Object subject() {
+    public Object identity() {
       return List.of("behind router", scope.service, servers(scope));
     }
   }
 
   /**
-   * Another machine also claims one of our virtual addresses.
+   * Another host also claims one of this director's VIPs.
    *
-   * @param prefixLength with which this machine has it
-   * @param mac the other machine's hardware address, as text
-   * @param host the other machine's own address, if known: a real server's, if it is one
-   * @param server whether that is a real server
+   * @param prefixLength the prefix length with which this host has the VIP
+   * @param mac the other host's MAC address, as text
+   * @param host the other host's own address, or null if it is unknown; for a real server, its
+   *     configured address
+   * @param server whether the other host is a real server
    * @param director whether that server is also a director of the cluster
-   * @param duplicate one of this machine's own addresses that the other machine has, too; null:
-   *     none
+   * @param duplicate one of this host's own addresses that the other host also has, or null if
+   *     there is none
    */
   record AddressTaken(
       InetAddress vip,
@@ -135,7 +157,7 @@ public sealed interface Symptom {
       @Nullable InetAddress duplicate)
       implements Symptom {
 
-    /** A claim of a machine that is not known to be a director. */
+    /** Creates the symptom for a host that is not known to be a director. */
     public AddressTaken(
         InetAddress vip,
         int prefixLength,
@@ -146,13 +168,16 @@ public sealed interface Symptom {
       this(vip, prefixLength, device, mac, host, server, false, null);
     }
 
-    /** The same claim, of a server that is also a director. */
+    /** Returns a copy which says that the other host is a real server and also a director. */
     public AddressTaken byDirector() {
       return new AddressTaken(vip, prefixLength, device, mac, host, server, true, duplicate);
     }
 
-    /** The same claim, of a machine that also has one of this machine's own addresses. */
-    public AddressTaken byClone(InetAddress ownAddress) {
+    /**
+     * Returns a copy which says that the other host also has one of this host's own addresses, as a
+     * cloned host would.
+     */
+    public AddressTaken byClone(InetAddress localAddress) {
       return new AddressTaken(
           vip,
           prefixLength,
@@ -161,11 +186,11 @@ public sealed interface Symptom {
           /* host= */ null,
           /* server= */ false,
           /* director= */ false,
-          ownAddress);
+          localAddress);
     }
 
     @Override
-    public Object subject() {
+    public Object identity() {
       return List.of("address taken", vip, device, mac);
     }
   }

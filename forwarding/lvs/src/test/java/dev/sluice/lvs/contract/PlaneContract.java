@@ -6,14 +6,14 @@ import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.LvsSetting;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.lvs.DataPlane;
+import dev.sluice.lvs.DataPlane.RealCounters;
+import dev.sluice.lvs.DataPlane.ServiceCounters;
 import dev.sluice.lvs.ForwardingPlane;
-import dev.sluice.lvs.InspectedPlane;
-import dev.sluice.lvs.Plane;
-import dev.sluice.lvs.Plane.RealCounters;
-import dev.sluice.lvs.Plane.ServiceCounters;
+import dev.sluice.lvs.InspectablePlane;
 import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.PlaneSpec;
-import dev.sluice.lvs.ServerChoice;
+import dev.sluice.lvs.PredictedServerChoice;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Features;
 import dev.sluice.lvs.ServiceTable.Real;
@@ -49,8 +49,8 @@ public abstract class PlaneContract {
     ForwardingPlane plane();
 
     /** Up to so many entries. */
-    default List<Plane.Connection> connections(int limit) {
-      return ((InspectedPlane) plane()).connections(limit);
+    default List<DataPlane.Connection> connections(int limit) {
+      return ((InspectablePlane) plane()).connections(limit);
     }
 
     /** Applies, and makes all next hops known. */
@@ -84,7 +84,7 @@ public abstract class PlaneContract {
 
   /** What one plane does, and another need not. */
   public enum Ability {
-    /** {@link Plane#choice}. */
+    /** {@link DataPlane#predictServer}. */
     TELLS_ITS_CHOICE,
     /** A server counts on when its service was removed and is added again. */
     KEEPS_TOTALS_WITHOUT_THE_SERVICE,
@@ -166,23 +166,23 @@ public abstract class PlaneContract {
     try (Subject s = open()) {
       s.apply(web("wrr", 3, 2, 1));
       assertThat(syns(s, 20000, 2)).containsExactly(13, 12);
-      assertThat(s.plane().apply(web("wrr", 3, 2, 1)).unchanged()).isTrue();
+      assertThat(s.plane().apply(web("wrr", 3, 2, 1)).isUnchanged()).isTrue();
       assertThat(syns(s, 20100, 4)).containsExactly(11, 11, 12, 11);
     }
   }
 
   @Test
-  void whoAsksForAServerChangesNothing() {
+  void queryingTheNextServerChangesNothing() {
     try (Subject s = open()) {
       s.needs(Ability.TELLS_ITS_CHOICE);
-      var inspected = (InspectedPlane) s.plane();
+      var inspected = (InspectablePlane) s.plane();
       s.apply(web("rr", 1, 1, 1));
       for (int port = 20000; port < 20004; port++) {
         var packet =
-            new ServerChoice.Packet(
+            new PredictedServerChoice.Packet(
                 InetAddress.ofLiteral("198.51.100.1"), port, WEB.address(), 80, Protocol.TCP, 0);
-        ServerChoice choice = inspected.choice(packet);
-        assertThat(inspected.choice(packet)).isEqualTo(choice);
+        PredictedServerChoice choice = inspected.predictServer(packet);
+        assertThat(inspected.predictServer(packet)).isEqualTo(choice);
         assertThat(choice.real()).isEqualTo(real(s.tcp(port, SYN), 1).key());
       }
     }
@@ -369,7 +369,7 @@ public abstract class PlaneContract {
   }
 
   @Test
-  void everyPacketWindsTheTimerUpAgain() {
+  void everyPacketRestartsTheTimeout() {
     try (Subject s = open()) {
       s.apply(web("rr", 1));
       int _ = s.tcp(20000, SYN);
@@ -385,7 +385,7 @@ public abstract class PlaneContract {
   }
 
   @Test
-  void aSynOnAClosedConnectionOpensItAnewAtItsServer() {
+  void aSynOnAClosedConnectionReopensItAtItsServer() {
     try (Subject s = open()) {
       s.apply(web("rr", 1, 1));
       assertThat(s.tcp(20000, SYN)).isEqualTo(12);
@@ -399,7 +399,7 @@ public abstract class PlaneContract {
   }
 
   @Test
-  void aSynAfterAResetOpensTheConnectionAnewAtItsServer() {
+  void aSynAfterAResetReopensTheConnectionAtItsServer() {
     try (Subject s = open()) {
       s.needs(Ability.KEEPS_THE_SERVER_AFTER_A_RESET);
       s.apply(web("rr", 1, 1));
@@ -423,10 +423,10 @@ public abstract class PlaneContract {
       int _ = s.udp(5000);
       int _ = s.udp(5001);
       s.eventually(() -> {
-        assertThat(real(s, 12).counters()).isEqualTo(new Plane.Counters(1, 2, 0, 96, 0));
-        assertThat(real(s, 11).counters()).isEqualTo(new Plane.Counters(1, 1, 0, 48, 0));
+        assertThat(real(s, 12).counters()).isEqualTo(new DataPlane.Counters(1, 2, 0, 96, 0));
+        assertThat(real(s, 11).counters()).isEqualTo(new DataPlane.Counters(1, 1, 0, 48, 0));
         assertThat(s.plane().counters().getFirst().counters())
-            .isEqualTo(new Plane.Counters(2, 3, 0, 144, 0));
+            .isEqualTo(new DataPlane.Counters(2, 3, 0, 144, 0));
       });
     }
   }
@@ -468,7 +468,7 @@ public abstract class PlaneContract {
       assertThat(s.tcp(20000, ACK)).isEqualTo(12);
       assertThat(s.plane().timeouts()).isEqualTo(new ServiceTable.Timeouts(100, 120, 300));
       s.plane().configure(PlaneSpec.NONE);
-      assertThat(s.plane().timeouts()).isEqualTo(ServiceTable.Timeouts.IPVS);
+      assertThat(s.plane().timeouts()).isEqualTo(ServiceTable.Timeouts.IPVS_DEFAULTS);
       assertThat(s.tcp(20001, ACK)).isEqualTo(PASSED);
     }
   }
@@ -481,7 +481,7 @@ public abstract class PlaneContract {
       s.apply(persistent(real(11, 1), real(12, 0)));
       assertThat(s.tcp(20100, SYN)).isEqualTo(12);
       assertThat(s.tcp(20100, ACK)).isEqualTo(12);
-      s.apply(persistent(real(11, 1), real(12, 1).as(ServiceTable.Lost.DRAINED)));
+      s.apply(persistent(real(11, 1), real(12, 1).withExclusion(ServiceTable.Exclusion.DRAINED)));
       assertThat(s.tcp(20200, SYN)).isEqualTo(11);
       assertThat(s.tcp(20100, ACK)).isEqualTo(12);
     }
@@ -520,7 +520,7 @@ public abstract class PlaneContract {
         try {
           s.apply(table);
         } catch (PlaneException _) {
-          assertThat(s.plane().unsupported(table))
+          assertThat(s.plane().unsupportedServices(table))
               .singleElement()
               .satisfies(u -> {
                 assertThat(u.reason()).contains(kind.label());
@@ -540,11 +540,11 @@ public abstract class PlaneContract {
     try (Subject s = open()) {
       var ipv6 =
           new Real(new RealKey(InetAddress.ofLiteral("fd00::1"), 80), 1, ForwardingMethod.DR);
-      assertThat(s.plane().unsupported(web("rr", 1))).isEmpty();
-      assertThat(s.plane().unsupported(table(WEB, "rr", List.of(ipv6))))
+      assertThat(s.plane().unsupportedServices(web("rr", 1))).isEmpty();
+      assertThat(s.plane().unsupportedServices(table(WEB, "rr", List.of(ipv6))))
           .singleElement()
           .satisfies(u -> assertThat(u.remedy()).contains("TUN"));
-      assertThat(s.plane().unsupported(table(key(Protocol.TCP, 0), "rr", reals(1))))
+      assertThat(s.plane().unsupportedServices(table(key(Protocol.TCP, 0), "rr", reals(1))))
           .singleElement()
           .satisfies(u -> assertThat(u.remedy()).contains("persistence_timeout"));
     }

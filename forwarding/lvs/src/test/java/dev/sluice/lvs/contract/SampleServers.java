@@ -3,7 +3,7 @@ package dev.sluice.lvs.contract;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.FullNat;
 import dev.sluice.config.model.forwarding.Tunnel;
-import dev.sluice.lvs.ServiceTable.Lost;
+import dev.sluice.lvs.ServiceTable.Exclusion;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 
@@ -17,6 +17,6 @@ public final class SampleServers {
 
   public static Real of(
       RealKey key, int weight, ForwardingMethod method, long upper, long lower, Tunnel tunnel) {
-    return new Real(key, weight, method, upper, lower, tunnel, FullNat.PLAIN, Lost.NO);
+    return new Real(key, weight, method, upper, lower, tunnel, FullNat.PLAIN, Exclusion.NONE);
   }
 }

@@ -12,17 +12,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.forwarding.ConnectionLimits.SynProxy;
 import dev.sluice.config.model.service.LvsSetting;
+import dev.sluice.lvs.ConnectionSyncPlane;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.Activation;
+import dev.sluice.lvs.ServiceTable.Exclusion;
 import dev.sluice.lvs.ServiceTable.Features;
-import dev.sluice.lvs.ServiceTable.Force;
-import dev.sluice.lvs.ServiceTable.Lost;
 import dev.sluice.lvs.ServiceTable.LostServer;
 import dev.sluice.lvs.ServiceTable.Real;
-import dev.sluice.lvs.SharingPlane;
 import dev.sluice.lvs.connection.ConnectionState;
 import dev.sluice.lvs.connection.ConnectionStore;
-import dev.sluice.lvs.connection.SharedConnection;
+import dev.sluice.lvs.connection.SyncedConnection;
 import dev.sluice.lvs.contract.PlaneContract.Subject;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -48,8 +48,8 @@ public abstract class SharingContract {
   /** A fresh one, without services. */
   protected abstract Subject open();
 
-  private static SharingPlane sharing(Subject s) {
-    return (SharingPlane) s.plane();
+  private static ConnectionSyncPlane sharing(Subject s) {
+    return (ConnectionSyncPlane) s.plane();
   }
 
   private static ConnectionStore store(Subject s) {
@@ -66,18 +66,18 @@ public abstract class SharingContract {
   private static List<Integer> changed(Subject s, long after) {
     var ports = new ArrayList<Integer>();
     for (long from = 0; from >= 0; ) {
-      ConnectionStore.Page page = store(s).changed(after, from);
+      ConnectionStore.Page page = store(s).readChanges(after, from);
       page.connections().forEach(c -> ports.add(c.clientPort()));
       from = page.next();
     }
     return ports;
   }
 
-  private static List<SharedConnection> foreign(int port, int server, int idle) {
+  private static List<SyncedConnection> foreign(int port, int server, int idle) {
     Real real = real(server, 1);
-    var its = new SharedConnection.Server(WEB, real.key(), real.method());
+    var its = new SyncedConnection.Server(WEB, real.key(), real.method());
     return List.of(
-        new SharedConnection(its, 0, CLIENT, port, ConnectionState.ESTABLISHED, idle, null));
+        new SyncedConnection(its, 0, CLIENT, port, ConnectionState.ESTABLISHED, idle, null));
   }
 
   private static ServiceTable table(LostServer policy, Real... reals) {
@@ -85,14 +85,14 @@ public abstract class SharingContract {
         new Features(
             false,
             null,
-            ServiceTable.Timeouts.PLANE,
+            ServiceTable.Timeouts.PLANE_DEFAULTS,
             policy,
             ServiceTable.Access.EVERYBODY,
             0,
             SynProxy.OFF,
-            Force.ALWAYS);
+            Activation.ALWAYS);
     return new ServiceTable(
-        List.of(new ServiceTable.Service(WEB, "rr", List.of(reals)).with(features)));
+        List.of(new ServiceTable.Service(WEB, "rr", List.of(reals)).withFeatures(features)));
   }
 
   @Test
@@ -100,23 +100,23 @@ public abstract class SharingContract {
     try (Subject s = open()) {
       s.apply(web("rr", 1));
       int _ = s.tcp(20000, SYN);
-      long halfOpen = store(s).look();
+      long halfOpen = store(s).scan();
       assertThat(changed(s, 0)).isEmpty();
       assertThat(store(s).halfOpen())
-          .extracting(SharedConnection::clientLow)
+          .extracting(SyncedConnection::clientLow)
           .containsExactly(CLIENT);
 
       int _ = s.tcp(20000, ACK);
-      long established = store(s).look();
+      long established = store(s).scan();
       assertThat(changed(s, halfOpen)).containsExactly(20000);
       assertThat(store(s).halfOpen()).isEmpty();
 
       int _ = s.tcp(20000, ACK);
-      long _ = store(s).look();
+      long _ = store(s).scan();
       assertThat(changed(s, established)).isEmpty();
 
       int _ = s.tcp(20000, FIN | ACK);
-      long _ = store(s).look();
+      long _ = store(s).scan();
       assertThat(changed(s, established)).containsExactly(20000);
     }
   }
@@ -125,15 +125,15 @@ public abstract class SharingContract {
   void aPeersConnectionIsNoChangeUntilItHasHadPacketsHere() {
     try (Subject s = open()) {
       s.apply(web("rr", 1, 1));
-      long first = store(s).look();
-      assertThat(store(s).enter(foreign(20000, 11, 0)).taken()).isEqualTo(1);
-      long _ = store(s).look();
+      long first = store(s).scan();
+      assertThat(store(s).insert(foreign(20000, 11, 0)).inserted()).isEqualTo(1);
+      long _ = store(s).scan();
       assertThat(changed(s, first)).isEmpty();
       assertThat(changed(s, 0)).containsExactly(20000);
 
       s.advance(120);
       assertThat(s.tcp(20000, ACK)).isEqualTo(11);
-      long _ = store(s).look();
+      long _ = store(s).scan();
       assertThat(changed(s, first)).containsExactly(20000);
     }
   }
@@ -143,9 +143,9 @@ public abstract class SharingContract {
     try (Subject s = open()) {
       s.apply(web("rr", 1, 1));
       assertThat(connect(s, 20000)).isEqualTo(12);
-      var _ = store(s).enter(foreign(20000, 11, 100));
+      var _ = store(s).insert(foreign(20000, 11, 100));
       assertThat(s.tcp(20000, ACK)).isEqualTo(12);
-      var _ = store(s).enter(foreign(20000, 11, 0));
+      var _ = store(s).insert(foreign(20000, 11, 0));
       assertThat(s.tcp(20000, ACK)).isEqualTo(11);
     }
   }
@@ -155,34 +155,34 @@ public abstract class SharingContract {
     try (Subject s = open()) {
       s.apply(web("rr", 1));
       int _ = s.tcp(20000, SYN);
-      List<SharedConnection> handshake = store(s).halfOpen();
+      List<SyncedConnection> handshake = store(s).halfOpen();
       int _ = s.tcp(20000, ACK);
       s.advance(1);
 
-      var _ = store(s).enter(handshake);
+      var _ = store(s).insert(handshake);
 
-      long _ = store(s).look();
+      long _ = store(s).scan();
       assertThat(store(s).halfOpen()).isEmpty();
       assertThat(changed(s, 0)).containsExactly(20000);
     }
   }
 
   @Test
-  void aLostPeersHandshakeKeepsItsTimeAtAThirdDirectorAndGivesWayToNews() {
-    List<SharedConnection> orphans;
+  void aLostPeersHandshakeKeepsItsTimeAtAThirdDirectorAndYieldsToUpdates() {
+    List<SyncedConnection> orphans;
     try (Subject s = open()) {
       s.apply(web("rr", 1, 1));
       assertThat(s.tcp(20000, SYN)).isEqualTo(12);
       assertThat(s.tcp(20001, SYN)).isEqualTo(11);
       s.advance(10);
       store(s).keepOrphans(Duration.ofSeconds(9), Duration.ofSeconds(11));
-      long _ = store(s).look();
-      orphans = store(s).changed(0, 0).connections();
+      long _ = store(s).scan();
+      orphans = store(s).readChanges(0, 0).connections();
     }
     try (Subject s = open()) {
       s.apply(web("rr", 1, 1));
-      assertThat(store(s).enter(orphans).taken()).isEqualTo(2);
-      var _ = store(s).enter(foreign(20001, 12, 0));
+      assertThat(store(s).insert(orphans).inserted()).isEqualTo(2);
+      var _ = store(s).insert(foreign(20001, 12, 0));
       s.advance(120);
 
       assertThat(s.tcp(20000, ACK)).isEqualTo(12);
@@ -193,12 +193,12 @@ public abstract class SharingContract {
   @Test
   void aPeersConnectionWaitsForItsServerAndIsAskedForAgainWithItsService() {
     try (Subject s = open()) {
-      long holding = store(s).holding();
-      assertThat(store(s).enter(foreign(20000, 12, 0)).unknown()).isEqualTo(1);
+      long holding = store(s).contentsId();
+      assertThat(store(s).insert(foreign(20000, 12, 0)).unknownService()).isEqualTo(1);
       s.apply(table(LostServer.DROP, real(11, 1)));
-      assertThat(store(s).holding()).isNotEqualTo(holding);
+      assertThat(store(s).contentsId()).isNotEqualTo(holding);
 
-      assertThat(store(s).enter(foreign(20000, 12, 0)).taken()).isEqualTo(1);
+      assertThat(store(s).insert(foreign(20000, 12, 0)).inserted()).isEqualTo(1);
       assertThat(s.tcp(20000, ACK)).isEqualTo(DROPPED);
       s.apply(table(LostServer.DROP, real(11, 1), real(12, 1)));
       assertThat(s.tcp(20000, ACK)).isEqualTo(12);
@@ -209,13 +209,13 @@ public abstract class SharingContract {
   void aRemovedServerIsNamedOnce() {
     try (Subject s = open()) {
       s.apply(web("rr", 1, 1));
-      long before = store(s).look();
+      long before = store(s).scan();
       s.apply(web("rr", 1));
-      long after = store(s).look();
-      assertThat(store(s).removed(before))
-          .extracting(SharedConnection.Server::real)
+      long after = store(s).scan();
+      assertThat(store(s).removedServers(before))
+          .extracting(SyncedConnection.Server::real)
           .containsExactly(real(12, 1).key());
-      assertThat(store(s).removed(after)).isEmpty();
+      assertThat(store(s).removedServers(after)).isEmpty();
     }
   }
 
@@ -223,13 +223,13 @@ public abstract class SharingContract {
   void aConnectionThatMaglevFindsIsWithheldUntilItsSlotChangesHands() {
     try (Subject s = open()) {
       s.apply(web("maglev", 1, 1));
-      long _ = store(s).look(Set.of(WEB));
+      long _ = store(s).scan(Set.of(WEB));
       int server = connect(s, 20000);
-      long withheld = store(s).look(Set.of(WEB));
+      long withheld = store(s).scan(Set.of(WEB));
       assertThat(changed(s, 0)).isEmpty();
 
       s.apply(server == 11 ? web("maglev", 0, 1) : web("maglev", 1, 0));
-      long _ = store(s).look(Set.of(WEB));
+      long _ = store(s).scan(Set.of(WEB));
       assertThat(changed(s, withheld)).containsExactly(20000);
     }
   }
@@ -255,13 +255,14 @@ public abstract class SharingContract {
     "RESET, FAILED, -1",
     "RESCHEDULE, FAILED, 11",
     "RESET, DRAINED, 12",
-    "PLANE, ENDED, -1",
+    "PLANE, DRAIN_EXPIRED, -1",
     "PLANE, , -1",
     "DROP, , -2",
     "RESET, , -1",
     "RESCHEDULE, , 11"
   })
-  void aConnectionWhoseServerIsLostOrRemoved(LostServer policy, @Nullable Lost lost, int result) {
+  void aConnectionWhoseServerIsLostOrRemoved(
+      LostServer policy, @Nullable Exclusion lost, int result) {
     try (Subject s = open()) {
       s.plane().configure(PlaneSpec.NONE);
       s.apply(table(policy, real(11, 1), real(12, 1)));
@@ -269,7 +270,7 @@ public abstract class SharingContract {
       s.apply(
           lost == null
               ? table(policy, real(11, 1))
-              : table(policy, real(11, 1), real(12, 1).as(lost)));
+              : table(policy, real(11, 1), real(12, 1).withExclusion(lost)));
       assertThat(s.tcp(20000, ACK)).isEqualTo(result);
     }
   }
@@ -280,7 +281,8 @@ public abstract class SharingContract {
       ServiceTable active = web("rr", 1);
       s.apply(active);
       assertThat(connect(s, 20000)).isEqualTo(11);
-      s.apply(new ServiceTable(List.of(active.services().getFirst().in(Force.NEVER))));
+      s.apply(
+          new ServiceTable(List.of(active.services().getFirst().withActivation(Activation.NEVER))));
       assertThat(s.tcp(20000, ACK)).isEqualTo(PASSED);
       s.apply(active);
       assertThat(s.tcp(20000, ACK)).isEqualTo(11);

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.config.model.service.AdminState;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.lvs.ServiceTable.Lost;
+import dev.sluice.lvs.ServiceTable.Exclusion;
 import dev.sluice.lvs.ServiceTable.Real;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,27 +18,27 @@ class AdminStateTest extends PoolFixture {
     VirtualServer written = setup.service();
     List<RealServer> reals = new ArrayList<>(written.realServers());
     if (admin != null) {
-      reals.set(real - 1, reals.get(real - 1).in(admin));
+      reals.set(real - 1, reals.get(real - 1).withAdminState(admin));
     }
     return feed(SampleInputs.reconfigured(written.with(reals)));
   }
 
-  private List<Lost> why() {
-    return pool.desired().reals().stream().map(Real::lost).toList();
+  private List<Exclusion> why() {
+    return pool.desiredService().reals().stream().map(Real::exclusion).toList();
   }
 
   @Test
-  void aDrainedServerKeepsItsPlaceAndGetsNobody() {
+  void aDrainedServerKeepsItsSlotAndGetsNoNewClients() {
     setup.weights = new int[] {3, 2};
     start();
     up(1);
     up(2);
     ask(1, AdminState.DRAIN);
     assertThat(table()).isEqualTo("1:0 2:2");
-    assertThat(why()).containsExactly(Lost.DRAINED, Lost.NO);
+    assertThat(why()).containsExactly(Exclusion.DRAINED, Exclusion.NONE);
     assertThat(states()).isEqualTo("up draining up");
     ask(1, AdminState.ENDED);
-    assertThat(why()).containsExactly(Lost.ENDED, Lost.NO);
+    assertThat(why()).containsExactly(Exclusion.DRAIN_EXPIRED, Exclusion.NONE);
     ask(1, AdminState.LEFT);
     assertThat(table()).isEqualTo("2:2");
     ask(1, null);
@@ -58,11 +58,11 @@ class AdminStateTest extends PoolFixture {
     up(2);
     assertThat(ask(1, AdminState.DRAIN)).contains("sorry");
     assertThat(table()).startsWith("1:0 2:0 ");
-    assertThat(why()).startsWith(Lost.DRAINED, Lost.DRAINED);
+    assertThat(why()).startsWith(Exclusion.DRAINED, Exclusion.DRAINED);
   }
 
   @Test
-  void nobodyHearsOfMaintenance() {
+  void maintenanceSendsNoNotification() {
     setup.weights = new int[] {1, 1};
     start();
     up(1);
@@ -71,7 +71,9 @@ class AdminStateTest extends PoolFixture {
     assertThat(states()).endsWith("up maintenance");
     assertThat(ask(2, null)).doesNotContain("up2", "down2");
     assertThat(table()).as("nobody has checked it yet").isEqualTo("1:1 2:0");
-    assertThat(why()).as("it keeps its connections").containsExactly(Lost.NO, Lost.DRAINED);
+    assertThat(why())
+        .as("it keeps its connections")
+        .containsExactly(Exclusion.NONE, Exclusion.DRAINED);
     assertThat(up(2)).contains("up2");
     assertThat(table()).isEqualTo("1:1 2:1");
   }
@@ -84,9 +86,9 @@ class AdminStateTest extends PoolFixture {
     up(2);
     ask(1, AdminState.DRAIN);
     assertThat(down(1)).contains("down1");
-    assertThat(why()).containsExactly(Lost.DRAINED, Lost.NO);
+    assertThat(why()).containsExactly(Exclusion.DRAINED, Exclusion.NONE);
     ask(1, null);
-    assertThat(why()).as("it may be up by now").containsExactly(Lost.DRAINED, Lost.NO);
+    assertThat(why()).as("it may be up by now").containsExactly(Exclusion.DRAINED, Exclusion.NONE);
     down(1);
     assertThat(table()).as("without the drain it is a failed server").isEqualTo("2:1");
   }

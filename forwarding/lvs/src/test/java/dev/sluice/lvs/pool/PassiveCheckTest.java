@@ -2,7 +2,7 @@ package dev.sluice.lvs.pool;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.lvs.Plane.Handshakes;
+import dev.sluice.lvs.DataPlane.Handshakes;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -19,7 +19,7 @@ class PassiveCheckTest {
 
   private final long[] opened = new long[3];
   private final long[] established = new long[3];
-  private PassiveCheck check = PassiveCheck.fresh();
+  private PassiveCheck check = PassiveCheck.initial();
   private long now = -5 * SECOND;
 
   private static RealKey real(int n) {
@@ -35,13 +35,13 @@ class PassiveCheckTest {
       established[i] += answered[i];
       totals.add(new Handshakes(real(i + 1), opened[i], established[i], 0, opened[i], 0, 0, 0, 0));
     }
-    PassiveCheck.Step step = check.look(totals, LIMIT, now);
+    PassiveCheck.Step step = check.onCounters(totals, LIMIT, now);
     check = step.next();
     return step.findings().stream()
         .map(f ->
             switch (f) {
               case PassiveCheck.Finding.Silent s ->
-                  "silent" + number(s.real()) + " " + s.forNanos() / SECOND;
+                  "silent" + number(s.real()) + " " + s.ejectionNanos() / SECOND;
               case PassiveCheck.Finding.Trial t -> "trial" + number(t.real());
             })
         .collect(Collectors.joining(" "));
@@ -62,7 +62,7 @@ class PassiveCheckTest {
       int[] b = begun.clone();
       int[] a = answered.clone();
       for (int r = 0; r < 3; r++) {
-        if (check.out(real(r + 1))) {
+        if (check.isEjected(real(r + 1))) {
           b[r] = 0;
           a[r] = 0;
         }
@@ -76,7 +76,7 @@ class PassiveCheckTest {
   }
 
   @Test
-  void aSilentServerIsLeftAloneForLongerAndLonger() {
+  void aSilentServerIsPausedWithIncreasingBackoff() {
     assertThat(seconds(10, of(5, 5, 5), of(5, 5, 5))).isEmpty();
     assertThat(seconds(60, of(5, 5, 5), of(5, 0, 5)))
         .containsExactly(
@@ -90,7 +90,7 @@ class PassiveCheckTest {
   }
 
   @Test
-  void whoAnswersAgainIsTrustedAgain() {
+  void aServerThatRepliesAgainIsTrustedAgain() {
     seconds(2, of(5, 5, 5), of(5, 5, 5));
     assertThat(seconds(30, of(9, 9, 9), of(9, 0, 9))).hasSizeGreaterThan(3);
     assertThat(seconds(200, of(9, 9, 9), of(9, 9, 9))).hasSizeLessThanOrEqualTo(1);
@@ -99,7 +99,7 @@ class PassiveCheckTest {
   }
 
   @Test
-  void aFloodOrADeadNetworkLooksTheSameEverywhere() {
+  void aFloodOrNetworkOutageAffectsAllServersAlike() {
     assertThat(seconds(100, of(1000, 1000, 1000), of(0, 0, 0))).isEmpty();
     // One in a thousand is honest: ten honest ones are to be expected before it counts.
     assertThat(seconds(9, of(1000, 1000, 1000), of(1, 0, 1))).isEmpty();
@@ -117,10 +117,10 @@ class PassiveCheckTest {
 
   /** Whatever the plane says: who answers within a second is never taken out, and never all are. */
   @Test
-  void honestServersStayAndNeverAllAreOut() {
+  void healthyServersStayAndNeverAllAreRemoved() {
     var random = new Random(11);
     for (int round = 0; round < 200; round++) {
-      check = PassiveCheck.fresh();
+      check = PassiveCheck.initial();
       int dead = random.nextInt(3);
       int late = 0;
       for (int i = 0; i < 100; i++) {
@@ -140,7 +140,7 @@ class PassiveCheckTest {
   }
 
   @Test
-  void countersThatBeginAnewAreNoAnswer() {
+  void resetCountersDoNotCountAsReplies() {
     seconds(5, of(5, 5, 5), of(5, 5, 5));
     Arrays.fill(opened, 0);
     Arrays.fill(established, -7);
@@ -158,7 +158,7 @@ class PassiveCheckTest {
   private static boolean isTakenOut(long dropsPerSecond) {
     var good = new RealKey(InetAddress.ofLiteral("10.0.0.1"), 80);
     var full = new RealKey(InetAddress.ofLiteral("10.0.0.2"), 80);
-    PassiveCheck passive = PassiveCheck.fresh();
+    PassiveCheck passive = PassiveCheck.initial();
     for (long second = 0; second < 7; second++) {
       long n = 10 * second;
       long drops = dropsPerSecond * second;
@@ -166,8 +166,8 @@ class PassiveCheckTest {
           List.of(
               new Handshakes(good, n, n, 0, n, n, 0, 0, drops),
               new Handshakes(full, n, 0, 0, n, 0, 0, 0, drops));
-      passive = passive.look(totals, 5, second * 1_000_000_000L).next();
+      passive = passive.onCounters(totals, 5, second * 1_000_000_000L).next();
     }
-    return passive.out(full);
+    return passive.isEjected(full);
   }
 }

@@ -153,8 +153,8 @@ abstract class PoolFixture {
           (e.initial() ? "start-" : "quorum-") + e.weight() + "/" + e.threshold() + script(e, DOWN);
       case PoolEvent.SorryServerIn e -> "sorry" + last(e.sorry());
       case PoolEvent.SorryServerOut e -> "unsorry" + last(e.sorry());
-      case PoolEvent.BorrowingBegan e -> "borrow" + e.own().serving();
-      case PoolEvent.BorrowingEnded e -> "own" + e.own().serving();
+      case PoolEvent.BorrowingBegan e -> "borrow" + e.localServers().serving();
+      case PoolEvent.BorrowingEnded e -> "own" + e.localServers().serving();
       case PoolEvent.FailOpenBegan e -> "open" + e.alive() + "<" + e.below();
       case PoolEvent.FailOpenEnded e -> "closed" + e.alive();
     };
@@ -171,7 +171,7 @@ abstract class PoolFixture {
 
   /** {@code 1:w 2:w}, in table order. */
   String table() {
-    ServiceTable.Service s = pool.desired();
+    ServiceTable.Service s = pool.desiredService();
     return s.reals().stream()
         .map(r -> last(r.key()) + ":" + r.weight())
         .collect(Collectors.joining(" "));
@@ -179,12 +179,14 @@ abstract class PoolFixture {
 
   String states() {
     PoolStatus status = pool.status();
-    return status.state().word()
+    return status.state().wireName()
         + " "
-        + status.reals().stream().map(r -> r.state().word()).collect(Collectors.joining(" "));
+        + status.reals().stream().map(r -> r.state().wireName()).collect(Collectors.joining(" "));
   }
 
   List<Boolean> lost() {
-    return pool.desired().reals().stream().map(r -> r.lost() != ServiceTable.Lost.NO).toList();
+    return pool.desiredService().reals().stream()
+        .map(r -> r.exclusion() != ServiceTable.Exclusion.NONE)
+        .toList();
   }
 }

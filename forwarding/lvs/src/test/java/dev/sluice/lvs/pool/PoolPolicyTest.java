@@ -44,14 +44,14 @@ class PoolPolicyTest extends PoolFixture {
     assertThat(up(2)).isEqualTo("up2");
     // All weights are ten times as large meanwhile, so that there is a tenth of 1.
     assertThat(table()).isEqualTo("1:10 2:3 3:10");
-    assertThat(pool.growing()).isTrue();
+    assertThat(pool.isInSlowStart()).isTrue();
     now += 5_000_000_000L;
     feed(new PoolInput.Tick());
     assertThat(table()).isEqualTo("1:10 2:15 3:10");
     now += 5_000_000_000L;
     feed(new PoolInput.Tick());
     assertThat(table()).isEqualTo("1:1 2:3 3:1");
-    assertThat(pool.growing()).isFalse();
+    assertThat(pool.isInSlowStart()).isFalse();
   }
 
   @Test
@@ -63,7 +63,7 @@ class PoolPolicyTest extends PoolFixture {
     assertThat(up(2)).isEqualTo("up2 quorum+3/3");
     down(2);
     assertThat(table()).isEqualTo("1:1 3:1");
-    assertThat(pool.growing()).isFalse();
+    assertThat(pool.isInSlowStart()).isFalse();
   }
 
   private String session(boolean up) {
@@ -129,7 +129,7 @@ class PoolPolicyTest extends PoolFixture {
     setup.policy = slowly(10);
     start();
     List<RealServer> servers = new ArrayList<>(setup.service().realServers());
-    servers.set(1, servers.get(1).in(state));
+    servers.set(1, servers.get(1).withAdminState(state));
     feed(SampleInputs.reconfigured(setup.service().with(servers)));
     now += 60_000_000_000L;
     feed(SampleInputs.reconfigured(setup.service()));
@@ -171,7 +171,7 @@ class PoolPolicyTest extends PoolFixture {
     assertThat(pool.failsOpen()).isFalse();
     assertThat(down(2)).isEqualTo("down2 open1<2");
     assertThat(table()).isEqualTo("1:1 2:1 3:1");
-    assertThat(pool.failedOpen()).isEqualTo(pool.servers().subList(0, 2));
+    assertThat(pool.failOpenServers()).isEqualTo(pool.servers().subList(0, 2));
     assertThat(up(1)).isEqualTo("up1");
     assertThat(pool.failsOpen()).isTrue();
     assertThat(table()).isEqualTo("1:1 2:1 3:1");
@@ -194,7 +194,7 @@ class PoolPolicyTest extends PoolFixture {
   }
 
   @Test
-  void failOpenSendsNothingToServersThatNobodyAsked() {
+  void failOpenSendsNothingToUncheckedServers() {
     setup.policy = open(2, 2, false);
     setup.alpha = true;
     start();

@@ -17,7 +17,7 @@ final class SampleInputs {
   }
 
   /** The verdict of a check that has just been made. */
-  static PoolInput.Verdict verdict(
+  static PoolInput.CheckUpdate verdict(
       RealKey real,
       int index,
       Checker checker,
@@ -26,8 +26,8 @@ final class SampleInputs {
       boolean turning,
       @Nullable Integer dynamicWeight,
       String evidence) {
-    long verified = decided && !turning ? Long.MAX_VALUE : Check.NEVER;
-    return new PoolInput.Verdict(
+    long verified = decided && !turning ? Long.MAX_VALUE : ServerCheckState.NEVER;
+    return new PoolInput.CheckUpdate(
         real,
         index,
         checker,
@@ -37,7 +37,7 @@ final class SampleInputs {
         dynamicWeight,
         evidence,
         verified,
-        Check.NEVER,
+        ServerCheckState.NEVER,
         false,
         WeightReport.NONE);
   }

@@ -21,7 +21,7 @@ class ServicePoolTest extends PoolFixture {
       new PoolPolicy(Duration.ofSeconds(2), new FailOpen(new Share(2, false), new Share(3, false)));
 
   @Test
-  void alphaOffPutsEveryServerInAtOnceWithoutAWord() {
+  void alphaOffAddsEveryServerAtOnceWithoutNotification() {
     assertThat(start()).isEqualTo("start+3/1");
     assertThat(table()).isEqualTo("1:1 2:1 3:1");
     assertThat(states()).isEqualTo("up unchecked unchecked unchecked");
@@ -31,7 +31,7 @@ class ServicePoolTest extends PoolFixture {
 
   /** {@code rs_init_notifies}. */
   @Test
-  void theInitialStateIsToldWhereThatIsWanted() {
+  void theInitialStateIsNotifiedIfConfigured() {
     pool = ServicePool.of(setup.service(), now);
     assertThat(feed(new PoolInput.Started(true))).isEqualTo("up1 up2 up3 start+3/1");
     assertThat(feed(new PoolInput.Started(true))).isEmpty();
@@ -61,20 +61,23 @@ class ServicePoolTest extends PoolFixture {
 
   /** Perhaps our own cable is out, and all of them come back in a moment. */
   @Test
-  void nobodyIsResetWhileNoServerWouldTakeHim() {
+  void noConnectionIsResetWhileNoServerIsAvailable() {
     start();
     assertThat(down(1)).isEqualTo("down1");
     assertThat(down(2)).isEqualTo("down2");
-    assertThat(pool.desired().features().lostServer()).isEqualTo(ServiceTable.LostServer.PLANE);
+    assertThat(pool.desiredService().features().lostServer())
+        .isEqualTo(ServiceTable.LostServer.PLANE);
     assertThat(down(3)).startsWith("down3");
-    assertThat(pool.desired().features().lostServer()).isEqualTo(ServiceTable.LostServer.DROP);
+    assertThat(pool.desiredService().features().lostServer())
+        .isEqualTo(ServiceTable.LostServer.DROP);
     assertThat(up(2)).startsWith("up2");
-    assertThat(pool.desired().features().lostServer()).isEqualTo(ServiceTable.LostServer.PLANE);
+    assertThat(pool.desiredService().features().lostServer())
+        .isEqualTo(ServiceTable.LostServer.PLANE);
   }
 
   /** A hundred thousand servers are asked again and again. */
   @Test
-  void whatSaysNothingNewChangesNothing() {
+  void aRepeatedResultChangesNothing() {
     start();
     assertThat(down(2)).isEqualTo("down2");
     ServicePool before = pool;
@@ -84,15 +87,18 @@ class ServicePoolTest extends PoolFixture {
 
   /** The table of ten thousand services is compared after each verdict. */
   @Test
-  void aVerdictThatClientsDoNotNoticeKeepsTheTable() {
+  void aResultThatDoesNotAffectClientsKeepsTheTable() {
     start();
-    ServiceTable.Service before = pool.desired();
+    ServiceTable.Service before = pool.desiredService();
     assertThat(up(2)).isEmpty();
     assertThat(verdict(1, 0, true, true, null)).isEmpty();
-    assertThat(pool.desired()).isSameAs(before);
+    assertThat(pool.desiredService()).isSameAs(before);
   }
 
-  /** {@link ServicePool#desired} remembers its answer: one pool is asked always, the other once. */
+  /**
+   * {@link ServicePool#desiredService} remembers its answer: one pool is asked always, the other
+   * once.
+   */
   @Test
   void theTableIsTheSameWhetherItWasAskedForBeforeOrNot() {
     var random = new Random(7);
@@ -111,9 +117,9 @@ class ServicePoolTest extends PoolFixture {
         PoolInput input = any(random);
         silent = silent.on(input, now).pool();
         asked = asked.on(input, now).pool();
-        assertThat(asked.desired().key()).isEqualTo(setup.service().key());
+        assertThat(asked.desiredService().key()).isEqualTo(setup.service().key());
       }
-      assertThat(asked.desired()).isEqualTo(silent.desired());
+      assertThat(asked.desiredService()).isEqualTo(silent.desiredService());
     }
   }
 

@@ -36,7 +36,8 @@ class WeightArithmeticTest {
     };
   }
 
-  private static Member withVerdict(Member m, int index, boolean up, @Nullable Integer weight) {
+  private static PoolMember withVerdict(
+      PoolMember m, int index, boolean up, @Nullable Integer weight) {
     var verdict =
         SampleInputs.verdict(
             new RealKey(ADDRESS, 80),
@@ -47,7 +48,7 @@ class WeightArithmeticTest {
             false,
             weight,
             "");
-    Member next = m.with(verdict, 0);
+    PoolMember next = m.withCheckResult(verdict, 0);
     assertThat(next).isNotNull();
     return next == null ? m : next;
   }
@@ -73,8 +74,8 @@ class WeightArithmeticTest {
       for (int i = 0; i < kinds.length; i++) {
         checkers.add(checker(kinds[i], i));
       }
-      Member fresh =
-          Member.fresh(
+      PoolMember fresh =
+          PoolMember.create(
               new RealServer(
                   ADDRESS,
                   80,
@@ -89,7 +90,7 @@ class WeightArithmeticTest {
               0);
       assertThat(fresh.effectiveWeight()).isEqualTo(configured);
 
-      Member wandering = fresh;
+      PoolMember wandering = fresh;
       Integer[] last = new Integer[kinds.length];
       for (int step = 0; step < 20; step++) {
         int i = random.nextInt(kinds.length);
@@ -103,7 +104,7 @@ class WeightArithmeticTest {
       }
 
       // The direct way to these weights, last checker first.
-      Member straight = fresh;
+      PoolMember straight = fresh;
       long sum = configured;
       for (int i = kinds.length - 1; i >= 0; i--) {
         straight = withVerdict(straight, i, true, last[i]);

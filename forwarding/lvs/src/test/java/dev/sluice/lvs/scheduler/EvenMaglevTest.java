@@ -3,7 +3,7 @@ package dev.sluice.lvs.scheduler;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
-import dev.sluice.lvs.scheduler.ServerOrder.Server;
+import dev.sluice.lvs.scheduler.SchedulerServerOrder.Server;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -20,7 +20,7 @@ class EvenMaglevTest {
   }
 
   private static int[] table(List<Server<Integer>> servers) {
-    return SlotTable.evenMaglev(servers, key -> key);
+    return HashSchedulerTable.evenMaglev(servers, key -> key);
   }
 
   @ParameterizedTest
@@ -33,7 +33,7 @@ class EvenMaglevTest {
       assertThat((double) Arrays.stream(slots).filter(i -> i == server.key()).count())
           .as("the slots of %s", server)
           .isPositive()
-          .isCloseTo(SlotTable.MAGLEV * (server.weight() / sum), within(2.0));
+          .isCloseTo(HashSchedulerTable.MAGLEV_SLOTS * (server.weight() / sum), within(2.0));
     }
   }
 
@@ -41,7 +41,8 @@ class EvenMaglevTest {
   @Test
   void onlyProportionsCount() {
     assertThat(table(servers(20, 300, 700))).isEqualTo(table(servers(20, 3, 7)));
-    assertThat(table(servers(20, 5, 5))).isEqualTo(SlotTable.maglev(servers(20, 1, 1), key -> key));
+    assertThat(table(servers(20, 5, 5)))
+        .isEqualTo(HashSchedulerTable.maglev(servers(20, 1, 1), key -> key));
   }
 
   /** As with a canary, or while {@code slow_start} runs. */
@@ -50,6 +51,6 @@ class EvenMaglevTest {
     int[] before = table(servers(50, 100, 100));
     int[] after = table(servers(50, 99, 100));
     assertThat(IntStream.range(0, before.length).filter(i -> before[i] != after[i]).count())
-        .isLessThan(SlotTable.MAGLEV / 20);
+        .isLessThan(HashSchedulerTable.MAGLEV_SLOTS / 20);
   }
 }

@@ -60,7 +60,7 @@ class IpvsVectorsTest {
   private static Scheduler<RealKey> change(Scheduler<RealKey> scheduler, IpvsadmLine line) {
     return switch (line.command()) {
       case "-a" -> scheduler.add(line.server(), line.real().weight());
-      case "-e" -> scheduler.edit(line.server(), line.real().weight());
+      case "-e" -> scheduler.withWeight(line.server(), line.real().weight());
       case "-d" -> scheduler.remove(line.server());
       default -> scheduler;
     };

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.lvs.Plane.Handshakes;
+import dev.sluice.lvs.DataPlane.Handshakes;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -23,7 +23,7 @@ class HandshakeMonitorTest {
   private final Server b = new Server(2);
   private ForwardingMethod method = ForwardingMethod.DR;
   private long now = -7 * SECOND;
-  private HandshakeMonitor judge = HandshakeMonitor.fresh(now);
+  private HandshakeMonitor judge = HandshakeMonitor.initial(now);
 
   /** A server's totals, as the plane counts them. */
   private static final class Server {
@@ -70,8 +70,8 @@ class HandshakeMonitorTest {
     for (Server s : servers) {
       totals.add(s.totals());
     }
-    judge = judge.look(SERVICE, method, totals, now);
-    return judge.signs();
+    judge = judge.onCounters(SERVICE, method, totals, now);
+    return judge.symptoms();
   }
 
   private List<Symptom> look() {
@@ -126,28 +126,28 @@ class HandshakeMonitorTest {
       a.serves(3);
       look();
     }
-    assertThat(judge.signs()).isEmpty();
+    assertThat(judge.symptoms()).isEmpty();
     long seconds = 0;
     for (int i = 0; i < 30; i++) {
       a.fails(3);
       seconds += look().isEmpty() ? 1 : 0;
     }
-    assertThat(judge.signs()).hasSize(1);
+    assertThat(judge.symptoms()).hasSize(1);
     return seconds;
   }
 
   /** Ten thousand services are not looked at each second: only those that something happens to. */
   @Test
-  void whoLooksOnlyWhenSomethingHappensSeesTheSame() {
+  void eventDrivenSamplingGivesTheSameResult() {
     for (int seed = 0; seed < 200; seed++) {
       var random = new Random(seed);
       method = random.nextBoolean() ? ForwardingMethod.NAT : ForwardingMethod.DR;
       var one = new Server(1);
       var other = new Server(2);
       now = random.nextLong();
-      judge = HandshakeMonitor.fresh(now);
+      judge = HandshakeMonitor.initial(now);
       look(one, other);
-      HandshakeMonitor sleeper = judge.resting();
+      HandshakeMonitor sleeper = judge.compact();
       List<Handshakes> seen = List.of(one.totals(), other.totals());
       boolean awake = false;
       for (int second = 0; second < 400; second++) {
@@ -158,14 +158,14 @@ class HandshakeMonitorTest {
         List<Symptom> signs = look(one, other);
         List<Handshakes> totals = List.of(one.totals(), other.totals());
         if (awake || !totals.equals(seen)) {
-          sleeper = awake ? sleeper : sleeper.rested(now - SECOND);
-          sleeper = sleeper.look(SERVICE, method, totals, now);
-          awake = !sleeper.idle();
-          sleeper = awake ? sleeper : sleeper.resting();
+          sleeper = awake ? sleeper : sleeper.resumeAt(now - SECOND);
+          sleeper = sleeper.onCounters(SERVICE, method, totals, now);
+          awake = !sleeper.isIdle();
+          sleeper = awake ? sleeper : sleeper.compact();
         }
         seen = totals;
-        assertThat(sleeper.signs()).as("seed %d, second %d", seed, second).isEqualTo(signs);
-        assertThat(sleeper.out(one.key)).isEqualTo(judge.out(one.key));
+        assertThat(sleeper.symptoms()).as("seed %d, second %d", seed, second).isEqualTo(signs);
+        assertThat(sleeper.isEjected(one.key)).isEqualTo(judge.isEjected(one.key));
       }
     }
   }
@@ -180,8 +180,8 @@ class HandshakeMonitorTest {
     a.received += 40;
     a.lasting = 0;
     wait(20, a);
-    assertThat(judge.out(a.key)).isFalse();
-    assertThat(judge.signs()).isEmpty();
+    assertThat(judge.isEjected(a.key)).isFalse();
+    assertThat(judge.symptoms()).isEmpty();
   }
 
   private void wait(int seconds, Server only) {
@@ -191,7 +191,7 @@ class HandshakeMonitorTest {
   }
 
   @Test
-  void whatIsUnderWayIsNoSign() {
+  void pendingHandshakesAreNoSymptom() {
     look();
     for (int i = 0; i < 50; i++) {
       // Every answer takes a second.
@@ -233,7 +233,7 @@ class HandshakeMonitorTest {
       a.received += 4;
       look();
     }
-    assertThat(judge.signs()).hasSize(1);
+    assertThat(judge.symptoms()).hasSize(1);
   }
 
   /** A refused client does not repeat its SYN, and the director does not see the reset. */
@@ -246,7 +246,7 @@ class HandshakeMonitorTest {
       b.fails(300);
       look();
     }
-    assertThat(judge.signs())
+    assertThat(judge.symptoms())
         .singleElement()
         .matches(sign -> sign.isConfirmed(true) && !sign.isConfirmed(false));
   }
@@ -265,13 +265,13 @@ class HandshakeMonitorTest {
       a.fails(2);
       look();
     }
-    assertThat(judge.signs())
+    assertThat(judge.symptoms())
         .singleElement()
         .isInstanceOfSatisfying(Symptom.Unanswered.class, s -> assertThat(s.silent()).isTrue());
   }
 
   @Test
-  void aFewStrangersNowAndThenAreNoSign() {
+  void occasionalStrayClientsAreNoSymptom() {
     look();
     for (int i = 0; i < 50; i++) {
       a.fails(1);
@@ -304,7 +304,7 @@ class HandshakeMonitorTest {
   void aScannerIsNoFaultUntilClientsWaitOrTheServerFails() {
     for (ForwardingMethod each : ForwardingMethod.values()) {
       method = each;
-      judge = HandshakeMonitor.fresh(now);
+      judge = HandshakeMonitor.initial(now);
       look();
       a.fails(10);
       a.received += 10; // its resets
@@ -341,7 +341,7 @@ class HandshakeMonitorTest {
   }
 
   @Test
-  void answersThatPassHereTellMore() {
+  void repliesThroughTheDirectorGiveMoreDetail() {
     method = ForwardingMethod.NAT;
     look();
     a.fails(9);
@@ -356,7 +356,7 @@ class HandshakeMonitorTest {
   }
 
   @Test
-  void whatComesBackTakesTheServerOut() {
+  void loopedPacketsTakeTheServerOut() {
     look();
     a.fails(1);
     a.received += 31;
@@ -368,32 +368,32 @@ class HandshakeMonitorTest {
               assertThat(s.scope().servers()).containsExactly(a.key);
               assertThat(s.tried()).isNotNull();
             });
-    assertThat(judge.out(a.key)).isTrue();
-    assertThat(judge.out(b.key)).isFalse();
+    assertThat(judge.isEjected(a.key)).isTrue();
+    assertThat(judge.isEjected(b.key)).isFalse();
     wait(9);
-    assertThat(judge.out(a.key)).isTrue();
+    assertThat(judge.isEjected(a.key)).isTrue();
     // On trial it stays named; out again for longer where it is as before.
     assertThat(wait(1)).hasSize(1);
-    assertThat(judge.out(a.key)).isFalse();
+    assertThat(judge.isEjected(a.key)).isFalse();
     a.fails(1);
     a.received += 31;
     look();
     wait(19);
-    assertThat(judge.out(a.key)).isTrue();
+    assertThat(judge.isEjected(a.key)).isTrue();
     look();
-    assertThat(judge.out(a.key)).isFalse();
+    assertThat(judge.isEjected(a.key)).isFalse();
     a.serves(1);
     assertThat(look()).isEmpty();
   }
 
   @Test
-  void clientsWhoAskAgainAreNoLoop() {
+  void clientRetriesAreNoLoop() {
     look();
     a.fails(3);
     for (int i = 0; i < 120; i++) {
       a.received += i % 10 == 0 ? 3 : 0;
       look();
-      assertThat(judge.anyOut()).isFalse();
+      assertThat(judge.hasEjectedServers()).isFalse();
     }
   }
 
@@ -405,7 +405,7 @@ class HandshakeMonitorTest {
     a.received += 20;
     a.retries += 20;
     look();
-    assertThat(judge.anyOut()).isFalse();
+    assertThat(judge.hasEjectedServers()).isFalse();
   }
 
   @Test
@@ -413,7 +413,7 @@ class HandshakeMonitorTest {
     look();
     a.fails(6);
     wait(4);
-    assertThat(judge.signs()).hasSize(1);
+    assertThat(judge.symptoms()).hasSize(1);
     assertThat(look(a)).hasSize(1);
     assertThat(look(a, b)).hasSize(1);
     // Counters that restart are no answer, and no question.

@@ -3,7 +3,11 @@ package dev.sluice.plane.ipvs;
 import dev.sluice.config.model.forwarding.Tunnel;
 import java.util.List;
 
-/** The numbers of the netlink family IPVS: linux/ip_vs.h, without the prefix IPVS_. */
+/**
+ * The attribute numbers and enum values of the generic netlink family IPVS, shared by {@link
+ * IpvsRequests} and {@link IpvsResponses}. They come from {@code linux/ip_vs.h}, with shortened
+ * names. The kernel calls a real server a destination ({@code DEST}).
+ */
 final class IpvsAttribute {
   static final int SERVICE = 1;
   static final int DEST = 2;
@@ -57,15 +61,15 @@ final class IpvsAttribute {
   /** The values of DEST_FWD_METHOD, from 0. */
   static final List<KernelServer.Method> METHODS = List.of(KernelServer.Method.values());
 
-  /** Those of DEST_TUN_TYPE. */
+  /** The values of DEST_TUN_TYPE, from 0. */
   static final List<Tunnel.Type> TUNNELS =
       List.of(Tunnel.Type.IPIP, Tunnel.Type.GUE, Tunnel.Type.GRE);
 
-  /** Those of DEST_TUN_FLAGS. */
+  /** The values of DEST_TUN_FLAGS, from 0. */
   static final List<Tunnel.Checksum> CHECKSUMS =
       List.of(Tunnel.Checksum.NONE, Tunnel.Checksum.CSUM, Tunnel.Checksum.REMCSUM);
 
-  /** Those of DAEMON_STATE, from 1. */
+  /** The values of DAEMON_STATE, from 1. */
   static final List<KernelSyncDaemon.Role> ROLES = List.of(KernelSyncDaemon.Role.values());
 
   private IpvsAttribute() {}

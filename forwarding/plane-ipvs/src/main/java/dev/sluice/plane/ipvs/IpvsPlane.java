@@ -4,14 +4,14 @@ import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Errno;
 import dev.sluice.linux.KernelVersion;
 import dev.sluice.linux.SyscallException;
-import dev.sluice.lvs.Plane;
+import dev.sluice.lvs.DataPlane;
+import dev.sluice.lvs.PacketTraceBatch;
 import dev.sluice.lvs.PlaneEvent;
 import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.PlaneWarning;
-import dev.sluice.lvs.ServerChoice;
+import dev.sluice.lvs.PredictedServerChoice;
 import dev.sluice.lvs.ServiceTable;
-import dev.sluice.lvs.Trace;
 import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -36,40 +36,54 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The kernel's IPVS as a plane. The kernel announces no changes, so each tick has another thread
- * list the services, and the servers of some: ours are repaired, those of others named.
+ * The data plane that forwards with the kernel's IPVS, as an alternative to sluice's eBPF programs.
+ * {@link KernelTableReconciler} writes the desired services to the kernel, {@link
+ * IpvsSettingsApplier} applies the sysctls and timeouts, and {@link OwnedIpvsEntries} records which
+ * entries sluice has created.
  *
- * <p>A service is in the kernel whatever its {@link ServiceTable.Force}: IPVS sees only packets for
- * this machine's addresses, and its sync daemon needs the servers before the address comes.
+ * <p>Other programs can change IPVS, and the kernel sends no notifications about that. So each
+ * {@link #tick} has a background thread list all services, and the servers of some of them. The
+ * owner thread then repairs sluice's entries, and reports the entries of other programs as
+ * warnings.
+ *
+ * <p>A service is written to the kernel regardless of its {@link ServiceTable.Activation}. IPVS
+ * sees only packets for this host's addresses anyway, and its sync daemon needs the servers before
+ * the VIP arrives.
+ *
+ * <p>{@link IpvsPlaneFactory} creates the object, and the daemon's core thread owns it. The mutable
+ * state is guarded by the object's lock, because other threads read counters too.
  */
-final class IpvsPlane implements Plane {
+final class IpvsPlane implements DataPlane {
   private static final System.Logger LOG = System.getLogger(IpvsPlane.class.getName());
 
-  /** Services whose servers are compared in one tick. */
-  private static final int ROUND = 200;
+  /** The number of services whose servers are compared with the kernel in one tick. */
+  private static final int SERVICES_PER_TICK = 200;
 
-  private final KernelIpvs kernel;
-  private final OwnEntries own;
-  private final KernelTable table;
-  private final KernelSettings settings;
+  private final IpvsNetlinkClient kernel;
+  private final OwnedIpvsEntries managed;
+  private final KernelTableReconciler table;
+  private final IpvsSettingsApplier settings;
   private final Executor lister;
   private final Executor owner;
-  private final EndedServers ended;
-  private final ConnectionPages pages = new ConnectionPages(KernelIpvs::connections);
+  private final IdleConnectionResetter resetter;
+  private final ConnectionPager pages = new ConnectionPager(IpvsNetlinkClient::connections);
   private final KernelVersion version = KernelVersion.current();
   private final long tableSize;
   private final Status status;
 
   /** Modules that the kernel did not find since the last configuration. */
-  private final Set<String> missing = new HashSet<>();
+  private final Set<String> missingModules = new HashSet<>();
 
   /** Services that run on with their former scheduler, as the new one's module is missing. */
-  private final Set<VirtualServer.Key> kept = new HashSet<>();
+  private final Set<VirtualServer.Key> servicesOnOldScheduler = new HashSet<>();
 
-  /** Services whose turn in the comparison is still to come. */
-  private final Deque<VirtualServer.Key> round = new ArrayDeque<>();
+  /** The services that have not been compared yet in the current pass over all services. */
+  private final Deque<VirtualServer.Key> comparisonQueue = new ArrayDeque<>();
 
-  /** Services that may have connections; these end without a packet that would be counted. */
+  /**
+   * The services that may have connections. They always count as changed, because a connection can
+   * expire without any packet being counted.
+   */
   private final Set<VirtualServer.Key> busy = new HashSet<>();
 
   /** Services that were changed since the last tick. */
@@ -88,65 +102,70 @@ final class IpvsPlane implements Plane {
   private boolean closed;
   private boolean listing;
 
-  /** Of the last comparison, for the next tick to throw. */
+  /** The failure of the last comparison, which the next tick throws. */
   private @Nullable RuntimeException failure;
 
-  /** Takes over what is ours; changes nothing. The plane closes the client. */
-  IpvsPlane(KernelIpvs kernel, OwnEntries own, Executor lister, Executor owner) {
+  /**
+   * Adopts the entries that an earlier daemon has left, without changing the kernel. The data plane
+   * takes ownership of {@code kernel} and closes it.
+   */
+  IpvsPlane(IpvsNetlinkClient kernel, OwnedIpvsEntries managed, Executor lister, Executor owner) {
     this.lister = lister;
     this.owner = owner;
-    this.ended = new EndedServers(KernelIpvs::connections, lister);
+    this.resetter = new IdleConnectionResetter(IpvsNetlinkClient::connections, lister);
     this.kernel = kernel;
-    this.own = own;
-    this.table = new KernelTable(kernel, own, this::noteConnections);
-    this.settings = new KernelSettings(kernel, own);
+    this.managed = managed;
+    this.table = new KernelTableReconciler(kernel, managed, this::noteConnections);
+    this.settings = new IpvsSettingsApplier(kernel, managed);
     this.tableSize = kernel.info().connectionTableSize();
-    this.status = new Status("ipvs", "", forwards(kernel, own), List.of(), Map.of());
+    this.status = new Status("ipvs", "", forwards(kernel, managed), List.of(), Map.of());
   }
 
   /** Whether the kernel has a service of ours. */
-  static boolean forwards(KernelIpvs kernel, OwnEntries own) {
-    return own.services().stream().anyMatch(key -> kernel.service(key).isPresent());
+  static boolean forwards(IpvsNetlinkClient kernel, OwnedIpvsEntries managed) {
+    return managed.services().stream().anyMatch(key -> kernel.service(key).isPresent());
   }
 
   @Override
   public synchronized void configure(PlaneSpec spec) {
-    missing.clear();
-    kept.clear();
+    missingModules.clear();
+    servicesOnOldScheduler.clear();
     run(() -> settings.configure(spec.settings()));
-    warn();
+    updateWarnings();
   }
 
   @Override
-  public synchronized void listen(Consumer<PlaneEvent> next) {
+  public synchronized void setListener(Consumer<PlaneEvent> next) {
     listener = next;
   }
 
   @Override
-  public synchronized void claim(BiPredicate<VirtualServer.Key, ServiceTable.RealKey> configured) {
+  public synchronized void claimServers(
+      BiPredicate<VirtualServer.Key, ServiceTable.RealKey> configured) {
     table.claim(configured);
   }
 
   @Override
-  public synchronized void label(Labels labels) {
+  public synchronized void setLabels(Labels labels) {
     this.labels = labels;
   }
 
   @Override
   public synchronized ApplyResult apply(ServiceTable desired) {
-    List<Unsupported> beyond = unsupported(desired);
-    if (!beyond.isEmpty()) {
-      Unsupported u = beyond.getFirst();
+    List<Unsupported> unsupported = unsupportedServices(desired);
+    if (!unsupported.isEmpty()) {
+      Unsupported u = unsupported.getFirst();
       throw new PlaneException(u.service() + ": " + u.reason() + "; " + u.remedy());
     }
     lastTable = desired;
-    KernelTable.Outcome outcome = ask(() -> table.apply(ended.forKernel(desired)));
+    KernelTableReconciler.Outcome outcome =
+        callKernel(() -> table.apply(resetter.forKernel(desired)));
     touched.addAll(outcome.done().keySet());
-    settings.follow(desired, !outcome.done().isEmpty());
-    warn();
+    settings.onTable(desired, !outcome.done().isEmpty());
+    updateWarnings();
     if (!outcome.refused().isEmpty()) {
-      outcome.refused().forEach(this::learn);
-      throw new PlaneException(IpvsTexts.refused(outcome.refused(), labels));
+      outcome.refused().forEach(this::recordMissingModule);
+      throw new PlaneException(IpvsOperatorMessages.refused(outcome.refused(), labels));
     }
     int added = outcome.count(KernelChange.AddService.class);
     int removed = outcome.count(KernelChange.DeleteService.class);
@@ -154,31 +173,34 @@ final class IpvsPlane implements Plane {
   }
 
   /**
-   * Only an attempt shows that a scheduler's module is missing, and each one runs modprobe. A
-   * service that runs with another scheduler is not given up for it.
+   * Remembers that a scheduler's kernel module is missing. Only a failed attempt reveals this, and
+   * each attempt runs modprobe. A service that already runs with another scheduler keeps running
+   * with it.
    */
-  private void learn(KernelIpvs.Refused refused) {
+  private void recordMissingModule(IpvsNetlinkClient.Refused refused) {
     if (refused.errno() == Errno.ENOENT
         && refused.change() instanceof KernelChange.AddService(KernelService service)) {
-      missing.add(IpvsLimits.modules(service));
+      missingModules.add(UnsupportedServiceFinder.modules(service));
     } else if (refused.errno() == Errno.ENOENT
         && refused.change() instanceof KernelChange.EditService(KernelService service)) {
-      kept.add(service.key());
+      servicesOnOldScheduler.add(service.key());
     }
   }
 
   @Override
-  public synchronized List<Unsupported> unsupported(ServiceTable desired) {
+  public synchronized List<Unsupported> unsupportedServices(ServiceTable desired) {
     List<Unsupported> found = new ArrayList<>();
     for (ServiceTable.Service s : desired.services()) {
-      IpvsLimits.of(s, version, kept.contains(s.key()) ? Set.of() : missing).ifPresent(found::add);
+      UnsupportedServiceFinder.findUnsupported(
+              s, version, servicesOnOldScheduler.contains(s.key()) ? Set.of() : missingModules)
+          .ifPresent(found::add);
     }
     return found;
   }
 
   @Override
   public ServiceTable.Timeouts timeouts() {
-    return ask(kernel::timeouts);
+    return callKernel(kernel::timeouts);
   }
 
   @Override
@@ -218,21 +240,24 @@ final class IpvsPlane implements Plane {
     }
     List<ServiceCounters> all = new ArrayList<>();
     for (VirtualServer.Key key : services) {
-      KernelService.Listed service = ask(() -> kernel.service(key)).orElse(null);
+      KernelService.Listed service = callKernel(() -> kernel.service(key)).orElse(null);
       if (service != null) {
-        List<RealCounters> reals = countersOf(ask(() -> table.servers(key)));
+        List<RealCounters> reals = countersOf(callKernel(() -> table.servers(key)));
         all.add(new ServiceCounters(key, service.stats().totals(), reals));
       }
     }
     return all;
   }
 
-  /** Also finds those that a backup's sync daemon enters, of which nothing is counted. */
+  /**
+   * Records whether a service has connections. This also finds the connections that the sync daemon
+   * inserts on a backup, for which no traffic is counted.
+   */
   private void noteConnections(VirtualServer.Key service, List<KernelServer.Listed> servers) {
     if (servers.stream().anyMatch(s -> s.active() > 0 || s.inactive() > 0)) {
       busy.add(service);
     } else if (busy.remove(service)) {
-      touched.add(service); // for those who have not read it yet
+      touched.add(service); // Report one more change, so that readers see the count drop to 0.
     }
   }
 
@@ -257,8 +282,8 @@ final class IpvsPlane implements Plane {
 
   @Override
   public List<Connection> connections(int limit) {
-    return ask(() -> {
-      try (Stream<KernelConnection> all = KernelIpvs.connections()) {
+    return callKernel(() -> {
+      try (Stream<KernelConnection> all = IpvsNetlinkClient.connections()) {
         return all.map(KernelConnection::connection)
             .flatMap(Optional::stream)
             .limit(limit)
@@ -269,18 +294,18 @@ final class IpvsPlane implements Plane {
 
   @Override
   public Page connections(long from, boolean templates) {
-    return ask(() -> pages.page(from, templates));
+    return callKernel(() -> pages.page(from, templates));
   }
 
   @Override
-  public Trace trace(Trace.Filter filter, int after) {
+  public PacketTraceBatch trace(PacketTraceBatch.Filter filter, int after) {
     throw new PlaneException(
         "the kernel's IPVS does not tell what it does with a packet: use tcpdump and"
             + " 'ipvsadm -Lnc', or the eBPF plane");
   }
 
   @Override
-  public ServerChoice choice(ServerChoice.Packet packet) {
+  public PredictedServerChoice predictServer(PredictedServerChoice.Packet packet) {
     throw new PlaneException(
         "the kernel's IPVS does not tell which server a client would get: 'ipvsadm -Lnc' shows"
             + " the one that it has");
@@ -288,18 +313,19 @@ final class IpvsPlane implements Plane {
 
   @Override
   public synchronized void tick() {
-    own.write();
-    ended.tick(); // a tick after their server has gone, when the kernel has expired the entries
-    if (ended.hasListed()) {
+    managed.write();
+    // Probes go out a tick after their server was deleted, when the kernel has expired the entries.
+    resetter.tick();
+    if (resetter.hasListed()) {
       var _ = apply(lastTable);
     }
     if (!listing) {
-      Set<VirtualServer.Key> turn = turn();
+      Set<VirtualServer.Key> batch = nextBatch();
       Set<VirtualServer.Key> withServers =
-          Stream.of(turn, busy, touched).flatMap(Set::stream).collect(Collectors.toSet());
-      var read = CompletableFuture.supplyAsync(() -> KernelListing.read(withServers), lister);
+          Stream.of(batch, busy, touched).flatMap(Set::stream).collect(Collectors.toSet());
+      var read = CompletableFuture.supplyAsync(() -> IpvsTableSnapshot.read(withServers), lister);
       listing = true;
-      var _ = read.whenCompleteAsync((_, _) -> listed(read, turn), owner);
+      var _ = read.whenCompleteAsync((_, _) -> onListing(read, batch), owner);
     }
     busy.retainAll(table.wanted().keySet());
     changed =
@@ -312,14 +338,15 @@ final class IpvsPlane implements Plane {
     }
   }
 
-  private synchronized void listed(Future<KernelListing> read, Set<VirtualServer.Key> turn) {
+  private synchronized void onListing(
+      Future<IpvsTableSnapshot> read, Set<VirtualServer.Key> batch) {
     listing = false;
     if (read.state() == Future.State.FAILED) {
       failure =
           new PlaneException(String.valueOf(read.exceptionNow().getMessage()), read.exceptionNow());
     } else if (!closed) {
       try {
-        ask(() -> compare(read.resultNow(), turn))
+        callKernel(() -> compare(read.resultNow(), batch))
             .map(PlaneEvent.Repaired::new)
             .ifPresent(listener);
       } catch (RuntimeException e) {
@@ -328,9 +355,12 @@ final class IpvsPlane implements Plane {
     }
   }
 
-  /** Compares the kernel's table with ours; says what had to be repaired. */
-  private Optional<String> compare(KernelListing listed, Set<VirtualServer.Key> turn) {
-    Set<VirtualServer.Key> doubted = survey(listed.services());
+  /**
+   * Compares the kernel's table with the desired one, and repairs the differences. Returns a
+   * message about the repairs, or empty if there were none.
+   */
+  private Optional<String> compare(IpvsTableSnapshot listed, Set<VirtualServer.Key> batch) {
+    Set<VirtualServer.Key> suspect = scanServices(listed.services());
     samples.keySet().retainAll(totals.keySet());
     listed
         .servers()
@@ -339,62 +369,67 @@ final class IpvsPlane implements Plane {
           if (!totals.getOrDefault(key, Counters.NONE).equals(Counters.NONE)) {
             samples.put(key, countersOf(servers));
           }
-          if (turn.contains(key) && table.differs(key, servers)) {
-            doubted.add(key);
+          if (batch.contains(key) && table.differs(key, servers)) {
+            suspect.add(key);
           }
         });
-    KernelTable.Outcome outcome = table.repair(doubted);
+    KernelTableReconciler.Outcome outcome = table.repair(suspect);
     touched.addAll(outcome.done().keySet());
-    warn();
+    updateWarnings();
     if (!outcome.refused().isEmpty()) {
-      throw new PlaneException(IpvsTexts.refused(outcome.refused(), labels));
+      throw new PlaneException(IpvsOperatorMessages.refused(outcome.refused(), labels));
     }
     List<KernelChange> repairs = outcome.done().values().stream().flatMap(List::stream).toList();
-    return repairs.isEmpty() ? Optional.empty() : Optional.of(IpvsTexts.repaired(repairs, labels));
+    return repairs.isEmpty()
+        ? Optional.empty()
+        : Optional.of(IpvsOperatorMessages.repaired(repairs, labels));
   }
 
-  /** Notes traffic and the services of others; returns ours that are missing or not as wanted. */
-  private Set<VirtualServer.Key> survey(Collection<KernelService.Listed> present) {
-    Set<VirtualServer.Key> doubted = new LinkedHashSet<>(table.wanted().keySet());
-    Map<VirtualServer.Key, Counters> now = new HashMap<>();
+  /**
+   * Records which services have had traffic and which belong to other programs. Returns the desired
+   * services that are missing or different in the kernel.
+   */
+  private Set<VirtualServer.Key> scanServices(Collection<KernelService.Listed> present) {
+    Set<VirtualServer.Key> suspect = new LinkedHashSet<>(table.wanted().keySet());
+    Map<VirtualServer.Key, Counters> newTotals = new HashMap<>();
     Set<VirtualServer.Key> foreign = new HashSet<>();
     for (KernelService.Listed listed : present) {
       VirtualServer.Key key = listed.service().key();
       ServiceTable.Service wanted = table.wanted().get(key);
       if (wanted == null) {
         // It may be one of ours that was removed since the listing.
-        if (!own.services().contains(key)
+        if (!managed.services().contains(key)
             && (foreignServices.contains(key) || kernel.service(key).isPresent())) {
           foreign.add(key);
         }
         continue;
       }
       if (listed.service().equals(KernelService.of(wanted))) {
-        doubted.remove(key);
+        suspect.remove(key);
       }
-      now.put(key, listed.stats().totals());
+      newTotals.put(key, listed.stats().totals());
       if (!listed.stats().totals().equals(totals.getOrDefault(key, Counters.NONE))) {
         busy.add(key);
       }
     }
-    totals = now;
+    totals = newTotals;
     foreignServices = foreign;
-    return doubted;
+    return suspect;
   }
 
-  private Set<VirtualServer.Key> turn() {
-    if (round.isEmpty()) {
-      round.addAll(table.wanted().keySet());
+  private Set<VirtualServer.Key> nextBatch() {
+    if (comparisonQueue.isEmpty()) {
+      comparisonQueue.addAll(table.wanted().keySet());
     }
-    Set<VirtualServer.Key> turn = new LinkedHashSet<>();
-    while (turn.size() < ROUND && !round.isEmpty()) {
-      turn.add(round.remove());
+    Set<VirtualServer.Key> batch = new LinkedHashSet<>();
+    while (batch.size() < SERVICES_PER_TICK && !comparisonQueue.isEmpty()) {
+      batch.add(comparisonQueue.remove());
     }
-    turn.retainAll(table.wanted().keySet());
-    return turn;
+    batch.retainAll(table.wanted().keySet());
+    return batch;
   }
 
-  private void warn() {
+  private void updateWarnings() {
     List<PlaneWarning.Entry> foreign = new ArrayList<>();
     foreignServices.stream()
         .filter(key -> !table.wanted().containsKey(key))
@@ -402,23 +437,23 @@ final class IpvsPlane implements Plane {
     table
         .foreignServers()
         .forEach((key, all) -> all.forEach(s -> foreign.add(new PlaneWarning.Entry(key, s))));
-    List<PlaneWarning> now = new ArrayList<>(settings.warnings());
-    own.fault().ifPresent(now::add);
+    List<PlaneWarning> current = new ArrayList<>(settings.warnings());
+    managed.fault().ifPresent(current::add);
     if (!foreign.isEmpty()) {
-      now.add(
-          IpvsTexts.foreign(
+      current.add(
+          IpvsOperatorMessages.foreign(
               foreign.stream()
                   .sorted(Comparator.comparing(PlaneWarning.Entry::toString))
                   .toList()));
     }
-    now.stream()
+    current.stream()
         .filter(warning -> !warnings.contains(warning))
         .forEach(warning -> LOG.log(System.Logger.Level.WARNING, warning.toString()));
-    warnings = List.copyOf(now);
+    warnings = List.copyOf(current);
   }
 
   @Override
-  public boolean behindFirewall() {
+  public boolean isBehindFirewall() {
     return true;
   }
 
@@ -432,15 +467,18 @@ final class IpvsPlane implements Plane {
     return warnings;
   }
 
-  /** Our services go, with all servers in them; those of others stay. */
+  /**
+   * Deletes sluice's services with all servers in them, and restores the host's settings. The
+   * services of other programs stay.
+   */
   @Override
   public synchronized void remove() {
     lastTable = ServiceTable.empty();
-    KernelTable.Outcome outcome = ask(() -> table.apply(ServiceTable.empty()));
-    run(settings::giveBack);
-    own.delete();
+    KernelTableReconciler.Outcome outcome = callKernel(() -> table.apply(ServiceTable.empty()));
+    run(settings::restore);
+    managed.delete();
     if (!outcome.refused().isEmpty()) {
-      throw new PlaneException(IpvsTexts.refused(outcome.refused(), labels));
+      throw new PlaneException(IpvsOperatorMessages.refused(outcome.refused(), labels));
     }
   }
 
@@ -451,18 +489,18 @@ final class IpvsPlane implements Plane {
     kernel.close();
   }
 
-  private static <T> T ask(Supplier<T> question) {
+  private static <T> T callKernel(Supplier<T> call) {
     try {
-      return question.get();
+      return call.get();
     } catch (SyscallException | UncheckedIOException e) {
       throw new PlaneException(String.valueOf(e.getMessage()), e);
     }
   }
 
-  private static void run(Runnable order) {
+  private static void run(Runnable action) {
     var _ =
-        ask(() -> {
-          order.run();
+        callKernel(() -> {
+          action.run();
           return true;
         });
   }

@@ -1,7 +1,7 @@
 package dev.sluice.plane.ipvs;
 
 import dev.sluice.linux.SyscallException;
-import dev.sluice.lvs.Plane;
+import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.PlaneFactory;
 import dev.sluice.lvs.PlaneSpec;
@@ -9,75 +9,83 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 
-/** Makes planes of the kernel's IPVS, in the network namespace of the calling thread. */
+/**
+ * Opens the data plane that uses the kernel's IPVS, in the network namespace of the calling thread.
+ * It also detects and removes the IPVS entries that a killed daemon has left behind. The daemon
+ * uses this factory when IPVS is chosen instead of the eBPF data plane. The factory has no mutable
+ * state, so any thread may call it.
+ */
 public final class IpvsPlaneFactory implements PlaneFactory {
   private final Path runtimeDir;
 
   /**
-   * Makes none yet, and asks the kernel nothing.
+   * Creates the factory without accessing the kernel.
    *
-   * @param runtimeDir where a plane notes which entries are its own
+   * @param runtimeDir the directory in which a data plane records which IPVS entries it has created
    */
   public IpvsPlaneFactory(Path runtimeDir) {
     this.runtimeDir = runtimeDir;
   }
 
   /**
-   * Why this process cannot use IPVS, with the remedy; empty: it can. The question loads {@code
-   * ip_vs}.
+   * Returns why this process cannot use IPVS and how to fix that, or empty if it can. As a side
+   * effect, the check loads the module {@code ip_vs}.
    */
-  public static Optional<String> lacking() {
-    try (KernelIpvs kernel = KernelIpvs.open()) {
+  public static Optional<String> unavailableReason() {
+    try (IpvsNetlinkClient kernel = IpvsNetlinkClient.open()) {
       var _ = kernel.info();
       return Optional.empty();
     } catch (SyscallException e) {
-      return Optional.of(IpvsTexts.lacking(e));
+      return Optional.of(IpvsOperatorMessages.unavailable(e));
     }
   }
 
-  /** Changes nothing in the kernel: that begins with the plane's configuration and table. */
+  /**
+   * Opens the data plane. The kernel's entries and settings do not change until a configuration or
+   * a table is applied.
+   */
   @Override
-  public Plane open(PlaneSpec spec, Executor owner) {
-    return open(OwnEntries.in(runtimeDir), owner);
+  public DataPlane open(PlaneSpec spec, Executor owner) {
+    return open(OwnedIpvsEntries.load(runtimeDir), owner);
   }
 
-  private static Plane open(OwnEntries own, Executor owner) {
-    KernelIpvs kernel = null;
+  private static DataPlane open(OwnedIpvsEntries managed, Executor owner) {
+    IpvsNetlinkClient kernel = null;
     try {
-      kernel = KernelIpvs.open();
+      kernel = IpvsNetlinkClient.open();
       return new IpvsPlane(
-          kernel, own, Thread.ofPlatform().name("sluice-ipvs-list").daemon()::start, owner);
+          kernel, managed, Thread.ofPlatform().name("sluice-ipvs-list").daemon()::start, owner);
     } catch (SyscallException e) {
       if (kernel != null) {
         kernel.close();
       }
-      throw new PlaneException(IpvsTexts.lacking(e), e);
+      throw new PlaneException(IpvsOperatorMessages.unavailable(e), e);
     }
   }
 
   @Override
-  public boolean isLeftBehind() {
-    OwnEntries own = OwnEntries.in(runtimeDir);
-    if (own.services().isEmpty()) {
+  public boolean hasLeftoverPlane() {
+    OwnedIpvsEntries managed = OwnedIpvsEntries.load(runtimeDir);
+    if (managed.services().isEmpty()) {
       return false;
     }
-    try (KernelIpvs kernel = KernelIpvs.open()) {
-      return IpvsPlane.forwards(kernel, own);
+    try (IpvsNetlinkClient kernel = IpvsNetlinkClient.open()) {
+      return IpvsPlane.forwards(kernel, managed);
     } catch (SyscallException _) {
       return false;
     }
   }
 
   /**
-   * Removes the services of a killed daemon, and gives the machine its settings back. Entries of
-   * others stay; where nothing was left the kernel is not asked.
+   * Removes the services of a killed daemon, and restores the host's settings. Entries of other
+   * programs stay. If nothing was left behind, the kernel is not accessed.
    *
-   * @throws PlaneException when the kernel refuses
+   * @throws PlaneException if the kernel refuses
    */
-  public void removeLeftBehind() {
-    OwnEntries own = OwnEntries.in(runtimeDir);
-    if (!own.isEmpty()) {
-      try (Plane plane = open(own, Runnable::run)) {
+  public void removeLeftoverPlane() {
+    OwnedIpvsEntries managed = OwnedIpvsEntries.load(runtimeDir);
+    if (!managed.isEmpty()) {
+      try (DataPlane plane = open(managed, Runnable::run)) {
         plane.remove();
       }
     }

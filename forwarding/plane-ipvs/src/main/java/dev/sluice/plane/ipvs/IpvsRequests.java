@@ -52,7 +52,11 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.function.Consumer;
 
-/** Writes the requests of the netlink family IPVS, with attributes in the order of ipvsadm. */
+/**
+ * Encodes the requests of the generic netlink family IPVS, for {@link IpvsNetlinkClient}: the
+ * queries, and one request for each {@link KernelChange}. Attributes are written in the same order
+ * as ipvsadm writes them. {@link IpvsResponses} decodes the responses.
+ */
 final class IpvsRequests {
   private static final int NEW_SERVICE = 1;
   private static final int SET_SERVICE = 2;
@@ -81,27 +85,27 @@ final class IpvsRequests {
   private IpvsRequests() {}
 
   static Request service(VirtualServer.Key key) {
-    return new Request(GET_SERVICE, named(key));
+    return new Request(GET_SERVICE, serviceKey(key));
   }
 
   static Request servers(VirtualServer.Key service) {
-    return new Request(GET_DEST, named(service));
+    return new Request(GET_DEST, serviceKey(service));
   }
 
   static Request of(KernelChange change) {
     return switch (change) {
-      case KernelChange.AddService c -> new Request(NEW_SERVICE, whole(c.service()));
-      case KernelChange.EditService c -> new Request(SET_SERVICE, whole(c.service()));
-      case KernelChange.DeleteService c -> new Request(DEL_SERVICE, named(c.service()));
+      case KernelChange.AddService c -> new Request(NEW_SERVICE, allAttributes(c.service()));
+      case KernelChange.EditService c -> new Request(SET_SERVICE, allAttributes(c.service()));
+      case KernelChange.DeleteService c -> new Request(DEL_SERVICE, serviceKey(c.service()));
       case KernelChange.AddServer c ->
-          new Request(NEW_DEST, named(c.service()).andThen(whole(c.server())));
+          new Request(NEW_DEST, serviceKey(c.service()).andThen(allAttributes(c.server())));
       case KernelChange.EditServer c ->
-          new Request(SET_DEST, named(c.service()).andThen(whole(c.server())));
+          new Request(SET_DEST, serviceKey(c.service()).andThen(allAttributes(c.server())));
       case KernelChange.DeleteServer c ->
           new Request(
-              DEL_DEST, named(c.service()).andThen(nested(DEST, out -> key(out, c.server()))));
+              DEL_DEST, serviceKey(c.service()).andThen(nested(DEST, out -> key(out, c.server()))));
       case KernelChange.Zero(VirtualServer.Key key) ->
-          new Request(ZERO, key == null ? _ -> {} : named(key));
+          new Request(ZERO, key == null ? _ -> {} : serviceKey(key));
       case KernelChange.Flush _ -> new Request(FLUSH, _ -> {});
       case KernelChange.SetTimeouts c ->
           new Request(SET_CONFIG, out -> timeouts(out, c.timeouts()));
@@ -120,7 +124,7 @@ final class IpvsRequests {
     };
   }
 
-  private static Consumer<NetlinkWriter> named(VirtualServer.Key key) {
+  private static Consumer<NetlinkWriter> serviceKey(VirtualServer.Key key) {
     return nested(SERVICE, out -> key(out, key));
   }
 
@@ -135,7 +139,7 @@ final class IpvsRequests {
     }
   }
 
-  private static Consumer<NetlinkWriter> whole(KernelService s) {
+  private static Consumer<NetlinkWriter> allAttributes(KernelService s) {
     return nested(
         SERVICE,
         out -> {
@@ -161,7 +165,7 @@ final class IpvsRequests {
         .attribute(DEST_PORT, port(key.port()));
   }
 
-  private static Consumer<NetlinkWriter> whole(KernelServer s) {
+  private static Consumer<NetlinkWriter> allAttributes(KernelServer s) {
     return nested(
         DEST,
         out -> {

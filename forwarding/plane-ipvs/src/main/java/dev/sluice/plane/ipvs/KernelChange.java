@@ -8,29 +8,39 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request that changes the kernel's IPVS. The errnos are those of ip_vs_genl_set_cmd: ESRCH
- * where the service is missing, and what each says.
+ * A request that changes the kernel's IPVS, comparable to one ipvsadm command. {@link
+ * IpvsNetlinkClient#change} sends such requests.
+ *
+ * <p>Each record lists the errnos with which the kernel's {@code ip_vs_genl_set_cmd} can refuse it.
+ * In addition, a request for a service that does not exist fails with ESRCH.
  */
 public sealed interface KernelChange {
-  /** EEXIST; ENOENT: no such scheduler or engine. */
+  /**
+   * Adds a service. Fails with EEXIST, or with ENOENT if the scheduler or persistence engine does
+   * not exist.
+   */
   record AddService(KernelService service) implements KernelChange {}
 
-  /** ENOENT: no such scheduler or engine. */
+  /** Changes a service. Fails with ENOENT if the scheduler or persistence engine does not exist. */
   record EditService(KernelService service) implements KernelChange {}
 
-  /** With its servers. */
+  /** Deletes a service together with its servers. */
   record DeleteService(VirtualServer.Key service) implements KernelChange {}
 
   /**
-   * EEXIST; ERANGE: weight or thresholds; EINVAL: no unicast address, or one of the other family
-   * without a tunnel or while a sync daemon runs.
+   * Adds a real server. Fails with EEXIST, or with ERANGE for an invalid weight or threshold. Fails
+   * with EINVAL if the address is not unicast, or if it is of the other address family and either
+   * there is no tunnel or a sync daemon runs.
    */
   record AddServer(VirtualServer.Key service, KernelServer server) implements KernelChange {}
 
-  /** ENOENT: no such server; ERANGE. */
+  /**
+   * Changes a real server. Fails with ENOENT if the server does not exist, or with ERANGE for an
+   * invalid weight or threshold.
+   */
   record EditServer(VirtualServer.Key service, KernelServer server) implements KernelChange {}
 
-  /** ENOENT: no such server. */
+  /** Deletes a real server. Fails with ENOENT if the server does not exist. */
   record DeleteServer(VirtualServer.Key service, RealKey server) implements KernelChange {}
 
   /**
@@ -43,17 +53,20 @@ public sealed interface KernelChange {
   /** Deletes all services, whoever made them. */
   record Flush() implements KernelChange {}
 
-  /** A field that is 0 stays as it is. */
+  /** Sets the idle timeouts. A field that is 0 leaves its timeout unchanged. */
   record SetTimeouts(ServiceTable.Timeouts timeouts) implements KernelChange {}
 
-  /** EEXIST: one of this role runs; ENODEV: no such interface. */
+  /**
+   * Starts a sync daemon. Fails with EEXIST if one with this role is running, or with ENODEV if the
+   * interface does not exist.
+   */
   record StartDaemon(KernelSyncDaemon daemon) implements KernelChange {}
 
-  /** ESRCH: none of this role runs. */
+  /** Stops a sync daemon. Fails with ESRCH if none with this role is running. */
   record StopDaemon(KernelSyncDaemon.Role role) implements KernelChange {}
 
-  /** What it asks for, in the operator's words. */
-  default String attempt(Labels labels) {
+  /** Describes the change for the operator, as a phrase such as "add SERVER to SERVICE". */
+  default String describe(Labels labels) {
     return switch (this) {
       case AddService c -> "add " + labels.of(c.service().key());
       case EditService c -> "change " + labels.of(c.service().key());

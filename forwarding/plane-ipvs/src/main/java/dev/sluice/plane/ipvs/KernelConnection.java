@@ -3,7 +3,7 @@ package dev.sluice.plane.ipvs;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
-import dev.sluice.lvs.Plane;
+import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import java.net.Inet6Address;
 import java.net.InetAddress;
@@ -14,12 +14,16 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A line of {@code /proc/net/ip_vs_conn} (ip_vs_conn_seq_show).
+ * An entry of the IPVS connection table, parsed from a line of {@code /proc/net/ip_vs_conn}
+ * (written by the kernel's {@code ip_vs_conn_seq_show}). The entry is a connection, or a template
+ * that keeps a persistent client on its server. {@link IpvsNetlinkClient#connections} streams these
+ * entries.
  *
- * @param protocol {@code TCP}, {@code UDP}, {@code SCTP}; {@code IP}: a template of a firewall
- *     mark, which the first bytes of the virtual address hold
- * @param engine of persistence; null: none
- * @param call what the engine knows the client by; null without one
+ * @param protocol {@code TCP}, {@code UDP} or {@code SCTP}; or {@code IP} for a template of a
+ *     firewall-mark service, whose mark is in the first bytes of the virtual address
+ * @param engine the persistence engine, or null if there is none
+ * @param callId the value by which the engine identifies the client, such as a SIP Call-ID; null
+ *     without an engine
  */
 public record KernelConnection(
     String protocol,
@@ -31,30 +35,33 @@ public record KernelConnection(
     String state,
     long expiresInSeconds,
     @Nullable String engine,
-    @Nullable String call) {
+    @Nullable String callId) {
   private static final Pattern SPACES = Pattern.compile(" +");
   private static final int COLUMNS = 9;
 
-  /** Empty: the heading, or the rest of a call that has a line end in it. */
+  /**
+   * Parses a line. Returns empty for the heading, and for the continuation of a Call-ID that
+   * contains a line break.
+   */
   static Optional<KernelConnection> parse(String line) {
-    String[] words = SPACES.split(line, COLUMNS + 2);
-    if (words.length < COLUMNS) {
+    String[] tokens = SPACES.split(line, COLUMNS + 2);
+    if (tokens.length < COLUMNS) {
       return Optional.empty();
     }
-    boolean engine = words.length > COLUMNS + 1;
+    boolean engine = tokens.length > COLUMNS + 1;
     try {
       return Optional.of(
           new KernelConnection(
-              words[0],
-              address(words[1]),
-              Integer.parseInt(words[2], 16),
-              address(words[3]),
-              Integer.parseInt(words[4], 16),
-              new RealKey(address(words[5]), Integer.parseInt(words[6], 16)),
-              words[7],
-              Long.parseLong(words[8]),
-              engine ? words[COLUMNS] : null,
-              engine ? words[COLUMNS + 1] : null));
+              tokens[0],
+              address(tokens[1]),
+              Integer.parseInt(tokens[2], 16),
+              address(tokens[3]),
+              Integer.parseInt(tokens[4], 16),
+              new RealKey(address(tokens[5]), Integer.parseInt(tokens[6], 16)),
+              tokens[7],
+              Long.parseLong(tokens[8]),
+              engine ? tokens[COLUMNS] : null,
+              engine ? tokens[COLUMNS + 1] : null));
     } catch (IllegalArgumentException _) {
       return Optional.empty();
     }
@@ -64,13 +71,19 @@ public record KernelConnection(
     return Addresses.of(HexFormat.of().parseHex(hex.replace(":", "")));
   }
 
-  /** Whether it remembers a client for persistence. FTP's expected connections lack a port, too. */
+  /**
+   * Returns whether the entry is a persistence template. The state is checked too, because FTP's
+   * expected data connections also have client port 0.
+   */
   public boolean template() {
     return clientPort == 0 && (state.equals("NONE") || state.equals("ASSURED"));
   }
 
-  /** In a plane's terms; empty: of a protocol that no service has. */
-  Optional<Plane.Connection> connection() {
+  /**
+   * Converts the entry to the form that all data planes use. Returns empty for a protocol that no
+   * service can have.
+   */
+  Optional<DataPlane.Connection> connection() {
     VirtualServer.Key service =
         switch (protocol) {
           case "TCP", "UDP", "SCTP" ->
@@ -83,6 +96,7 @@ public record KernelConnection(
         };
     return Optional.ofNullable(service)
         .map(s ->
-            new Plane.Connection(s, client, clientPort, server, state, expiresInSeconds, call));
+            new DataPlane.Connection(
+                s, client, clientPort, server, state, expiresInSeconds, callId));
   }
 }

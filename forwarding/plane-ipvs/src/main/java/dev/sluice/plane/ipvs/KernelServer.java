@@ -5,10 +5,14 @@ import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
 
 /**
- * A real server as the kernel has it: a destination, in its words.
+ * A real server as IPVS stores it, which the kernel calls a destination. The record has only the
+ * fields that IPVS knows, so {@code equals} shows whether a server in the kernel matches the
+ * desired one.
  *
- * @param upperThreshold gets no new connections while it has as many; 0: no limit
- * @param lowerThreshold gets new ones again when it has fewer; not above the upper one
+ * @param upperThreshold the number of connections at which the server stops getting new ones; 0 for
+ *     no limit
+ * @param lowerThreshold the number of connections below which the server gets new ones again; must
+ *     not exceed the upper threshold
  */
 public record KernelServer(
     RealKey key,
@@ -37,7 +41,7 @@ public record KernelServer(
   public record Listed(
       KernelServer server, long active, long inactive, long persistent, KernelStats stats) {}
 
-  /** What the kernel lists when it has this server. */
+  /** Converts a desired server into the form in which the kernel would list it. */
   static KernelServer of(ServiceTable.Real real) {
     Method method =
         switch (real.method()) {
@@ -51,7 +55,7 @@ public record KernelServer(
         method,
         real.weight(),
         real.upperThreshold(),
-        // The kernel refuses a greater one, also where there is no limit.
+        // The kernel refuses a lower threshold above the upper one, even if the upper one is 0.
         Math.min(real.lowerThreshold(), real.upperThreshold()),
         method == Method.TUNNEL ? real.tunnel() : Tunnel.ipip());
   }

@@ -6,14 +6,16 @@ import dev.sluice.lvs.ServiceTable;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A virtual service as the kernel has it, without its servers.
+ * A virtual service as IPVS stores it, without its real servers. The record has only the fields
+ * that IPVS knows, so {@code equals} shows whether a service in the kernel matches the desired one.
  *
- * @param scheduler {@code none}: it has none
- * @param flags IP_VS_SVC_F_* of linux/ip_vs.h, without the kernel's own HASHED
- * @param timeoutSeconds of persistence
- * @param clientPrefix clients that agree in so many leading bits are one; all bits without
- *     persistence
- * @param engine of persistence; null: none
+ * @param scheduler the scheduler's name, or {@code none} if the service has no scheduler
+ * @param flags the IP_VS_SVC_F_* flags of linux/ip_vs.h, without HASHED, which the kernel sets
+ *     itself
+ * @param timeoutSeconds the persistence timeout
+ * @param clientPrefix the prefix length by which persistence groups clients; the full address
+ *     length without persistence
+ * @param engine the persistence engine, or null if there is none
  */
 public record KernelService(
     VirtualServer.Key key,
@@ -37,7 +39,7 @@ public record KernelService(
   /** A service in the kernel's list. */
   public record Listed(KernelService service, KernelStats stats) {}
 
-  /** What the kernel lists when it has this service. */
+  /** Converts a desired service into the form in which the kernel would list it. */
   static KernelService of(ServiceTable.Service s) {
     ServiceTable.Persistence persistence = s.persistence();
     boolean persistent = persistence.timeoutSeconds() > 0;

@@ -1,13 +1,16 @@
 package dev.sluice.plane.ipvs;
 
-import dev.sluice.lvs.Plane;
+import dev.sluice.lvs.DataPlane;
 
 /**
- * The kernel's statistics of a service or a server. Its estimator renews them every two seconds.
+ * The traffic statistics that IPVS keeps for a service or a real server. The kernel's estimator
+ * updates them every two seconds.
  *
- * @param rates averages, a second
+ * @param totals the running totals
+ * @param rates the average rates per second
  */
-public record KernelStats(Plane.Counters totals, Plane.Counters rates) {
+public record KernelStats(DataPlane.Counters totals, DataPlane.Counters rates) {
   /** Nothing was counted. */
-  public static final KernelStats NONE = new KernelStats(Plane.Counters.NONE, Plane.Counters.NONE);
+  public static final KernelStats NONE =
+      new KernelStats(DataPlane.Counters.NONE, DataPlane.Counters.NONE);
 }

@@ -2,7 +2,7 @@ package dev.sluice.plane.ipvs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.lvs.Plane;
+import dev.sluice.lvs.DataPlane;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -12,18 +12,18 @@ import org.junit.jupiter.api.Test;
 
 /** The lines of {@code /proc/net/ip_vs_conn}, and their pages. */
 class ConnectionsTest {
-  private static final int ENTRIES = 2 * ConnectionPages.PAGE + 7;
+  private static final int ENTRIES = 2 * ConnectionPager.PAGE_SIZE + 7;
 
   private final AtomicInteger opened = new AtomicInteger();
   private final AtomicInteger closed = new AtomicInteger();
 
-  private static Plane.Connection read(String line) {
+  private static DataPlane.Connection read(String line) {
     return KernelConnection.parse(line).orElseThrow().connection().orElseThrow();
   }
 
   @Test
   void linesOfBothFamiliesMarksAndCalls() {
-    Plane.Connection six =
+    DataPlane.Connection six =
         read(
             "TCP 2001:0db8:000c:0000:0000:0000:0000:0005 A803"
                 + " 2001:0db8:0009:0000:0000:0000:0000:0009 0050 0A02000B 1F90 ESTABLISHED     890");
@@ -34,7 +34,7 @@ class ConnectionsTest {
     assertThat(read("IP  C6336401 0000 00000042 0000 0A02000D 0000 ASSURED          50").service())
         .hasToString("fwmark 66");
     assertThat(
-            read("UDP C6336415 0000 0A090909 13C4 0A02000B 13C4 ASSURED     50 sip a b@c").call())
+            read("UDP C6336415 0000 0A090909 13C4 0A02000B 13C4 ASSURED     50 sip a b@c").callId())
         .isEqualTo("a b@c");
   }
 
@@ -56,10 +56,10 @@ class ConnectionsTest {
         .onClose(closed::incrementAndGet);
   }
 
-  private static List<Integer> ports(ConnectionPages pages, long from) {
+  private static List<Integer> ports(ConnectionPager pages, long from) {
     List<Integer> ports = new ArrayList<>();
     for (long at = from; at >= 0; ) {
-      Plane.Page page = pages.page(at, false);
+      DataPlane.Page page = pages.page(at, false);
       page.connections().forEach(c -> ports.add(c.clientPort()));
       at = page.next();
     }
@@ -68,7 +68,7 @@ class ConnectionsTest {
 
   @Test
   void aWalkReadsTheFileOnce() {
-    try (var pages = new ConnectionPages(this::table)) {
+    try (var pages = new ConnectionPager(this::table)) {
       assertThat(ports(pages, 0)).isEqualTo(IntStream.range(0, ENTRIES).boxed().toList());
       assertThat(List.of(opened.get(), closed.get())).containsExactly(1, 1);
     }
@@ -76,10 +76,10 @@ class ConnectionsTest {
 
   @Test
   void readersAtTheSamePlaceBothGetAll() {
-    try (var pages = new ConnectionPages(this::table)) {
+    try (var pages = new ConnectionPager(this::table)) {
       long one = pages.page(0, false).next();
       long other = pages.page(0, false).next();
-      List<Integer> rest = IntStream.range(ConnectionPages.PAGE, ENTRIES).boxed().toList();
+      List<Integer> rest = IntStream.range(ConnectionPager.PAGE_SIZE, ENTRIES).boxed().toList();
       assertThat(ports(pages, one)).isEqualTo(rest);
       assertThat(ports(pages, other)).isEqualTo(rest);
       var _ = pages.page(0, false); // and goes away

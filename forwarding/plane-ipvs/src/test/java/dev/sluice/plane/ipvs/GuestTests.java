@@ -1,7 +1,7 @@
 package dev.sluice.plane.ipvs;
 
-import dev.sluice.lab.Host;
 import dev.sluice.lab.Lab;
+import dev.sluice.lab.LabHost;
 import dev.sluice.linux.NetworkNamespace;
 import dev.sluice.linux.TemporarySysctls;
 import java.io.PrintWriter;
@@ -22,12 +22,12 @@ final class GuestTests {
   static final String PASSED = "passed";
   static final String SKIPPED = "skipped: ";
 
-  private static final ThreadLocal<Host> HOST = new ThreadLocal<>();
+  private static final ThreadLocal<LabHost> HOST = new ThreadLocal<>();
 
   private GuestTests() {}
 
   /** The machine on which the calling test runs. */
-  static Host host() {
+  static LabHost host() {
     return Objects.requireNonNull(HOST.get(), "not inside the guest");
   }
 
@@ -48,7 +48,7 @@ final class GuestTests {
   private static String run(Constructor<?> constructor, Method test) throws Exception {
     test.setAccessible(true);
     try (Lab lab = Lab.open()) {
-      Host host = lab.host("director");
+      LabHost host = lab.host("director");
       return NetworkNamespace.in(
           host.namespaceFile(),
           () -> {
@@ -57,7 +57,7 @@ final class GuestTests {
               test.invoke(constructor.newInstance());
               return PASSED;
             } finally {
-              TemporarySysctls.giveBackAll(); // the next namespace may get this one's number
+              TemporarySysctls.revertAll(); // the next namespace may get this one's number
             }
           });
     } catch (InvocationTargetException e) {

@@ -41,7 +41,7 @@ final class InGuestKernel implements InvocationInterceptor {
       ReflectiveInvocationContext<Method> test,
       ExtensionContext context) {
     invocation.skip();
-    GuestKernel.lacking().ifPresent(Assumptions::abort);
+    GuestKernel.missingPrerequisite().ifPresent(Assumptions::abort);
     String report =
         context
             .getRoot()

@@ -2,9 +2,9 @@ package dev.sluice.plane.ipvs;
 
 import dev.sluice.config.model.service.LvsSetting;
 import dev.sluice.lab.Await;
-import dev.sluice.lab.Host;
 import dev.sluice.lab.LabException;
-import dev.sluice.lvs.Plane;
+import dev.sluice.lab.LabHost;
+import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.contract.PlaneContract;
@@ -25,9 +25,9 @@ class IpvsPlaneContractTest extends PlaneContract {
 
   private static final class OnTheWire implements Subject {
     private final Wire wire;
-    private final Plane plane;
+    private final DataPlane plane;
 
-    OnTheWire(Host host) {
+    OnTheWire(LabHost host) {
       wire = new Wire(host);
       // The contract speaks of the kernel's defaults.
       var spec = new PlaneSpec(List.of(new LvsSetting("expire_nodest_conn", 0)), 0, 0, 0);
@@ -36,7 +36,7 @@ class IpvsPlaneContractTest extends PlaneContract {
     }
 
     @Override
-    public Plane plane() {
+    public DataPlane plane() {
       return plane;
     }
 

@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.sluice.config.model.service.LvsSetting;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lab.Await;
-import dev.sluice.lab.Command;
-import dev.sluice.lab.Host;
+import dev.sluice.lab.ExternalCommand;
+import dev.sluice.lab.LabHost;
 import dev.sluice.linux.Errno;
 import dev.sluice.linux.Sysctl;
-import dev.sluice.lvs.Plane;
+import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.PlaneEvent;
 import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.PlaneSpec;
@@ -36,7 +36,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("ipvs")
 @ExtendWith(InGuestKernel.class)
 class IpvsPlaneTest {
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
   private static final String WEB =
       """
@@ -66,10 +66,10 @@ class IpvsPlaneTest {
     return new IpvsPlaneFactory(GuestTests.host().lab().folder("run"));
   }
 
-  private static Plane open(LvsSetting... settings) {
+  private static DataPlane open(LvsSetting... settings) {
 
-    OwnEntries own = OwnEntries.in(GuestTests.host().lab().folder("run"));
-    Plane plane = new IpvsPlane(KernelIpvs.open(), own, Runnable::run, Runnable::run);
+    OwnedIpvsEntries own = OwnedIpvsEntries.load(GuestTests.host().lab().folder("run"));
+    DataPlane plane = new IpvsPlane(IpvsNetlinkClient.open(), own, Runnable::run, Runnable::run);
     plane.configure(spec(settings));
     return plane;
   }
@@ -78,10 +78,11 @@ class IpvsPlaneTest {
     return new PlaneSpec(List.of(settings), 0, 0, 0);
   }
 
-  private static String ipvsadm(Host host, String input, String... words) {
-    Assumptions.assumeTrue(Command.find("ipvsadm").isPresent(), "apt-get install ipvsadm");
+  private static String ipvsadm(LabHost host, String input, String... words) {
+    Assumptions.assumeTrue(ExternalCommand.find("ipvsadm").isPresent(), "apt-get install ipvsadm");
     Stream<String> start = Stream.of("ip", "netns", "exec", host.namespace(), "ipvsadm");
-    return Command.run(Stream.concat(start, Stream.of(words)).toList(), input, PATIENCE).orThrow();
+    return ExternalCommand.run(Stream.concat(start, Stream.of(words)).toList(), input, TIMEOUT)
+        .orThrow();
   }
 
   private static void byHand(String rules) {
@@ -102,9 +103,9 @@ class IpvsPlaneTest {
 
   @Test
   void theTableIsTheOneThatIpvsadmMakes() {
-    Host other = GuestTests.host().lab().host("other");
+    LabHost other = GuestTests.host().lab().host("other");
     ipvsadm(other, EVERYTHING, "-R");
-    try (Plane plane = open()) {
+    try (DataPlane plane = open()) {
       assertThat(plane.apply(Tables.of(EVERYTHING)).servicesAdded()).isEqualTo(7);
       assertThat(saved().lines())
           .hasSize(13)
@@ -112,9 +113,10 @@ class IpvsPlaneTest {
       assertThat(ipvsadm(GuestTests.host(), "", "-Ln", "--thresholds"))
           .containsPattern("10.2.0.11:8080 +10 +5 ");
     }
-    try (Plane next = open()) {
-      assertThat(next.apply(Tables.of(EVERYTHING)).unchanged()).isTrue();
-      assertThat(next.apply(Tables.of(WEB))).isEqualTo(new Plane.ApplyResult(0, 1, 6, List.of()));
+    try (DataPlane next = open()) {
+      assertThat(next.apply(Tables.of(EVERYTHING)).isUnchanged()).isTrue();
+      assertThat(next.apply(Tables.of(WEB)))
+          .isEqualTo(new DataPlane.ApplyResult(0, 1, 6, List.of()));
       assertThat(saved()).isEqualTo(WEB);
     }
   }
@@ -122,22 +124,23 @@ class IpvsPlaneTest {
   @Test
   void aSuccessorTouchesNothingAndKnowsWhatIsItsOwn() {
     String wrr = WEB.replace("-s rr", "-s wrr").replace("11:80 -g -w 1", "11:80 -g -w 2");
-    assertThat(factory().isLeftBehind()).isFalse();
+    assertThat(factory().hasLeftoverPlane()).isFalse();
     try (Wire wire = new Wire(GuestTests.host())) {
-      try (Plane killed = open()) {
+      try (DataPlane killed = open()) {
         assertThat(killed.status().adopted()).isFalse();
         var _ = killed.apply(Tables.of(wrr + "-A -u 192.0.2.10:53 -s rr"));
         assertThat(wire.tcp(20000, Wire.SYN)).isEqualTo(12);
       }
-      assertThat(factory().isLeftBehind()).isTrue();
-      try (Plane next = open()) {
+      assertThat(factory().hasLeftoverPlane()).isTrue();
+      try (DataPlane next = open()) {
         assertThat(next.status().adopted()).isTrue();
-        assertThat(next.apply(Tables.of(wrr))).isEqualTo(new Plane.ApplyResult(0, 0, 1, List.of()));
+        assertThat(next.apply(Tables.of(wrr)))
+            .isEqualTo(new DataPlane.ApplyResult(0, 0, 1, List.of()));
         // An edit of a server would have begun another round, at 12.
         assertThat(wire.tcp(20001, Wire.SYN)).isEqualTo(11);
         assertThat(wire.tcp(20000, Wire.ACK)).isEqualTo(12);
       }
-      try (Plane third = open()) {
+      try (DataPlane third = open()) {
         var _ = third.apply(Tables.of("-A -t 192.0.2.10:80 -s rr"));
         assertThat(saved()).isEqualTo("-A -t 192.0.2.10:80 -s rr\n");
       }
@@ -148,7 +151,7 @@ class IpvsPlaneTest {
   void entriesOfOthersAreNamedAndStay() {
     String service = "-A -t 192.0.2.99:25 -s rr\n-a -t 192.0.2.99:25 -r 10.2.0.11:25 -m -w 1\n";
     String server = "-a -t 192.0.2.10:80 -r 10.2.0.13:80 -g -w 1\n";
-    try (Plane plane = open()) {
+    try (DataPlane plane = open()) {
       var _ = plane.apply(Tables.of(WEB));
       plane.tick();
       assertThat(plane.warnings()).isEmpty();
@@ -161,9 +164,9 @@ class IpvsPlaneTest {
       var _ = plane.apply(Tables.of("-A -t 192.0.2.10:80 -s rr"));
       assertThat(saved()).isEqualTo("-A -t 192.0.2.10:80 -s rr\n" + server + service);
     }
-    factory().removeLeftBehind();
+    factory().removeLeftoverPlane();
     assertThat(saved()).isEqualTo(service);
-    assertThat(factory().isLeftBehind()).isFalse();
+    assertThat(factory().hasLeftoverPlane()).isFalse();
     assertThat(GuestTests.host().lab().folder("run")).isEmptyDirectory();
   }
 
@@ -171,8 +174,8 @@ class IpvsPlaneTest {
   void aConfiguredServerThatIsDownGoesWhoeverAddedIt() {
     byHand(WEB);
     String alive = WEB.replace("-a -t 192.0.2.10:80 -r 10.2.0.12:80 -g -w 1\n", "");
-    try (Plane plane = open()) {
-      plane.claim((_, server) -> server.toString().equals("10.2.0.12:80"));
+    try (DataPlane plane = open()) {
+      plane.claimServers((_, server) -> server.toString().equals("10.2.0.12:80"));
       var _ = plane.apply(Tables.of(alive));
       assertThat(saved()).isEqualTo(alive);
       assertThat(plane.warnings()).isEmpty();
@@ -180,10 +183,10 @@ class IpvsPlaneTest {
   }
 
   @Test
-  void whatOthersDoToOurEntriesIsUndoneAndTold() {
+  void externalChangesToOurEntriesAreRevertedAndReported() {
     List<PlaneEvent> events = new ArrayList<>();
-    try (Plane plane = open()) {
-      plane.listen(events::add);
+    try (DataPlane plane = open()) {
+      plane.setListener(events::add);
       var _ = plane.apply(Tables.of(WEB));
       plane.tick();
       assertThat(events).isEmpty();
@@ -201,8 +204,8 @@ class IpvsPlaneTest {
   void anotherThreadListsAndItsOldListMisleadsNobody() throws InterruptedException {
     BlockingQueue<Runnable> owner = new LinkedBlockingQueue<>();
     List<PlaneEvent> events = new ArrayList<>();
-    try (Plane plane = factory().open(spec(), owner::add)) {
-      plane.listen(events::add);
+    try (DataPlane plane = factory().open(spec(), owner::add)) {
+      plane.setListener(events::add);
       var _ = plane.apply(Tables.of("-A -u 192.0.2.10:53 -s rr"));
       plane.tick();
       Runnable comparison = owner.poll(1, TimeUnit.MINUTES);
@@ -220,8 +223,8 @@ class IpvsPlaneTest {
   }
 
   @Test
-  void aRefusedServerIsNamedAndAllElseIsInForce() {
-    try (Plane plane = open()) {
+  void aRefusedServerIsNamedAndAllElseIsActive() {
+    try (DataPlane plane = open()) {
       ServiceTable bad = Tables.of(WEB.replace("10.2.0.11", "224.0.0.1"));
       for (int i = 0; i < 2; i++) {
         assertThatThrownBy(() -> plane.apply(bad))
@@ -236,12 +239,12 @@ class IpvsPlaneTest {
   }
 
   @Test
-  void theMachineGetsItsSettingsBack() {
-    try (KernelIpvs kernel = KernelIpvs.open()) {
+  void theHostGetsItsSettingsBack() {
+    try (IpvsNetlinkClient kernel = IpvsNetlinkClient.open()) {
       var machine = new Timeouts(777, 120, 55);
       kernel.change(new KernelChange.SetTimeouts(machine));
       Sysctl.write("net.ipv4.vs.conn_reuse_mode", "2");
-      try (Plane killed =
+      try (DataPlane killed =
           open(
               new LvsSetting("timeout_tcp", 100),
               new LvsSetting("conn_reuse_mode", 0),
@@ -254,7 +257,7 @@ class IpvsPlaneTest {
         assertThat(sysctl("expire_nodest_conn")).isEqualTo("1");
         assertThat(killed.warnings()).singleElement().asString().contains("net.ipv4.vs.conn_max");
       }
-      try (Plane next = open(new LvsSetting("timeout_udp", 10))) {
+      try (DataPlane next = open(new LvsSetting("timeout_udp", 10))) {
         assertThat(kernel.timeouts()).isEqualTo(new Timeouts(777, 120, 10));
         assertThat(sysctl("conn_reuse_mode")).isEqualTo("2");
         next.timeouts(new Timeouts(0, 30, 20));
@@ -269,7 +272,7 @@ class IpvsPlaneTest {
   @Test
   void packetsLeaveByEveryMethod() {
     try (Wire wire = new Wire(GuestTests.host());
-        Plane plane = open()) {
+        DataPlane plane = open()) {
       List<String> seen = new ArrayList<>();
       int port = 20000;
       for (String method :
@@ -294,11 +297,13 @@ class IpvsPlaneTest {
   void theDeadlineOfADrainEndsConnections() {
     ServiceTable.Service web = Tables.of(WEB).services().getFirst();
     try (Wire wire = new Wire(GuestTests.host());
-        Plane plane = open()) {
+        DataPlane plane = open()) {
       var _ = plane.apply(Tables.of(WEB));
       assertThat(wire.tcp(20000, Wire.SYN)).isEqualTo(12);
       var reals =
-          List.of(web.reals().getFirst(), web.reals().getLast().as(ServiceTable.Lost.ENDED));
+          List.of(
+              web.reals().getFirst(),
+              web.reals().getLast().withExclusion(ServiceTable.Exclusion.DRAIN_EXPIRED));
       var _ =
           plane.apply(new ServiceTable(List.of(new ServiceTable.Service(web.key(), "rr", reals))));
       // The director's own stack gets it, and resets the client.
@@ -316,7 +321,7 @@ class IpvsPlaneTest {
   @Test
   void ratesComeFromTheListing() {
     try (Wire wire = new Wire(GuestTests.host());
-        Plane plane = open()) {
+        DataPlane plane = open()) {
       var _ = plane.apply(Tables.of(WEB));
       assertThat(wire.tcp(20000, Wire.SYN)).isEqualTo(12);
       GuestTests.host()
@@ -328,19 +333,19 @@ class IpvsPlaneTest {
                           .anyMatch(real -> real.counters().connections() == 1)
                       && plane.counters().getFirst().counters().connections() == 1);
       plane.tick();
-      List<Plane.ServiceCounters> listed = plane.counters();
+      List<DataPlane.ServiceCounters> listed = plane.counters();
       byHand("-Z\n");
       assertThat(plane.sampledCounters(Set.of(web()))).isEqualTo(listed);
       plane.tick();
       assertThat(plane.sampledCounters(Set.of(web())).getFirst().counters())
-          .isEqualTo(Plane.Counters.NONE);
+          .isEqualTo(DataPlane.Counters.NONE);
     }
   }
 
   @Test
   void connectionsAndTemplatesAreListedAndTheirServiceCountsAsChanged() {
     try (Wire wire = new Wire(GuestTests.host());
-        Plane plane = open()) {
+        DataPlane plane = open()) {
       var _ = plane.apply(Tables.of(WEB.replace("-s rr", "-s rr -p 60") + "-A -f 1 -s rr"));
       plane.tick();
       assertThat(plane.changedServices()).hasSize(2);
@@ -364,7 +369,7 @@ class IpvsPlaneTest {
     var master = new KernelSyncDaemon(Role.MASTER, "d0", 7, 1400, group, 9000, 5);
     var nowhere = new KernelSyncDaemon(Role.BACKUP, "none0", 7, 0, null, 0, 0);
     try (Wire _ = new Wire(GuestTests.host());
-        KernelIpvs kernel = KernelIpvs.open()) {
+        IpvsNetlinkClient kernel = IpvsNetlinkClient.open()) {
       assertThat(
               kernel.change(
                   List.of(
@@ -372,7 +377,7 @@ class IpvsPlaneTest {
                       new KernelChange.StartDaemon(master),
                       new KernelChange.StartDaemon(master),
                       new KernelChange.StartDaemon(nowhere))))
-          .extracting(KernelIpvs.Refused::errno)
+          .extracting(IpvsNetlinkClient.Refused::errno)
           .containsExactly(Errno.ESRCH, Errno.EEXIST, Errno.ENODEV);
       assertThat(kernel.daemons()).containsExactly(master);
       // The stop of a thread that has never run ends with EINTR, to which netlink sends no answer.
@@ -384,7 +389,7 @@ class IpvsPlaneTest {
   }
 
   private static boolean syncThreadSleeps() {
-    return Command.run(List.of("ps", "-eo", "state=,comm=")).out().contains("S ipvs-m:");
+    return ExternalCommand.run(List.of("ps", "-eo", "state=,comm=")).out().contains("S ipvs-m:");
   }
 
   @Test
@@ -393,13 +398,13 @@ class IpvsPlaneTest {
     for (int port = 1; port <= 400; port++) {
       rules.append(WEB.replace(":80", ":" + port));
     }
-    try (Plane plane = open()) {
+    try (DataPlane plane = open()) {
       assertThat(plane.apply(Tables.of(rules.toString())).servicesAdded()).isEqualTo(400);
       assertThat(plane.counters()).hasSize(400).allMatch(s -> s.reals().size() == 2);
       byHand("-d -t 192.0.2.10:399 -r 10.2.0.11:399\n");
       Await.until(
           "the service's turn",
-          PATIENCE,
+          TIMEOUT,
           () -> {
             plane.tick();
             return plane.counters().stream().allMatch(s -> s.reals().size() == 2);

@@ -6,12 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.forwarding.Tunnel;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.lab.Json;
+import dev.sluice.lab.LenientJson;
 import dev.sluice.linux.netlink.GenericNetlink;
 import dev.sluice.linux.netlink.GenericNetlink.Request;
 import dev.sluice.linux.netlink.NetlinkReader;
 import dev.sluice.linux.netlink.NetlinkWriter;
-import dev.sluice.lvs.Plane;
+import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.golden.IpvsVectors;
@@ -164,16 +164,16 @@ class RecordedNetlinkTest {
 
   @Test
   void servicesAreReadAsTheyWereWritten() {
-    assertThat(answers("dump services", IpvsAnswers::service))
+    assertThat(answers("dump services", IpvsResponses::service))
         .extracting(s -> s.orElseThrow().service())
         .containsExactly(ONE_PACKET, HASHING, IPV6, SIP, MARK);
-    assertThat(answers("get one service", IpvsAnswers::service))
+    assertThat(answers("get one service", IpvsResponses::service))
         .containsExactly(Optional.of(new KernelService.Listed(HASHING, KernelStats.NONE)));
   }
 
   @Test
-  void soAreServers() {
-    assertThat(answers("dump dests of the service", IpvsAnswers::server))
+  void serversAreReadAsTheyWereWritten() {
+    assertThat(answers("dump dests of the service", IpvsResponses::server))
         .containsExactly(
             new KernelServer.Listed(TUNNELLED, 0, 0, 0, KernelStats.NONE),
             new KernelServer.Listed(QUIET, 0, 0, 0, KernelStats.NONE));
@@ -182,12 +182,12 @@ class RecordedNetlinkTest {
   @Test
   void daemonsTimeoutsAndVersion() {
     InetAddress group = InetAddress.ofLiteral("224.0.0.81");
-    assertThat(answers("dump daemons", IpvsAnswers::daemon))
+    assertThat(answers("dump daemons", IpvsResponses::daemon))
         .containsExactly(new KernelSyncDaemon(Role.MASTER, "d0", 7, 1472, group, 8848, 1), BACKUP);
-    assertThat(answers("GET_CONFIG after", IpvsAnswers::timeouts))
+    assertThat(answers("GET_CONFIG after", IpvsResponses::timeouts))
         .containsExactly(new ServiceTable.Timeouts(1000, 120, 100));
-    assertThat(answers("GET_INFO", IpvsAnswers::info))
-        .containsExactly(new KernelIpvs.Summary("1.2.1", 4096));
+    assertThat(answers("GET_INFO", IpvsResponses::info))
+        .containsExactly(new IpvsNetlinkClient.Summary("1.2.1", 4096));
   }
 
   /** The recorded statistics are all 0. */
@@ -205,15 +205,15 @@ class RecordedNetlinkTest {
               }
               out.end(stats).attributeU32(IpvsAttribute.DEST_ACTIVE_CONNS, 7).end(server);
             });
-    KernelServer.Listed read = IpvsAnswers.server(reader(message(answer)));
-    assertThat(read.stats().totals()).isEqualTo(new Plane.Counters(1, 2, 3, (1L << 32) + 4, 5));
-    assertThat(read.stats().rates()).isEqualTo(new Plane.Counters(6, 7, 8, 9, 10));
+    KernelServer.Listed read = IpvsResponses.server(reader(message(answer)));
+    assertThat(read.stats().totals()).isEqualTo(new DataPlane.Counters(1, 2, 3, (1L << 32) + 4, 5));
+    assertThat(read.stats().rates()).isEqualTo(new DataPlane.Counters(6, 7, 8, 9, 10));
     assertThat(read.active()).isEqualTo(7);
   }
 
   private static <T> List<T> answers(String label, Function<NetlinkReader, T> read) {
     List<T> all = new ArrayList<>();
-    for (Json reply : exchange(label).get("replies").items()) {
+    for (LenientJson reply : exchange(label).get("replies").items()) {
       if (reply.get("kind").text().equals("message")) {
         all.add(read.apply(reader(bytes(reply.get("hex").text()))));
       }
@@ -221,10 +221,10 @@ class RecordedNetlinkTest {
     return all;
   }
 
-  private static Json exchange(String label) {
+  private static LenientJson exchange(String label) {
     return IpvsVectors.lines(IpvsVectors.file("netlink.jsonl")).stream()
         .filter(line -> line.startsWith("{\"label\": \"" + label + "\""))
-        .map(Json::parse)
+        .map(LenientJson::parse)
         .findFirst()
         .orElseThrow(() -> new AssertionError("no exchange " + label));
   }

@@ -3,8 +3,8 @@ package dev.sluice.plane.ipvs;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 
 import dev.sluice.lab.Await;
-import dev.sluice.lab.Command;
-import dev.sluice.lab.Host;
+import dev.sluice.lab.ExternalCommand;
+import dev.sluice.lab.LabHost;
 import dev.sluice.linux.Sysctl;
 import dev.sluice.linux.socket.PacketSocket;
 import dev.sluice.linux.socket.RawIpSocket;
@@ -59,9 +59,9 @@ final class Wire implements AutoCloseable {
   private final RawIpSocket marker = RawIpSocket.open(EXPERIMENTAL);
   private byte[] frame = {};
 
-  Wire(Host director) {
+  Wire(LabHost director) {
     List<String> ip = List.of("ip", "-n", director.namespace(), "-batch", "-");
-    Command.run(ip, SETUP, Duration.ofMinutes(1)).orThrow();
+    ExternalCommand.run(ip, SETUP, Duration.ofMinutes(1)).orThrow();
     Sysctl.write("net.ipv4.icmp_ratemask", "0");
     cable = PacketSocket.listen(IFINDEX, ETH_P_IP);
     // Until the kernel has noticed the carrier, the director's end sends nothing.

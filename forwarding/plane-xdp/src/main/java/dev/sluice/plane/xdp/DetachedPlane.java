@@ -7,35 +7,44 @@ import dev.sluice.linux.MacAddress;
 import dev.sluice.linux.bpf.BpfProgram;
 import dev.sluice.linux.bpf.Jiffies;
 import dev.sluice.linux.netlink.Link;
-import dev.sluice.linux.netlink.RouteNetlink;
+import dev.sluice.linux.netlink.RtnetlinkClient;
 import dev.sluice.lvs.ServiceTable;
+import dev.sluice.plane.xdp.layout.DeviceTable;
 import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.Verdict;
-import dev.sluice.plane.xdp.layout.XdpDevices;
-import dev.sluice.plane.xdp.maps.ChangeFlags;
+import dev.sluice.plane.xdp.maps.ConnectionDirtyBits;
 import dev.sluice.plane.xdp.maps.PlaneMaps;
-import dev.sluice.plane.xdp.options.Options;
-import dev.sluice.plane.xdp.route.NextHops;
+import dev.sluice.plane.xdp.options.PlaneOptions;
+import dev.sluice.plane.xdp.route.NextHopResolver;
 import dev.sluice.plane.xdp.service.RealServerRecords;
 import java.lang.foreign.MemorySegment;
 import java.net.InetAddress;
 import java.util.List;
 
 /**
- * A plane without devices and pins, for the kernel's test-run: its device is lo, whose MAC is all
- * zeros, and every real server has a made-up next hop.
+ * An {@link XdpPlane} for tests and benchmarks that is attached to no network device. Packets reach
+ * its BPF programs through the kernel's test run ({@code BPF_PROG_TEST_RUN}), usually from a {@link
+ * PacketSender}.
+ *
+ * <p>A test run presents each packet as if it had arrived on the loopback device, whose MAC address
+ * is all zeros. Every real server gets a fake next hop, so no routes or neighbors are needed. All
+ * work, including the sweeps that expire connections, runs on the caller's thread. The class is not
+ * part of the product's jar.
  */
 public final class DetachedPlane implements AutoCloseable {
-  private static final MacAddress SOURCE = new MacAddress(0x02aa00000001L);
+  private static final MacAddress SOURCE_MAC = new MacAddress(0x02aa00000001L);
 
-  /** A device towards the servers, that is not there. */
-  private static final int SERVERS = 77;
+  /** The interface index of the nonexistent device through which the real servers are reached. */
+  private static final int SERVER_IFINDEX = 77;
 
-  /** Far more than a table of eight million needs. */
-  private static final int SWEEPS = 1000;
+  /**
+   * The limit for {@link #sweepUntilStable}. A table of eight million entries needs far fewer
+   * sweeps.
+   */
+  private static final int MAX_SWEEPS = 1000;
 
-  /** So many sweeps renew both filters. */
-  private static final int CALM_SWEEPS = 5;
+  /** The number of consecutive sweeps that rebuild both Bloom filters of the connection table. */
+  private static final int STABLE_SWEEPS = 5;
 
   private final XdpPlane plane;
 
@@ -43,154 +52,173 @@ public final class DetachedPlane implements AutoCloseable {
     this.plane = plane;
   }
 
-  /** Loads the programs. */
-  public static DetachedPlane open(Options options) {
+  /** Loads the BPF programs for a plane that is not pinned and uses the kernel's clock. */
+  public static DetachedPlane open(PlaneOptions options) {
     return open(
         options,
-        new XdpPlane.Setting(/* pinned= */ false, /* attached= */ false, /* testClock= */ false));
+        new XdpPlane.Environment(
+            /* pinned= */ false, /* attached= */ false, /* testClock= */ false));
   }
 
-  /** Loads the programs for a plane whose time is set by {@link #setClock}. */
-  public static DetachedPlane withClock(Options options) {
+  /** Loads the BPF programs for a plane whose time is set by {@link #setClock}. */
+  public static DetachedPlane withTestClock(PlaneOptions options) {
     return open(
         options,
-        new XdpPlane.Setting(/* pinned= */ false, /* attached= */ false, /* testClock= */ true));
+        new XdpPlane.Environment(
+            /* pinned= */ false, /* attached= */ false, /* testClock= */ true));
   }
 
   /**
-   * Loads the programs for a pinned plane: a second one takes over the first one's tables. {@link
-   * XdpPlane#remove} ends it.
+   * Loads the BPF programs for a plane that is pinned in the BPF file system. A second plane with
+   * the same options adopts the tables of the first. Call {@link XdpPlane#remove} to remove the
+   * pins.
    */
-  public static DetachedPlane pinned(Options options) {
+  public static DetachedPlane pinned(PlaneOptions options) {
     return open(
         options,
-        new XdpPlane.Setting(/* pinned= */ true, /* attached= */ false, /* testClock= */ false));
+        new XdpPlane.Environment(
+            /* pinned= */ true, /* attached= */ false, /* testClock= */ false));
   }
 
-  static DetachedPlane open(Options options, XdpPlane.Setting setting) {
-    return of(XdpPlane.open(options, setting));
+  static DetachedPlane open(PlaneOptions options, XdpPlane.Environment environment) {
+    return of(XdpPlane.open(options, environment));
   }
 
   static DetachedPlane of(XdpPlane plane) {
-    XdpDevices devices = new XdpDevices(plane.maps().devices);
-    try (RouteNetlink netlink = RouteNetlink.open()) {
+    DeviceTable devices = new DeviceTable(plane.maps().devices);
+    try (RtnetlinkClient netlink = RtnetlinkClient.open()) {
       for (Link link : netlink.links()) {
         MacAddress mac = link.mac();
         devices.write(link.index(), mac == null ? new MacAddress(0) : mac, Layout.DEVICE_XMIT);
       }
     }
-    devices.write(SERVERS, SOURCE, Layout.DEVICE_XMIT);
+    devices.write(SERVER_IFINDEX, SOURCE_MAC, Layout.DEVICE_XMIT);
     return new DetachedPlane(plane);
   }
 
-  /** Applies a table, and sends every server's packets to 02:00:00:00:00:NN, its last byte. */
+  /**
+   * Applies a service table, and gives each real server the MAC address 02:00:00:00:00:NN, where NN
+   * is the last byte of its IP address.
+   */
   public void apply(ServiceTable table) {
     var _ = plane.apply(table);
-    resolve();
+    writeFakeNextHops();
   }
 
   /**
-   * Sweeps as the daemon does once a second, until the connection table and its filters have the
-   * right size.
+   * Runs the sweep, which the daemon runs once per second, until the connection table and its Bloom
+   * filters have the right size.
    */
-  public void settle() {
-    int calm = 0;
-    for (int i = 0; i < SWEEPS && calm < CALM_SWEEPS; i++) {
+  public void sweepUntilStable() {
+    int stableSweeps = 0;
+    for (int i = 0; i < MAX_SWEEPS && stableSweeps < STABLE_SWEEPS; i++) {
       plane.tick();
-      boolean moving = plane.maps().config.get(JAVA_LONG, Layout.Config.SETS_IN_USE) >>> 32 != 0;
-      calm = moving ? 0 : calm + 1;
+      boolean resizing = plane.maps().config.get(JAVA_LONG, Layout.Config.SETS_IN_USE) >>> 32 != 0;
+      stableSweeps = resizing ? 0 : stableSweeps + 1;
     }
-    if (calm < CALM_SWEEPS) {
+    if (stableSweeps < STABLE_SWEEPS) {
       throw new IllegalStateException("the table of connections is still being moved");
     }
-    resolve();
+    writeFakeNextHops();
   }
 
-  private void resolve() {
-    RealServerRecords lines = new RealServerRecords(plane.maps().reals);
+  private void writeFakeNextHops() {
+    RealServerRecords records = new RealServerRecords(plane.maps().reals);
     int features = plane.maps().config.get(JAVA_INT, Layout.Config.FEATURES);
-    lines.fastPath((features & Layout.NO_FAST_PATH) == 0);
-    for (int r = 1; r < lines.limit(); r++) {
-      if ((lines.flags(r) & Layout.REAL_USED) != 0) {
-        InetAddress address = lines.key(r).address();
+    records.fastPathEnabled((features & Layout.NO_FAST_PATH) == 0);
+    for (int real = 1; real < records.limit(); real++) {
+      if ((records.flags(real) & Layout.REAL_USED) != 0) {
+        InetAddress address = records.key(real).address();
         byte[] bytes = address.getAddress();
-        int last = bytes[bytes.length - 1] & 0xff;
-        lines.hop(
-            r,
-            new NextHops.Hop(
-                false, SERVERS, address, new MacAddress(0x020000000000L | last), SOURCE));
+        int lastByte = bytes[bytes.length - 1] & 0xff;
+        records.writeHop(
+            real,
+            new NextHopResolver.Hop(
+                false,
+                SERVER_IFINDEX,
+                address,
+                new MacAddress(0x020000000000L | lastByte),
+                SOURCE_MAC));
       }
     }
   }
 
   /**
-   * Forgets all connections, and draws another place for each client, as a new plane has it. Not to
-   * be swept afterwards: the sweep knows the places of before.
+   * Deletes all connections and picks new hash secrets, so that each client maps to another
+   * location in the table, as in a new plane. Do not sweep afterwards, because the sweep still uses
+   * the previous secrets.
    */
-  public void renew() {
+  public void resetConnections() {
     PlaneMaps maps = plane.maps();
     for (MemorySegment table :
-        List.of(maps.connections, maps.embryos, maps.presence, maps.loads, maps.owns)) {
+        List.of(
+            maps.connections,
+            maps.halfOpenConnections,
+            maps.connectionFilters,
+            maps.loads,
+            maps.perCpuSlots)) {
       table.fill((byte) 0);
     }
     maps.config.set(JAVA_LONG, Layout.Config.OVERFLOW, 0);
-    maps.drawFactors();
+    maps.randomizeHashSecrets();
   }
 
-  /** Has the programs flag changed connections, as they do for connection sync, or stops that. */
-  public void flagChanges(boolean on) {
-    if (on) {
-      plane.maps().changes.start(ChangeFlags.QUIET_SECONDS * Jiffies.perSecond());
+  /** Sets whether the BPF programs flag changed connections, as they do for connection sync. */
+  public void setChangeFlagging(boolean enabled) {
+    if (enabled) {
+      plane.maps().changeFlags.start(ConnectionDirtyBits.QUIET_SECONDS * Jiffies.perSecond());
     } else {
-      plane.maps().changes.stop();
+      plane.maps().changeFlags.stop();
     }
   }
 
-  /** Clears those flags, as a round of connection sync does; returns how many there were. */
-  public int takeChanges() {
+  /**
+   * Clears the change flags, as a round of connection sync does, and returns how many entries were
+   * flagged.
+   */
+  public int drainChangeFlags() {
     int[] count = {0};
-    plane.maps().changes.drain((_, _, _) -> count[0]++);
+    plane.maps().changeFlags.drain((_, _, _) -> count[0]++);
     return count[0];
   }
 
-  /** Follows the kernel's routes as the daemon does each second, but without a sweep. */
-  public void followNetwork() {
+  /** Picks up changes of the kernel's routes, as the daemon does each second, but runs no sweep. */
+  public void refreshNetwork() {
     plane.tickNetwork();
-    resolve();
+    writeFakeNextHops();
   }
 
-  /** The time in seconds, where it is ours. */
+  /** Sets the time in seconds. Only a plane from {@link #withTestClock} uses that time. */
   public void setClock(double seconds) {
     plane.setClock(seconds);
   }
 
-  /** The plane itself. */
   public XdpPlane plane() {
     return plane;
   }
 
-  /** The XDP program. */
+  /** Returns the entry program for the XDP hook. */
   public BpfProgram xdp() {
     return plane.maps().program("sluice_xdp");
   }
 
-  /** The tc program. */
+  /** Returns the entry program for the tc hook. */
   public BpfProgram tc() {
     return plane.maps().program("sluice_tc");
   }
 
-  /** Packets that went to a server, so far. */
-  public long forwarded() {
+  /** Returns the number of packets that have been forwarded to real servers. */
+  public long forwardedPackets() {
     return plane.status().verdicts().getOrDefault(Verdict.FORWARDED.label(), 0L);
   }
 
-  /** Connections that were opened, so far. */
-  public long opened() {
+  /** Returns the number of connections that have been opened, over all services. */
+  public long openedConnections() {
     return plane.counters().stream().mapToLong(s -> s.counters().connections()).sum();
   }
 
-  /** How many connections its servers have, by their own counts. */
-  public long connections() {
+  /** Returns the sum of the active and inactive connection counters of all real servers. */
+  public long currentConnections() {
     return plane.counters().stream()
         .flatMap(service -> service.reals().stream())
         .mapToLong(real -> real.active() + real.inactive())

@@ -3,10 +3,10 @@ package dev.sluice.plane.xdp;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
+import dev.sluice.linux.bpf.BpfLoadSpec;
 import dev.sluice.linux.bpf.BpfMap;
 import dev.sluice.linux.bpf.BpfObject;
 import dev.sluice.linux.bpf.BpfProgram;
-import dev.sluice.linux.bpf.BpfSpec;
 import dev.sluice.plane.xdp.PacketSenderLayout.FrameTuple;
 import dev.sluice.plane.xdp.PacketSenderLayout.Plan;
 import dev.sluice.plane.xdp.layout.SharedMemory;
@@ -19,66 +19,81 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends packets of many clients through a program, by the kernel's test-run: each packet is written
- * again, with its own client, before the program sees it. Also loads the reference programs, which
- * share the plane's tables. The layout of the plan is that of {@code bench/plan.h}.
+ * A packet generator for tests and benchmarks. It sends the packets of many clients through a BPF
+ * program by the kernel's test run ({@code BPF_PROG_TEST_RUN}), without a network device.
+ *
+ * <p>A repeated test run does not reset the packet. A small BPF program, the sender, therefore
+ * rewrites the packet with the next client's address before each repetition, and then tail-calls
+ * the target program. The methods of this class configure the sender through the <em>plan</em>, a
+ * struct in shared memory that {@code bench/packet_generator.h} defines. Choose a frame template
+ * with a method such as {@link #useRequests}, and then call {@link #send}.
+ *
+ * <p>The class also loads the <em>reference programs</em>: simple baselines for measurements, which
+ * share the plane's tables. One thread uses an instance, unless a method says otherwise. The class
+ * is not part of the product's jar.
  */
 public final class PacketSender implements AutoCloseable {
-  private static final int FRAME_AT_MOST = PacketSenderLayout.FRAME_WORDS * Long.BYTES;
+  private static final int MAX_FRAME_BYTES = PacketSenderLayout.FRAME_WORDS * Long.BYTES;
   private static final int ETHERNET_BYTES = 14;
 
   private final BpfObject object;
   private final BpfProgram sender;
-  private final BpfMap candidate;
+
+  /** The program array through which the sender tail-calls the target program. */
+  private final BpfMap targetProgramMap;
+
   private final MemorySegment plan;
   private final Arena arena = Arena.ofShared();
-  private final MemorySegment slot = arena.allocate(8, 8);
-  private final MemorySegment room = arena.allocate(FRAME_AT_MOST, 8);
+  private final MemorySegment programFdBuffer = arena.allocate(8, 8);
+  private final MemorySegment frameBuffer = arena.allocate(MAX_FRAME_BYTES, 8);
   private MemorySegment frame = MemorySegment.NULL;
-  private int returned;
+  private int lastReturnCode;
 
   private PacketSender(BpfObject object) {
     this.object = object;
     sender = object.program("sender");
-    candidate = object.map("candidate");
+    targetProgramMap = object.map("candidate");
     plan = object.map(".data.plan").mmap();
     plan.set(JAVA_INT, Plan.RANDOM, 0x12d687);
     plan.set(JAVA_INT, Plan.DEVICE, 1);
   }
 
-  /** The hook of the programs. */
+  /** The kernel hook for which the sender and the target programs are compiled. */
   public enum Hook {
     XDP("reference"),
     TC("reference_tc");
 
-    private final String object;
+    private final String objectName;
 
-    Hook(String object) {
-      this.object = object;
+    Hook(String objectName) {
+      this.objectName = objectName;
     }
   }
 
-  /** Opens a sender without the references, which the verifier takes longer for. */
+  /** Opens a sender without the reference programs, which take the verifier longer to check. */
   public static PacketSender open(XdpPlane plane, Hook hook) {
-    BpfSpec spec = spec(hook).withMaxEntries("lru", 1).withMaxEntries("lru6", 1);
+    BpfLoadSpec spec = spec(hook).withMaxEntries("lru", 1).withMaxEntries("lru6", 1);
     return new PacketSender(plane.maps().share(spec).withPrograms(List.of("sender")).load());
   }
 
   /**
-   * Opens a sender whose references share this plane's tables.
+   * Opens a sender with the reference programs, which share this plane's tables.
    *
-   * @param connections room in the reference's table of connections of IPv4
-   * @param connections6 room in the reference's table of connections of IPv6
+   * @param connections the capacity of the reference program's IPv4 connection table
+   * @param connections6 the capacity of the reference program's IPv6 connection table
    */
   public static PacketSender open(XdpPlane plane, Hook hook, int connections, int connections6) {
-    BpfSpec spec =
+    BpfLoadSpec spec =
         spec(hook).withMaxEntries("lru", connections).withMaxEntries("lru6", connections6);
     return new PacketSender(plane.maps().share(spec).load());
   }
 
-  /** Opens a sender for XDP that can {@link #record} the requests of so many clients. */
-  public static PacketSender recording(XdpPlane plane, int clients) {
-    BpfSpec spec =
+  /**
+   * Opens a sender for XDP that can {@link #recordRequests} the requests of the given number of
+   * clients.
+   */
+  public static PacketSender openRecording(XdpPlane plane, int clients) {
+    BpfLoadSpec spec =
         spec(Hook.XDP)
             .withMaxEntries("lru", 1)
             .withMaxEntries("lru6", 1)
@@ -86,80 +101,95 @@ public final class PacketSender implements AutoCloseable {
     return new PacketSender(plane.maps().share(spec).load());
   }
 
-  private static BpfSpec spec(Hook hook) {
-    return BpfObjects.spec(hook.object).withConstant("test_clock", 0);
+  private static BpfLoadSpec spec(Hook hook) {
+    return BpfObjects.spec(hook.objectName).withConstant("test_clock", 0);
   }
 
   /**
-   * Opens a sender without a plane, for {@code r1_swap} and {@code sink}, which can be attached to
-   * devices.
+   * Opens a sender without a plane, for the programs {@code r1_swap} and {@code sink}, which can be
+   * attached to devices.
    */
-  public static PacketSender alone(Hook hook) {
-    return new PacketSender(PlaneMaps.masks(spec(hook), Map.of()).load());
+  public static PacketSender openStandalone(Hook hook) {
+    return new PacketSender(PlaneMaps.withSizeConstants(spec(hook), Map.of()).load());
   }
 
-  /** The device that {@code r1_swap} sends to. */
-  public void device(int ifindex) {
+  /** Sets the device to which the reference program {@code r1_swap} redirects packets. */
+  public void setRedirectDevice(int ifindex) {
     plan.set(JAVA_INT, Plan.DEVICE, ifindex);
   }
 
   /**
-   * For {@code again}: packets that come to it start again with this frame's header; null: they
-   * end.
+   * Configures the program {@code again}, which sends forwarded packets back to the director so
+   * that they circulate.
+   *
+   * @param header the Ethernet header with which each packet starts its next round, or null to drop
+   *     the packets
    */
-  public void circling(byte @Nullable [] header) {
+  public void setRecirculation(byte @Nullable [] header) {
     if (header != null) {
       MemorySegment.copy(header, 0, plan, JAVA_BYTE, Plan.FRAME, ETHERNET_BYTES);
     }
     plan.set(JAVA_INT, Plan.MASK, header == null ? 0 : 1);
   }
 
-  /** How many packets {@code again} has seen, in 32 bits. */
-  public int turns() {
+  /**
+   * Returns how many packets the program {@code again} has recirculated. The counter has 32 bits.
+   */
+  public int recirculatedPackets() {
     return plan.get(JAVA_INT, Plan.NEXT);
   }
 
-  /** A program of the references': {@code r0_nothing}, {@code r1_swap}, {@code r2_lru}. */
-  public BpfProgram reference(String name) {
+  /** Returns a reference program, such as {@code r0_nothing}, {@code r1_swap} or {@code r2_lru}. */
+  public BpfProgram referenceProgram(String name) {
     return object.program(name);
   }
 
   /**
-   * From now on sends requests to the frame's virtual address, from the frame's client and those
-   * after it.
+   * Makes later runs send client requests to the frame's VIP. The clients' addresses count up from
+   * the frame's source address.
    *
-   * @param bytes Ethernet, IP and TCP or UDP; a multiple of 8, from 64 (IPv6: 80) to 96
+   * @param bytes a frame with Ethernet, IP and TCP or UDP headers; its length is a multiple of 8,
+   *     from 64 (80 for IPv6) to 96
    */
-  public void requests(byte[] bytes) {
-    write(bytes, Traffic.REQUESTS);
+  public void useRequests(byte[] bytes) {
+    writeFrameTemplate(bytes, Traffic.REQUESTS);
   }
 
   /**
-   * From now on sends requests to a program that puts a header in front, which is taken off again.
+   * Makes later runs send requests to a program that encapsulates them. The sender removes the
+   * tunnel header before the next repetition.
    */
-  public void wrapped(byte[] bytes) {
-    write(bytes, Traffic.TUNNELED_REQUESTS);
+  public void useEncapsulatedRequests(byte[] bytes) {
+    writeFrameTemplate(bytes, Traffic.TUNNELED_REQUESTS);
   }
 
-  /** From now on sends requests to a program at XDP that answers them itself. */
-  public void answered(byte[] bytes) {
-    write(bytes, Traffic.REQUESTS);
+  /**
+   * Makes later runs send requests to an XDP program that replaces each request with its own reply.
+   */
+  public void useAnsweredRequests(byte[] bytes) {
+    writeFrameTemplate(bytes, Traffic.REQUESTS);
     plan.set(JAVA_INT, Plan.TUNNEL, PacketSenderLayout.PLAN_REPLACED);
   }
 
-  /** From now on sends a server's answers to the frame's destination and those after it. */
-  public void answers(byte[] bytes) {
-    write(bytes, Traffic.REPLIES);
+  /**
+   * Makes later runs send a server's replies. The clients' addresses count up from the frame's
+   * destination address.
+   */
+  public void useReplies(byte[] bytes) {
+    writeFrameTemplate(bytes, Traffic.REPLIES);
   }
 
-  /** Sends requests of IPv4, and records how each client's leaves for its server. */
-  public void record(BpfProgram to, int packets) {
+  /**
+   * Sends IPv4 requests, and records the addresses, ports and sequence number with which each
+   * client's request leaves for its server.
+   */
+  public void recordRequests(BpfProgram target, int packets) {
     plan.set(JAVA_INT, Plan.REPLIES, PacketSenderLayout.PLAN_RECORDS);
-    double _ = send(to, 2 * packets); // every other turn records
+    double _ = send(target, 2 * packets); // every second repetition only records
     plan.set(JAVA_INT, Plan.REPLIES, 0);
   }
 
-  /** The sequence number with which this client's recorded request left. */
+  /** Returns the sequence number with which this client's recorded request left. */
   public int recordedSequence(int client) {
     return Integer.reverseBytes(
         object
@@ -169,35 +199,39 @@ public final class PacketSender implements AutoCloseable {
   }
 
   /**
-   * From now on sends the servers' replies to the recorded requests. The frame's acknowledgement
-   * counts from their sequence numbers.
+   * Makes later runs send the servers' replies to the recorded requests. The frame's acknowledgment
+   * number is added to the sequence number of each request.
    */
-  public void replies(byte[] bytes) {
-    write(bytes, Traffic.REPLIES);
+  public void useRecordedReplies(byte[] bytes) {
+    writeFrameTemplate(bytes, Traffic.REPLIES);
     plan.set(JAVA_INT, Plan.REPLIES, PacketSenderLayout.PLAN_REPLIES);
   }
 
-  /** While stopped, a run sends nothing, and so ends soon. Any thread may call it. */
-  public void stopped(boolean stopped) {
+  /**
+   * Stops or resumes the sender. A stopped sender sends nothing, so the current run ends soon. May
+   * be called from any thread.
+   */
+  public void setStopped(boolean stopped) {
     SharedMemory.putInt(plan, Plan.STOPPED, stopped ? 1 : 0);
   }
 
   /**
-   * Sends the rest of a run to another program. Another thread may call it once the run has begun.
+   * Sends the remaining packets of a run to another program. Another thread may call this method
+   * once the run has begun.
    */
-  public void switchTo(BpfProgram to) {
-    slot.set(JAVA_INT, 0, to.fd());
-    candidate.update(0, slot);
+  public void switchTo(BpfProgram target) {
+    programFdBuffer.set(JAVA_INT, 0, target.fd());
+    targetProgramMap.update(0, programFdBuffer);
   }
 
-  /** The packets of all runs so far. Any thread may ask. */
-  public long sent() {
+  /** Returns the number of packets sent in all runs. May be called from any thread. */
+  public long sentPackets() {
     return SharedMemory.getLong(plan, Plan.SENT);
   }
 
-  /** What the program returned for the last packet of {@link #send} or {@link #sendOne}. */
-  public int returned() {
-    return returned;
+  /** Returns the program's return code for the last packet of {@link #send} or {@link #sendOne}. */
+  public int lastReturnCode() {
+    return lastReturnCode;
   }
 
   /** The kind of packets that the sender generates. */
@@ -207,117 +241,123 @@ public final class PacketSender implements AutoCloseable {
     REPLIES
   }
 
-  private void write(byte[] bytes, Traffic traffic) {
-    boolean answers = traffic == Traffic.REPLIES;
+  private void writeFrameTemplate(byte[] bytes, Traffic traffic) {
+    boolean toClients = traffic == Traffic.REPLIES;
     boolean tunnel = traffic == Traffic.TUNNELED_REQUESTS;
     boolean ipv6 = bytes[12] == (byte) 0x86;
-    MemorySegment.copy(bytes, 0, room, JAVA_BYTE, 0, bytes.length);
-    frame = room.asSlice(0, bytes.length);
+    MemorySegment.copy(bytes, 0, frameBuffer, JAVA_BYTE, 0, bytes.length);
+    frame = frameBuffer.asSlice(0, bytes.length);
     MemorySegment.copy(frame, 0, plan, Plan.FRAME, bytes.length);
     int source =
-        word(bytes, ipv6 ? PacketSenderLayout.SOURCE6_OFFSET : PacketSenderLayout.SOURCE4_OFFSET);
+        readBigEndianInt(
+            bytes, ipv6 ? PacketSenderLayout.SOURCE6_OFFSET : PacketSenderLayout.SOURCE4_OFFSET);
     int destination =
-        word(
+        readBigEndianInt(
             bytes,
             ipv6 ? PacketSenderLayout.DESTINATION6_OFFSET : PacketSenderLayout.DESTINATION4_OFFSET);
     plan.set(JAVA_INT, Plan.BYTES, bytes.length);
     plan.set(JAVA_INT, Plan.IPV6, ipv6 ? 1 : 0);
-    plan.set(JAVA_INT, Plan.REPLIES, answers ? 1 : 0);
+    plan.set(JAVA_INT, Plan.REPLIES, toClients ? 1 : 0);
     plan.set(JAVA_INT, Plan.TUNNEL, tunnel ? 1 : 0);
-    plan.set(JAVA_INT, Plan.CLIENT, answers ? destination : source);
+    plan.set(JAVA_INT, Plan.CLIENT, toClients ? destination : source);
     plan.set(JAVA_INT, Plan.SERVICE, destination);
   }
 
-  private static int word(byte[] bytes, int at) {
-    int word = 0;
+  private static int readBigEndianInt(byte[] bytes, int offset) {
+    int value = 0;
     for (int i = 0; i < 4; i++) {
-      word = word << 8 | (bytes[at + i] & 0xff);
+      value = value << 8 | (bytes[offset + i] & 0xff);
     }
-    return word;
+    return value;
   }
 
   /**
-   * Sets the number of clients, a power of two, whose packets come at random or one after the
-   * other.
+   * Sets the number of clients, which must be a power of two, and whether they send sequentially or
+   * in random order.
    */
-  public void clients(int count, boolean inTurn) {
-    clients(count, inTurn, 0);
+  public void setClients(int count, boolean sequential) {
+    setClients(count, sequential, 0);
   }
 
-  /** Sets the number of clients, and the first of them. */
-  public void clients(int count, boolean inTurn, int first) {
+  /** Sets the number of clients, their order, and the index of the first client. */
+  public void setClients(int count, boolean sequential, int firstClient) {
     plan.set(JAVA_INT, Plan.MASK, count - 1);
-    plan.set(JAVA_INT, Plan.SEQUENTIAL, inTurn ? 1 : 0);
-    plan.set(JAVA_INT, Plan.NEXT, first);
+    plan.set(JAVA_INT, Plan.SEQUENTIAL, sequential ? 1 : 0);
+    plan.set(JAVA_INT, Plan.NEXT, firstClient);
   }
 
   /**
-   * From now on sends whole short connections, interleaved: each client's SYN, ACK, request, ACK,
-   * FIN and ACK. With each six packets a client begins, and earlier ones go on.
+   * Makes later runs send complete short connections. Each client sends a SYN, an ACK, a request,
+   * an ACK, a FIN and an ACK. The connections are interleaved: in every six packets one new client
+   * starts, and five earlier clients continue.
    */
-  public void shortConnections(int firstClient) {
-    clients(1 << 30, true, firstClient * PacketSenderLayout.SHORT_PACKETS);
+  public void useShortConnections(int firstClient) {
+    setClients(1 << 30, true, firstClient * PacketSenderLayout.SHORT_PACKETS);
     plan.set(JAVA_INT, Plan.SEQUENTIAL, PacketSenderLayout.PLAN_SHORT);
   }
 
-  /** The clients' addresses and ports. */
-  public enum Crowd {
-    /** Each address once, with any port. */
-    STREWN(PacketSenderLayout.CLIENTS_SCATTERED),
-    /** Few addresses, 16,384 ports of each: a gateway or a load test. */
+  /** How the addresses and ports of the generated clients are distributed. */
+  public enum ClientDistribution {
+    /** Each address is used once, with a pseudo-random port. */
+    SCATTERED(PacketSenderLayout.CLIENTS_SCATTERED),
+    /** A few addresses with 16,384 ports each, as from a NAT gateway or a load test. */
     PORTS(PacketSenderLayout.CLIENTS_PORTS),
-    /** Each address once, all with the same port. */
+    /** Each address is used once, and all clients have the same port. */
     ADDRESSES(PacketSenderLayout.CLIENTS_ADDRESSES),
-    /** One network of 256 addresses, each with one port after the other. */
+    /** One network of 256 addresses, each of which uses consecutive ports. */
     NETWORK(PacketSenderLayout.CLIENTS_NETWORK),
-    /** Any address, any port. */
+    /** Pseudo-random addresses and ports. */
     RANDOM(PacketSenderLayout.CLIENTS_RANDOM);
 
-    private final int number;
+    private final int code;
 
-    Crowd(int number) {
-      this.number = number;
+    ClientDistribution(int code) {
+      this.code = code;
     }
   }
 
-  /** Sets the clients' addresses and ports from now on. */
-  public void crowd(Crowd crowd) {
-    plan.set(JAVA_INT, Plan.DISTRIBUTION, crowd.number);
+  /** Sets the distribution of the clients' addresses and ports for later runs. */
+  public void setClientDistribution(ClientDistribution distribution) {
+    plan.set(JAVA_INT, Plan.DISTRIBUTION, distribution.code);
   }
 
-  /** To so many virtual addresses, a power of two, from the frame's on; each client has its own. */
-  public void services(int count) {
+  /**
+   * Spreads the clients over {@code count} consecutive VIPs, beginning with the frame's
+   * destination. The count must be a power of two. A client always uses the same VIP.
+   */
+  public void setServiceCount(int count) {
     plan.set(JAVA_INT, Plan.SERVICES, count - 1);
   }
 
-  /** The TCP flags from now on. */
-  public void flags(int flags) {
+  /** Sets the TCP flags in the frame template. */
+  public void setTcpFlags(int flags) {
     plan.set(
         JAVA_BYTE, Plan.FRAME + (plan.get(JAVA_INT, Plan.IPV6) == 0 ? 47L : 67L), (byte) flags);
   }
 
   /**
-   * Sends packets.
+   * Sends packets through the target program in one test run.
    *
-   * @return whole nanoseconds a packet, the sender's own included. By the kernel's clock: before
-   *     and after a run at XDP it waits for all processors, which can take longer than the run
+   * @return the time per packet in whole nanoseconds, including the sender's overhead. The kernel
+   *     measures it, because before and after an XDP run the kernel waits for all CPUs, which can
+   *     take longer than the run itself
    */
-  public double send(BpfProgram to, int packets) {
-    switchTo(to);
+  public double send(BpfProgram target, int packets) {
+    switchTo(target);
     BpfProgram.TestRun run = sender.testRun(frame, MemorySegment.NULL, MemorySegment.NULL, packets);
-    returned = run.returned();
+    lastReturnCode = run.returned();
     return run.nanos();
   }
 
   /**
-   * Sends one packet in a run of its own, so that nothing is left of what the program did to the
-   * packet before.
+   * Sends one packet in a separate test run, so that none of the program's changes to the previous
+   * packet remain.
    *
-   * @return nanoseconds by the kernel's clock, which may count in tens; the sender's own are
-   *     included
+   * @return the time in nanoseconds, including the sender's overhead. The kernel's clock may have a
+   *     resolution of ten nanoseconds
    */
-  public int sendOne(BpfProgram to) {
-    return (int) send(to, 1);
+  public int sendOne(BpfProgram target) {
+    return (int) send(target, 1);
   }
 
   @Override

@@ -4,67 +4,67 @@ import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.bpf.BpfException;
-import dev.sluice.linux.bpf.BpfFeatures;
+import dev.sluice.linux.bpf.BpfPermissionProbe;
 import dev.sluice.linux.bpf.BpfProgram;
 import dev.sluice.linux.bpf.OnlineCpus;
-import dev.sluice.linux.bpf.Tcx;
-import dev.sluice.linux.netlink.RouteMonitor;
-import dev.sluice.linux.netlink.RouteNetlink;
-import dev.sluice.linux.netlink.XfrmPolicies;
-import dev.sluice.linux.socket.TcpProbe;
-import dev.sluice.lvs.Attempts;
+import dev.sluice.linux.bpf.TcxChain;
+import dev.sluice.linux.netlink.RtnetlinkClient;
+import dev.sluice.linux.netlink.RtnetlinkMonitor;
+import dev.sluice.linux.netlink.XfrmPolicyReader;
+import dev.sluice.linux.socket.TcpAckProbe;
+import dev.sluice.lvs.ConnectionAttempts;
+import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.LoggedConnection;
-import dev.sluice.lvs.Plane;
+import dev.sluice.lvs.PacketTraceBatch;
 import dev.sluice.lvs.PlaneEvent;
 import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.PlaneWarning;
-import dev.sluice.lvs.ServerChoice;
+import dev.sluice.lvs.PredictedServerChoice;
 import dev.sluice.lvs.ServiceTable;
-import dev.sluice.lvs.Trace;
 import dev.sluice.lvs.connection.ConnectionState;
 import dev.sluice.lvs.connection.ConnectionStore;
-import dev.sluice.lvs.connection.Recording;
+import dev.sluice.lvs.connection.PlaneSyncSettings;
+import dev.sluice.plane.xdp.attach.DeviceAttachmentMonitor;
 import dev.sluice.plane.xdp.attach.HookPolicy;
 import dev.sluice.plane.xdp.attach.PinDirectory;
-import dev.sluice.plane.xdp.attach.PlaneDevices;
 import dev.sluice.plane.xdp.connection.ConnectionTable;
-import dev.sluice.plane.xdp.connection.EvictionWatch;
+import dev.sluice.plane.xdp.connection.EvictionMonitor;
 import dev.sluice.plane.xdp.flood.FloodMonitor;
-import dev.sluice.plane.xdp.flood.SynProxies;
+import dev.sluice.plane.xdp.flood.SynProxyManager;
 import dev.sluice.plane.xdp.flood.SynProxySwitch;
-import dev.sluice.plane.xdp.inspect.CollisionProbes;
-import dev.sluice.plane.xdp.inspect.LogRing;
-import dev.sluice.plane.xdp.inspect.Redispatches;
-import dev.sluice.plane.xdp.inspect.ServerQuestion;
-import dev.sluice.plane.xdp.inspect.TableReader;
-import dev.sluice.plane.xdp.inspect.Tracer;
+import dev.sluice.plane.xdp.inspect.ConnectionLogRing;
+import dev.sluice.plane.xdp.inspect.MapReportReader;
+import dev.sluice.plane.xdp.inspect.PacketTracer;
+import dev.sluice.plane.xdp.inspect.PortCollisionProber;
+import dev.sluice.plane.xdp.inspect.RedispatchMonitor;
+import dev.sluice.plane.xdp.inspect.ServerChoiceQuery;
 import dev.sluice.plane.xdp.layout.Event;
 import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.ServiceRecords;
-import dev.sluice.plane.xdp.maps.Machine;
+import dev.sluice.plane.xdp.maps.CpuArchitecture;
 import dev.sluice.plane.xdp.maps.MapSizes;
 import dev.sluice.plane.xdp.maps.PlaneClock;
 import dev.sluice.plane.xdp.maps.PlaneMaps;
+import dev.sluice.plane.xdp.maps.PlanePrograms;
+import dev.sluice.plane.xdp.maps.PlanePrograms.Part;
 import dev.sluice.plane.xdp.maps.PlaneSettings;
-import dev.sluice.plane.xdp.maps.Programs;
-import dev.sluice.plane.xdp.maps.Programs.Part;
-import dev.sluice.plane.xdp.maps.StartRefusal;
+import dev.sluice.plane.xdp.maps.StartFailureAnalyzer;
 import dev.sluice.plane.xdp.options.IpvsSysctls;
-import dev.sluice.plane.xdp.options.Options;
+import dev.sluice.plane.xdp.options.PlaneOptions;
 import dev.sluice.plane.xdp.options.PlaneSize;
-import dev.sluice.plane.xdp.route.DefaultRoutes;
-import dev.sluice.plane.xdp.route.IpsecRules;
-import dev.sluice.plane.xdp.route.NextHops;
-import dev.sluice.plane.xdp.route.UsedHops;
-import dev.sluice.plane.xdp.service.ServiceTables;
+import dev.sluice.plane.xdp.route.DefaultRoutePublisher;
+import dev.sluice.plane.xdp.route.IpsecPolicyMatcher;
+import dev.sluice.plane.xdp.route.NextHopResolver;
+import dev.sluice.plane.xdp.route.UsedNextHopTracker;
+import dev.sluice.plane.xdp.service.ServiceMapWriter;
+import dev.sluice.plane.xdp.service.ServiceSupportChecker;
 import dev.sluice.plane.xdp.service.TrafficCounters;
-import dev.sluice.plane.xdp.service.UnsupportedServices;
-import dev.sluice.plane.xdp.sweep.Sweep;
-import dev.sluice.plane.xdp.sweep.Sweeper;
-import dev.sluice.plane.xdp.transfer.Migration;
-import dev.sluice.plane.xdp.transfer.Recorder;
-import dev.sluice.plane.xdp.transfer.SharedConnections;
+import dev.sluice.plane.xdp.sweep.ConnectionTableSweep;
+import dev.sluice.plane.xdp.sweep.SweepScheduler;
+import dev.sluice.plane.xdp.transfer.ConnectionMigration;
+import dev.sluice.plane.xdp.transfer.SyncRecordConfigurer;
+import dev.sluice.plane.xdp.transfer.XdpConnectionStore;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -77,243 +77,308 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The forwarding plane in eBPF. The packets' way is in {@code src/main/bpf}; this object fills its
- * tables, attaches it, keeps next hops current and expires connections.
+ * The Java side of the eBPF data plane. The BPF programs in {@code src/main/bpf} forward the
+ * packets. This class loads the programs, writes the services into their maps, attaches them to
+ * network devices, keeps the next hops current and expires connections. It delegates most of that
+ * work to the subpackages.
  *
- * <p>Everything in the kernel is pinned under {@code /sys/fs/bpf/sluice/}, in a directory named by
- * network namespace and instance: forwarding goes on when the process dies, and the next {@link
- * #open} takes it over. One thread owns the object; {@link #status}, {@link #counters} and {@link
- * #connections} may be called from any.
+ * <p>All kernel objects are pinned under {@code /sys/fs/bpf/sluice/}, in a directory named after
+ * the network namespace and the instance. Forwarding therefore continues when the process dies, and
+ * the next {@link #open} adopts the running plane. The maps have a fixed capacity. The daemon uses
+ * this class through {@code GrowingPlane}, which replaces the whole plane with a larger one when
+ * necessary.
+ *
+ * <p>One thread owns the object (in the daemon, the core thread), and calls {@link #tick} once per
+ * second. Each tick starts a <em>sweep</em>, a pass that expires and counts connection entries,
+ * which can run on a separate thread. {@link #status}, {@link #counters} and {@link #connections}
+ * may be called from any thread.
  */
-public final class XdpPlane implements Plane {
+public final class XdpPlane implements DataPlane {
   private static final System.Logger LOG = System.getLogger("dev.sluice.plane.xdp");
 
-  /** A flood that returns sooner is reported as one. */
-  private static final int CALM_SECONDS = 10;
+  /** A SYN flood that resumes within this time is reported as the same flood. */
+  private static final int FLOOD_QUIET_SECONDS = 10;
 
-  private final Options options;
+  private final PlaneOptions options;
   private final PinDirectory pins;
   private final PlaneMaps maps;
-  private final NextHops hops;
-  private final UsedHops usedHops;
-  private final DefaultRoutes defaultRoutes;
+  private final NextHopResolver nextHops;
+  private final UsedNextHopTracker usedHops;
+  private final DefaultRoutePublisher defaultRoutes;
 
-  /** Null: the kernel has none. */
-  private final @Nullable XfrmPolicies policies;
+  /**
+   * The kernel's IPsec policies. Null if the kernel does not support them, or if the plane is not
+   * attached.
+   */
+  private final @Nullable XfrmPolicyReader ipsecPolicies;
 
-  private final TrafficCounters counting;
-  private final ServiceTables tables;
-  private final ConnectionTable main;
+  private final TrafficCounters trafficCounters;
+  private final ServiceMapWriter tables;
 
-  private final TableReader readings;
-  private final Sweep sweep;
-  private final Sweeper sweeper = new Sweeper();
-  private final UnsupportedServices unsupported = new UnsupportedServices();
+  /** The main connection table. Half-open connections are in a second table. */
+  private final ConnectionTable mainTable;
 
-  private final EvictionWatch full;
+  private final MapReportReader tableReader;
+  private final ConnectionTableSweep sweep;
+  private final SweepScheduler sweeper = new SweepScheduler();
+  private final ServiceSupportChecker unsupportedServices = new ServiceSupportChecker();
 
-  private final FloodMonitor floods;
-  private final Migration migration;
-  private final SynProxies synProxies;
+  private final EvictionMonitor evictionMonitor;
+
+  private final FloodMonitor floodMonitor;
+  private final ConnectionMigration migration;
+  private final SynProxyManager synProxies;
   private final SynProxySwitch synProxySwitch;
-  private final SharedConnections shared;
-  private final Recorder recorder;
-  private final Tracer tracer;
-  private final LogRing log;
-  private final Redispatches redispatches;
-  private final CollisionProbes collisions;
-  private final ServerQuestion question;
+  private final XdpConnectionStore sharedConnections;
+  private final SyncRecordConfigurer recorder;
+  private final PacketTracer tracer;
+  private final ConnectionLogRing connectionLog;
+  private final RedispatchMonitor redispatchMonitor;
+  private final PortCollisionProber collisionProber;
+  private final ServerChoiceQuery serverChoiceQuery;
   private final PlaneClock clock;
   private final PlaneSettings settings;
 
-  /** Null: a test's plane, which is on none. */
-  private final @Nullable PlaneDevices devices;
+  /** Attaches the programs to devices. Null in tests, whose planes are not attached. */
+  private final @Nullable DeviceAttachmentMonitor devices;
 
-  /** Another plane is copying the entries, so the numbers in them must keep their meaning. */
-  private boolean copied;
+  /**
+   * Whether a successor plane is copying the connection entries. The entries refer to services and
+   * servers by index, so no index may be freed meanwhile.
+   */
+  private boolean beingCopied;
 
-  /** Counts tables and changes of timeouts, after which entries may expire sooner. */
+  /**
+   * Incremented for each new service table and each change of the settings or timeouts. It signals
+   * to the sweep that entries may expire sooner than expected.
+   */
   private long revision;
 
+  /** Whether no sweep has published its counts of connection attempts in the current tick. */
   private boolean attemptsLate;
 
-  private Translation firewall = Translation.NONE;
+  private FirewallNat firewall = FirewallNat.NONE;
   private boolean closed;
 
-  /** Servers have come or gone since the last table, not by a table. */
+  /**
+   * Whether the set of servers has changed since the last {@link #apply}, because removed servers
+   * have lost their last connections and were dropped.
+   */
   private boolean serversChanged;
 
   /**
-   * How a plane stands in the world; tests leave parts of it out.
+   * How the plane is connected to the host. Tests turn parts of that off.
    *
-   * @param pinned kept in a bpffs
-   * @param attached put on devices
-   * @param testClock time is what {@link #setClock} says
+   * @param pinned whether the maps and programs are pinned in the BPF file system
+   * @param attached whether the programs are attached to network devices
+   * @param testClock whether the time comes from {@link #setClock} instead of the kernel
    */
-  record Setting(boolean pinned, boolean attached, boolean testClock) {
-    static final Setting REAL = new Setting(true, true, false);
+  record Environment(boolean pinned, boolean attached, boolean testClock) {
+    static final Environment PRODUCTION = new Environment(true, true, false);
   }
 
   private XdpPlane(
-      Options options, Setting setting, PlaneMaps maps, PinDirectory pins, HookPolicy hooks) {
+      PlaneOptions options,
+      Environment environment,
+      PlaneMaps maps,
+      PinDirectory pins,
+      HookPolicy hooks) {
     this.options = options;
     this.pins = pins;
     this.maps = maps;
-    clock = new PlaneClock(maps, setting.testClock);
-    settings = new PlaneSettings(maps.config, clock.perSecond(), options.compatibility().knobs());
+    clock = new PlaneClock(maps, environment.testClock);
+    settings =
+        new PlaneSettings(maps.config, clock.jiffiesPerSecond(), options.compatibility().sysctls());
 
-    counting = new TrafficCounters(maps);
-    main = new ConnectionTable(maps.connections, maps.clients6, maps);
-    var embryonic = new ConnectionTable(maps.embryos, maps.embryos6, maps);
-    readings = new TableReader(maps, counting, main, embryonic);
-    sweep = new Sweep(maps, main, embryonic, readings, counting, clock);
-    full = new EvictionWatch(maps);
+    trafficCounters = new TrafficCounters(maps);
+    mainTable = new ConnectionTable(maps.connections, maps.clients6, maps);
+    var halfOpenTable = new ConnectionTable(maps.halfOpenConnections, maps.halfOpenClients6, maps);
+    tableReader = new MapReportReader(maps, trafficCounters, mainTable, halfOpenTable);
+    sweep =
+        new ConnectionTableSweep(
+            maps, mainTable, halfOpenTable, tableReader, trafficCounters, clock);
+    evictionMonitor = new EvictionMonitor(maps);
 
-    floods = new FloodMonitor(maps.services);
-    migration = new Migration(maps, pins.fs(), pins.path(), clock::now);
-    hops = new NextHops(RouteNetlink.open(), RouteMonitor.open(), this::hopChanged);
-    usedHops = new UsedHops(maps.map(Layout.USED_HOPS_MAP).mmap());
+    floodMonitor = new FloodMonitor(maps.services);
+    migration = new ConnectionMigration(maps, pins.fs(), pins.path(), clock::now);
+    nextHops =
+        new NextHopResolver(
+            RtnetlinkClient.open(), RtnetlinkMonitor.open(), this::onNextHopChanged);
+    usedHops = new UsedNextHopTracker(maps.map(Layout.USED_HOPS_MAP).mmap());
     defaultRoutes =
-        new DefaultRoutes(maps.map(Layout.DEFAULT_ROUTES_MAP).mmap(), maps.config, clock::now);
-    hops.onRoutingChanged(defaultRoutes::withdraw);
-    devices = setting.attached ? new PlaneDevices(hooks, maps, pins, hops) : null;
-    // A plane taken over learns here where its servers are: by which devices must be known.
-    policies = setting.attached ? XfrmPolicies.open() : null;
-    tables = new ServiceTables(maps, hops, counting, options, policies);
-    tables.timesChanged();
-    synProxies = new SynProxies(maps, tables, counting);
+        new DefaultRoutePublisher(
+            maps.map(Layout.DEFAULT_ROUTES_MAP).mmap(), maps.config, clock::now);
+    nextHops.onRoutingChanged(defaultRoutes::invalidate);
+    devices =
+        environment.attached ? new DeviceAttachmentMonitor(hooks, maps, pins, nextHops) : null;
+    // For an adopted plane, ServiceMapWriter resolves the next hops of the servers in its
+    // constructor.
+    // The devices must be known by then, so they are set up first.
+    ipsecPolicies = environment.attached ? XfrmPolicyReader.open() : null;
+    tables = new ServiceMapWriter(maps, nextHops, trafficCounters, options, ipsecPolicies);
+    tables.onTimeoutsChanged();
+    synProxies = new SynProxyManager(maps, tables, trafficCounters);
     synProxySwitch = new SynProxySwitch(new ServiceRecords(maps.services, maps.serviceLimit()));
-    recorder = new Recorder(maps, devices);
-    tracer = new Tracer(maps, tables::trace);
-    log = new LogRing(maps, pins.fs(), pins.path());
-    collisions = new CollisionProbes(maps, main, readings, clock);
-    redispatches =
-        new Redispatches(
+    recorder = new SyncRecordConfigurer(maps, devices);
+    tracer = new PacketTracer(maps, tables::setTracing);
+    connectionLog = new ConnectionLogRing(maps, pins.fs(), pins.path());
+    collisionProber = new PortCollisionProber(maps, mainTable, tableReader, clock);
+    redispatchMonitor =
+        new RedispatchMonitor(
             maps,
-            readings,
-            place -> synProxies.retry(place, clock.now(), clock.perSecond()),
-            collisions::onSignal);
-    question = new ServerQuestion(maps);
-    readings.publish(tables.services());
-    shared =
-        new SharedConnections(
+            tableReader,
+            portSlot -> synProxies.retransmitNow(portSlot, clock.now(), clock.jiffiesPerSecond()),
+            collisionProber::onSignal);
+    serverChoiceQuery = new ServerChoiceQuery(maps);
+    tableReader.publish(tables.services());
+    sharedConnections =
+        new XdpConnectionStore(
             maps,
-            main,
-            embryonic,
+            mainTable,
+            halfOpenTable,
             tables,
-            readings,
+            tableReader,
             clock::now,
             settings::timeoutsByState,
-            clock.perSecond(),
-            sweep::copied);
+            clock.jiffiesPerSecond(),
+            sweep::onPeerEntriesWritten);
   }
 
   /**
-   * Takes over the plane that runs here, or makes one; its programs are loaded where they are not
-   * the same as before. That may take seconds, so another thread may do it than the one that owns
-   * the plane then. Interrupted, it ends after the program that the kernel is busy with, and leaves
-   * everything as it was.
+   * Adopts the plane that is running on this host, or creates one. A BPF program is loaded only if
+   * no identical program is pinned.
    *
-   * @throws PlaneException when the kernel cannot carry the plane; the message has the remedy
-   * @throws CancellationException when the thread was interrupted
+   * <p>Loading can take seconds, so this method may run on a thread other than the plane's future
+   * owner. If that thread is interrupted, the method ends after the program that the kernel is
+   * verifying, and leaves everything as it was.
+   *
+   * @throws PlaneException if the kernel cannot run the plane; the message says how to fix that
+   * @throws CancellationException if the thread was interrupted
    */
-  public static XdpPlane open(Options options) {
-    return open(options, Setting.REAL);
+  public static XdpPlane open(PlaneOptions options) {
+    return open(options, Environment.PRODUCTION);
   }
 
-  /** The same, with the programs that a configuration needs: those of native XDP and of IPv6. */
-  public static XdpPlane open(Options options, PlaneSpec spec) {
-    return open(options, Setting.REAL, spec, PlaneMaps::load);
+  /**
+   * Like {@link #open(Options)}, but also loads the programs for native XDP and for IPv6 if the
+   * configuration needs them.
+   */
+  public static XdpPlane open(PlaneOptions options, PlaneSpec spec) {
+    return open(options, Environment.PRODUCTION, spec, PlaneMaps::load);
   }
 
-  /** Why this process can never have one, in a few words; empty: it may. */
-  public static Optional<String> lacking() {
+  /**
+   * Returns a short reason why this process can never run an eBPF plane, or empty if it may be able
+   * to.
+   */
+  public static Optional<String> unavailableReason() {
     try {
-      Machine _ = Machine.here();
+      CpuArchitecture _ = CpuArchitecture.current();
     } catch (PlaneException e) {
       return Optional.of("there are no BPF programs for " + System.getProperty("os.arch"));
     }
-    return BpfFeatures.lacking();
+    return BpfPermissionProbe.unavailableReason();
   }
 
   /**
-   * Loads the programs that {@link #open} would, and drops them; nothing is pinned or attached.
+   * Loads the programs that {@link #open} would load, and closes them again. Nothing is pinned or
+   * attached.
    *
-   * @throws BpfException when they cannot be loaded
+   * @throws BpfException if the programs cannot be loaded
    */
-  public static void tryPrograms(Options options, PlaneSpec spec) {
-    PinDirectory none = PinDirectory.none();
+  public static void tryPrograms(PlaneOptions options, PlaneSpec spec) {
+    PinDirectory noPins = PinDirectory.none();
     Set<Part> parts = EnumSet.of(Part.TC);
-    parts.addAll(parts(HookPolicy.of(options, spec.nativeXdp(), none)));
+    parts.addAll(requiredParts(HookPolicy.of(options, spec.nativeXdp(), noPins)));
     Set<Part> all = spec.ipv6() ? Part.withIpv6(parts) : parts;
-    PlaneMaps.open(options, false, null, none.path(), all, PlaneMaps::load).close();
+    PlaneMaps.open(options, false, null, noPins.path(), all, PlaneMaps::load).close();
   }
 
-  /** Whether a plane forwards here whose daemon was killed, of this version or another. */
-  public static boolean isLeftBehind(Options options) {
-    return PinDirectory.isLeftBehind(options.instance());
+  /**
+   * Returns whether the plane of a killed daemon, of any version, is still forwarding on this host.
+   */
+  public static boolean isLeftBehind(PlaneOptions options) {
+    return PinDirectory.hasOrphanedPlane(options.instance());
   }
 
-  /** Whether the plane that runs here can be found, for another one to take its place. */
-  public static boolean isReplaceable(Options options) {
-    return PinDirectory.holdsPlane(options.instance());
+  /**
+   * Returns whether the pins of the running plane can be found, which a successor needs in order to
+   * replace it.
+   */
+  public static boolean isReplaceable(PlaneOptions options) {
+    return PinDirectory.containsPlane(options.instance());
   }
 
-  static XdpPlane open(Options options, Setting setting) {
-    return open(options, setting, PlaneSpec.NONE, PlaneMaps::load);
+  static XdpPlane open(PlaneOptions options, Environment environment) {
+    return open(options, environment, PlaneSpec.NONE, PlaneMaps::load);
   }
 
-  static XdpPlane open(Options options, Setting setting, PlaneSpec spec, PlaneMaps.Maker maker) {
-    Machine _ = Machine.here(); // refuses others before anything is made
+  static XdpPlane open(
+      PlaneOptions options,
+      Environment environment,
+      PlaneSpec spec,
+      PlaneMaps.Factory mapsFactory) {
+    CpuArchitecture _ = CpuArchitecture.current(); // fails early on an unsupported CPU
     PinDirectory pins = PinDirectory.none();
-    boolean ranBefore = false;
+    boolean hadPinnedPlane = false;
     PlaneMaps maps = null;
     try {
-      if (setting.pinned) {
+      if (environment.pinned) {
         pins = PinDirectory.open(options.instance());
-        ranBefore = pins.isUsed();
+        hadPinnedPlane = pins.hasPinnedMaps();
       }
       HookPolicy hooks = HookPolicy.of(options, spec.nativeXdp(), pins);
-      Set<Part> parts = setting.attached ? parts(hooks) : Set.of();
+      Set<Part> parts = environment.attached ? requiredParts(hooks) : Set.of();
       if (spec.ipv6()) {
         parts = Part.withIpv6(parts);
       }
-      maps = PlaneMaps.open(options, setting.testClock, pins.fs(), pins.path(), parts, maker);
-      Programs.requireGoingOn();
-      return new XdpPlane(options, setting, maps, pins, hooks);
+      maps =
+          PlaneMaps.open(
+              options, environment.testClock, pins.fs(), pins.path(), parts, mapsFactory);
+      PlanePrograms.throwIfInterrupted();
+      return new XdpPlane(options, environment, maps, pins, hooks);
     } catch (RuntimeException | UnsatisfiedLinkError e) {
-      boolean interrupted = Thread.interrupted(); // else nothing more could be done to the pins
-      abandon(maps, pins, ranBefore);
+      // Clear the interrupt flag for now, because the pins cannot be cleaned up while it is set.
+      boolean interrupted = Thread.interrupted();
+      cleanUpAfterFailure(maps, pins, hadPinnedPlane);
       if (interrupted) {
         Thread.currentThread().interrupt();
         throw new CancellationException("the plane is not needed any more");
       }
       if (e instanceof BpfException || e instanceof SyscallException || e instanceof Error) {
-        throw StartRefusal.of(e, bytes(options));
+        throw StartFailureAnalyzer.explain(e, memoryBytes(options));
       }
       throw e;
     }
   }
 
-  /** The programs that the devices of this machine need. */
-  static Set<Part> parts(HookPolicy hooks) {
-    try (RouteNetlink netlink = RouteNetlink.open()) {
-      return hooks.parts(netlink.links());
+  /** Returns the program groups that the network devices of this host need. */
+  static Set<Part> requiredParts(HookPolicy hooks) {
+    try (RtnetlinkClient netlink = RtnetlinkClient.open()) {
+      return hooks.requiredParts(netlink.links());
     }
   }
 
-  /** Tests: a plane that is pinned nowhere, with programs that are loaded; it closes them. */
-  static XdpPlane with(PlaneMaps loaded, Options options, Setting setting) {
-    PinDirectory none = PinDirectory.none();
-    return new XdpPlane(options, setting, loaded, none, HookPolicy.of(options, List.of(), none));
+  /**
+   * Creates an unpinned plane from maps and programs that are already loaded, for tests. Closing
+   * the plane closes them.
+   */
+  static XdpPlane withLoadedMaps(PlaneMaps loaded, PlaneOptions options, Environment environment) {
+    PinDirectory noPins = PinDirectory.none();
+    return new XdpPlane(
+        options, environment, loaded, noPins, HookPolicy.of(options, List.of(), noPins));
   }
 
-  /** Cleans up after a failure; a plane that ran before stays. */
-  private static void abandon(@Nullable PlaneMaps maps, PinDirectory pins, boolean ranBefore) {
+  /**
+   * Releases the resources of a failed {@link #open}. A plane that was already running stays
+   * pinned.
+   */
+  private static void cleanUpAfterFailure(
+      @Nullable PlaneMaps maps, PinDirectory pins, boolean hadPinnedPlane) {
     if (maps != null) {
       maps.close();
     }
-    if (!ranBefore) {
+    if (!hadPinnedPlane) {
       pins.unpin();
     }
     pins.removeIfEmpty();
@@ -322,53 +387,63 @@ public final class XdpPlane implements Plane {
 
   @Override
   public void configure(PlaneSpec spec) {
-    hops.virtualAddresses(spec.virtualAddresses());
+    nextHops.virtualAddresses(spec.virtualAddresses());
     tables.directors().configure(spec.directors());
-    set(IpvsSysctls.of(spec.settings()));
+    setSysctls(IpvsSysctls.of(spec.settings()));
     if (devices != null) {
-      devices.place(spec.isOn("attach_last") ? Tcx.Place.LAST : Tcx.Place.FIRST);
-      devices.nativeXdp(spec.nativeXdp());
+      devices.tcxPosition(
+          spec.isOn("attach_last") ? TcxChain.Position.LAST : TcxChain.Position.FIRST);
+      devices.setNativeXdp(spec.nativeXdp());
     }
-    ServiceTable.Timeouts next =
-        IpvsSysctls.timeouts(spec.settings()).or(ServiceTable.Timeouts.IPVS);
-    if (!next.equals(timeouts())) {
-      timeouts(next);
-    }
-  }
-
-  /** Takes over all that {@link #configure} has set in the plane that this one replaces. */
-  public void configureLike(XdpPlane before) {
-    hops.virtualAddresses(before.hops.virtualAddresses());
-    tables.directors().configure(before.tables.directors().addresses());
-    main.countLike(before.main);
-    set(before.knobs());
-    timeouts(before.timeouts());
-    recorder.setLike(before.recorder);
-    if (devices != null && before.devices != null) {
-      devices.placeLike(before.devices);
+    ServiceTable.Timeouts configuredTimeouts =
+        IpvsSysctls.timeouts(spec.settings()).withDefaults(ServiceTable.Timeouts.IPVS_DEFAULTS);
+    if (!configuredTimeouts.equals(timeouts())) {
+      timeouts(configuredTimeouts);
     }
   }
 
-  /** Loads the programs that the plane to be replaced has needed; on any thread. */
-  public void loadProgramsLike(XdpPlane before) {
-    maps.programs().needLike(before.maps.programs());
+  /** Copies everything that {@link #configure} has set from the plane that this plane replaces. */
+  public void copyConfigurationFrom(XdpPlane previous) {
+    nextHops.virtualAddresses(previous.nextHops.virtualAddresses());
+    tables.directors().configure(previous.tables.directors().addresses());
+    mainTable.copyEntryCountFrom(previous.mainTable);
+    setSysctls(previous.sysctls());
+    timeouts(previous.timeouts());
+    recorder.configureLike(previous.recorder);
+    if (devices != null && previous.devices != null) {
+      devices.copySettingsFrom(previous.devices);
+    }
   }
 
-  /** Takes the counts that a replaced plane has not reported, once it forwards no more. */
-  public void takeCountsOf(XdpPlane before) {
-    redispatches.takeOver(before.redispatches);
-    log.takeOver(before.log);
+  /**
+   * Loads the optional programs that the plane to be replaced has needed. May be called from any
+   * thread.
+   */
+  public void loadSameProgramsAs(XdpPlane previous) {
+    maps.programs().loadSameAs(previous.maps.programs());
   }
 
-  /** Changes settings, which apply from the next packet on. */
-  public void set(IpvsSysctls knobs) {
-    settings.set(knobs);
+  /**
+   * Takes over the counts that a replaced plane has not reported. Call it after that plane has
+   * stopped forwarding.
+   */
+  public void takeUnreportedCountsFrom(XdpPlane previous) {
+    redispatchMonitor.inheritMovesFrom(previous.redispatchMonitor);
+    connectionLog.inheritLossesFrom(previous.connectionLog);
+  }
+
+  /**
+   * Changes the settings that correspond to the sysctls of IPVS. They apply from the next packet
+   * on.
+   */
+  public void setSysctls(IpvsSysctls sysctls) {
+    settings.setSysctls(sysctls);
     revision++;
   }
 
-  /** The settings in force. */
-  public IpvsSysctls knobs() {
-    return settings.knobs();
+  /** Returns the active settings that correspond to the sysctls of IPVS. */
+  public IpvsSysctls sysctls() {
+    return settings.sysctls();
   }
 
   @Override
@@ -380,69 +455,75 @@ public final class XdpPlane implements Plane {
   public void timeouts(ServiceTable.Timeouts wanted) {
     settings.timeouts(wanted);
     revision++;
-    tables.timesChanged();
+    tables.onTimeoutsChanged();
   }
 
-  /** From now on {@link #tick} leaves the tables to another thread, and takes its last results. */
+  /**
+   * Moves the sweep to a background thread. From then on, {@link #tick} only schedules the next
+   * sweep and publishes the results of the last one.
+   */
   public void sweepInBackground() {
-    sweeper.background();
+    sweeper.startThread();
   }
 
-  /** Tests: how much of the connection tables the last tick has read. */
+  /** Returns how many bytes of the connection tables the last sweep has read, for tests. */
   long sweptBytes() {
     return sweep.sweptBytes();
   }
 
   /**
-   * Prepares to replace a plane, so that the first {@link #apply} need not walk its tables.
+   * Prepares this plane to replace another, so that the first {@link #apply} does not have to copy
+   * all of that plane's connections.
    *
-   * @return the work of copying the connections, for any thread; this plane must be left alone
-   *     meanwhile
+   * @return a task that copies the connections. It may run on any thread, and this plane must not
+   *     be used until it has finished
    */
-  public Runnable prepareToReplace(XdpPlane before, ServiceTable desired) {
-    configureLike(before);
-    var _ = write(desired);
-    before.copied = true;
+  public Runnable prepareToReplace(XdpPlane previous, ServiceTable desired) {
+    copyConfigurationFrom(previous);
+    var _ = writeTables(desired);
+    previous.beingCopied = true;
     migration.prepare(tables);
-    boolean firstFullNat = maps.hasFullNat() && !before.maps.hasFullNat();
+    boolean firstFullNat = maps.hasFullNat() && !previous.maps.hasFullNat();
     return () -> {
       if (firstFullNat) {
-        maps.programs().needFullNat(); // else the owner would wait for the verifier
+        // Load these programs here, so that the owner thread does not have to wait for the
+        // verifier.
+        maps.programs().enableFullNat();
       }
-      migration.copy(tables, before.sweeper::pause);
+      migration.copy(tables, previous.sweeper::pause);
     };
   }
 
   @Override
-  public void inherit(Supplier<ServiceTable> expected) {
+  public void inheritConnections(Supplier<ServiceTable> expected) {
     if (maps.replaces()) {
-      var _ = write(expected.get());
+      var _ = writeTables(expected.get());
       migration.prepare(tables);
       migration.copy(tables, () -> {});
     }
   }
 
   @Override
-  public boolean reserve(PlaneSpec spec) {
+  public boolean reserveCapacity(PlaneSpec spec) {
     tables.ipv6().prepareReload(spec.ipv6());
     return true;
   }
 
-  /** Stops sweeping, as another plane is about to take over. */
+  /** Stops the sweeps, because another plane is about to take over. */
   public void pauseSweeps() {
-    shared.leaveRecordsToOwner(true);
+    sharedConnections.deferRecordsToCoreThread(true);
     sweeper.pause();
   }
 
-  /** Goes on after an attempt to replace this plane has failed. */
+  /** Resumes the sweeps and normal operation after an attempt to replace this plane has failed. */
   public void resumeSweeps() {
-    copied = false;
-    shared.leaveRecordsToOwner(false);
+    beingCopied = false;
+    sharedConnections.deferRecordsToCoreThread(false);
     settings.endMigration();
     sweeper.resume();
   }
 
-  /** Tests: the time in seconds, for programs and sweep. */
+  /** Sets the time in seconds for the BPF programs and the sweep, in tests. */
   void setClock(double seconds) {
     clock.set(seconds);
   }
@@ -451,28 +532,28 @@ public final class XdpPlane implements Plane {
     return maps;
   }
 
-  private void hopChanged(java.net.InetAddress address) {
-    tables.hopChanged(address);
+  private void onNextHopChanged(java.net.InetAddress address) {
+    tables.onHopChanged(address);
   }
 
   @Override
   public ApplyResult apply(ServiceTable desired) {
     try {
-      ApplyResult result = write(desired);
-      migration.enter(tables);
-      log.pin();
+      ApplyResult result = writeTables(desired);
+      migration.takeOver(tables);
+      connectionLog.pin();
       try {
         if (devices != null) {
-          devices.attach(tables.servesHere());
+          devices.attach(tables.hasLocalNatServer());
           recorder.onAttached();
         }
       } finally {
         migration.complete(tables, sweeper::execute);
-        shared.tablesChanged();
+        sharedConnections.onSchedulesChanged();
       }
-      if (readings.publish(tables.services()) || serversChanged) {
+      if (tableReader.publish(tables.services()) || serversChanged) {
         serversChanged = false;
-        shared.servicesChanged();
+        sharedConnections.onServicesChanged();
       }
 
       return result;
@@ -481,50 +562,57 @@ public final class XdpPlane implements Plane {
     }
   }
 
-  private ApplyResult write(ServiceTable desired) {
+  /**
+   * Writes the supported services into the maps, after loading the optional programs that they
+   * need.
+   */
+  private ApplyResult writeTables(ServiceTable desired) {
     revision++;
-    List<ServiceTable.Service> carried =
-        unsupported.of(desired).isEmpty()
+    List<ServiceTable.Service> supported =
+        unsupportedServices.check(desired).isEmpty()
             ? desired.services()
-            : desired.services().stream().filter(s -> UnsupportedServices.of(s).isEmpty()).toList();
-    carried = synProxies.possible(carried);
-    redispatches.prepare(carried);
-    log.prepare(carried);
-    if (maps.hasFullNat() && carried.stream().anyMatch(ServiceTables::hasFullNat)) {
-      maps.programs().needFullNat();
+            : desired.services().stream()
+                .filter(s -> ServiceSupportChecker.check(s).isEmpty())
+                .toList();
+    supported = synProxies.resolve(supported);
+    redispatchMonitor.prepare(supported);
+    connectionLog.prepare(supported);
+    if (maps.hasFullNat() && supported.stream().anyMatch(ServiceMapWriter::hasFullNat)) {
+      maps.programs().enableFullNat();
     }
-    ServiceTable table = carried.equals(desired.services()) ? desired : desired.with(carried);
+    ServiceTable table =
+        supported.equals(desired.services()) ? desired : desired.withServices(supported);
     return tables.apply(table, clock.now());
   }
 
   @Override
-  public List<Unsupported> unsupported(ServiceTable desired) {
-    return unsupported.of(desired);
+  public List<Unsupported> unsupportedServices(ServiceTable desired) {
+    return unsupportedServices.check(desired);
   }
 
   @Override
-  public Map<ServiceTable.RealKey, Diagnosis> unusable(
+  public Map<ServiceTable.RealKey, Diagnosis> unusableServers(
       VirtualServer.Key service, List<ServiceTable.Real> reals) {
-    return tables.unusable(service, reals);
+    return tables.findUnusableServers(service, reals);
   }
 
   @Override
   public List<ServiceCounters> counters() {
-    return readings.counters();
+    return tableReader.counters();
   }
 
   @Override
   public List<ServiceCounters> counters(Set<VirtualServer.Key> services) {
-    return readings.counters(services);
+    return tableReader.counters(services);
   }
 
   @Override
   public Map<String, Long> drops(VirtualServer.Key service) {
-    return readings.drops(service);
+    return tableReader.drops(service);
   }
 
   @Override
-  public Map<VirtualServer.Key, Attempts> attempts() {
+  public Map<VirtualServer.Key, ConnectionAttempts> attempts() {
     return attemptsLate ? Map.of() : sweep.activity().attempts();
   }
 
@@ -550,28 +638,29 @@ public final class XdpPlane implements Plane {
 
   @Override
   public List<Connection> connections(int limit) {
-    return readings.connections(limit, readingClock());
+    return tableReader.connections(limit, expiryClock());
   }
 
   @Override
   public Page connections(long from, boolean templates) {
-    return readings.connections(from, templates, readingClock());
+    return tableReader.connections(from, templates, expiryClock());
   }
 
-  private TableReader.Clock readingClock() {
-    return new TableReader.Clock(clock.now(), settings.timeoutsByState(), clock.perSecond());
+  private MapReportReader.ExpiryClock expiryClock() {
+    return new MapReportReader.ExpiryClock(
+        clock.now(), settings.timeoutsByState(), clock.jiffiesPerSecond());
   }
 
   @Override
   public ConnectionStore connectionStore() {
-    return shared;
+    return sharedConnections;
   }
 
   @Override
-  public void record(Recording recording) {
-    recorder.set(recording);
+  public void configureSyncRecords(PlaneSyncSettings recording) {
+    recorder.configure(recording);
     if (!recording.recipients().isEmpty()) {
-      shared.loadPrograms();
+      sharedConnections.loadPrograms();
     }
   }
 
@@ -593,16 +682,17 @@ public final class XdpPlane implements Plane {
   @Override
   public List<LocalPorts> localPorts() {
     return maps.hasFullNat()
-        ? tables.localPorts(readings::counters, sweep.activity()::halfClosed)
+        ? tables.localPorts(tableReader::counters, sweep.activity()::halfClosed)
         : List.of();
   }
 
   /**
-   * Whether, since the last call, full NAT has dropped a connection although its server had free
-   * ports: other servers or local addresses had their slots in the table of ports.
+   * Returns whether full NAT has dropped a connection since the last call although its server had
+   * free local ports. That happens when other servers or local addresses occupy the slots of those
+   * ports in the shared port table.
    */
-  public boolean pollPortsCrowded() {
-    return settings.pollPortsCrowded();
+  public boolean pollPortTableFull() {
+    return settings.pollPortTableFull();
   }
 
   @Override
@@ -617,120 +707,133 @@ public final class XdpPlane implements Plane {
 
   @Override
   public TableUse tableUse() {
-    return new TableUse(main.entries(), 2 * connectionTableSize(), full.lately());
+    return new TableUse(
+        mainTable.entries(), 2 * connectionTableSize(), evictionMonitor.wasRecentlyFull());
   }
 
-  /** The plane's size; an adopted plane may be larger than requested. */
+  /** Returns the plane's capacity. An adopted plane may be larger than requested. */
   public PlaneSize size() {
     return MapSizes.of(maps);
   }
 
-  /** The memory of such a plane's tables, in bytes. */
-  public static long bytes(Options options) {
-    return PlaneMaps.bytes(options);
-  }
-
-  /** Whether processors were added that have to share their counters, which is slower. */
-  public boolean lacksProcessors() {
-    return OnlineCpus.limit() > maps.processors();
-  }
-
-  /** Whether the last service table did not fit. */
-  public boolean outgrown() {
-    return tables.outgrown() || synProxies.lacksRoom();
+  /** Returns the memory, in bytes, that the tables of a plane with these options take. */
+  public static long memoryBytes(PlaneOptions options) {
+    return PlaneMaps.memoryBytes(options);
   }
 
   /**
-   * Entries of the table of connections at the last {@link #tick}; half open ones lie elsewhere.
+   * Returns whether CPUs have come online that have no per-CPU counters. Such CPUs share one row of
+   * counters, which is slower.
+   */
+  public boolean hasUnprovisionedCpus() {
+    return OnlineCpus.limit() > maps.cpuCount();
+  }
+
+  /** Returns whether the last service table did not fit into the maps. */
+  public boolean isOutgrown() {
+    return tables.isOutgrown() || synProxies.needsFullNatTables();
+  }
+
+  /**
+   * Returns the number of entries in the main connection table at the last {@link #tick}. Half-open
+   * connections are in a separate table and are not included.
    */
   public long entries() {
-    return main.entries();
+    return mainTable.entries();
   }
 
   @Override
   public void tick() {
-    var next = new Sweep.Settings(settings.timeoutsByState().clone(), settings.defend(), revision);
+    var sweepSettings =
+        new ConnectionTableSweep.Settings(
+            settings.timeoutsByState().clone(), settings.updateDefenses(), revision);
     attemptsLate = true; // until a sweep publishes its results
-    sweeper.tick(() -> sweep(next), this::swept);
-    full.tick();
+    sweeper.tick(() -> sweep(sweepSettings), this::onSweepFinished);
+    evictionMonitor.tick();
     tracer.tick();
     recorder.tick();
-    redispatches.tick();
+    redispatchMonitor.tick();
     if (synProxies.isUsed()) {
-      synProxySwitch.tick(tables.services(), clock.now(), clock.perSecond());
+      synProxySwitch.tick(tables.services(), clock.now(), clock.jiffiesPerSecond());
     }
     tables.tick();
     tickNetwork();
     if (maps.hasFullNat()) {
-      tables.refreshPorts();
+      tables.refreshFullNatSources();
     }
-    boolean _ = followPolicies();
+    boolean _ = refreshIpsecPolicies();
     if (devices != null) {
       devices.tick();
     }
-    followLinks();
+    refreshDevices();
   }
 
-  /** The part of a tick that follows the kernel's routes and neighbours. */
+  /** Runs the part of a tick that picks up changes of the kernel's routes and neighbors. */
   void tickNetwork() {
-    hops.tick();
-    hops.confirm(usedHops);
+    nextHops.tick();
+    nextHops.probeStaleNeighbors(usedHops);
     defaultRoutes.tick();
   }
 
-  /** On the sweeper's thread. */
-  private void sweep(Sweep.Settings with) {
-    if (!sweep.run(with)) {
+  /** Runs one sweep and the periodic work that depends on its results. Runs on the sweep thread. */
+  private void sweep(ConnectionTableSweep.Settings sweepSettings) {
+    if (!sweep.run(sweepSettings)) {
       return;
     }
-    // While resets are held back, the answer to a probe would be dropped.
-    List<TcpProbe> probes = settings.awaitsConnections() ? List.of() : sweep.probeClients();
+    // While the plane waits for a peer's connections, it drops segments that have no entry instead
+    // of resetting them. The reply to a probe would be dropped too.
+    List<TcpAckProbe> probes = settings.awaitsConnections() ? List.of() : sweep.probeClients();
     if (devices != null) {
-      TcpProbe.send(probes);
+      TcpAckProbe.send(probes);
     }
     if (!settings.awaitsConnections()) {
       sweep.releaseFtpClients();
     }
-    if (!sweep.isStandby()) {
-      synProxies.tick(clock.now(), clock.perSecond());
+    if (!sweep.holdsOnlyPeerConnections()) {
+      synProxies.tick(clock.now(), clock.jiffiesPerSecond());
     }
   }
 
-  private void swept() {
+  /**
+   * Publishes the results of a finished sweep, and drops removed servers that have no entries left.
+   * Runs on the owner thread.
+   */
+  private void onSweepFinished() {
     sweep.publish();
     attemptsLate = false;
     int now = clock.now();
-    int handshake = settings.timeoutsByState()[ConnectionState.SYN_RECV.number()];
-    floods.tick(
+    int handshakeTimeoutJiffies = settings.timeoutsByState()[ConnectionState.SYN_RECV.number()];
+    floodMonitor.tick(
         sweep.flooded() ? tables.services() : List.of(),
         now,
-        CALM_SECONDS * clock.perSecond(),
-        handshake);
-    if (!copied && tables.forgetIdle(sweep.activity()::entries, now, clock.perSecond())) {
-      serversChanged |= readings.publish(tables.services());
+        FLOOD_QUIET_SECONDS * clock.jiffiesPerSecond(),
+        handshakeTimeoutJiffies);
+    if (!beingCopied
+        && tables.purgeRemoved(sweep.activity()::entries, now, clock.jiffiesPerSecond())) {
+      serversChanged |= tableReader.publish(tables.services());
     }
   }
 
   @Override
-  public Trace trace(Trace.Filter filter, int after) {
+  public PacketTraceBatch trace(PacketTraceBatch.Filter filter, int after) {
     tables.ipv6().prepareTrace(filter);
-    return tracer.trace(filter, after, readings.names());
+    return tracer.trace(filter, after, tableReader.keyLookup());
   }
 
   @Override
-  public List<LoggedConnection> takeLoggedConnections(int most) {
-    return log.take(most);
+  public List<LoggedConnection> takeLoggedConnections(int maxCount) {
+    return connectionLog.take(maxCount);
   }
 
   @Override
   public long takeLogOverflow() {
-    return log.takeOverflow();
+    return connectionLog.takeOverflow();
   }
 
   @Override
-  public ServerChoice choice(ServerChoice.Packet packet) {
+  public PredictedServerChoice predictServer(PredictedServerChoice.Packet packet) {
     try {
-      return question.ask(packet, readings, readingClock());
+      return serverChoiceQuery.query(packet, tableReader, expiryClock());
     } catch (BpfException | SyscallException e) {
       throw new PlaneException(
           "this kernel does not say which server a client would get: " + e.getMessage(), e);
@@ -738,67 +841,81 @@ public final class XdpPlane implements Plane {
   }
 
   /**
-   * Descriptors that become readable when the network changed; then call {@link #onNetworkChange}.
-   * Without them changes are seen at the next {@link #tick}.
+   * Returns the file descriptors that become readable when the network configuration changes. The
+   * caller should then call {@link #onNetworkChange}; otherwise the change is picked up at the next
+   * {@link #tick}.
    */
   public List<Integer> networkFds() {
-    return policies == null ? List.of(hops.fd()) : List.of(hops.fd(), policies.fd());
-  }
-
-  /** A descriptor that becomes readable when handshakes fail; then call {@link #onSignals}. */
-  public int signalFd() {
-    return redispatches.fd();
-  }
-
-  /** Tells the listener at which servers handshakes fail, and probes entries that may be stale. */
-  public void onSignals() {
-    redispatches.onSignals();
-    if (devices != null) {
-      TcpProbe.sendTransparently(takeCollisionProbes());
-    }
-  }
-
-  /** A plane without devices sends no probes, so tests can read them. */
-  List<TcpProbe> takeCollisionProbes() {
-    return collisions.take();
-  }
-
-  @Override
-  public void listen(Consumer<PlaneEvent> listener) {
-    hops.onRepaired(text -> listener.accept(new PlaneEvent.Repaired(text)));
-    floods.listener((service, on) -> listener.accept(new PlaneEvent.Flood(service, !on)));
-    synProxySwitch.listener(listener);
-    redispatches.listener(listener);
+    return ipsecPolicies == null
+        ? List.of(nextHops.fd())
+        : List.of(nextHops.fd(), ipsecPolicies.fd());
   }
 
   /**
-   * Takes in changes of links, routes and neighbours.
-   *
-   * @return whether there are other news than of neighbours, which come all the time where there
-   *     are many of them; also those that a {@link #tick} took in before
+   * Returns the file descriptor that becomes readable when the BPF programs signal an event, such
+   * as failing handshakes. The caller should then call {@link #onSignals}.
    */
-  public boolean onNetworkChange() {
-    hops.refresh();
-    boolean encryption = followPolicies();
-    boolean more = hops.otherNews() || encryption;
-    if (more) {
-      followLinks();
+  public int signalFd() {
+    return redispatchMonitor.fd();
+  }
+
+  /**
+   * Notifies the listener of the servers at which handshakes fail, and probes connection entries
+   * that may be stale.
+   */
+  public void onSignals() {
+    redispatchMonitor.onSignals();
+    if (devices != null) {
+      TcpAckProbe.sendTransparently(takeCollisionProbes());
     }
-    return more;
+  }
+
+  /**
+   * Removes and returns the pending collision probes. A plane without devices sends no probes, so
+   * tests can read them here.
+   */
+  List<TcpAckProbe> takeCollisionProbes() {
+    return collisionProber.takeProbes();
   }
 
   @Override
-  public void firewall(Translation translation) {
+  public void setListener(Consumer<PlaneEvent> listener) {
+    nextHops.onRepaired(text -> listener.accept(new PlaneEvent.Repaired(text)));
+    floodMonitor.listener((service, on) -> listener.accept(new PlaneEvent.Flood(service, !on)));
+    synProxySwitch.listener(listener);
+    redispatchMonitor.listener(listener);
+  }
+
+  /**
+   * Processes the pending notifications about links, routes, neighbors and IPsec policies.
+   *
+   * @return whether anything other than a neighbor has changed, including changes that a {@link
+   *     #tick} has already processed. Neighbors do not count, because on a large network they
+   *     change all the time
+   */
+  public boolean onNetworkChange() {
+    nextHops.refresh();
+    boolean ipsecChanged = refreshIpsecPolicies();
+    boolean changed = nextHops.topologyChanged() || ipsecChanged;
+    if (changed) {
+      refreshDevices();
+    }
+    return changed;
+  }
+
+  @Override
+  public void firewall(FirewallNat translation) {
     if (translation.equals(firewall)) {
       return;
     }
     firewall = translation;
-    tables.firewall(translation.sources() && canAskConntrack(), translation.destinations());
+    tables.setFirewallFeatures(
+        translation.sources() && canQueryConntrack(), translation.destinations());
   }
 
-  private boolean canAskConntrack() {
+  private boolean canQueryConntrack() {
     try {
-      maps.programs().need(EnumSet.of(Part.TRACKED_XDP, Part.TRACKED_TC));
+      maps.programs().ensureLoaded(EnumSet.of(Part.TRACKED_XDP, Part.TRACKED_TC));
       return true;
     } catch (BpfException | SyscallException e) {
       LOG.log(
@@ -809,56 +926,58 @@ public final class XdpPlane implements Plane {
     }
   }
 
-  /** Takes in other IPsec policies; whether there are some. */
-  private boolean followPolicies() {
-    boolean others = tables.ipsec().refresh();
-    if (others) {
-      tables.policiesChanged();
+  /** Reads changes of the kernel's IPsec policies, and returns whether there were any. */
+  private boolean refreshIpsecPolicies() {
+    boolean changed = tables.ipsec().refresh();
+    if (changed) {
+      tables.onIpsecPoliciesChanged();
     }
-    return others;
+    return changed;
   }
 
-  /** Tests: as if the kernel had these policies. */
-  void policies(IpsecRules rules) {
-    if (tables.ipsec().set(rules)) {
-      tables.policiesChanged();
+  /** Applies these IPsec policies as if the kernel had reported them, for tests. */
+  void ipsecPolicies(IpsecPolicyMatcher rules) {
+    if (tables.ipsec().setRules(rules)) {
+      tables.onIpsecPoliciesChanged();
     }
   }
 
-  private void followLinks() {
+  private void refreshDevices() {
     if (devices != null) {
-      devices.follow(tables.servesHere());
+      devices.refresh(tables.hasLocalNatServer());
     }
   }
 
   @Override
   public Status status() {
     Map<String, Long> verdicts = new LinkedHashMap<>();
-    counting.verdicts().forEach((v, n) -> verdicts.put(v.label(), n));
+    trafficCounters.verdicts().forEach((v, n) -> verdicts.put(v.label(), n));
     return status(verdicts, events().getOrDefault(Event.UNTOLD, 0L));
   }
 
   @Override
-  public Status placement() {
+  public Status attachmentStatus() {
     return status(Map.of(), 0);
   }
 
-  private Status status(Map<String, Long> verdicts, long untold) {
+  private Status status(Map<String, Long> verdicts, long clientAddressLosses) {
     return new Status(
         "xdp",
         options.mode().name().toLowerCase(java.util.Locale.ROOT),
         maps.adopted(),
         devices == null ? List.of() : devices.status(),
         verdicts,
-        untold);
+        clientAddressLosses);
   }
 
-  /** Events counted in addition to the verdicts, since the plane was made. */
+  /**
+   * Returns the counts of the events that accompany packet verdicts, since the plane was created.
+   */
   Map<Event, Long> events() {
-    return counting.events();
+    return trafficCounters.events();
   }
 
-  /** The programs that were needed until now, with their instruction counts. */
+  /** Returns the programs that have been loaded so far, with their instruction counts. */
   public List<BpfProgram.ProgramInfo> programs() {
     return maps.programs().infos();
   }
@@ -882,16 +1001,16 @@ public final class XdpPlane implements Plane {
     sweep.close();
     migration.close();
     recorder.close();
-    log.close();
+    connectionLog.close();
     if (devices != null) {
       devices.close();
     }
     defaultRoutes.close();
-    hops.close();
-    if (policies != null) {
-      policies.close();
+    nextHops.close();
+    if (ipsecPolicies != null) {
+      ipsecPolicies.close();
     }
-    shared.close();
+    sharedConnections.close();
     maps.close();
     pins.close();
   }

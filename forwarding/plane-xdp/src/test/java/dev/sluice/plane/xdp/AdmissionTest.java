@@ -6,12 +6,12 @@ import dev.sluice.config.model.forwarding.ConnectionLimits.SynProxy;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.lvs.ServerChoice;
+import dev.sluice.lvs.PredictedServerChoice;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Access;
+import dev.sluice.lvs.ServiceTable.Activation;
 import dev.sluice.lvs.ServiceTable.Blocked;
 import dev.sluice.lvs.ServiceTable.Features;
-import dev.sluice.lvs.ServiceTable.Force;
 import dev.sluice.lvs.ServiceTable.LostServer;
 import dev.sluice.lvs.ServiceTable.Prefix;
 import dev.sluice.lvs.ServiceTable.Real;
@@ -46,13 +46,13 @@ class AdmissionTest {
     return new Features(
         false,
         null,
-        Timeouts.PLANE,
+        Timeouts.PLANE_DEFAULTS,
         LostServer.PLANE,
         access,
         all,
         perClient,
         SynProxy.OFF,
-        Force.ALWAYS,
+        Activation.ALWAYS,
         false,
         false,
         false,
@@ -63,9 +63,9 @@ class AdmissionTest {
     var server6 = new Real(new RealKey(Rig.ip("2001:db8:2::11"), 80), 1, ForwardingMethod.DR);
     return new ServiceTable(
         List.of(
-            new ServiceTable.Service(Rig.WEB, "rr", Rig.reals(1, 1)).with(features),
-            new ServiceTable.Service(OTHER, "rr", Rig.reals(1, 1)).with(features),
-            new ServiceTable.Service(WEB6, "rr", List.of(server6)).with(features)),
+            new ServiceTable.Service(Rig.WEB, "rr", Rig.reals(1, 1)).withFeatures(features),
+            new ServiceTable.Service(OTHER, "rr", Rig.reals(1, 1)).withFeatures(features),
+            new ServiceTable.Service(WEB6, "rr", List.of(server6)).withFeatures(features)),
         List.of(),
         blocked);
   }
@@ -94,7 +94,8 @@ class AdmissionTest {
   }
 
   private static String asked(Rig rig, String client) {
-    var packet = new ServerChoice.Packet(Rig.ip(client), 0, Rig.WEB.address(), 80, Protocol.TCP, 0);
+    var packet =
+        new PredictedServerChoice.Packet(Rig.ip(client), 0, Rig.WEB.address(), 80, Protocol.TCP, 0);
     return ServerQuestionTest.ask(rig, packet).verdict();
   }
 

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.linux.MacAddress;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
+import dev.sluice.plane.xdp.layout.DeviceTable;
 import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.Verdict;
-import dev.sluice.plane.xdp.layout.XdpDevices;
 import java.util.Arrays;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -44,10 +44,10 @@ class ArrivalTest {
   void tcForwardsWhatXdpHasMissedAndCountsNothingTwice() {
     try (Rig rig = Rig.open()) {
       rig.apply(Rig.table(Rig.WEB, "rr", Rig.reals(1)));
-      var devices = new XdpDevices(rig.plane.maps().devices);
+      var devices = new DeviceTable(rig.plane.maps().devices);
       devices.write(1, new MacAddress(0), Layout.DEVICE_XDP);
       assertThat(Rig.run(rig.tc("sluice_send"), SYN).forwarded(Hook.TC)).isTrue();
-      assertThat(devices.missesXdp(1)).isTrue();
+      assertThat(devices.isXdpBypassed(1)).isTrue();
 
       byte[] stray = Frame.tcp().from("11.0.0.1", 7).flags(Frame.ACK).bytes();
       for (int i = 0; i < 200; i++) {
@@ -55,7 +55,7 @@ class ArrivalTest {
       }
       // Unlike the kernel, this thread can be preempted between the two hooks.
       assertThat(rig.verdict(Verdict.NO_CONNECTION)).isBetween(200L, 250L);
-      assertThat(devices.missesXdp(1)).isFalse();
+      assertThat(devices.isXdpBypassed(1)).isFalse();
     }
   }
 }

@@ -15,10 +15,10 @@ import dev.sluice.config.model.forwarding.FullNat;
 import dev.sluice.config.model.forwarding.FullNat.ClientAddress;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.forwarding.Tunnel;
-import dev.sluice.lab.Command;
-import dev.sluice.lvs.Attempts;
+import dev.sluice.lab.ExternalCommand;
+import dev.sluice.lvs.ConnectionAttempts;
+import dev.sluice.lvs.ServiceTable.Exclusion;
 import dev.sluice.lvs.ServiceTable.Features;
-import dev.sluice.lvs.ServiceTable.Lost;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.plane.xdp.PortRig.Family;
 import dev.sluice.plane.xdp.Rig.Hook;
@@ -55,7 +55,7 @@ class AttemptsTest {
   static void openNet() {
     Assumptions.assumeTrue(Rig.isRoot(), "needs root");
     Assumptions.assumeTrue(
-        Stream.of("ip", "ethtool").allMatch(name -> Command.find(name).isPresent()),
+        Stream.of("ip", "ethtool").allMatch(name -> ExternalCommand.find(name).isPresent()),
         "needs iproute2 and ethtool");
     net = new ForwardNet();
   }
@@ -81,9 +81,9 @@ class AttemptsTest {
     }
   }
 
-  private static Attempts nextSecond(RedispatchRig r) {
+  private static ConnectionAttempts nextSecond(RedispatchRig r) {
     r.tick();
-    return r.rig.plane.attempts().getOrDefault(r.service, Attempts.NONE);
+    return r.rig.plane.attempts().getOrDefault(r.service, ConnectionAttempts.NONE);
   }
 
   @Test
@@ -96,14 +96,14 @@ class AttemptsTest {
           Segment syn = r.syn(1000);
           assertThat(r.serverOf(syn)).isPositive();
           assertThat(r.serverOf(r.syn(1001))).isPositive();
-          assertThat(nextSecond(r)).isEqualTo(new Attempts(2, 0, 0, 2, 0, Map.of()));
+          assertThat(nextSecond(r)).isEqualTo(new ConnectionAttempts(2, 0, 0, 2, 0, Map.of()));
 
           Segment ack = syn.next(FIRST + 1, SERVER_FIRST + 1, Frame.ACK);
           assertThat(r.serverOf(ack)).isPositive();
           assertThat(r.serverOf(ack)).isPositive();
           r.pass(1);
-          assertThat(nextSecond(r)).isEqualTo(new Attempts(0, 1, 0, 0, 0, Map.of()));
-          assertThat(nextSecond(r)).isEqualTo(Attempts.NONE);
+          assertThat(nextSecond(r)).isEqualTo(new ConnectionAttempts(0, 1, 0, 0, 0, Map.of()));
+          assertThat(nextSecond(r)).isEqualTo(ConnectionAttempts.NONE);
         });
   }
 
@@ -116,11 +116,11 @@ class AttemptsTest {
           r.tick();
           Segment sent = r.forward(r.syn(1000));
           r.forward(refusal(sent));
-          assertThat(nextSecond(r)).isEqualTo(new Attempts(1, 0, 1, 0, 1, Map.of()));
+          assertThat(nextSecond(r)).isEqualTo(new ConnectionAttempts(1, 0, 1, 0, 1, Map.of()));
 
           r.remove(RedispatchRig.server(sent));
           r.forward(ack(r.forward(acceptance(r.forward(r.syn(1001))))));
-          assertThat(nextSecond(r)).isEqualTo(new Attempts(1, 1, 0, 0, 1, Map.of()));
+          assertThat(nextSecond(r)).isEqualTo(new ConnectionAttempts(1, 1, 0, 0, 1, Map.of()));
         });
   }
 
@@ -135,7 +135,10 @@ class AttemptsTest {
           Segment second = r.forward(refusal(r.forward(r.syn(1000))));
           r.forward(ack(r.forward(acceptance(second))));
           assertThat(nextSecond(r))
-              .extracting(Attempts::opened, Attempts::completed, Attempts::refused)
+              .extracting(
+                  ConnectionAttempts::opened,
+                  ConnectionAttempts::completed,
+                  ConnectionAttempts::refused)
               .containsExactly(1L, 1L, 0L);
         });
   }
@@ -149,11 +152,11 @@ class AttemptsTest {
           r.tick();
           Segment call = r.forward(ack(r.forward(r.syn(1000))));
           assertThat(nextSecond(r))
-              .extracting(Attempts::opened, Attempts::completed)
+              .extracting(ConnectionAttempts::opened, ConnectionAttempts::completed)
               .containsExactly(1L, 0L);
           r.forward(acceptance(call));
           assertThat(nextSecond(r))
-              .extracting(Attempts::opened, Attempts::completed)
+              .extracting(ConnectionAttempts::opened, ConnectionAttempts::completed)
               .containsExactly(0L, 1L);
         });
   }
@@ -171,7 +174,7 @@ class AttemptsTest {
             r.forward(acceptance(first));
           }
           assertThat(nextSecond(r))
-              .extracting(Attempts::opened, Attempts::replies)
+              .extracting(ConnectionAttempts::opened, ConnectionAttempts::replies)
               .containsExactly(2L, 1L);
         });
   }
@@ -184,7 +187,8 @@ class AttemptsTest {
           r.serve(0);
           r.tick();
           int _ = r.serverOf(r.syn(1000));
-          assertThat(nextSecond(r)).isEqualTo(new Attempts(0, 0, 0, 0, 0, Map.of("no_server", 1L)));
+          assertThat(nextSecond(r))
+              .isEqualTo(new ConnectionAttempts(0, 0, 0, 0, 0, Map.of("no_server", 1L)));
         });
   }
 
@@ -195,7 +199,7 @@ class AttemptsTest {
         (r, ports) -> {
           String local = family.locals + 1;
           var seen = new FullNat(List.of(Rig.ip(local)), ClientAddress.HIDDEN);
-          var server = new Real(r.key(1), 1, FULLNAT, 0, 0, Tunnel.ipip(), seen, Lost.NO);
+          var server = new Real(r.key(1), 1, FULLNAT, 0, 0, Tunnel.ipip(), seen, Exclusion.NONE);
           var service = Rig.key(Protocol.UDP, family.vip, 80);
           r.rig.apply(Rig.table(service, "rr", List.of(server)));
           r.tick();
@@ -203,7 +207,7 @@ class AttemptsTest {
           assertThat(r.send(Ends.error(Ends.of(sent).to(), local, sent))).isNotNull();
           r.tick();
           assertThat(r.rig.plane.attempts())
-              .containsEntry(service, new Attempts(1, 0, 1, 0, 0, Map.of()));
+              .containsEntry(service, new ConnectionAttempts(1, 0, 1, 0, 0, Map.of()));
         });
   }
 }

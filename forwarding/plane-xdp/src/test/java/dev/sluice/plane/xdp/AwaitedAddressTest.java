@@ -3,7 +3,7 @@ package dev.sluice.plane.xdp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.lvs.ServiceTable;
-import dev.sluice.lvs.ServiceTable.Force;
+import dev.sluice.lvs.ServiceTable.Activation;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import java.util.List;
@@ -28,7 +28,7 @@ class AwaitedAddressTest {
         assertThat(send(net, rig, hook, Frame.SYN).forwarded(hook)).isTrue();
         assertThat(send(net, rig, hook, Frame.ACK).forwarded(hook)).isTrue();
       }
-      rig.apply(new ServiceTable(List.of(service.in(Force.BY_ROUTE))));
+      rig.apply(new ServiceTable(List.of(service.withActivation(Activation.BY_ROUTE))));
       for (Hook hook : Hook.values()) {
         assertThat(send(net, rig, hook, Frame.ACK).passed(hook)).as("elsewhere").isTrue();
         net.director.address("d0", VIP + "/32");

@@ -6,24 +6,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.config.model.forwarding.ConnectionLimits.SynProxy;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
-import dev.sluice.lab.Command;
+import dev.sluice.lab.ExternalCommand;
 import dev.sluice.linux.MacAddress;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Access;
+import dev.sluice.lvs.ServiceTable.Activation;
 import dev.sluice.lvs.ServiceTable.Features;
-import dev.sluice.lvs.ServiceTable.Force;
 import dev.sluice.lvs.ServiceTable.LostServer;
 import dev.sluice.lvs.ServiceTable.Persistence;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.ServiceTable.Scheduling;
 import dev.sluice.lvs.ServiceTable.Timeouts;
-import dev.sluice.lvs.connection.ConnectionStore.Entered;
+import dev.sluice.lvs.connection.ConnectionStore.InsertResult;
 import dev.sluice.plane.xdp.PortRig.Family;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
+import dev.sluice.plane.xdp.layout.DeviceTable;
 import dev.sluice.plane.xdp.layout.Layout;
-import dev.sluice.plane.xdp.layout.XdpDevices;
 import dev.sluice.plane.xdp.options.IpvsSysctls;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
@@ -62,7 +62,7 @@ class AwaitedConnectionsTest {
   static void openNet() {
     Assumptions.assumeTrue(Rig.isRoot(), "needs root");
     Assumptions.assumeTrue(
-        Stream.of("ip", "ethtool").allMatch(name -> Command.find(name).isPresent()),
+        Stream.of("ip", "ethtool").allMatch(name -> ExternalCommand.find(name).isPresent()),
         "needs iproute2 and ethtool");
     net = new ForwardNet();
   }
@@ -82,7 +82,7 @@ class AwaitedConnectionsTest {
           try (Rig winner = Rig.open(Rig.options().withFullNat(true));
               Rig loser = Rig.open(Rig.options().withFullNat(true))) {
             for (Rig rig : List.of(winner, loser)) {
-              new XdpDevices(rig.plane.maps().devices)
+              new DeviceTable(rig.plane.maps().devices)
                   .write(clients, new MacAddress(2), Layout.DEVICE_XMIT);
             }
             test.accept(winner, loser);
@@ -105,7 +105,14 @@ class AwaitedConnectionsTest {
   private ServiceTable table(LostServer lost, Real... servers) {
     var features =
         new Features(
-            false, null, Timeouts.PLANE, lost, Access.EVERYBODY, 0, SynProxy.OFF, Force.ALWAYS);
+            false,
+            null,
+            Timeouts.PLANE_DEFAULTS,
+            lost,
+            Access.EVERYBODY,
+            0,
+            SynProxy.OFF,
+            Activation.ALWAYS);
     var key = Rig.key(Protocol.TCP, family.vip, 80);
     return new ServiceTable(
         List.of(
@@ -149,16 +156,16 @@ class AwaitedConnectionsTest {
     return forward(rig, request(client, Frame.ACK));
   }
 
-  private static Entered share(Rig from, Rig to) {
+  private static InsertResult share(Rig from, Rig to) {
     return to.plane
         .connectionStore()
-        .enter(FullNatTakeoverTest.shared(from.plane.connectionStore()));
+        .insert(FullNatTakeoverTest.shared(from.plane.connectionStore()));
   }
 
   private static void turnOn(Rig rig, String knob) {
-    IpvsSysctls.Builder knobs = rig.plane.knobs().with();
+    IpvsSysctls.Builder knobs = rig.plane.sysctls().toBuilder();
     assertThat(knobs.set(knob, 1)).isTrue();
-    rig.plane.set(knobs.build());
+    rig.plane.setSysctls(knobs.build());
   }
 
   @Test
@@ -208,7 +215,7 @@ class AwaitedConnectionsTest {
       int first = send(winner, request(1, Frame.ACK)).server();
 
       winner.plane.awaitConnections(true);
-      winner.apply(table(lost, server.asLost(), other));
+      winner.apply(table(lost, server.asFailed(), other));
       assertThat(send(winner, request(1, Frame.ACK)).server()).isEqualTo(first);
       for (ServiceTable without : List.of(table(lost, other), table(lost))) {
         winner.apply(without);
@@ -279,7 +286,7 @@ class AwaitedConnectionsTest {
       }
       winner.apply(table(LostServer.RESET));
       winner.plane.awaitConnections(true);
-      assertThat(share(loser, winner)).isEqualTo(new Entered(1, 0, 0));
+      assertThat(share(loser, winner)).isEqualTo(new InsertResult(1, 0, 0));
       winner.resolve();
       assertThat(send(winner, request(1, Frame.ACK)).dropped(hook)).isTrue();
       Segment reply = before.answer(501, 101, Frame.ACK);
@@ -303,21 +310,21 @@ class AwaitedConnectionsTest {
       rig.apply(table(LostServer.PLANE, server(ForwardingMethod.FULLNAT)));
       rig.plane
           .maps()
-          .sources
+          .fullNatSources
           .set(ValueLayout.JAVA_INT, Layout.FnatSource.SIZE + Layout.FnatSource.PORT_CURSOR, 0);
     }
   }
 
   @Test
-  void aPortThatBothGaveOutStaysOursAndIsCountedOnce() {
+  void aPortAllocatedByBothDirectorsStaysLocalAndIsCountedOnce() {
     run((winner, loser) -> {
       serveAlike(winner, loser);
       Segment ours = connect(winner, 1);
       assertThat(connect(loser, 2).port()).isEqualTo(ours.port());
       Segment theirs = connect(loser, 3);
 
-      assertThat(share(loser, winner)).isEqualTo(new Entered(1, 0, 0, 1, 0));
-      assertThat(share(loser, winner)).isEqualTo(new Entered(1, 0, 0, 0, 0));
+      assertThat(share(loser, winner)).isEqualTo(new InsertResult(1, 0, 0, 1, 0));
+      assertThat(share(loser, winner)).isEqualTo(new InsertResult(1, 0, 0, 0, 0));
       assertThat(send(winner, request(2, Frame.ACK)).passed(hook)).as("to be reset").isTrue();
       assertThat(forward(winner, request(1, Frame.ACK)).port()).isEqualTo(ours.port());
       assertThat(forward(winner, request(3, Frame.ACK)).port()).isEqualTo(theirs.port());
@@ -337,7 +344,7 @@ class AwaitedConnectionsTest {
       var _ = forward(winner, ours.answer(501, 101, Frame.RST));
       assertThat(connect(loser, 2).port()).isEqualTo(ours.port());
 
-      assertThat(share(loser, winner)).isEqualTo(new Entered(1, 0, 0, 0, 0));
+      assertThat(share(loser, winner)).isEqualTo(new InsertResult(1, 0, 0, 0, 0));
       assertThat(forward(winner, request(2, Frame.ACK)).port()).isEqualTo(ours.port());
       assertThat(Rig.ip(forward(winner, ours.answer(501, 101, Frame.ACK)).to()))
           .isEqualTo(Rig.ip(family.clients + 2));

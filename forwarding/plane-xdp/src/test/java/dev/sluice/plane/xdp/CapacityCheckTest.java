@@ -6,8 +6,8 @@ import dev.sluice.config.model.forwarding.ConnectionLimits.SynProxy;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.lvs.Plane.ApplyResult;
-import dev.sluice.lvs.Plane.LeftOut;
+import dev.sluice.lvs.DataPlane.ApplyResult;
+import dev.sluice.lvs.DataPlane.LeftOut;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Access;
 import dev.sluice.lvs.ServiceTable.Features;
@@ -67,7 +67,7 @@ class CapacityCheckTest {
       assertThat(out.reals()).hasSize(12).endsWith(late.reals().getLast().key());
       assertThat(out.reason()).contains("holds 1,023 real servers");
       assertThat(List.of(syn(rig, 2000), syn(rig, 2001), syn(rig, 2002))).containsOnly(11);
-      assertThat(rig.plane.apply(next).unchanged()).as("it is as good as it can be").isTrue();
+      assertThat(rig.plane.apply(next).isUnchanged()).as("it is as good as it can be").isTrue();
 
       var _ = rig.plane.apply(new ServiceTable(List.of(late, service(10, "rr", Rig.reals(1)))));
       rig.plane.tick();
@@ -94,7 +94,7 @@ class CapacityCheckTest {
   }
 
   @Test
-  void schedulesThatFindNoRoomLeaveTheOthersAlone() {
+  void schedulesThatExceedTheCapacityDoNotAffectOthers() {
     try (Rig rig = Rig.open()) {
       List<Service> all = new ArrayList<>(List.of(service(10, "mh", Rig.reals(1, 1))));
       for (int i = 0; i < 15; i++) {
@@ -161,12 +161,12 @@ class CapacityCheckTest {
         new Features(
             false,
             null,
-            Timeouts.PLANE,
+            Timeouts.PLANE_DEFAULTS,
             LostServer.PLANE,
             new Access(clients, List.of()),
             0,
             SynProxy.OFF,
-            ServiceTable.Force.ALWAYS);
+            ServiceTable.Activation.ALWAYS);
     return new Service(
         service.key(), Scheduling.of("rr"), Persistence.NONE, features, service.reals());
   }

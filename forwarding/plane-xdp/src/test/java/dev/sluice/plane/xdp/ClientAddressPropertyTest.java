@@ -8,10 +8,10 @@ import dev.sluice.config.model.forwarding.FullNat;
 import dev.sluice.config.model.forwarding.FullNat.ClientAddress;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.forwarding.Tunnel;
-import dev.sluice.lab.Command;
+import dev.sluice.lab.ExternalCommand;
 import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.Exclusion;
 import dev.sluice.lvs.ServiceTable.Features;
-import dev.sluice.lvs.ServiceTable.Lost;
 import dev.sluice.lvs.ServiceTable.Persistence;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
@@ -20,7 +20,7 @@ import dev.sluice.plane.xdp.ClientAddressTest.Family;
 import dev.sluice.plane.xdp.ModelServer.Cookies;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
-import dev.sluice.plane.xdp.options.Options;
+import dev.sluice.plane.xdp.options.PlaneOptions;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -61,7 +61,7 @@ class ClientAddressPropertyTest {
               0,
               Tunnel.ipip(),
               new FullNat(List.of(Rig.ip(server.local)), tells),
-              Lost.NO);
+              Exclusion.NONE);
       return new ServiceTable(
           List.of(
               new ServiceTable.Service(
@@ -93,15 +93,15 @@ class ClientAddressPropertyTest {
 
   @Test
   @Tag("rest")
-  void norFromTheOtherClients() {
+  void aServerLearnsNoWrongAddressFromTheOtherClients() {
     playAll(FIRST_CLIENTS, CLIENTS, 30);
   }
 
   /** Plays these clients, of which more than so many must be served, in each setup. */
   private static void playAll(int first, int end, int served) {
     Assumptions.assumeTrue(Rig.isRoot(), "needs root");
-    Assumptions.assumeTrue(Command.find("ip").isPresent(), "needs iproute2");
-    Assumptions.assumeTrue(Command.find("ethtool").isPresent(), "needs ethtool");
+    Assumptions.assumeTrue(ExternalCommand.find("ip").isPresent(), "needs iproute2");
+    Assumptions.assumeTrue(ExternalCommand.find("ethtool").isPresent(), "needs ethtool");
     // Replies need a route to the client, so the test-run happens in the director's namespace.
     try (ForwardNet net = new ForwardNet()) {
       Random seeds = new Random(SEED);
@@ -118,7 +118,7 @@ class ClientAddressPropertyTest {
 
   /** How many clients got data through to their server. */
   private static long play(Setup setup, Hook hook, long[] seeds, int first, int end) {
-    Options options = Rig.options().withFullNat(true);
+    PlaneOptions options = Rig.options().withFullNat(true);
     try (Rig one = Rig.open(options);
         Rig other = Rig.open(options)) {
       one.apply(setup.table());
@@ -133,7 +133,7 @@ class ClientAddressPropertyTest {
           other
               .plane
               .connectionStore()
-              .enter(FullNatTakeoverTest.shared(one.plane.connectionStore()));
+              .insert(FullNatTakeoverTest.shared(one.plane.connectionStore()));
       for (int i = 1; i < clients.size(); i += 2) {
         clients.get(i).run(other, STEPS);
       }

@@ -8,12 +8,12 @@ import dev.sluice.config.model.forwarding.FullNat;
 import dev.sluice.config.model.forwarding.FullNat.ClientAddress;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.forwarding.Tunnel;
-import dev.sluice.lab.Command;
+import dev.sluice.lab.ExternalCommand;
 import dev.sluice.lvs.ServiceTable;
-import dev.sluice.lvs.ServiceTable.Lost;
+import dev.sluice.lvs.ServiceTable.Exclusion;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
-import dev.sluice.plane.xdp.ForwardNet.Heard;
+import dev.sluice.plane.xdp.ForwardNet.Received;
 import dev.sluice.plane.xdp.options.XdpMode;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -108,8 +108,8 @@ class ClientAddressTest {
   @BeforeEach
   void needs() {
     Assumptions.assumeTrue(Rig.isRoot(), "needs root");
-    Assumptions.assumeTrue(Command.find("ip").isPresent(), "needs iproute2");
-    Assumptions.assumeTrue(Command.find("ethtool").isPresent(), "needs ethtool");
+    Assumptions.assumeTrue(ExternalCommand.find("ip").isPresent(), "needs iproute2");
+    Assumptions.assumeTrue(ExternalCommand.find("ethtool").isPresent(), "needs ethtool");
   }
 
   @AfterEach
@@ -141,7 +141,7 @@ class ClientAddressTest {
 
   @ParameterizedTest
   @CsvSource({"TC, IPV4", "TC, IPV6", "NATIVE, IPV4", "NATIVE, IPV6"})
-  void whomWeTrustSaysItself(XdpMode mode, Family family) {
+  void aTrustedProxySendsItsOwnHeader(XdpMode mode, Family family) {
     serve(mode, family, ClientAddress.PROXY_V2);
     String balancer = family == Family.IPV4 ? "198.51.100.65" : "2001:db8:c::41";
     byte[] own = bytes("PROXY UNKNOWN\r\n");
@@ -195,13 +195,13 @@ class ClientAddressTest {
             0,
             Tunnel.ipip(),
             new FullNat(List.of(Rig.ip(servers.local)), tells, trusted),
-            Lost.NO);
+            Exclusion.NONE);
     return Rig.table(Rig.key(protocol, family.vip, 80), "rr", List.of(server));
   }
 
   /** As it arrives at the other side. */
   private static Segment pass(boolean byServer, Segment segment) {
-    Heard heard = new Heard();
+    Received heard = new Received();
     net().send(byServer, segment.packet());
     net().settle(heard);
     List<byte[]> there = byServer ? heard.client : heard.server;
@@ -343,7 +343,7 @@ class ClientAddressTest {
     Segment seen = toServer(syn);
     Segment request = syn.next(FIRST, ANSWER, DATA, bytes("early"));
 
-    Heard heard = new Heard();
+    Received heard = new Received();
     net().send(false, request.packet());
     net().settle(heard);
     assertThat(heard.server).isEmpty();
@@ -354,7 +354,7 @@ class ClientAddressTest {
 
   @ParameterizedTest
   @CsvSource({"TC, IPV4", "TC, IPV6", "NATIVE, IPV4", "NATIVE, IPV6"})
-  void anOptionTellsUntilTheServerHasASocket(XdpMode mode, Family family) {
+  void theToaOptionIsSentUntilTheServerHasASocket(XdpMode mode, Family family) {
     serve(mode, family, ClientAddress.TOA);
     byte[] option = family.option(4000);
     Segment syn = syn(family, 4000);
@@ -401,7 +401,7 @@ class ClientAddressTest {
     header[13]++;
     for (int bytes : new int[] {0, 1, 100, 1400}) {
       byte[] question = datagram(family, bytes);
-      Heard heard = new Heard();
+      Received heard = new Received();
       net().send(false, question);
       net().settle(heard);
       byte[] seen = heard.server.getFirst();
@@ -412,7 +412,7 @@ class ClientAddressTest {
           .isEqualTo(Arrays.copyOfRange(question, at + 8, question.length));
     }
     // One that fits only without the header is too long, and the client hears it.
-    Heard heard = new Heard();
+    Received heard = new Received();
     net().send(false, datagram(family, family == Family.IPV4 ? 1460 : 1440));
     net().settle(heard);
     assertThat(heard.server).isEmpty();
@@ -427,12 +427,12 @@ class ClientAddressTest {
   }
 
   private long untold() {
-    return net().inDirector(() -> plane().status().untold());
+    return net().inDirector(() -> plane().status().sanitizedPackets());
   }
 
   /** What the server gets of a packet, which is so many. */
   private static List<byte[]> atServer(byte[] ip, int packets) {
-    Heard heard = new Heard();
+    Received heard = new Received();
     net().send(false, ip);
     net().await(heard, 0, packets);
     net().settle(heard);
@@ -468,7 +468,7 @@ class ClientAddressTest {
 
     String router = "2001:db8:2::1";
     byte[] error = Ip6.icmp(router, family.local, 2, 1280, Arrays.copyOf(whole, 200));
-    Heard heard = new Heard();
+    Received heard = new Received();
     net().send(true, Ip6.packet(router, family.local, Ip6.ICMP, 64, error));
     net().settle(heard);
     assertThat(ByteBuffer.wrap(heard.client.getFirst()).getInt(44)).isEqualTo(1280);
@@ -486,7 +486,7 @@ class ClientAddressTest {
       serve(mode, Family.IPV6, ClientAddress.PROXY_V2, Protocol.UDP);
       byte[] whole = Reassembly.of(atServer(datagram(Family.IPV6, 1232), 2)).getFirst();
       assertThat(whole).hasSize(1280 + 52).matches(ClientAddressTest::isWhole);
-      Heard heard = new Heard();
+      Received heard = new Received();
       net().send(false, datagram(Family.IPV6, 1233));
       net().settle(heard);
       assertThat(ByteBuffer.wrap(heard.client.getFirst()).getInt(44)).isEqualTo(1280);
@@ -533,7 +533,7 @@ class ClientAddressTest {
               }
             });
     // The test-run sends the copies, and keeps the last packet.
-    Heard heard = new Heard();
+    Received heard = new Received();
     net().await(heard, 0, packets - 1);
     heard.server.add(last);
     assertThat(heard.server).hasSize(packets);

@@ -9,11 +9,11 @@ import static dev.sluice.plane.xdp.RedispatchRig.refusal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.forwarding.Protocol;
-import dev.sluice.lab.Command;
+import dev.sluice.lab.ExternalCommand;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.connection.ConnectionState;
-import dev.sluice.lvs.connection.SharedConnection;
+import dev.sluice.lvs.connection.SyncedConnection;
 import dev.sluice.plane.xdp.PortRig.Family;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.layout.Verdict;
@@ -50,7 +50,7 @@ class CollisionTest {
   static void openNet() {
     Assumptions.assumeTrue(Rig.isRoot(), "needs root");
     Assumptions.assumeTrue(
-        Stream.of("ip", "ethtool").allMatch(name -> Command.find(name).isPresent()),
+        Stream.of("ip", "ethtool").allMatch(name -> ExternalCommand.find(name).isPresent()),
         "needs iproute2 and ethtool");
     net = new ForwardNet();
   }
@@ -90,7 +90,7 @@ class CollisionTest {
   }
 
   @Test
-  void aClosedConnectionGivesWayAtOnce() {
+  void aClosedConnectionIsReplacedAtOnce() {
     with(
         Protocol.TCP,
         r -> {
@@ -124,7 +124,7 @@ class CollisionTest {
   }
 
   @Test
-  void whatIsHalfOpenHalfClosedOrResetGivesWayToTheRepeatedSyn() {
+  void aHalfOpenHalfClosedOrResetEntryIsReplacedByTheRepeatedSyn() {
     with(
         Protocol.TCP,
         r -> {
@@ -157,11 +157,11 @@ class CollisionTest {
         });
   }
 
-  private SharedConnection copy(
+  private SyncedConnection copy(
       RedispatchRig r, Protocol protocol, int port, int service, ConnectionState state, int idle) {
     var client = new BigInteger(1, Rig.ip(family.clients + 1).getAddress());
-    return new SharedConnection(
-        new SharedConnection.Server(Rig.key(protocol, family.vip, service), r.key(1), NAT),
+    return new SyncedConnection(
+        new SyncedConnection.Server(Rig.key(protocol, family.vip, service), r.key(1), NAT),
         client.shiftRight(Long.SIZE).longValue(),
         client.longValue(),
         port,
@@ -184,7 +184,7 @@ class CollisionTest {
               for (boolean inOrder : List.of(false, true)) {
                 port++;
                 // A closed one loses even if the network has made it seem a little newer.
-                List<SharedConnection> both =
+                List<SyncedConnection> both =
                     List.of(
                         copy(
                             r,
@@ -194,7 +194,7 @@ class CollisionTest {
                             closed ? ConnectionState.TIME_WAIT : open,
                             closed ? 0 : 300),
                         copy(r, protocol, port, 82, open, 20));
-                var _ = r.rig.plane.connectionStore().enter(inOrder ? both : both.reversed());
+                var _ = r.rig.plane.connectionStore().insert(inOrder ? both : both.reversed());
                 int flags = tcp ? Frame.ACK : Ends.DATAGRAM;
                 Ends reply =
                     new Ends(

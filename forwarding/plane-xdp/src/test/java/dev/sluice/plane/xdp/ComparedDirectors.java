@@ -4,9 +4,9 @@ import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.FullNat;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.forwarding.Tunnel;
-import dev.sluice.lab.Command;
+import dev.sluice.lab.ExternalCommand;
 import dev.sluice.lvs.ServiceTable;
-import dev.sluice.lvs.ServiceTable.Lost;
+import dev.sluice.lvs.ServiceTable.Exclusion;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.plane.xdp.options.XdpMode;
@@ -74,7 +74,7 @@ final class ComparedDirectors implements AutoCloseable {
           this == FULL_NAT
               ? new FullNat(List.of(Rig.ip(local(ipv6))), FullNat.ClientAddress.HIDDEN)
               : FullNat.PLAIN,
-          Lost.NO);
+          Exclusion.NONE);
     }
   }
 
@@ -147,7 +147,7 @@ final class ComparedDirectors implements AutoCloseable {
   private static void run(ForwardNet net, String input, String... command) {
     List<String> all = new ArrayList<>(List.of("ip", "netns", "exec", net.director.namespace()));
     all.addAll(List.of(command));
-    String _ = Command.run(all, input, Duration.ofSeconds(60)).orThrow();
+    String _ = ExternalCommand.run(all, input, Duration.ofSeconds(60)).orThrow();
   }
 
   /**

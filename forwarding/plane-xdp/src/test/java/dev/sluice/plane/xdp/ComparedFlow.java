@@ -3,7 +3,7 @@ package dev.sluice.plane.xdp;
 import dev.sluice.lab.Await;
 import dev.sluice.lab.LabException;
 import dev.sluice.plane.xdp.ComparedDirectors.Method;
-import dev.sluice.plane.xdp.ForwardNet.Heard;
+import dev.sluice.plane.xdp.ForwardNet.Received;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.time.Duration;
@@ -17,7 +17,7 @@ import java.util.List;
  * arrives in words that are the same for both directors.
  */
 final class ComparedFlow {
-  private static final Duration PATIENCE = Duration.ofSeconds(10);
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final int TCP_HEADER = 32;
   private static final int PSH = 0x08;
   private static final int CWR = 0x80;
@@ -108,7 +108,7 @@ final class ComparedFlow {
     } else {
       net.send(reply, sent);
     }
-    Heard heard = new Heard();
+    Received heard = new Received();
     List<byte[]> far = reply ? heard.client : heard.server;
     List<byte[]> near = reply ? heard.server : heard.client;
     int packets = shape.packets + (shape.tail > 0 ? 1 : 0);
@@ -116,7 +116,7 @@ final class ComparedFlow {
     try {
       Await.until(
           "the data or an error",
-          PATIENCE,
+          TIMEOUT,
           () -> {
             net.settle(heard);
             net.settle(heard); // an error is behind the first one's way back

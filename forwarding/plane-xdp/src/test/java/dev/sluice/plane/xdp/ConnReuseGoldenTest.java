@@ -3,7 +3,7 @@ package dev.sluice.plane.xdp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.forwarding.ForwardingMethod;
-import dev.sluice.lvs.Plane.Connection;
+import dev.sluice.lvs.DataPlane.Connection;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Features;
 import dev.sluice.lvs.ServiceTable.Persistence;
@@ -57,9 +57,9 @@ class ConnReuseGoldenTest {
     boolean nat = packets.getFirst()[2].startsWith("-m");
     ForwardingMethod method = nat ? ForwardingMethod.NAT : ForwardingMethod.DR;
     try (Rig rig = Rig.open()) {
-      IpvsSysctls.Builder knobs = IpvsSysctls.IPVS.with();
+      IpvsSysctls.Builder knobs = IpvsSysctls.IPVS.toBuilder();
       assertThat(knobs.set("conn_reuse_mode", Integer.parseInt(packets.getFirst()[1]))).isTrue();
-      rig.plane.set(knobs.build());
+      rig.plane.setSysctls(knobs.build());
       List<Real> reals =
           Rig.reals(1, 1, 1).stream().map(r -> new Real(r.key(), 1, method)).toList();
       Persistence persistence = name.contains("-p60") ? new Persistence(60, 32) : Persistence.NONE;

@@ -16,17 +16,17 @@ import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.FullNat.ClientAddress;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.lab.Command;
+import dev.sluice.lab.ExternalCommand;
 import dev.sluice.lvs.LoggedConnection;
 import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.Exclusion;
 import dev.sluice.lvs.ServiceTable.Features;
-import dev.sluice.lvs.ServiceTable.Lost;
 import dev.sluice.lvs.ServiceTable.MarkRule;
 import dev.sluice.lvs.ServiceTable.Ports;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.connection.ConnectionStore;
-import dev.sluice.lvs.connection.SharedConnection;
+import dev.sluice.lvs.connection.SyncedConnection;
 import dev.sluice.plane.xdp.PortRig.Family;
 import dev.sluice.plane.xdp.Rig.Hook;
 import java.net.InetSocketAddress;
@@ -70,7 +70,7 @@ class ConnectionLogTest {
   static void openNet() {
     Assumptions.assumeTrue(Rig.isRoot(), "needs root");
     Assumptions.assumeTrue(
-        Stream.of("ip", "ethtool").allMatch(name -> Command.find(name).isPresent()),
+        Stream.of("ip", "ethtool").allMatch(name -> ExternalCommand.find(name).isPresent()),
         "needs iproute2 and ethtool");
     net = new ForwardNet();
   }
@@ -174,11 +174,11 @@ class ConnectionLogTest {
         ALL,
         (r, _) -> {
           var other = new ServiceTable.Service(Rig.DNS, "rr", Rig.reals(1));
-          r.otherServices = List.of(other.with(LOGGED));
+          r.otherServices = List.of(other.withFeatures(LOGGED));
           r.features = Features.NONE.withRedispatch(true);
           r.serve(2);
           int first = r.serverOf(r.syn(1000));
-          r.lose(first, Lost.PAUSED);
+          r.lose(first, Exclusion.PAUSED);
           assertThat(r.serverOf(r.syn(1000))).isNotIn(0, first);
           assertThat(take(r.rig)).isEmpty();
         });
@@ -212,7 +212,7 @@ class ConnectionLogTest {
           r.serve(2);
           int first = r.serverOf(r.syn(1000));
           assertThat(take(r.rig)).hasSize(1);
-          r.lose(first, Lost.PAUSED);
+          r.lose(first, Exclusion.PAUSED);
           int second = r.serverOf(r.syn(1000));
           assertThat(only(r.rig))
               .extracting(LoggedConnection::server, LoggedConnection::redispatchedFrom)
@@ -264,23 +264,23 @@ class ConnectionLogTest {
   @Test
   void aConnectionOfAnotherDirectorIsNotNew() {
     for (ForwardingMethod method : List.of(DR, FULLNAT)) {
-      List<SharedConnection> shared = new ArrayList<>();
+      List<SyncedConnection> shared = new ArrayList<>();
       with(
           List.of(method),
           (master, _) -> {
             master.serve(2);
             ConnectionStore store = master.rig.plane.connectionStore();
-            long before = store.look(Set.of());
+            long before = store.scan(Set.of());
             master.serverOf(master.syn(1000));
             master.serverOf(master.syn(1000).next(FIRST + 1, 1, Frame.ACK));
-            long _ = store.look(Set.of());
-            shared.addAll(store.changed(before, 0).connections());
+            long _ = store.scan(Set.of());
+            shared.addAll(store.readChanges(before, 0).connections());
           });
       with(
           List.of(method),
           (backup, _) -> {
             backup.serve(2);
-            var _ = backup.rig.plane.connectionStore().enter(shared);
+            var _ = backup.rig.plane.connectionStore().insert(shared);
             Segment end = backup.syn(1000).next(FIRST + 1, 1, Frame.FIN | Frame.ACK);
             assertThat(backup.serverOf(end)).isNotZero();
             if (method == DR) {
@@ -299,7 +299,7 @@ class ConnectionLogTest {
         var key = Rig.key(Protocol.UDP, family.vip, 80);
         Real real = PortRig.server(servers, 8080, 1, ClientAddress.HIDDEN);
         var service = new ServiceTable.Service(key, "rr", List.of(real));
-        ports.rig.apply(new ServiceTable(List.of(service.with(LOGGED))));
+        ports.rig.apply(new ServiceTable(List.of(service.withFeatures(LOGGED))));
         Ends sent = Objects.requireNonNull(ports.send(ports.datagram(1)));
         assertThat(ports.send(ports.datagram(1))).isNotNull();
         LoggedConnection line = only(ports.rig);
@@ -326,7 +326,7 @@ class ConnectionLogTest {
       var real = new Real(new RealKey(Rig.ip(family.server), 0), 1, DR);
       ports.rig.apply(
           new ServiceTable(
-              List.of(new ServiceTable.Service(key, "rr", List.of(real)).with(LOGGED)),
+              List.of(new ServiceTable.Service(key, "rr", List.of(real)).withFeatures(LOGGED)),
               List.of(new MarkRule(7, version, "", null, null, null, Ports.ALL, Ports.ALL))));
       assertThat(ports.send(ports.syn(1, 1000, FIRST))).isNotNull();
       assertThat(only(ports.rig))

@@ -2,8 +2,8 @@ package dev.sluice.plane.xdp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.lvs.Plane.Connection;
-import dev.sluice.lvs.Plane.Page;
+import dev.sluice.lvs.DataPlane.Connection;
+import dev.sluice.lvs.DataPlane.Page;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Features;
 import dev.sluice.lvs.ServiceTable.Persistence;

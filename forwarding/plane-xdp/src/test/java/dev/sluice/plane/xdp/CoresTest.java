@@ -7,12 +7,12 @@ import static org.assertj.core.api.Assertions.withinPercentage;
 import dev.sluice.config.model.forwarding.ConnectionLimits.SynProxy;
 import dev.sluice.linux.MacAddress;
 import dev.sluice.linux.bpf.BpfProgram;
-import dev.sluice.linux.process.RealTime;
-import dev.sluice.lvs.Plane.RealCounters;
+import dev.sluice.linux.process.ThreadScheduling;
+import dev.sluice.lvs.DataPlane.RealCounters;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Access;
+import dev.sluice.lvs.ServiceTable.Activation;
 import dev.sluice.lvs.ServiceTable.Features;
-import dev.sluice.lvs.ServiceTable.Force;
 import dev.sluice.lvs.ServiceTable.LostServer;
 import dev.sluice.lvs.ServiceTable.Persistence;
 import dev.sluice.lvs.ServiceTable.Scheduling;
@@ -21,12 +21,12 @@ import dev.sluice.lvs.contract.SampleServers;
 import dev.sluice.plane.xdp.layout.Event;
 import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.Verdict;
-import dev.sluice.plane.xdp.maps.Machine;
+import dev.sluice.plane.xdp.maps.BpfObjectVariant;
+import dev.sluice.plane.xdp.maps.CpuArchitecture;
 import dev.sluice.plane.xdp.maps.PlaneMaps;
-import dev.sluice.plane.xdp.maps.ProgramSource;
-import dev.sluice.plane.xdp.maps.Programs.Part;
-import dev.sluice.plane.xdp.options.Options;
-import dev.sluice.plane.xdp.route.NextHops;
+import dev.sluice.plane.xdp.maps.PlanePrograms.Part;
+import dev.sluice.plane.xdp.options.PlaneOptions;
+import dev.sluice.plane.xdp.route.NextHopResolver;
 import dev.sluice.plane.xdp.service.RealServerRecords;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
@@ -200,7 +200,7 @@ class CoresTest {
   }
 
   @Test
-  void ovfRefusesNobodyWhileThereIsRoom() {
+  void ovfRefusesNoClientWhileThereIsCapacity() {
     boolean _ =
         floodOnce(
             Rig.table(Rig.WEB, "ovf", Rig.reals(61_000, 61_000, 61_000, 61_000)),
@@ -227,12 +227,12 @@ class CoresTest {
         new Features(
             false,
             null,
-            Timeouts.PLANE,
+            Timeouts.PLANE_DEFAULTS,
             LostServer.PLANE,
             Access.EVERYBODY,
             limit,
             SynProxy.OFF,
-            Force.ALWAYS);
+            Activation.ALWAYS);
     var service =
         new ServiceTable.Service(
             Rig.WEB, Scheduling.of("rr"), Persistence.NONE, features, servers(2, 0));
@@ -248,19 +248,20 @@ class CoresTest {
   @Test
   void aProcessorThatIsAddedLaterIsCountedExactly() {
     Assumptions.assumeTrue(Rig.isRoot(), "needs root");
-    Options options = Rig.options().withTables(1 << 12, 1 << 20);
+    PlaneOptions options = Rig.options().withTables(1 << 12, 1 << 20);
     Map<String, Integer> sizes = PlaneMaps.sizes(options);
-    PlaneMaps.matchProcessors(sizes, 1);
-    var source = new ProgramSource(Machine.here(), true, true);
+    PlaneMaps.sizePerCpuTables(sizes, 1);
+    var source = new BpfObjectVariant(CpuArchitecture.current(), true, true);
     PlaneMaps maps = PlaneMaps.load(sizes, source, Set.of(Part.CLOCK, Part.MOVER), false);
-    try (XdpPlane plane = XdpPlane.with(maps, options, new XdpPlane.Setting(false, false, true));
+    try (XdpPlane plane =
+            XdpPlane.withLoadedMaps(maps, options, new XdpPlane.Environment(false, false, true));
         PacketSender first = sender(plane, PacketSender.Hook.TC, 0);
         PacketSender second = sender(plane, PacketSender.Hook.TC, 1)) {
       plane.setClock(1000);
       var _ = plane.apply(Rig.table(Rig.WEB, "wlc", Rig.reals(1)));
       var mac = new MacAddress(2);
       new RealServerRecords(maps.reals)
-          .hop(1, new NextHops.Hop(false, Rig.SERVERS, Rig.ip("10.2.0.11"), mac, mac));
+          .writeHop(1, new NextHopResolver.Hop(false, Rig.SERVERS, Rig.ip("10.2.0.11"), mac, mac));
       BpfProgram tc = maps.program("sluice_tc");
       List.of(on(0, () -> first.send(tc, SYNS)), on(1, () -> second.send(tc, SYNS)))
           .forEach(CompletableFuture::join);
@@ -268,7 +269,7 @@ class CoresTest {
       var counted = plane.counters().getFirst().reals().getFirst().counters();
       assertThat(counted.inPackets()).isEqualTo(forwarded);
       assertThat(counted.connections()).isEqualTo(forwarded);
-      assertThat(plane.lacksProcessors()).isTrue();
+      assertThat(plane.hasUnprovisionedCpus()).isTrue();
     }
   }
 
@@ -292,7 +293,7 @@ class CoresTest {
       var both =
           List.of(on(0, () -> first.send(rig.xdp, SYNS)), on(1, () -> second.send(rig.xdp, SYNS)));
       both.forEach(CompletableFuture::join);
-      boolean busy = hadBusySlots(rig.plane.maps().owns);
+      boolean busy = hadBusySlots(rig.plane.maps().perCpuSlots);
       check.accept(rig);
       return busy;
     }
@@ -313,15 +314,15 @@ class CoresTest {
 
   private static PacketSender sender(XdpPlane plane, PacketSender.Hook hook, int number) {
     PacketSender sender = PacketSender.open(plane, hook);
-    sender.requests(Frame.tcp().from("11.0.0.0", 1024).payload(10).bytes());
-    sender.clients(1 << 24, true, number << 20);
+    sender.useRequests(Frame.tcp().from("11.0.0.0", 1024).payload(10).bytes());
+    sender.setClients(1 << 24, true, number << 20);
     return sender;
   }
 
   private static <T> CompletableFuture<T> on(int processor, Supplier<T> work) {
     return CompletableFuture.supplyAsync(
         () -> {
-          RealTime.affinity(List.of(processor));
+          ThreadScheduling.affinity(List.of(processor));
           return work.get();
         },
         task -> Thread.ofPlatform().start(task));

@@ -2,7 +2,7 @@ package dev.sluice.plane.xdp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.lab.Host;
+import dev.sluice.lab.LabHost;
 import dev.sluice.linux.NetworkNamespace;
 import java.io.IOException;
 import java.io.InputStream;
@@ -21,7 +21,7 @@ import java.util.Random;
  * directions at once, so that segments come in sizes that only offloads make.
  */
 final class Echo {
-  private static final int PATIENCE_MILLIS = 60_000;
+  private static final int TIMEOUT_MILLIS = 60_000;
 
   private Echo() {}
 
@@ -32,7 +32,7 @@ final class Echo {
   }
 
   /** Listens on a host until its network is gone. */
-  static void serve(Host host, String address, int port) throws Exception {
+  static void serve(LabHost host, String address, int port) throws Exception {
     InetAddress ip = Rig.ip(address);
     ServerSocketChannel server =
         NetworkNamespace.in(
@@ -70,14 +70,14 @@ final class Echo {
   }
 
   /** Sends so many bytes from a host, and gets them back. */
-  static void talk(Host host, String address, int port, int bytes) throws Exception {
+  static void talk(LabHost host, String address, int port, int bytes) throws Exception {
     byte[] data = new byte[bytes];
     new Random(bytes).nextBytes(data);
     InetAddress ip = Rig.ip(address);
     try (SocketChannel channel =
         NetworkNamespace.in(host.namespaceFile(), () -> SocketChannel.open(family(ip)))) {
-      channel.socket().connect(new InetSocketAddress(ip, port), PATIENCE_MILLIS);
-      channel.socket().setSoTimeout(PATIENCE_MILLIS);
+      channel.socket().connect(new InetSocketAddress(ip, port), TIMEOUT_MILLIS);
+      channel.socket().setSoTimeout(TIMEOUT_MILLIS);
       start(() -> {
         OutputStream out = channel.socket().getOutputStream();
         out.write(data);

@@ -10,22 +10,22 @@ import dev.sluice.config.model.forwarding.FullNat.ClientAddress;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.forwarding.Tunnel;
 import dev.sluice.linux.bpf.Jiffies;
+import dev.sluice.lvs.PacketTraceBatch;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Access;
+import dev.sluice.lvs.ServiceTable.Activation;
+import dev.sluice.lvs.ServiceTable.Exclusion;
 import dev.sluice.lvs.ServiceTable.Features;
-import dev.sluice.lvs.ServiceTable.Force;
-import dev.sluice.lvs.ServiceTable.Lost;
 import dev.sluice.lvs.ServiceTable.LostServer;
 import dev.sluice.lvs.ServiceTable.Persistence;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.ServiceTable.Scheduling;
 import dev.sluice.lvs.ServiceTable.Timeouts;
-import dev.sluice.lvs.Trace;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import dev.sluice.plane.xdp.layout.Layout;
-import dev.sluice.plane.xdp.maps.ChangeFlags;
+import dev.sluice.plane.xdp.maps.ConnectionDirtyBits;
 import dev.sluice.plane.xdp.options.IpvsSysctls;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
@@ -61,7 +61,7 @@ class FastStepTest {
       return vip.contains(":") ? "2001:db8:c::7" : "198.51.100.7";
     }
 
-    ServiceTable.Service service(Lost lost, LostServer lostServer, Timeouts timeouts) {
+    ServiceTable.Service service(Exclusion lost, LostServer lostServer, Timeouts timeouts) {
       boolean nat = method == ForwardingMethod.NAT;
       var features =
           new Features(
@@ -72,7 +72,7 @@ class FastStepTest {
                   Access.EVERYBODY,
                   0,
                   Features.NONE.synProxy(),
-                  Force.ALWAYS)
+                  Activation.ALWAYS)
               .withRedispatch(method != ForwardingMethod.TUN);
       var key = new RealKey(Rig.ip(server), 80);
       var local =
@@ -85,19 +85,20 @@ class FastStepTest {
           nat ? new Persistence(300, vip.contains(":") ? 128 : 32) : Persistence.NONE,
           features,
           List.of(
-              new Real(key, lost == Lost.NO ? 1 : 0, method, 0, 0, Tunnel.ipip(), local, lost)));
+              new Real(
+                  key, lost == Exclusion.NONE ? 1 : 0, method, 0, 0, Tunnel.ipip(), local, lost)));
     }
 
     ServiceTable.Service service() {
-      return service(Lost.NO, LostServer.PLANE, Timeouts.PLANE);
+      return service(Exclusion.NONE, LostServer.PLANE, Timeouts.PLANE_DEFAULTS);
     }
 
     /** Now and then its server is lost, or it has timeouts of its own. */
     ServiceTable.Service service(Random random) {
       return service(
-          random.nextInt(4) == 0 ? oneOf(Lost.values(), random) : Lost.NO,
+          random.nextInt(4) == 0 ? oneOf(Exclusion.values(), random) : Exclusion.NONE,
           oneOf(LostServer.values(), random),
-          random.nextInt(8) == 0 ? new Timeouts(5, 2, 0) : Timeouts.PLANE);
+          random.nextInt(8) == 0 ? new Timeouts(5, 2, 0) : Timeouts.PLANE_DEFAULTS);
     }
 
     byte[] request(int port, int flags) {
@@ -137,14 +138,14 @@ class FastStepTest {
   private static Rig open() {
     Rig rig = Rig.open(Rig.options().withFullNat(true));
     rig.apply(new ServiceTable(ALL.stream().map(Kind::service).toList()));
-    MemorySegment sources = rig.plane.maps().sources;
+    MemorySegment sources = rig.plane.maps().fullNatSources;
     for (long real = 1; real <= ALL.size(); real++) {
       sources.set(
           JAVA_INT,
           real * Layout.FnatSource.SIZE + Layout.FnatSource.PORT_CURSOR,
           0); // the same ports
     }
-    rig.plane.maps().changes.start(ChangeFlags.QUIET_SECONDS * Jiffies.perSecond());
+    rig.plane.maps().changeFlags.start(ConnectionDirtyBits.QUIET_SECONDS * Jiffies.perSecond());
     return rig;
   }
 
@@ -161,7 +162,7 @@ class FastStepTest {
     MemorySegment table = rig.plane.maps().connections;
     rig.plane
         .maps()
-        .changes
+        .changeFlags
         .drain((way, _, _) -> {
           int meta = table.get(JAVA_INT, (long) way * Layout.Conn.SIZE + Layout.Conn.META);
           states.add(meta >> Layout.STATE_SHIFT & Layout.STATE_MASK);
@@ -178,7 +179,7 @@ class FastStepTest {
       for (Kind kind : KINDS) {
         for (int flags :
             new int[] {Frame.SYN, Frame.ACK, Frame.ACK, Frame.ACK, FIN, Frame.ACK, Frame.RST}) {
-          now += ChangeFlags.QUIET_SECONDS + 1;
+          now += ConnectionDirtyBits.QUIET_SECONDS + 1;
           rig.plane.setClock(now);
           assertThat(rig.send(hook, kind.request(1000, flags)).forwarded(hook)).isTrue();
           assertThat(fastPackets(rig)).as("%s, flags %d", kind, flags).isEqualTo(++sent);
@@ -207,7 +208,7 @@ class FastStepTest {
     try (Rig rig = open()) {
       Map<Integer, Integer> localPorts = new HashMap<>();
       if (traced) {
-        Trace _ = rig.plane.trace(new Trace.Filter(null, 1, false), -1);
+        PacketTraceBatch _ = rig.plane.trace(new PacketTraceBatch.Filter(null, 1, false), -1);
       }
       MemorySegment streaks = rig.plane.maps().map("streaks").mmap();
       double now = 1000;
@@ -220,9 +221,9 @@ class FastStepTest {
           rig.plane.setClock(now);
         }
         if (random.nextInt(100) == 0) {
-          var knobs = IpvsSysctls.IPVS.with();
+          var knobs = IpvsSysctls.IPVS.toBuilder();
           assertThat(knobs.set("secure_tcp", random.nextInt(3) == 0 ? 3 : 0)).isTrue();
-          rig.plane.set(knobs.build());
+          rig.plane.setSysctls(knobs.build());
           rig.plane.awaitConnections(random.nextInt(3) == 0);
         }
         seen.add(send(rig, hook, random, i / 300, localPorts) + "\n" + state(rig, streaks));

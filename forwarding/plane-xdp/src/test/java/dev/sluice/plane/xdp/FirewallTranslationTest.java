@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
-import dev.sluice.lab.Command;
+import dev.sluice.lab.ExternalCommand;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.KernelVersion;
-import dev.sluice.lvs.Plane.Translation;
+import dev.sluice.lvs.DataPlane.FirewallNat;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
-import dev.sluice.plane.xdp.ForwardNet.Heard;
+import dev.sluice.plane.xdp.ForwardNet.Received;
 import dev.sluice.plane.xdp.options.XdpMode;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -37,7 +37,7 @@ class FirewallTranslationTest {
   @BeforeEach
   void needs() {
     Assumptions.assumeTrue(Rig.isRoot(), "needs root");
-    Assumptions.assumeTrue(Command.find("nft").isPresent(), "needs nftables");
+    Assumptions.assumeTrue(ExternalCommand.find("nft").isPresent(), "needs nftables");
   }
 
   /** Addresses of {@link ForwardNet}. */
@@ -78,7 +78,7 @@ class FirewallTranslationTest {
   private static void with(
       XdpMode mode,
       ServiceTable table,
-      Translation translation,
+      FirewallNat translation,
       String chain,
       String rule,
       Consumer<ForwardNet> packets) {
@@ -118,12 +118,12 @@ class FirewallTranslationTest {
     with(
         mode,
         Rig.table(Rig.key(Protocol.TCP, at.vip(), 80), "rr", List.of(published)),
-        new Translation(false, true),
+        new FirewallNat(false, true),
         "prerouting priority -100",
         "fib daddr type local tcp dport 8080 dnat %s to %s"
             .formatted(ipv6 ? "ip6" : "ip", ipv6 ? "[" + container + "]:80" : container + ":80"),
         net -> {
-          Heard heard = new Heard();
+          Received heard = new Received();
           net.send(false, at.tcp(client, 4000, at.vip(), 80, SYN));
           net.settle(heard);
           assertThat(heard.server).as("what the container gets").hasSize(1);
@@ -154,14 +154,14 @@ class FirewallTranslationTest {
     with(
         mode,
         Rig.table(Rig.key(Protocol.UDP, at.vip(), SIP), "rr", reals),
-        new Translation(true, false),
+        new FirewallNat(true, false),
         "postrouting priority 100",
         "%s saddr %s oifname d0 snat %s to %s"
             .formatted(family, ipv6 ? "2001:db8:2::/64" : "10.2.0.0/24", family, at.vip()),
         net -> {
           List<InetAddress> answered = new ArrayList<>();
           for (int i = 0; i < CALLS; i++) {
-            Heard heard = new Heard();
+            Received heard = new Received();
             net.send(true, at.call(at.server(11), at.client(50 + i)));
             net.settle(heard);
             net.send(false, at.call(at.client(50 + i), at.vip()));
@@ -172,7 +172,7 @@ class FirewallTranslationTest {
           assertThat(answered).hasSize(CALLS).containsOnly(Rig.ip(at.server(11)));
 
           // A client's own datagram is balanced as ever.
-          Heard heard = new Heard();
+          Received heard = new Received();
           for (int i = 0; i < 2; i++) {
             net.send(false, at.call(at.client(80 + i), at.vip()));
             net.settle(heard);

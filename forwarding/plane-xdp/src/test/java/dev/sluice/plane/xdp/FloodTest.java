@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
-import dev.sluice.lvs.Plane;
+import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.plane.xdp.Rig.Hook;
@@ -54,8 +54,8 @@ class FloodTest {
   /** When half open connections give way to others, IPv6 addresses are not stored. */
   @ParameterizedTest
   @EnumSource
-  void whoIsHalfOpenInAFloodStillGetsTheSameServer(Hook hook) {
-    int room = Rig.options().embryonic();
+  void aHalfOpenConnectionKeepsItsServerInAFlood(Hook hook) {
+    int room = Rig.options().halfOpenCapacity();
     try (Rig rig = Rig.open()) {
       List<Real> reals = new ArrayList<>();
       for (int i = 1; i <= 3; i++) {
@@ -72,9 +72,9 @@ class FloodTest {
           assertThat(send6(rig, hook, i, Frame.ACK).server()).isEqualTo(server);
         }
       }
-      List<Plane.Connection> connections = rig.plane.connections(Integer.MAX_VALUE);
+      List<DataPlane.Connection> connections = rig.plane.connections(Integer.MAX_VALUE);
       assertThat(connections).hasSizeGreaterThan(2 * room);
-      for (Plane.Connection c : connections) {
+      for (DataPlane.Connection c : connections) {
         // Nobody is named who was not there.
         assertThat(c.client())
             .isIn(Rig.ip(client6(c.clientPort() - PORT)), InetAddress.ofLiteral("::"));
@@ -110,8 +110,8 @@ class FloodTest {
 
   private static void flood(Rig rig, int seconds) {
     try (PacketSender sender = PacketSender.open(rig.plane, PacketSender.Hook.XDP)) {
-      sender.requests(Frame.tcp().payload(10).flags(Frame.SYN).bytes());
-      sender.clients(1 << 31, false);
+      sender.useRequests(Frame.tcp().payload(10).flags(Frame.SYN).bytes());
+      sender.setClients(1 << 31, false);
       for (int step = 1; step <= seconds * STEPS_PER_SECOND; step++) {
         rig.plane.setClock(1000 + (double) step / STEPS_PER_SECOND);
         double _ = sender.send(rig.xdp, SYNS_PER_SECOND / STEPS_PER_SECOND);

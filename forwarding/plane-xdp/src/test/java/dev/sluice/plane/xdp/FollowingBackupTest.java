@@ -9,7 +9,7 @@ import dev.sluice.lvs.ServiceTable.Persistence;
 import dev.sluice.lvs.ServiceTable.Scheduling;
 import dev.sluice.lvs.connection.ConnectionState;
 import dev.sluice.lvs.connection.ConnectionStore;
-import dev.sluice.lvs.connection.SharedConnection;
+import dev.sluice.lvs.connection.SyncedConnection;
 import dev.sluice.plane.xdp.Rig.Hook;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -43,7 +43,7 @@ class FollowingBackupTest {
   @AutoClose private final Rig master = open();
   @AutoClose private final Rig backup = open();
   private final ConnectionStore store = master.plane.connectionStore();
-  private long look = store.look();
+  private long look = store.scan();
   private double clock = 1000;
   private int sent;
   private int homeless;
@@ -112,10 +112,10 @@ class FollowingBackupTest {
     assertThat(tcp(master, client, Frame.SYN) && tcp(master, client, Frame.ACK)).isTrue();
   }
 
-  private static List<SharedConnection> changed(ConnectionStore of, long after) {
-    List<SharedConnection> all = new ArrayList<>();
+  private static List<SyncedConnection> changed(ConnectionStore of, long after) {
+    List<SyncedConnection> all = new ArrayList<>();
     for (long from = 0; from >= 0; ) {
-      ConnectionStore.Page page = of.changed(after, from);
+      ConnectionStore.Page page = of.readChanges(after, from);
       all.addAll(page.connections());
       from = page.next();
     }
@@ -126,26 +126,26 @@ class FollowingBackupTest {
   private void pass(int seconds) {
     for (int i = 0; i < seconds; i++) {
       long before = look;
-      look = store.look();
-      List<SharedConnection> news = changed(store, before);
+      look = store.scan();
+      List<SyncedConnection> news = changed(store, before);
       sent += news.size();
-      ConnectionStore.Entered entered = backup.plane.connectionStore().enter(news);
-      homeless += entered.homeless();
+      ConnectionStore.InsertResult entered = backup.plane.connectionStore().insert(news);
+      homeless += entered.tableFull();
       recycled += entered.recycled();
       master.plane.setClock(++clock);
       backup.plane.setClock(clock);
     }
   }
 
-  private static List<SharedConnection> all(Rig rig) {
-    long _ = rig.plane.connectionStore().look();
+  private static List<SyncedConnection> all(Rig rig) {
+    long _ = rig.plane.connectionStore().scan();
     return changed(rig.plane.connectionStore(), 0);
   }
 
   private static List<Long> live(Rig rig) {
     return all(rig).stream()
         .filter(c -> c.state() != ConnectionState.FIN_WAIT)
-        .map(SharedConnection::clientLow)
+        .map(SyncedConnection::clientLow)
         .toList();
   }
 
@@ -169,7 +169,7 @@ class FollowingBackupTest {
   }
 
   @Test
-  void closedConnectionsGiveWayToLiveOnes() {
+  void closedConnectionsAreEvictedBeforeLiveOnes() {
     for (int round = 0; round < 20; round++) {
       for (int i = 0; i < SLOTS / 8; i++) {
         connect(OTHERS + round * SLOTS + i);
@@ -191,7 +191,7 @@ class FollowingBackupTest {
   }
 
   @Test
-  void closedAssociationsGiveWayToLiveOnes() {
+  void closedAssociationsAreEvictedBeforeLiveOnes() {
     for (int round = 0; round < 20; round++) {
       int first = OTHERS + round * SLOTS;
       IntStream.range(first, first + SLOTS / 8).forEach(this::associate);
@@ -298,7 +298,7 @@ class FollowingBackupTest {
     }
 
     assertThat(all(backup))
-        .filteredOn(c -> c.state().template())
+        .filteredOn(c -> c.state().isTemplate())
         .singleElement()
         .matches(c -> c.idle() < 300 * 100, "not expired");
   }
@@ -306,7 +306,7 @@ class FollowingBackupTest {
   @Test
   void copiesDoNotMakeTheBackupScanMoreOften() {
     ConnectionStore copies = backup.plane.connectionStore();
-    long _ = copies.look();
+    long _ = copies.scan();
     connect(1);
     assertThat(store.isQuiet()).isFalse();
     pass(1);
@@ -319,11 +319,11 @@ class FollowingBackupTest {
   @Test
   void aBackupIgnoresTheMastersServicesUntilItTakesOver() {
     ConnectionStore copies = backup.plane.connectionStore();
-    long _ = copies.look(Set.of(), Set.of(Rig.WEB));
+    long _ = copies.scan(Set.of(), Set.of(Rig.WEB));
     connect(1);
     pass(1);
 
-    long _ = copies.look(Set.of(), Set.of(Rig.WEB));
+    long _ = copies.scan(Set.of(), Set.of(Rig.WEB));
     assertThat(changed(copies, 0)).isEmpty();
     assertThat(live(backup)).hasSize(1);
   }

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.lvs.Plane.Connection;
-import dev.sluice.lvs.Plane.RealCounters;
+import dev.sluice.lvs.DataPlane.Connection;
+import dev.sluice.lvs.DataPlane.RealCounters;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.connection.ConnectionStore;
 import dev.sluice.plane.xdp.Rig.Hook;
@@ -55,9 +55,9 @@ class ForgedPacketsTest {
   void noPacketsInAClientsNameMoveItToAnotherServer(
       Hook hook, ForwardingMethod method, int secure) {
     try (Rig rig = Rig.open()) {
-      IpvsSysctls.Builder knobs = IpvsSysctls.SLUICE.with();
+      IpvsSysctls.Builder knobs = IpvsSysctls.SLUICE.toBuilder();
       assertThat(knobs.set("secure_tcp", secure)).isTrue();
-      rig.plane.set(knobs.build());
+      rig.plane.setSysctls(knobs.build());
       serve(rig, method, Rig.WEB, 1, 1);
       int port = 1000;
       for (List<Integer> row : rows(4)) {
@@ -126,24 +126,26 @@ class ForgedPacketsTest {
 
   /** Else the client would be reset after a takeover. */
   @Test
-  void theOtherDirectorHearsThatTheConnectionLives() {
+  void thePeerIsNotifiedThatTheConnectionIsAlive() {
     try (Rig rig = Rig.open()) {
       serve(rig, ForwardingMethod.DR, Rig.WEB, 1);
       ConnectionStore store = rig.plane.connectionStore();
       var _ = rig.send(Hook.XDP, packet(1000, Frame.SYN));
       var _ = rig.send(Hook.XDP, packet(1000, Frame.ACK));
-      long before = store.look();
+      long before = store.scan();
       var _ = rig.send(Hook.XDP, packet(1000, Frame.RST));
-      long closed = store.look();
+      long closed = store.scan();
       assertThat(changes(store, before)).containsExactly("CLOSE");
       var _ = rig.send(Hook.XDP, packet(1000, Frame.ACK));
-      long _ = store.look();
+      long _ = store.scan();
       assertThat(changes(store, closed)).containsExactly("ESTABLISHED");
     }
   }
 
   private static List<String> changes(ConnectionStore store, long after) {
-    return store.changed(after, 0).connections().stream().map(c -> c.state().shown()).toList();
+    return store.readChanges(after, 0).connections().stream()
+        .map(c -> c.state().displayName())
+        .toList();
   }
 
   private static Connection connection(Rig rig) {
@@ -163,7 +165,7 @@ class ForgedPacketsTest {
   @EnumSource
   void afterAnRstADrainedServerGetsNoNewConnection(Hook hook) {
     try (Rig rig = Rig.open()) {
-      rig.plane.set(IpvsSysctls.IPVS);
+      rig.plane.setSysctls(IpvsSysctls.IPVS);
       serve(rig, ForwardingMethod.DR, Rig.WEB, 1, 0);
       assertThat(rig.send(hook, packet(1000, Frame.SYN)).server()).isEqualTo(11);
       var _ = rig.send(hook, packet(1000, Frame.ACK));

@@ -1,7 +1,7 @@
 package dev.sluice.plane.xdp;
 
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.lab.Command;
+import dev.sluice.lab.ExternalCommand;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.MarkRule;
 import dev.sluice.lvs.ServiceTable.Ports;
@@ -9,7 +9,7 @@ import dev.sluice.lvs.ServiceTable.Prefix;
 import dev.sluice.lvs.golden.IpvsVectors;
 import dev.sluice.lvs.golden.IpvsadmLine;
 import dev.sluice.lvs.golden.RecordedTable;
-import dev.sluice.plane.xdp.ForwardNet.Heard;
+import dev.sluice.plane.xdp.ForwardNet.Received;
 import dev.sluice.plane.xdp.ForwardVectors.Packet;
 import dev.sluice.plane.xdp.ForwardVectors.Vector;
 import dev.sluice.plane.xdp.options.IpvsSysctls;
@@ -65,14 +65,14 @@ class ForwardGoldenTest {
 
   private static void replay(Vector vector, XdpMode mode) {
     Assumptions.assumeTrue(Rig.isRoot(), "needs root");
-    Assumptions.assumeTrue(Command.find("ip").isPresent(), "needs iproute2");
-    Assumptions.assumeTrue(Command.find("ethtool").isPresent(), "needs ethtool");
+    Assumptions.assumeTrue(ExternalCommand.find("ip").isPresent(), "needs iproute2");
+    Assumptions.assumeTrue(ExternalCommand.find("ethtool").isPresent(), "needs ethtool");
     ForwardNet n = net == null ? new ForwardNet() : net;
     net = n;
     n.serversMtu(vector.narrow() ? 1400 : 1500);
     Optional<String> refused = n.inDirector(() -> apply(vector, mode));
     refused.ifPresent(Assumptions::abort);
-    Heard heard = new Heard();
+    Received heard = new Received();
     for (Packet packet : vector.sent()) {
       n.send(packet.server(), packet.ip());
       n.settle(heard);
@@ -97,11 +97,11 @@ class ForwardGoldenTest {
     plane = opened;
     XdpPlane p = opened.plane();
     settings.putAll(vector.settings());
-    p.set(knobs(settings));
+    p.setSysctls(knobs(settings));
     for (String line : vector.config()) {
       config.apply(IpvsadmLine.of(line));
       ServiceTable table = config.table(ForwardGoldenTest::marked);
-      var unsupported = p.unsupported(table);
+      var unsupported = p.unsupportedServices(table);
       if (!unsupported.isEmpty()) {
         return Optional.of(unsupported.getFirst().reason());
       }
@@ -123,7 +123,7 @@ class ForwardGoldenTest {
   }
 
   private static IpvsSysctls knobs(Map<String, Integer> settings) {
-    IpvsSysctls.Builder knobs = IpvsSysctls.IPVS.with();
+    IpvsSysctls.Builder knobs = IpvsSysctls.IPVS.toBuilder();
     // Settings that the plane does not have show in the frames.
     settings.forEach((name, value) -> {
       boolean _ = knobs.set(name, value);

@@ -1,15 +1,15 @@
 package dev.sluice.plane.xdp;
 
 import dev.sluice.lab.Await;
-import dev.sluice.lab.Command;
-import dev.sluice.lab.Host;
+import dev.sluice.lab.ExternalCommand;
 import dev.sluice.lab.Lab;
+import dev.sluice.lab.LabHost;
 import dev.sluice.linux.MacAddress;
 import dev.sluice.linux.NetworkNamespace;
 import dev.sluice.linux.Sockaddr;
 import dev.sluice.linux.ThreadBuffers;
 import dev.sluice.linux.socket.PacketSocket;
-import dev.sluice.linux.socket.Sockets;
+import dev.sluice.linux.socket.SocketSyscalls;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -30,7 +30,7 @@ import java.util.concurrent.Executors;
  * neighbours beforehand.
  */
 final class ForwardNet implements AutoCloseable {
-  private static final Duration PATIENCE = Duration.ofSeconds(10);
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final int IPV4 = 0x0800;
   private static final int IPV6 = 0x86dd;
   private static final int BUFFER = 4096;
@@ -41,9 +41,9 @@ final class ForwardNet implements AutoCloseable {
   private final Lab lab = Lab.open();
   private final Arena arena = Arena.ofShared();
   private final ExecutorService inside;
-  final Host director;
-  final Host clients;
-  final Host servers;
+  final LabHost director;
+  final LabHost clients;
+  final LabHost servers;
 
   /** The number of the director's device towards the clients. */
   final int toClients;
@@ -81,7 +81,7 @@ final class ForwardNet implements AutoCloseable {
     configure();
   }
 
-  private Side side(Host host, String device, String peer, String mac, String peerMac) {
+  private Side side(LabHost host, String device, String peer, String mac, String peerMac) {
     host.sysctl("net.ipv6.conf.all.disable_ipv6", "1");
     host.sysctl("net.ipv6.conf.default.disable_ipv6", "1");
     director.ip(
@@ -122,12 +122,12 @@ final class ForwardNet implements AutoCloseable {
   }
 
   private static void set(PacketSocket socket, int option) {
-    int result = Sockets.intOption(socket.fd(), SOL_PACKET, option, 1);
-    Sockets.check(result, "setsockopt", "set option " + option + " of a packet socket");
+    int result = SocketSyscalls.intOption(socket.fd(), SOL_PACKET, option, 1);
+    SocketSyscalls.check(result, "setsockopt", "set option " + option + " of a packet socket");
   }
 
   private static String command(String name) {
-    return Command.find(name).map(Object::toString).orElse(name);
+    return ExternalCommand.find(name).map(Object::toString).orElse(name);
   }
 
   private void configure() {
@@ -163,7 +163,7 @@ final class ForwardNet implements AutoCloseable {
       neighbour(batch, "d1", "02:5c:00:00:05:01", "10.2.0." + i, "2001:db8:2::" + i);
     }
     List<String> ip = List.of("ip", "netns", "exec", director.namespace(), "ip", "-batch", "-");
-    String _ = Command.run(ip, batch.toString(), Duration.ofSeconds(60)).orThrow();
+    String _ = ExternalCommand.run(ip, batch.toString(), Duration.ofSeconds(60)).orThrow();
   }
 
   private static void neighbour(
@@ -198,7 +198,7 @@ final class ForwardNet implements AutoCloseable {
   }
 
   /** The IP packets that arrived at both ends, each in the order of its side. */
-  static final class Heard {
+  static final class Received {
     final List<byte[]> client = new ArrayList<>();
     final List<byte[]> server = new ArrayList<>();
 
@@ -234,9 +234,9 @@ final class ForwardNet implements AutoCloseable {
     try (Arena call = Arena.ofConfined()) {
       MemorySegment bytes = call.allocateFrom(ValueLayout.JAVA_BYTE, frame.array());
       // Without the type the kernel takes each burst of UDP for IPv4.
-      int address = Sockaddr.packet(ThreadBuffers.mine().address, from.ifindex, type);
-      int sent = Sockets.sendTo(from.offloading.fd(), bytes, frame.capacity(), address);
-      Sockets.check(sent, "sendto", "send a frame with offloads");
+      int address = Sockaddr.packet(ThreadBuffers.current().address, from.ifindex, type);
+      int sent = SocketSyscalls.sendTo(from.offloading.fd(), bytes, frame.capacity(), address);
+      SocketSyscalls.check(sent, "sendto", "send a frame with offloads");
     }
   }
 
@@ -244,7 +244,7 @@ final class ForwardNet implements AutoCloseable {
    * Takes in what comes until datagrams that the director merely routes have passed in both
    * directions, behind everything that was sent before.
    */
-  void settle(Heard heard) {
+  void settle(Received heard) {
     barriers++;
     byte[] there = barrier("198.51.100.250", "10.2.0.30");
     byte[] back = barrier("10.2.0.30", "198.51.100.250");
@@ -253,7 +253,7 @@ final class ForwardNet implements AutoCloseable {
     boolean[] passed = new boolean[2];
     Await.until(
         "frames routed by the director arrive",
-        PATIENCE,
+        TIMEOUT,
         () -> {
           passed[0] |= drain(server, heard.server, heard);
           passed[1] |= drain(client, heard.client, heard);
@@ -262,10 +262,10 @@ final class ForwardNet implements AutoCloseable {
   }
 
   /** Takes in what comes until so many packets came. */
-  void await(Heard heard, int toClient, int toServer) {
+  void await(Received heard, int toClient, int toServer) {
     Await.until(
         toClient + " packets to the client and " + toServer + " to the server",
-        PATIENCE,
+        TIMEOUT,
         () -> {
           boolean _ = drain(server, heard.server, heard);
           boolean _ = drain(client, heard.client, heard);
@@ -275,7 +275,7 @@ final class ForwardNet implements AutoCloseable {
   }
 
   /** Whether the last barrier came, too. */
-  private boolean drain(Side side, List<byte[]> into, Heard heard) {
+  private boolean drain(Side side, List<byte[]> into, Received heard) {
     boolean passed = false;
     while (true) {
       int length = side.socket.receive(side.buffer);

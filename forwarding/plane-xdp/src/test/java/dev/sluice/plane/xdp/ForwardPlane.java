@@ -1,6 +1,6 @@
 package dev.sluice.plane.xdp;
 
-import dev.sluice.plane.xdp.options.Options;
+import dev.sluice.plane.xdp.options.PlaneOptions;
 import dev.sluice.plane.xdp.options.XdpMode;
 
 /** A plane on the devices of a {@link ForwardNet}'s director. To be used on that one's thread. */
@@ -9,8 +9,8 @@ record ForwardPlane(XdpPlane plane, LoadedPrograms programs) implements AutoClos
     return open(Rig.options(mode));
   }
 
-  static ForwardPlane open(Options options) {
-    XdpPlane.Setting setting = new XdpPlane.Setting(false, true, false);
+  static ForwardPlane open(PlaneOptions options) {
+    XdpPlane.Environment setting = new XdpPlane.Environment(false, true, false);
     LoadedPrograms programs = LoadedPrograms.take(options, setting);
     return new ForwardPlane(programs.plane(options, setting), programs);
   }

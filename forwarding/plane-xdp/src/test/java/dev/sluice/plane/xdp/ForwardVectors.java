@@ -1,6 +1,6 @@
 package dev.sluice.plane.xdp;
 
-import dev.sluice.lab.Json;
+import dev.sluice.lab.LenientJson;
 import dev.sluice.lvs.golden.IpvsVectors;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -59,11 +59,11 @@ final class ForwardVectors {
   static List<Vector> read(Path file) {
     return IpvsVectors.lines(file).stream()
         .filter(line -> !line.isBlank())
-        .map(line -> vector(Json.parse(line)))
+        .map(line -> vector(LenientJson.parse(line)))
         .toList();
   }
 
-  private static Vector vector(Json line) {
+  private static Vector vector(LenientJson line) {
     Map<String, Integer> settings = new HashMap<>();
     String note = line.get("note").text();
     settings(note, settings);
@@ -71,7 +71,7 @@ final class ForwardVectors {
     return new Vector(
         line.get("id").text(),
         note,
-        line.get("config").items().stream().map(Json::text).toList(),
+        line.get("config").items().stream().map(LenientJson::text).toList(),
         settings,
         Boolean.TRUE.equals(line.get("keeps_previous_state").value()),
         line.get("sent").items().stream().map(p -> packet(p, "by", "ip_hex", 0)).toList(),
@@ -87,7 +87,7 @@ final class ForwardVectors {
     }
   }
 
-  private static Packet packet(Json json, String side, String hex, int skip) {
+  private static Packet packet(LenientJson json, String side, String hex, int skip) {
     byte[] bytes = HexFormat.of().parseHex(json.get(hex).text());
     return new Packet(
         json.get(side).text().startsWith("server"),

@@ -27,8 +27,8 @@ class FreePortTest {
     int batch = 1 << 10;
     for (int first = 0; first < connections; first += batch) {
       for (int flags : new int[] {Frame.SYN, Frame.ACK}) {
-        sender.flags(flags);
-        sender.clients(1 << 22, true, first);
+        sender.setTcpFlags(flags);
+        sender.setClients(1 << 22, true, first);
         double _ = sender.send(rig.xdp, batch);
       }
       if (Integer.bitCount(first / batch) <= 1) {
@@ -47,7 +47,7 @@ class FreePortTest {
 
   private static PacketSender sender(Rig rig) {
     PacketSender sender = PacketSender.open(rig.plane, PacketSender.Hook.XDP);
-    sender.requests(Frame.tcp().from("10.0.0.0", 1024).flags(Frame.SYN).payload(10).bytes());
+    sender.useRequests(Frame.tcp().from("10.0.0.0", 1024).flags(Frame.SYN).payload(10).bytes());
     return sender;
   }
 
@@ -56,7 +56,7 @@ class FreePortTest {
         PacketSender sender = sender(rig)) {
       connect(rig, sender, size / 2 + size / 16);
       assertThat(rig.verdict(Verdict.NO_PORT)).isZero();
-      assertThat(rig.plane.pollPortsCrowded()).isFalse();
+      assertThat(rig.plane.pollPortTableFull()).isFalse();
     }
   }
 
@@ -81,11 +81,11 @@ class FreePortTest {
       assertThat(rig.verdict(Verdict.NO_PORT)).isPositive();
       assertThat(rig.plane.handshakes(Set.of(Rig.WEB)).get(Rig.WEB))
           .singleElement()
-          .satisfies(h -> assertThat(h.noPort()).isEqualTo(rig.verdict(Verdict.NO_PORT)));
-      assertThat(rig.plane.pollPortsCrowded()).isFalse();
+          .satisfies(h -> assertThat(h.noPortDrops()).isEqualTo(rig.verdict(Verdict.NO_PORT)));
+      assertThat(rig.plane.pollPortTableFull()).isFalse();
       connect(rig, sender, 5 * 1024); // its ticks have restored the range
-      assertThat(rig.plane.pollPortsCrowded()).isTrue();
-      assertThat(rig.plane.pollPortsCrowded()).isFalse();
+      assertThat(rig.plane.pollPortTableFull()).isTrue();
+      assertThat(rig.plane.pollPortTableFull()).isFalse();
     }
   }
 }

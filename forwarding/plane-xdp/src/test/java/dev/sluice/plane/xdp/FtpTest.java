@@ -14,10 +14,10 @@ import dev.sluice.config.model.forwarding.FullNat.ClientAddress;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.forwarding.Tunnel;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.lab.Command;
+import dev.sluice.lab.ExternalCommand;
 import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.Exclusion;
 import dev.sluice.lvs.ServiceTable.Features;
-import dev.sluice.lvs.ServiceTable.Lost;
 import dev.sluice.lvs.ServiceTable.MarkRule;
 import dev.sluice.lvs.ServiceTable.Ports;
 import dev.sluice.lvs.ServiceTable.Real;
@@ -57,7 +57,7 @@ class FtpTest {
   static void openNet() {
     Assumptions.assumeTrue(Rig.isRoot(), "needs root");
     Assumptions.assumeTrue(
-        Stream.of("ip", "ethtool").allMatch(name -> Command.find(name).isPresent()),
+        Stream.of("ip", "ethtool").allMatch(name -> ExternalCommand.find(name).isPresent()),
         "needs iproute2 and ethtool");
     net = new ForwardNet();
   }
@@ -118,7 +118,7 @@ class FtpTest {
           connect(r, 2, 1000, 21);
           close(r, 2, 1000, 21);
           r.serve(2);
-          r.lose(1, Lost.DRAINED);
+          r.lose(1, Exclusion.DRAINED);
           assertThat(connect(r, 1, 1001, 30_000)).as("passive data").isEqualTo(1);
           close(r, 1, 1001, 30_000);
           r.pass(1);
@@ -142,7 +142,7 @@ class FtpTest {
           r.serve(1);
           connect(r, 1, 1000, 21);
           r.serve(2);
-          r.lose(1, Lost.DRAINED);
+          r.lose(1, Exclusion.DRAINED);
           Segment data = syn(1, 1001, 30_000);
           Segment first = r.forward(data);
           r.pass(1);
@@ -160,7 +160,7 @@ class FtpTest {
           r.serve(1);
           assertThat(r.serverOf(syn(1, 1000, 21))).isEqualTo(1);
           r.serve(2);
-          r.lose(1, Lost.DRAINED);
+          r.lose(1, Exclusion.DRAINED);
           r.pass(1);
           r.tick();
           int login = connect(r, 1, 1000, 21);
@@ -177,7 +177,7 @@ class FtpTest {
           connect(r, 1, 1000, 21);
           connect(r, 1, 1001, 30_000);
           r.serve(2);
-          r.lose(1, Lost.DRAINED);
+          r.lose(1, Exclusion.DRAINED);
           r.rig.plane.maps().map("loads").mmap().fill((byte) 0); // as in a service without sessions
           r.serverOf(syn(1, 1001, 30_001));
           assertThat(r.serverOf(syn(1, 1001, 30_000).next(FIRST + 1, 1, Frame.ACK))).isEqualTo(1);
@@ -193,9 +193,9 @@ class FtpTest {
           connect(r, 1, 1000, 21);
           close(r, 1, 1000, 21);
           r.serve(2);
-          r.lose(1, Lost.DRAINED);
+          r.lose(1, Exclusion.DRAINED);
           assertThat(connect(r, 1, 1001, 21)).isEqualTo(2);
-          r.lose(1, Lost.NO);
+          r.lose(1, Exclusion.NONE);
           assertThat(connect(r, 1, 1000, 21)).isEqualTo(connect(r, 1, 1002, 30_000));
         });
   }
@@ -208,7 +208,7 @@ class FtpTest {
           r.serve(1);
           connect(r, 1, 1000, 21);
           r.serve(2);
-          r.lose(1, Lost.DRAINED_WITHOUT_SESSIONS);
+          r.lose(1, Exclusion.DRAINED_WITHOUT_SESSIONS);
           r.pass(1);
           r.tick();
           assertThat(connect(r, 1, 1001, 21)).isEqualTo(2);
@@ -223,12 +223,12 @@ class FtpTest {
         r -> {
           r.serve(2);
           int server = connect(r, 1, 1000, 21);
-          r.lose(server, Lost.DRAINED);
+          r.lose(server, Exclusion.DRAINED);
           Segment answer = syn(1, 1001, 20).next(FIRST, 1, Frame.SYN | Frame.ACK);
           assertThat(r.serverOf(answer)).isEqualTo(server);
           assertThat(r.serverOf(answer)).as("repeated").isEqualTo(server);
           assertThat(r.serverOf(answer.next(FIRST + 1, 1, Frame.ACK))).isEqualTo(server);
-          r.lose(server, Lost.ENDED);
+          r.lose(server, Exclusion.DRAIN_EXPIRED);
           assertThat(r.serverOf(syn(1, 1002, 21))).as("after the deadline").isEqualTo(3 - server);
         });
   }
@@ -239,7 +239,7 @@ class FtpTest {
         List.of(NAT),
         r -> {
           r.serve(2);
-          r.lose(connect(r, 1, 1000, 21), Lost.DRAINED);
+          r.lose(connect(r, 1, 1000, 21), Exclusion.DRAINED);
           for (int refusals = 1; refusals <= 3; refusals++) {
             Segment back = r.send(refusal(r.forward(syn(1, 1001, 30_000))));
             assertThat(back == null ? 0 : back.flags())
@@ -276,7 +276,12 @@ class FtpTest {
             connect(r, 1, 1000, port);
             r.rig.apply(
                 new ServiceTable(
-                    List.of(service(r, mark(), one.as(Lost.DRAINED), new Real(r.key(2), 1, DR))),
+                    List.of(
+                        service(
+                            r,
+                            mark(),
+                            one.withExclusion(Exclusion.DRAINED),
+                            new Real(r.key(2), 1, DR))),
                     rules));
             assertThat(connect(r, 1, 1001, 30_000)).isEqualTo(port == 21 ? 1 : 2);
           });
@@ -292,15 +297,15 @@ class FtpTest {
           List.of(FULLNAT),
           r -> {
             var atVip = new FullNat(List.of(Rig.ip(family.vip)), ClientAddress.HIDDEN);
-            var one = new Real(r.key(1), 1, FULLNAT, 0, 0, Tunnel.ipip(), atVip, Lost.NO);
-            var web = one.at(new RealKey(one.key().address(), 80));
+            var one = new Real(r.key(1), 1, FULLNAT, 0, 0, Tunnel.ipip(), atVip, Exclusion.NONE);
+            var web = one.withKey(new RealKey(one.key().address(), 80));
             r.rig.apply(
                 new ServiceTable(
                     List.of(
                         service(r, many, one),
                         service(r, Rig.key(Protocol.TCP, family.vip, 80), web)),
                     List.of(rule(21, 21), rule(1024, 65_535))));
-            assertThat(r.rig.plane.unusable(many, List.of(one))).isEmpty();
+            assertThat(r.rig.plane.unusableServers(many, List.of(one))).isEmpty();
             int port = 1000;
             for (int toPort : new int[] {80, 21, 30_000}) {
               Segment sent = r.forward(syn(1, ++port, toPort));

@@ -30,7 +30,7 @@ class FullNatErrorTest {
 
   @ParameterizedTest
   @EnumSource
-  void theServerIsToldOfItsOwnPacket(Hook hook) {
+  void theErrorQuotesTheServersOwnPacket(Hook hook) {
     try (Rig rig = open(Rig.WEB)) {
       for (int client = 1000; client < 1050; client++) {
         Outcome syn = rig.send(hook, Frame.tcp().from(CLIENT, client));

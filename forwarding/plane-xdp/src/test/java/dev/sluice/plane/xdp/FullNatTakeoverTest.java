@@ -9,15 +9,15 @@ import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.forwarding.Tunnel;
 import dev.sluice.linux.bpf.BpfProgram;
 import dev.sluice.lvs.ServiceTable;
-import dev.sluice.lvs.ServiceTable.Lost;
+import dev.sluice.lvs.ServiceTable.Exclusion;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.connection.ConnectionStore;
-import dev.sluice.lvs.connection.SharedConnection;
+import dev.sluice.lvs.connection.SyncedConnection;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
-import dev.sluice.plane.xdp.options.Compatibility;
-import dev.sluice.plane.xdp.options.Options;
+import dev.sluice.plane.xdp.options.IpvsCompatibility;
+import dev.sluice.plane.xdp.options.PlaneOptions;
 import dev.sluice.plane.xdp.options.XdpMode;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -47,8 +47,8 @@ class FullNatTakeoverTest {
   /** The last ones have only begun. */
   private static final int OPEN = 500;
 
-  private final Options plain =
-      new Options(
+  private final PlaneOptions plain =
+      new PlaneOptions(
           INSTANCE,
           XdpMode.AUTO,
           List.of(),
@@ -58,7 +58,7 @@ class FullNatTakeoverTest {
           100,
           1 << 14,
           16384,
-          Compatibility.IPVS);
+          IpvsCompatibility.IPVS);
 
   @AutoClose private final PlaneLender planes = new PlaneLender();
 
@@ -85,7 +85,7 @@ class FullNatTakeoverTest {
               0,
               Tunnel.ipip(),
               new FullNat(List.of(locals).stream().map(Rig::ip).toList(), ClientAddress.HIDDEN),
-              Lost.NO));
+              Exclusion.NONE));
     }
     return new ServiceTable.Service(Rig.key(Protocol.TCP, vip, port), "rr", reals);
   }
@@ -149,7 +149,7 @@ class FullNatTakeoverTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void aLargerPlaneAndALaterVersionKeepThePorts(boolean laterVersion) {
-    Options small = plain.withFullNat(true);
+    PlaneOptions small = plain.withFullNat(true);
     try (DetachedPlane before = planes.pinned(small)) {
       before.apply(table());
       List<String> seen = connect(before.xdp());
@@ -158,12 +158,12 @@ class FullNatTakeoverTest {
         OtherLayout.renumber(pins);
         OtherLayout.permute(pins);
       }
-      Options next = laterVersion ? small : small.withTables(1 << 16, 1 << 12);
+      PlaneOptions next = laterVersion ? small : small.withTables(1 << 16, 1 << 12);
       try (DetachedPlane after = planes.pinned(next)) {
         assertThat(after.plane().status().adopted()).isFalse();
         after.apply(reversed(table()));
         assertThat(continued(after.xdp())).isEqualTo(seen);
-        after.settle();
+        after.sweepUntilStable();
         assertThat(continued(after.xdp())).isEqualTo(seen);
         assertThat(seen(after.xdp(), CLIENTS + 1, Frame.SYN)).isNotIn(seen).isNotEmpty();
       }
@@ -182,10 +182,10 @@ class FullNatTakeoverTest {
         seen.add(seen(before.xdp(), i, Frame.ACK));
       }
       assertThat(before.plane().apply(table()).leftOut()).hasSize(2);
-      assertThat(before.plane().outgrown()).isTrue();
+      assertThat(before.plane().isOutgrown()).isTrue();
       try (DetachedPlane after = planes.pinned(plain.withFullNat(true))) {
         after.apply(table());
-        assertThat(after.plane().outgrown()).isFalse();
+        assertThat(after.plane().isOutgrown()).isFalse();
         for (int i = 0; i < CLIENTS; i += 3) {
           assertThat(seen(after.xdp(), i, Frame.ACK)).isEqualTo(seen.get(i / 3 * 2));
           assertThat(seen(after.xdp(), i + 1, Frame.SYN)).isNotEmpty();
@@ -207,11 +207,11 @@ class FullNatTakeoverTest {
     }
   }
 
-  static List<SharedConnection> shared(ConnectionStore store) {
-    var _ = store.look();
-    List<SharedConnection> all = new ArrayList<>(store.halfOpen());
+  static List<SyncedConnection> shared(ConnectionStore store) {
+    var _ = store.scan();
+    List<SyncedConnection> all = new ArrayList<>(store.halfOpen());
     for (long from = 0; from >= 0; ) {
-      ConnectionStore.Page page = store.changed(0, from);
+      ConnectionStore.Page page = store.readChanges(0, from);
       all.addAll(page.connections());
       from = page.next();
     }
@@ -228,7 +228,7 @@ class FullNatTakeoverTest {
             0,
             Tunnel.ipip(),
             new FullNat(List.of(Rig.ip("10.3.0.1")), ClientAddress.PROXY_V1),
-            Lost.NO);
+            Exclusion.NONE);
     return Rig.table(Rig.key(Protocol.TCP, VIP, 81), "rr", List.of(server));
   }
 
@@ -263,17 +263,17 @@ class FullNatTakeoverTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void aConnectionThatIsCopiedInItsHandshakeGetsItsHeader(boolean copiedAgain) {
-    Options options = plain.withFullNat(true);
+    PlaneOptions options = plain.withFullNat(true);
     try (DetachedPlane one = planes.detached(options);
         DetachedPlane other = planes.detached(options)) {
       one.apply(withHeader());
       other.apply(withHeader());
       ConnectionStore store = other.plane().connectionStore();
       String ends = seen(one.xdp(), 1, Frame.SYN);
-      var _ = store.enter(shared(one.plane().connectionStore()));
+      var _ = store.insert(shared(one.plane().connectionStore()));
       answer(one.xdp(), 1, ends);
       if (copiedAgain) {
-        var _ = store.enter(shared(one.plane().connectionStore()));
+        var _ = store.insert(shared(one.plane().connectionStore()));
       } else {
         // A server that got this ACK would never repeat its SYN-ACK.
         assertThat(lastAck(other.xdp(), 1).dropped(Hook.XDP)).isTrue();
@@ -284,8 +284,8 @@ class FullNatTakeoverTest {
   }
 
   @Test
-  void aLargerPlaneSendsTheHeaderThatIsStillOwed() {
-    Options small = plain.withFullNat(true);
+  void aLargerPlaneSendsAPendingHeader() {
+    PlaneOptions small = plain.withFullNat(true);
     try (DetachedPlane before = planes.pinned(small)) {
       before.apply(withHeader());
       assertThat(accepted(before.xdp(), 1)).isNotEmpty();
@@ -299,12 +299,12 @@ class FullNatTakeoverTest {
   /** Else a client's own header would come first, and be believed. */
   @Test
   void anAdoptedPlaneSendsHeadersBeforeItHasItsTable() {
-    Options options = plain.withFullNat(true);
+    PlaneOptions options = plain.withFullNat(true);
     try (DetachedPlane before = planes.pinned(options)) {
       before.apply(withHeader());
       try (DetachedPlane after = planes.pinned(options)) {
         assertThat(after.plane().status().adopted()).isTrue();
-        after.settle();
+        after.sweepUntilStable();
         assertThat(accepted(before.xdp(), 1)).startsWith("0a030001");
         assertThat(withLastAck(before.xdp(), 1)).contains(HEADER);
       }
@@ -313,15 +313,15 @@ class FullNatTakeoverTest {
 
   @Test
   void anotherDirectorKeepsThePorts() {
-    Options options = plain.withFullNat(true);
+    PlaneOptions options = plain.withFullNat(true);
     try (DetachedPlane one = planes.detached(options);
         DetachedPlane other = planes.detached(options)) {
       one.apply(table());
       other.apply(reversed(table()));
       List<String> seen = connect(one.xdp());
       ConnectionStore store = other.plane().connectionStore();
-      assertThat(store.enter(shared(one.plane().connectionStore())))
-          .isEqualTo(new ConnectionStore.Entered(CLIENTS, 0, 0));
+      assertThat(store.insert(shared(one.plane().connectionStore())))
+          .isEqualTo(new ConnectionStore.InsertResult(CLIENTS, 0, 0));
       assertThat(continued(other.xdp())).isEqualTo(seen);
     }
   }
@@ -329,7 +329,7 @@ class FullNatTakeoverTest {
   /** A site borrows servers by full NAT, which their own site reaches without local ports. */
   @Test
   void aCopyThatComesBackWithoutItsPortChangesNothing() {
-    Options options = plain.withFullNat(true);
+    PlaneOptions options = plain.withFullNat(true);
     try (DetachedPlane borrower = planes.detached(options);
         DetachedPlane lender = planes.detached(options)) {
       borrower.apply(table());
@@ -339,11 +339,11 @@ class FullNatTakeoverTest {
                   service(VIP, 81, ForwardingMethod.NAT, "10.3.0."),
                   service(VIP6, 81, ForwardingMethod.NAT, "2001:db8:2::"))));
       List<String> seen = connect(borrower.xdp());
-      var _ = lender.plane().connectionStore().enter(shared(borrower.plane().connectionStore()));
-      List<SharedConnection> copies = shared(lender.plane().connectionStore());
+      var _ = lender.plane().connectionStore().insert(shared(borrower.plane().connectionStore()));
+      List<SyncedConnection> copies = shared(lender.plane().connectionStore());
       assertThat(copies).isNotEmpty().allMatch(copy -> copy.detail() == null);
-      assertThat(borrower.plane().connectionStore().enter(copies))
-          .isEqualTo(new ConnectionStore.Entered(copies.size(), 0, 0));
+      assertThat(borrower.plane().connectionStore().insert(copies))
+          .isEqualTo(new ConnectionStore.InsertResult(copies.size(), 0, 0));
       assertThat(continued(borrower.xdp())).isEqualTo(seen);
     }
   }

@@ -11,14 +11,14 @@ import dev.sluice.config.model.forwarding.FullNat.ClientAddress;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.forwarding.Tunnel;
 import dev.sluice.lvs.ServiceTable;
-import dev.sluice.lvs.ServiceTable.Lost;
+import dev.sluice.lvs.ServiceTable.Exclusion;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.Verdict;
-import dev.sluice.plane.xdp.options.Options;
+import dev.sluice.plane.xdp.options.PlaneOptions;
 import java.lang.foreign.MemorySegment;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -55,7 +55,7 @@ class FullNatTest {
         0,
         Tunnel.ipip(),
         new FullNat(seen, ClientAddress.HIDDEN),
-        Lost.NO);
+        Exclusion.NONE);
   }
 
   private static Rig open(ServiceTable table) {
@@ -103,7 +103,7 @@ class FullNatTest {
           .satisfies(use -> {
             assertThat(use.addresses()).containsExactly(Rig.ip(LOCAL));
             assertThat(use.used()).isEqualTo(50);
-            assertThat(use.all()).isGreaterThan(1000);
+            assertThat(use.total()).isGreaterThan(1000);
           });
     }
   }
@@ -212,7 +212,7 @@ class FullNatTest {
               .isTrue();
         }
       }
-      MemorySegment sources = rig.plane.maps().sources;
+      MemorySegment sources = rig.plane.maps().fullNatSources;
       for (long at = 0; at < sources.byteSize(); at += Layout.FnatSource.SIZE) {
         int next = sources.get(JAVA_INT, at + Layout.FnatSource.PORT_CURSOR);
         sources.set(JAVA_INT, at + Layout.FnatSource.PORT_CURSOR, next - 299);
@@ -252,7 +252,7 @@ class FullNatTest {
   @ParameterizedTest
   @EnumSource
   void aConnectionKeepsItsPortWhenItsEntryMoves(Hook hook) {
-    Options options = Rig.options().withTables(1 << 16, 1 << 15).withFullNat(true);
+    PlaneOptions options = Rig.options().withTables(1 << 16, 1 << 15).withFullNat(true);
     try (Rig rig = Rig.open(options)) {
       rig.apply(Rig.table(Rig.WEB, "rr", List.of(real(11, LOCAL))));
       Map<Integer, Integer> ports = new HashMap<>();

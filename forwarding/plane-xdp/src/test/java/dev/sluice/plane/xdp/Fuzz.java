@@ -22,7 +22,7 @@ final class Fuzz {
   static final int SCTP = 132;
 
   /** No frame is longer. */
-  static final int MOST = 2048;
+  static final int MAX_LENGTH = 2048;
 
   private final Random random;
   private final List<byte[]> seeds;
@@ -94,7 +94,7 @@ final class Fuzz {
     if (kind < 4) {
       length = random.nextInt(14, seed.length + 1);
     } else if (kind == 4) {
-      length = random.nextInt(seed.length, MOST);
+      length = random.nextInt(seed.length, MAX_LENGTH);
     }
     byte[] frame = new byte[length];
     if (kind == 5) {

@@ -131,8 +131,8 @@ class FuzzTest {
       rig.apply(wildcards ? FuzzWildcards.services() : services());
       rig.resolve(1);
       BpfProgram program = hook == Hook.XDP ? rig.xdp : rig.tc();
-      MemorySegment in = arena.allocate(Fuzz.MOST);
-      MemorySegment out = arena.allocate(Fuzz.MOST + 256L);
+      MemorySegment in = arena.allocate(Fuzz.MAX_LENGTH);
+      MemorySegment out = arena.allocate(Fuzz.MAX_LENGTH + 256L);
       for (int i = 0; i < end; i++) {
         byte[] frame = fuzz.next();
         if (i < first || (hook == Hook.TC && frame.length < leastAtTc(frame))) {

@@ -43,8 +43,8 @@ class HashedFloodTest {
   private static void flood(Rig rig, Hook hook, byte[] frame, int count) {
     PacketSender.Hook at = hook == Hook.XDP ? PacketSender.Hook.XDP : PacketSender.Hook.TC;
     try (PacketSender sender = PacketSender.open(rig.plane, at)) {
-      sender.requests(frame);
-      sender.clients(1 << 31, false);
+      sender.useRequests(frame);
+      sender.setClients(1 << 31, false);
       double _ = sender.send(hook == Hook.XDP ? rig.xdp : rig.tc(), count);
     }
   }
@@ -72,7 +72,7 @@ class HashedFloodTest {
 
   @ParameterizedTest
   @EnumSource
-  void nobodyChangesItsServer(Hook hook) {
+  void noClientChangesItsServer(Hook hook) {
     try (Rig rig = Rig.open()) {
       rig.apply(Rig.table(Rig.WEB, "mh", Rig.reals(3, 2, 1, 1)));
       int[] server = new int[2 * CLIENTS];
@@ -114,7 +114,7 @@ class HashedFloodTest {
 
   @ParameterizedTest
   @EnumSource
-  void ofIpv6Neither(Hook hook) {
+  void noIpv6ClientChangesItsServer(Hook hook) {
     try (Rig rig = Rig.open()) {
       List<Real> reals = new ArrayList<>();
       for (int i = 1; i <= 3; i++) {
@@ -144,7 +144,7 @@ class HashedFloodTest {
   void endsWithTheFloodAndWaitsForItsHandshakes() {
     List<PlaneEvent> events = new ArrayList<>();
     try (Rig rig = Rig.open()) {
-      rig.plane.listen(events::add);
+      rig.plane.setListener(events::add);
       rig.apply(Rig.table(Rig.WEB, "sh", Rig.reals(1, 1)));
       flood(rig, Hook.XDP);
       rig.plane.tick();
@@ -173,7 +173,7 @@ class HashedFloodTest {
    */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void whoAnswersIsRememberedBesideInventedAcks(boolean inARow) {
+  void aCompletedHandshakeIsTrackedDespiteForgedAcks(boolean inARow) {
     try (Rig rig = Rig.open()) {
       rig.apply(Rig.table(Rig.WEB, "mh", Rig.reals(1, 1, 1, 1)));
       flood(rig, Hook.XDP);
@@ -228,7 +228,7 @@ class HashedFloodTest {
 
   @ParameterizedTest
   @MethodSource("whoRemember")
-  void whatDependsOnMoreIsRemembered(ServiceTable.Service service) {
+  void connectionsThatAHashCannotRestoreAreTracked(ServiceTable.Service service) {
     try (Rig rig = Rig.open()) {
       rig.apply(new ServiceTable(List.of(service)));
       flood(rig, Hook.XDP);

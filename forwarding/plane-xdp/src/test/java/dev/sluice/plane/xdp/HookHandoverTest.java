@@ -8,9 +8,9 @@ import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
+import dev.sluice.plane.xdp.layout.DeviceTable;
 import dev.sluice.plane.xdp.layout.Verdict;
-import dev.sluice.plane.xdp.layout.XdpDevices;
-import dev.sluice.plane.xdp.route.NextHops;
+import dev.sluice.plane.xdp.route.NextHopResolver;
 import dev.sluice.plane.xdp.service.RealServerRecords;
 import java.util.Arrays;
 import java.util.List;
@@ -41,9 +41,9 @@ class HookHandoverTest {
     rig.apply(Rig.table(Rig.DNS, "rr", List.of(new Real(key, 1, ForwardingMethod.DR))));
     MacAddress mac = new MacAddress(0x02000000000bL);
     new RealServerRecords(rig.plane.maps().reals)
-        .hop(
+        .writeHop(
             1,
-            new NextHops.Hop(
+            new NextHopResolver.Hop(
                 false, Rig.SERVERS, key.address(), mac, Rig.SOURCE, null, 600, byTc, false));
     return rig;
   }
@@ -88,7 +88,7 @@ class HookHandoverTest {
         other.plane.setClock(second);
         byte[] sent = datagram(DF, 99);
         // The hop says so to a known connection's packet, the device to all others.
-        new XdpDevices(rig.plane.maps().devices).forget(Rig.SERVERS);
+        new DeviceTable(rig.plane.maps().devices).remove(Rig.SERVERS);
         Outcome out = rig.sendBehind(rig.send(Hook.XDP, sent));
         assertThat(out.forwarded(Hook.TC)).isTrue();
         assertThat(out.bytes()).isEqualTo(other.send(Hook.XDP, sent).bytes());

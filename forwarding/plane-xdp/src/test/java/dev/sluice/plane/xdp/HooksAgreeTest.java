@@ -118,7 +118,7 @@ class HooksAgreeTest {
 
   /** As a packet has it whose checksum the device is to complete: the sum of the pseudo header. */
   @Test
-  void aChecksumMayLookUnfinished() {
+  void aValidChecksumMayResembleAPartialOne() {
     Kind nat = new Kind("192.0.2.11", "10.2.0.12", ForwardingMethod.NAT, Tunnel.ipip());
     Kind tunnel = new Kind("192.0.2.20", "10.2.0.20", ForwardingMethod.TUN, Tunnel.ipip());
     try (Rig rig = Rig.open()) {

@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.lab.Await;
-import dev.sluice.lab.Command;
-import dev.sluice.lab.Host;
+import dev.sluice.lab.ExternalCommand;
+import dev.sluice.lab.HttpTrafficProbe;
 import dev.sluice.lab.Lab;
+import dev.sluice.lab.LabHost;
 import dev.sluice.lab.LabProcess;
-import dev.sluice.lab.Probe;
-import dev.sluice.lab.Segment;
-import dev.sluice.lab.WebServer;
-import dev.sluice.lvs.Plane.Attachment;
+import dev.sluice.lab.LabWebServer;
+import dev.sluice.lab.VirtualSwitch;
+import dev.sluice.lvs.DataPlane.Attachment;
 import dev.sluice.plane.xdp.options.XdpMode;
 import dev.sluice.scenarios.IcmpProbe;
 import java.io.IOException;
@@ -39,13 +39,13 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("xdp")
 @Lane.OnDevices
 class IcmpNetworkTest {
-  private static final Duration PATIENCE = Duration.ofMinutes(2);
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final int NARROW = 1200;
 
   @BeforeEach
   void needs() {
     Assumptions.assumeTrue(Rig.isRoot(), "needs root");
-    Assumptions.assumeTrue(Command.find("ip").isPresent(), "needs iproute2");
+    Assumptions.assumeTrue(ExternalCommand.find("ip").isPresent(), "needs iproute2");
   }
 
   /**
@@ -56,19 +56,19 @@ class IcmpNetworkTest {
     static final String VIP = "172.29.93.222";
     static final String CLIENT = "172.29.94.10";
     final Lab lab = Lab.open();
-    final Segment outside = lab.segment("outside");
-    final Segment lan = lab.segment("lan");
-    final Host client = outside.join(lab.host("client"), CLIENT + "/24");
-    final Host router = outside.join(lab.host("router"), "172.29.94.254/24");
-    final Host director = lan.join(lab.host("director"), "172.29.93.224/24");
-    final Host web01 = lan.join(lab.host("web01"), "172.29.93.11/24");
-    final Host web02 = lan.join(lab.host("web02"), "172.29.93.12/24");
+    final VirtualSwitch outside = lab.segment("outside");
+    final VirtualSwitch lan = lab.segment("lan");
+    final LabHost client = outside.join(lab.host("client"), CLIENT + "/24");
+    final LabHost router = outside.join(lab.host("router"), "172.29.94.254/24");
+    final LabHost director = lan.join(lab.host("director"), "172.29.93.224/24");
+    final LabHost web01 = lan.join(lab.host("web01"), "172.29.93.11/24");
+    final LabHost web02 = lan.join(lab.host("web02"), "172.29.93.12/24");
 
     Routed() {
       var _ = lan.join(router, "eth1", "172.29.93.254/24");
       router.sysctl("net.ipv4.ip_forward", "1");
       client.ip("route", "add", "default", "via", "172.29.94.254");
-      for (Host host : List.of(director, web01, web02)) {
+      for (LabHost host : List.of(director, web01, web02)) {
         host.ip("route", "add", "default", "via", "172.29.93.254");
       }
       director.address("eth0", VIP + "/32");
@@ -92,20 +92,20 @@ class IcmpNetworkTest {
   void aServerLearnsOfANarrowLinkOnTheWayToItsClient() throws Exception {
     try (Routed net = new Routed();
         RunningPlane _ = net.serve(Routed.VIP)) {
-      WebServer.start(net.web01, 80, 200_000);
-      WebServer.start(net.web02, 80, 200_000);
+      LabWebServer.start(net.web01, 80, 200_000);
+      LabWebServer.start(net.web02, 80, 200_000);
       net.router.ip("link", "set", "eth0", "mtu", String.valueOf(NARROW));
-      Probe.Summary s = Probe.sequence(net.client, Routed.VIP, 80, 8);
+      HttpTrafficProbe.Summary s = HttpTrafficProbe.runSequentially(net.client, Routed.VIP, 80, 8);
       assertThat(s.failures()).isEmpty();
       assertThat(s.perServer()).containsEntry("web01", 4).containsEntry("web02", 4);
-      for (Host web : List.of(net.web01, net.web02)) {
+      for (LabHost web : List.of(net.web01, net.web02)) {
         assertThat(web.ip("route", "get", Routed.CLIENT, "from", Routed.VIP))
             .containsPattern("mtu " + NARROW + "\\b");
       }
       // An echo is no error: the director answers itself.
       try (IcmpProbe ping =
           new IcmpProbe(net.client.namespaceFile(), (Inet4Address) Rig.ip(Routed.VIP))) {
-        Await.until("the VIP answers echo requests", PATIENCE, ping::answersNow);
+        Await.until("the VIP answers echo requests", TIMEOUT, ping::isResponding);
       }
     }
   }
@@ -125,23 +125,23 @@ class IcmpNetworkTest {
     static final String VIP = "172.29.95.222";
     private static final String[] SERVERS = {"172.29.96.11:5353=1", "172.29.96.12:5353=1"};
     final Lab lab = Lab.open();
-    final Segment outside = lab.segment("outside");
-    final Segment inside = lab.segment("inside");
-    final Host client = outside.join(lab.host("client"), "172.29.95.10/24");
-    final Host director = outside.join(lab.host("director"), "172.29.95.224/24");
-    final Host web01 = inside.join(lab.host("web01"), "172.29.96.11/24");
-    final Host web02 = inside.join(lab.host("web02"), "172.29.96.12/24");
+    final VirtualSwitch outside = lab.segment("outside");
+    final VirtualSwitch inside = lab.segment("inside");
+    final LabHost client = outside.join(lab.host("client"), "172.29.95.10/24");
+    final LabHost director = outside.join(lab.host("director"), "172.29.95.224/24");
+    final LabHost web01 = inside.join(lab.host("web01"), "172.29.96.11/24");
+    final LabHost web02 = inside.join(lab.host("web02"), "172.29.96.12/24");
     final Path runtime = lab.folder("run");
 
     Translated() {
       var _ = inside.join(director, "eth1", "172.29.96.254/24");
       director.address("eth0", VIP + "/32");
       director.sysctl("net.ipv4.ip_forward", "1");
-      for (Host web : List.of(web01, web02)) {
+      for (LabHost web : List.of(web01, web02)) {
         web.ip("route", "add", "default", "via", "172.29.96.254");
       }
       // No DF on what fits the sender's own link.
-      for (Host host : List.of(client, web01, web02)) {
+      for (LabHost host : List.of(client, web01, web02)) {
         host.sysctl("net.ipv4.ip_no_pmtu_disc", "1");
       }
     }
@@ -157,13 +157,13 @@ class IcmpNetworkTest {
       mtu(mtu, client, "eth0");
     }
 
-    private static void mtu(int mtu, Host host, String device) {
+    private static void mtu(int mtu, LabHost host, String device) {
       host.ip("link", "set", device, "mtu", String.valueOf(mtu));
     }
 
     void asHardware() {
-      outside.asHardware(director, "eth0");
-      inside.asHardware(director, "eth1");
+      outside.emulatePhysicalNic(director, "eth0");
+      inside.emulatePhysicalNic(director, "eth1");
     }
 
     LabProcess daemon(XdpMode mode, String verb) {
@@ -187,8 +187,8 @@ class IcmpNetworkTest {
 
   @ParameterizedTest
   @EnumSource(names = "TC", mode = EnumSource.Mode.EXCLUDE)
-  void bigDatagramsArriveWholeThroughNatAndAClosedPortIsTold(XdpMode mode) throws Exception {
-    Assumptions.assumeTrue(Command.find("ethtool").isPresent(), "needs ethtool");
+  void bigDatagramsArriveIntactThroughNatAndAClosedPortIsReported(XdpMode mode) throws Exception {
+    Assumptions.assumeTrue(ExternalCommand.find("ethtool").isPresent(), "needs ethtool");
     try (Translated net = new Translated();
         RunningPlane running = net.serveAsHardware(mode)) {
       assertThat(running.plane.status().interfaces())
@@ -216,25 +216,25 @@ class IcmpNetworkTest {
   /** At XDP it takes two programs on each device: both stay, are taken over, and go. */
   @Test
   void fragmentsOutliveAKilledDaemon() throws Exception {
-    Assumptions.assumeTrue(Command.find("ethtool").isPresent(), "needs ethtool");
+    Assumptions.assumeTrue(ExternalCommand.find("ethtool").isPresent(), "needs ethtool");
     try (Translated net = new Translated();
         DatagramSocket _ = UdpPeer.echo(net.web01, "172.29.96.11", 5353, (byte) 1);
         DatagramSocket _ = UdpPeer.echo(net.web02, "172.29.96.12", 5353, (byte) 2)) {
       net.asHardware();
       net.inside(1400);
       LabProcess first = net.daemon(XdpMode.NATIVE, "run");
-      first.awaitLog("ready, adopted false", PATIENCE);
+      first.awaitLog("ready, adopted false", TIMEOUT);
       assertThat(answers(net.client, Translated.VIP)).containsExactly((byte) 1, (byte) 2);
       first.kill();
       List<Path> pins = PlaneDaemon.pins(net.director);
       assertThat(answers(net.client, Translated.VIP)).containsExactly((byte) 1, (byte) 2);
 
       LabProcess second = net.daemon(XdpMode.NATIVE, "run");
-      second.awaitLog("ready, adopted true", PATIENCE);
+      second.awaitLog("ready, adopted true", TIMEOUT);
       assertThat(PlaneDaemon.pins(net.director)).containsExactlyInAnyOrderElementsOf(pins);
       assertThat(answers(net.client, Translated.VIP)).containsExactly((byte) 1, (byte) 2);
       second.kill();
-      net.daemon(XdpMode.NATIVE, "remove").awaitLog("removed", PATIENCE);
+      net.daemon(XdpMode.NATIVE, "remove").awaitLog("removed", TIMEOUT);
       assertThat(PlaneDaemon.pins(net.director)).isEmpty();
     }
   }
@@ -243,7 +243,7 @@ class IcmpNetworkTest {
    * The servers that answered: as much as a link carries, or 4000 bytes, there and back, from
    * several ports.
    */
-  private static Set<Byte> answers(Host client, String vip) throws IOException {
+  private static Set<Byte> answers(LabHost client, String vip) throws IOException {
     Random random = new Random(1);
     Set<Byte> servers = new TreeSet<>();
     for (int i = 0; i < 12; i++) {

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.lab.Command;
+import dev.sluice.lab.ExternalCommand;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
-import dev.sluice.plane.xdp.ForwardNet.Heard;
+import dev.sluice.plane.xdp.ForwardNet.Received;
 import dev.sluice.plane.xdp.options.XdpMode;
 import java.util.List;
 import java.util.function.Predicate;
@@ -33,7 +33,7 @@ class IpsecTest {
   @BeforeEach
   void needs() {
     Assumptions.assumeTrue(Rig.isRoot(), "needs root");
-    Assumptions.assumeTrue(Command.find("ip").isPresent(), "needs iproute2");
+    Assumptions.assumeTrue(ExternalCommand.find("ip").isPresent(), "needs iproute2");
   }
 
   /** Everybody of one family. */
@@ -126,7 +126,7 @@ class IpsecTest {
 
     /** How many packets with these ends arrive of one that is sent. */
     long passed(boolean byServer, byte[] packet, String from, String to) {
-      Heard heard = new Heard();
+      Received heard = new Received();
       net.send(byServer, packet);
       net.settle(heard);
       net.settle(heard);
@@ -199,21 +199,24 @@ class IpsecTest {
   @CsvSource({"DR,false", "DR,true", "TUN,false", "TUN,true"})
   void withoutNatSuchPacketsAreRefusedAndTheReasonIsSaid(ForwardingMethod method, boolean ipv6) {
     try (Site scene = new Site(XdpMode.TC, Ends.of(ipv6), method)) {
-      Heard before = new Heard();
+      Received before = new Received();
       byte[] syn = scene.ends.tcp(scene.ends.client, 4000, scene.ends.vip, 80, SYN);
       scene.net.send(false, syn);
       scene.net.settle(before);
       assertThat(before.server).as("without a policy").hasSize(1);
 
       scene.policy(scene.ends.server, "required");
-      Heard after = new Heard();
+      Received after = new Received();
       scene.net.send(false, syn);
       scene.net.settle(after);
       assertThat(after.server).isEmpty();
       assertThat(scene.refused()).isOne();
       var unusable =
           scene.net.inDirector(() ->
-              scene.plane.plane().unusable(scene.ends.service(), List.of(scene.ends.real(method))));
+              scene
+                  .plane
+                  .plane()
+                  .unusableServers(scene.ends.service(), List.of(scene.ends.real(method))));
       assertThat(unusable.values()).singleElement().asString().contains("IPsec", "use NAT");
     }
   }
@@ -232,13 +235,13 @@ class IpsecTest {
         last[10] = (byte) (sum >> 8);
         last[11] = (byte) sum;
       }
-      Heard before = new Heard();
+      Received before = new Received();
       scene.net.send(false, last);
       scene.net.settle(before);
       assertThat(before.client).as("time exceeded").hasSize(1);
 
       scene.policy(scene.ends.client, "required");
-      Heard after = new Heard();
+      Received after = new Received();
       scene.net.send(false, last);
       scene.net.settle(after);
       assertThat(after.client).isEmpty();

@@ -6,28 +6,28 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.lab.Host;
 import dev.sluice.lab.Lab;
+import dev.sluice.lab.LabHost;
 import dev.sluice.linux.KernelVersion;
 import dev.sluice.linux.NetworkNamespace;
 import dev.sluice.linux.Sys;
 import dev.sluice.linux.ThreadBuffers;
 import dev.sluice.linux.bpf.BpfProgram;
 import dev.sluice.linux.bpf.BpfProgram.ProgramInfo;
-import dev.sluice.lvs.Plane.LeftOut;
+import dev.sluice.lvs.DataPlane.LeftOut;
+import dev.sluice.lvs.PacketTraceBatch;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Prefix;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.ServiceTable.Service;
-import dev.sluice.lvs.Trace;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.Verdict;
-import dev.sluice.plane.xdp.options.Compatibility;
-import dev.sluice.plane.xdp.options.Options;
+import dev.sluice.plane.xdp.options.IpvsCompatibility;
+import dev.sluice.plane.xdp.options.PlaneOptions;
 import dev.sluice.plane.xdp.options.XdpMode;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -45,9 +45,18 @@ import org.junit.jupiter.api.Test;
 @Lane.Apart
 class Ipv6StagesTest {
   private static final String INSTANCE = "stages" + ProcessHandle.current().pid();
-  private static final Options OPTIONS =
-      new Options(
-          INSTANCE, XdpMode.TC, List.of(), 4096, 1024, 64, 100, 1 << 16, 16384, Compatibility.IPVS);
+  private static final PlaneOptions OPTIONS =
+      new PlaneOptions(
+          INSTANCE,
+          XdpMode.TC,
+          List.of(),
+          4096,
+          1024,
+          64,
+          100,
+          1 << 16,
+          16384,
+          IpvsCompatibility.IPVS);
   private static final PlaneSpec WITH_IPV6 =
       new PlaneSpec(List.of(), 2, 2, 32, false, true, List.of(), List.of());
 
@@ -129,7 +138,7 @@ class Ipv6StagesTest {
           assertThat(out.bytes()).isEqualTo(Ip6.frame(packet));
         }
       }
-      assertThat(plane.plane().reserve(PlaneSpec.NONE)).isTrue();
+      assertThat(plane.plane().reserveCapacity(PlaneSpec.NONE)).isTrue();
       assertThat(ipv6Programs(plane.plane())).isEmpty();
       List<ProgramInfo> before = plane.plane().programs();
 
@@ -144,13 +153,13 @@ class Ipv6StagesTest {
   }
 
   @Test
-  void anIpv6ServiceWaitsForAPlaneWithRoomWhichThenStays() {
-    Options without = OPTIONS.withIpv6(false);
+  void anIpv6ServiceWaitsForAPlaneWithCapacityWhichThenStays() {
+    PlaneOptions without = OPTIONS.withIpv6(false);
     try (DetachedPlane plane = DetachedPlane.pinned(without)) {
       assertThat(plane.plane().apply(table(WEB, DNS6)).leftOut())
           .extracting(LeftOut::service)
           .containsExactly(DNS6.key());
-      assertThat(plane.plane().outgrown()).isTrue();
+      assertThat(plane.plane().isOutgrown()).isTrue();
       plane.apply(table(WEB, DNS6));
       assertForwardsIpv4(plane, Hook.TC, Frame.SYN);
     }
@@ -193,7 +202,7 @@ class Ipv6StagesTest {
     try (DetachedPlane before = DetachedPlane.open(OPTIONS);
         DetachedPlane larger = DetachedPlane.open(OPTIONS)) {
       before.apply(table(new Service(VirtualServer.Key.ofMark(9, 6), "rr", List.of())));
-      larger.plane().loadProgramsLike(before.plane());
+      larger.plane().loadSameProgramsAs(before.plane());
       assertHasThemOnceThereIsAHook(larger);
     }
   }
@@ -207,11 +216,11 @@ class Ipv6StagesTest {
   void aTraceThatMayMatchIpv6ShowsPacketsForNoService() {
     try (DetachedPlane plane = DetachedPlane.open(OPTIONS)) {
       BpfProgram tc = plane.tc();
-      var filter = new Trace.Filter(new Prefix(Rig.ip(CLIENT), 128), 0, false);
+      var filter = new PacketTraceBatch.Filter(new Prefix(Rig.ip(CLIENT), 128), 0, false);
       var _ = plane.plane().trace(filter, 0);
       var _ = Rig.run(tc, Ip6.frame(QUERY));
       assertThat(plane.plane().trace(filter, 0).packets())
-          .extracting(Trace.Packet::verdict)
+          .extracting(PacketTraceBatch.Packet::verdict)
           .containsOnly(Verdict.NO_SERVICE.label());
     }
   }
@@ -257,12 +266,12 @@ class Ipv6StagesTest {
           .containsExactlyInAnyOrder(
               new LeftOut(Rig.WEB, List.of(tunnelled.key()), ""),
               new LeftOut(DNS6.key(), List.of(), ""));
-      assertThat(plane.plane().outgrown()).isFalse();
+      assertThat(plane.plane().isOutgrown()).isFalse();
       plane.apply(table(mixed, DNS6));
       assertForwardsIpv4(plane, Hook.TC, Frame.SYN);
       assertThat(send(plane, Hook.TC, Ip6.frame(QUERY)).passed(Hook.TC)).isTrue();
 
-      assertThat(plane.plane().reserve(WITH_IPV6)).isTrue();
+      assertThat(plane.plane().reserveCapacity(WITH_IPV6)).isTrue();
       assertThat(ipv6Programs(plane.plane())).as("before the table").hasSize(2);
       assertThat(plane.plane().apply(table(mixed, DNS6)).leftOut()).isEmpty();
       plane.apply(table(mixed, DNS6));
@@ -275,7 +284,7 @@ class Ipv6StagesTest {
     try (Arena arena = Arena.ofConfined()) {
       long header = Sys.address(arena.allocateFrom(JAVA_INT, 0x20080522, 0));
       long none = Sys.address(arena.allocate(JAVA_INT, 6));
-      assertThat(Sys.bind("capset").call(ThreadBuffers.mine().errno, header, none)).isZero();
+      assertThat(Sys.bind("capset").call(ThreadBuffers.current().errno, header, none)).isZero();
     }
   }
 
@@ -299,7 +308,7 @@ class Ipv6StagesTest {
   @Tag("netns")
   void aFileWithIpv6HasThemLoadedWithThePlane() throws Exception {
     try (Lab lab = Lab.open()) {
-      Host host = lab.segment("lan").join(lab.host("director"), "172.29.97.1/24");
+      LabHost host = lab.segment("lan").join(lab.host("director"), "172.29.97.1/24");
       Object _ =
           NetworkNamespace.in(
               host.namespaceFile(),

@@ -90,7 +90,7 @@ class Ipv6Test {
 
   @ParameterizedTest
   @EnumSource
-  void clientsWhoseHashesMeetAreToldApart(Hook hook) {
+  void clientsWithCollidingHashesAreDistinguished(Hook hook) {
     try (Rig rig = Rig.open()) {
       rig.apply(Rig.table(WEB, "rr", reals(80, ForwardingMethod.DR)));
       // Many clients of one port: nobody is taken for another, whatever the 32 bits of the key say.

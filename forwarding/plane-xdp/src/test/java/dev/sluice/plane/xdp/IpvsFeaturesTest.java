@@ -25,9 +25,9 @@ class IpvsFeaturesTest {
   private static final int AH = 51;
 
   private static void turnOn(Rig rig, String setting) {
-    IpvsSysctls.Builder knobs = IpvsSysctls.IPVS.with();
+    IpvsSysctls.Builder knobs = IpvsSysctls.IPVS.toBuilder();
     assertThat(knobs.set(setting, 1)).isTrue();
-    rig.plane.set(knobs.build());
+    rig.plane.setSysctls(knobs.build());
   }
 
   @ParameterizedTest

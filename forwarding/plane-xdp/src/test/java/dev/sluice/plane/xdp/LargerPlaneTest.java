@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.linux.bpf.Jiffies;
-import dev.sluice.lvs.Plane;
+import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Features;
 import dev.sluice.lvs.ServiceTable.Persistence;
@@ -18,8 +18,8 @@ import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.SharedMemory;
-import dev.sluice.plane.xdp.options.Compatibility;
-import dev.sluice.plane.xdp.options.Options;
+import dev.sluice.plane.xdp.options.IpvsCompatibility;
+import dev.sluice.plane.xdp.options.PlaneOptions;
 import dev.sluice.plane.xdp.options.PlaneSize;
 import dev.sluice.plane.xdp.options.XdpMode;
 import dev.sluice.plane.xdp.service.RealServerRecords;
@@ -47,8 +47,8 @@ class LargerPlaneTest {
   private static final int CLIENTS = 900;
   private static final int CALLS = 6;
 
-  private final Options small =
-      new Options(
+  private final PlaneOptions small =
+      new PlaneOptions(
           INSTANCE,
           XdpMode.AUTO,
           List.of(),
@@ -58,7 +58,7 @@ class LargerPlaneTest {
           100,
           1 << 14,
           16384,
-          Compatibility.IPVS);
+          IpvsCompatibility.IPVS);
 
   @AutoClose private final PlaneLender planes = new PlaneLender();
 
@@ -148,11 +148,11 @@ class LargerPlaneTest {
       List<Integer> servers = connect(before);
       // One server is away for a moment, and has connections.
       before.apply(table(2));
-      List<Plane.ServiceCounters> totals = before.plane().counters();
+      List<DataPlane.ServiceCounters> totals = before.plane().counters();
       if (!describesAll) {
         OtherLayout.describeConnectionsOnly(OtherLayout.pins(INSTANCE));
       }
-      Options large = small.withTables(1 << 16, 1 << 12);
+      PlaneOptions large = small.withTables(1 << 16, 1 << 12);
       try (DetachedPlane after = planes.pinned(large)) {
         assertThat(after.plane().status().adopted()).isFalse();
         after.apply(table(2));
@@ -163,7 +163,7 @@ class LargerPlaneTest {
               .isEqualTo(before.plane().status().verdicts());
         }
         assertThat(after.plane().connections(Integer.MAX_VALUE))
-            .extracting(Plane.Connection::call)
+            .extracting(DataPlane.Connection::callId)
             .contains("0@a", "3@a");
         after.apply(table(3));
         assertThat(continued(after)).isEqualTo(servers);
@@ -179,7 +179,7 @@ class LargerPlaneTest {
       servers = connect(killed);
     }
     try (DetachedPlane after = planes.pinned(small.withTables(1 << 16, 1 << 12))) {
-      CompletableFuture.runAsync(() -> after.plane().inherit(() -> table(2))).join();
+      CompletableFuture.runAsync(() -> after.plane().inheritConnections(() -> table(2))).join();
       MemorySegment entries = after.plane().maps().connections;
       assertThat(
               LongStream.range(0, entries.byteSize() / Layout.Conn.SIZE)
@@ -262,15 +262,15 @@ class LargerPlaneTest {
 
   /** A size that a configuration needs larger grows, and no other becomes smaller. */
   @Test
-  void roomForServersComesWithoutLessForConnections() {
+  void serverCapacityGrowsWithoutReducingConnectionCapacity() {
     try (DetachedPlane before = planes.pinned(small)) {
       before.apply(table(120));
-      assertThat(before.plane().outgrown()).isTrue();
+      assertThat(before.plane().isOutgrown()).isTrue();
       PlaneSize was = before.plane().size();
-      Options large = small.withTables(1 << 10, 1 << 8).withLimits(64, 1000, 1 << 14, 16384);
+      PlaneOptions large = small.withTables(1 << 10, 1 << 8).withLimits(64, 1000, 1 << 14, 16384);
       try (DetachedPlane after = planes.pinned(large)) {
         assertThat(after.plane().apply(table(120)).leftOut()).isEmpty();
-        assertThat(after.plane().outgrown()).isFalse();
+        assertThat(after.plane().isOutgrown()).isFalse();
         assertThat(after.plane().size())
             .isEqualTo(
                 new PlaneSize(was.connections(), was.services(), 1023, was.slots(), false, true));

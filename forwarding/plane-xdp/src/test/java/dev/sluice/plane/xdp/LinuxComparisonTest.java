@@ -5,12 +5,12 @@ import static java.util.stream.Collectors.toSet;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.lab.Await;
-import dev.sluice.lab.Command;
+import dev.sluice.lab.ExternalCommand;
 import dev.sluice.linux.KernelVersion;
 import dev.sluice.plane.xdp.ComparedDirectors.Method;
 import dev.sluice.plane.xdp.ComparedFlow.Outcome;
 import dev.sluice.plane.xdp.ComparedFlow.Shape;
-import dev.sluice.plane.xdp.ForwardNet.Heard;
+import dev.sluice.plane.xdp.ForwardNet.Received;
 import dev.sluice.plane.xdp.options.XdpMode;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -36,14 +36,14 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("xdp")
 @Lane.OnDevices
 class LinuxComparisonTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final List<Boolean> BOTH = List.of(false, true);
 
   @BeforeEach
   void needs() {
     Assumptions.assumeTrue(Rig.isRoot(), "needs root");
     for (String tool : List.of("ip", "nft", "ethtool")) {
-      Assumptions.assumeTrue(Command.find(tool).isPresent(), "needs " + tool);
+      Assumptions.assumeTrue(ExternalCommand.find(tool).isPresent(), "needs " + tool);
     }
     Assumptions.assumeTrue(
         KernelVersion.current().atLeast(6, 2), "packet sockets send bursts of UDP since Linux 6.2");
@@ -389,7 +389,7 @@ class LinuxComparisonTest {
       List<List<Outcome>> rounds = new ArrayList<>();
       Await.until(
           "the plane to do as Linux does after " + expand(after),
-          PATIENCE,
+          TIMEOUT,
           () -> {
             rounds.add(throughSluice(wanted));
             return multipath
@@ -448,7 +448,7 @@ class LinuxComparisonTest {
         byte[] echo = Ip4.packet("10.1.0.254", client, Ip4.ICMP, Ip4.icmp(0, 0, 0, new byte[0]));
         net.send(false, Ip4.packet("10.1.0.1", "10.1.0.254", Ip4.ICMP, Ip4.icmp(3, 4, 1000, echo)));
       }
-      net.settle(new Heard());
+      net.settle(new Received());
     }
     assertThat(replies.compare("a learned path MTU", false)).isNotEqualTo(usual);
   }
@@ -475,7 +475,7 @@ class LinuxComparisonTest {
     for (ForwardNet net : replies.directors.both()) {
       Await.until(
           "the kernel to ask for " + used,
-          PATIENCE,
+          TIMEOUT,
           () -> {
             var _ =
                 net.equals(replies.directors.linux)

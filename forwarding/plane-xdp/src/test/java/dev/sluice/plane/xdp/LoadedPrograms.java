@@ -4,14 +4,14 @@ import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
 import dev.sluice.linux.bpf.BpfMap;
+import dev.sluice.linux.bpf.BpfMapType;
 import dev.sluice.linux.bpf.BpfObject;
-import dev.sluice.linux.bpf.MapType;
 import dev.sluice.plane.xdp.layout.Layout;
-import dev.sluice.plane.xdp.maps.Machine;
+import dev.sluice.plane.xdp.maps.BpfObjectVariant;
+import dev.sluice.plane.xdp.maps.CpuArchitecture;
 import dev.sluice.plane.xdp.maps.PlaneMaps;
-import dev.sluice.plane.xdp.maps.ProgramSource;
-import dev.sluice.plane.xdp.maps.Programs.Part;
-import dev.sluice.plane.xdp.options.Options;
+import dev.sluice.plane.xdp.maps.PlanePrograms.Part;
+import dev.sluice.plane.xdp.options.PlaneOptions;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayDeque;
@@ -32,10 +32,10 @@ final class LoadedPrograms implements AutoCloseable {
   static final int CONSTANT = 1 << 7;
 
   /** Bytes of a section of global variables. */
-  private static final int VARIABLES_AT_MOST = 512;
+  private static final int MAX_VARIABLES = 512;
 
   /** What the programs depend on. Each further kind costs the verifier a second or more. */
-  private record Kind(Map<String, Integer> sizes, ProgramSource source) {}
+  private record Kind(Map<String, Integer> sizes, BpfObjectVariant source) {}
 
   private static final Map<Kind, Deque<LoadedPrograms>> IDLE = new HashMap<>();
 
@@ -53,13 +53,13 @@ final class LoadedPrograms implements AutoCloseable {
   }
 
   /** Programs that no other test has now; {@link #close} gives them back. */
-  static LoadedPrograms take(Options options, XdpPlane.Setting setting) {
-    var source = new ProgramSource(Machine.here(), true, setting.testClock());
+  static LoadedPrograms take(PlaneOptions options, XdpPlane.Environment setting) {
+    var source = new BpfObjectVariant(CpuArchitecture.current(), true, setting.testClock());
     return take(PlaneMaps.sizes(options), source);
   }
 
   /** The same for tables with so many entries. */
-  static LoadedPrograms take(Map<String, Integer> sizes, ProgramSource source) {
+  static LoadedPrograms take(Map<String, Integer> sizes, BpfObjectVariant source) {
     Kind kind = new Kind(Map.copyOf(sizes), source);
     synchronized (IDLE) {
       Deque<LoadedPrograms> idle = IDLE.get(kind);
@@ -71,8 +71,8 @@ final class LoadedPrograms implements AutoCloseable {
   }
 
   /** A new plane with these programs and nothing in its maps. */
-  XdpPlane plane(Options options, XdpPlane.Setting setting) {
-    return XdpPlane.with(maps(false), options, setting);
+  XdpPlane plane(PlaneOptions options, XdpPlane.Environment setting) {
+    return XdpPlane.withLoadedMaps(maps(false), options, setting);
   }
 
   /** Empty maps for a new plane, which may be about to replace a pinned one. */
@@ -88,7 +88,7 @@ final class LoadedPrograms implements AutoCloseable {
       }
     }
     erasers.values().forEach(Runnable::run);
-    PlaneMaps fresh = loaded.again(replaces);
+    PlaneMaps fresh = loaded.reuseForNewPlane(replaces);
     HashSeeds.write(fresh);
     return fresh;
   }
@@ -118,8 +118,8 @@ final class LoadedPrograms implements AutoCloseable {
       return () -> {};
     }
     int number = map.info().type();
-    MapType type =
-        Stream.of(MapType.values()).filter(t -> t.number() == number).findFirst().orElseThrow();
+    BpfMapType type =
+        Stream.of(BpfMapType.values()).filter(t -> t.number() == number).findFirst().orElseThrow();
     boolean mapped = (map.info().flags() & BpfMap.MMAPABLE) != 0;
     return switch (type) {
       case ARRAY -> mapped ? mappedEraser(map) : arrayEraser(map, map.stride());
@@ -137,7 +137,7 @@ final class LoadedPrograms implements AutoCloseable {
    */
   private Runnable mappedEraser(BpfMap map) {
     MemorySegment values = map.mmap();
-    boolean variables = map.info().maxEntries() == 1 && map.stride() <= VARIABLES_AT_MOST;
+    boolean variables = map.info().maxEntries() == 1 && map.stride() <= MAX_VARIABLES;
     if (variables && objectsWithErasers == 0) {
       MemorySegment first = MemorySegment.ofArray(values.toArray(JAVA_BYTE));
       return () -> values.copyFrom(first);

@@ -7,14 +7,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.linux.KernelVersion;
 import dev.sluice.linux.bpf.BpfMap;
+import dev.sluice.linux.bpf.BpfMapType;
 import dev.sluice.linux.bpf.BpfObject;
-import dev.sluice.linux.bpf.MapType;
 import dev.sluice.plane.xdp.layout.Layout;
-import dev.sluice.plane.xdp.maps.Machine;
+import dev.sluice.plane.xdp.maps.BpfObjectVariant;
+import dev.sluice.plane.xdp.maps.CpuArchitecture;
 import dev.sluice.plane.xdp.maps.PlaneMaps;
-import dev.sluice.plane.xdp.maps.ProgramSource;
-import dev.sluice.plane.xdp.maps.Programs.Part;
-import dev.sluice.plane.xdp.options.Options;
+import dev.sluice.plane.xdp.maps.PlanePrograms.Part;
+import dev.sluice.plane.xdp.options.PlaneOptions;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
@@ -32,10 +32,10 @@ import org.junit.jupiter.api.Test;
 /** Tests that share programs share nothing else. */
 @Tag("xdp")
 class LoadedProgramsTest {
-  private static final XdpPlane.Setting SETTING = new XdpPlane.Setting(false, false, true);
+  private static final XdpPlane.Environment SETTING = new XdpPlane.Environment(false, false, true);
 
   /** Sizes of no other test, which could take their programs meanwhile. */
-  private static final Options OPTIONS = Rig.options().withTables(1 << 10, 1 << 8);
+  private static final PlaneOptions OPTIONS = Rig.options().withTables(1 << 10, 1 << 8);
 
   @BeforeEach
   void needs() {
@@ -46,7 +46,7 @@ class LoadedProgramsTest {
   @Test
   void aTestFindsNothingOfTheOneBefore() {
     Map<String, Integer> sizes = PlaneMaps.sizes(OPTIONS);
-    var source = new ProgramSource(Machine.here(), true, true);
+    var source = new BpfObjectVariant(CpuArchitecture.current(), true, true);
     // Loaded after the first object, with all the maps of both hooks.
     List<String> late = List.of("sluice_idle", "sluice_send");
     int before;
@@ -65,7 +65,7 @@ class LoadedProgramsTest {
     PlaneMaps loaded = PlaneMaps.load(sizes, source, Set.of(Part.CLOCK, Part.MOVER), false);
     try (LoadedPrograms programs = LoadedPrograms.take(sizes, source);
         XdpPlane used = programs.plane(OPTIONS, SETTING);
-        XdpPlane fresh = XdpPlane.with(loaded, OPTIONS, SETTING)) {
+        XdpPlane fresh = XdpPlane.withLoadedMaps(loaded, OPTIONS, SETTING)) {
       late.forEach(loaded::program);
       assertThat(used.maps().program(late.getLast()).info().id()).isEqualTo(before);
       for (XdpPlane plane : List.of(used, fresh)) {
@@ -119,16 +119,16 @@ class LoadedProgramsTest {
     }
     maps.values()
         .removeIf(map ->
-            map.info().type() == MapType.PROG_ARRAY.number()
-                || map.info().type() == MapType.ARRAY_OF_MAPS.number()
-                || map.info().type() == MapType.RINGBUF.number()
+            map.info().type() == BpfMapType.PROG_ARRAY.number()
+                || map.info().type() == BpfMapType.ARRAY_OF_MAPS.number()
+                || map.info().type() == BpfMapType.RINGBUF.number()
                 || (map.info().flags() & LoadedPrograms.CONSTANT) != 0);
     return maps;
   }
 
   private static boolean isArray(BpfMap map) {
     int type = map.info().type();
-    return type == MapType.ARRAY.number() || type == MapType.PERCPU_ARRAY.number();
+    return type == BpfMapType.ARRAY.number() || type == BpfMapType.PERCPU_ARRAY.number();
   }
 
   private static void scribble(BpfMap map) {

@@ -7,13 +7,13 @@ import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.MacAddress;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.ServiceTable;
-import dev.sluice.lvs.ServiceTable.Force;
+import dev.sluice.lvs.ServiceTable.Activation;
 import dev.sluice.lvs.ServiceTable.MarkRule;
 import dev.sluice.lvs.ServiceTable.Ports;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
-import dev.sluice.plane.xdp.route.NextHops;
+import dev.sluice.plane.xdp.route.NextHopResolver;
 import dev.sluice.plane.xdp.service.RealServerRecords;
 import java.util.List;
 import org.junit.jupiter.api.Assumptions;
@@ -51,7 +51,8 @@ class LocalServerTest {
           rig.plane.configure(
               new PlaneSpec(List.of(), 1, 1, 16, false, false, List.of(), List.of(), directors));
           var service = new ServiceTable.Service(Rig.WEB, "rr", Rig.reals(1));
-          rig.apply(new ServiceTable(List.of(service.in(Force.EXCEPT_FROM_DIRECTORS))));
+          rig.apply(
+              new ServiceTable(List.of(service.withActivation(Activation.EXCEPT_FROM_DIRECTORS))));
           assertOnlyFramesFromThisMacPass(rig, PEER_MAC, REPLACED_MAC, 40_000);
 
           neighbor(net, PEER, REPLACED_MAC);
@@ -112,7 +113,7 @@ class LocalServerTest {
       net.director.address("d0", "203.0.113.3/24");
       neighbor(net, PEER, PEER_MAC);
       rig.apply(new ServiceTable(List.of(service), List.of(rule)));
-      new RealServerRecords(rig.plane.maps().reals).hop(1, NextHops.Hop.LOCAL);
+      new RealServerRecords(rig.plane.maps().reals).writeHop(1, NextHopResolver.Hop.LOCAL);
       rig.plane.awaitConnections(true);
       assertThat(net.inDirector(() -> rig.send(Hook.TC, sync)).dropped(Hook.TC))
           .as("arriving from a server")
@@ -129,7 +130,7 @@ class LocalServerTest {
     try (Rig rig = Rig.open(Rig.options().withFullNat(true))) {
       rig.apply(Rig.table(Rig.WEB, "rr", List.of(FullNatTest.real(11, "10.2.0.254"))));
       byte[] request = rig.send(Hook.TC, Frame.tcp().from(CLIENT, 40_000).flags(Frame.SYN)).bytes();
-      new RealServerRecords(rig.plane.maps().reals).hop(1, NextHops.Hop.LOCAL);
+      new RealServerRecords(rig.plane.maps().reals).writeHop(1, NextHopResolver.Hop.LOCAL);
       int localPort = (request[34] & 0xff) << 8 | (request[35] & 0xff);
       byte[] reply =
           Ip4.frame(

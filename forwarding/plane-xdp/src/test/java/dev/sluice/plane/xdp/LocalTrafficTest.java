@@ -18,7 +18,7 @@ import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import dev.sluice.plane.xdp.layout.Verdict;
 import dev.sluice.plane.xdp.options.IpvsSysctls;
-import dev.sluice.plane.xdp.route.NextHops;
+import dev.sluice.plane.xdp.route.NextHopResolver;
 import dev.sluice.plane.xdp.service.RealServerRecords;
 import java.util.Arrays;
 import java.util.List;
@@ -42,11 +42,11 @@ class LocalTrafficTest {
 
   @ParameterizedTest
   @EnumSource
-  void aServerOnThisMachineGetsThePacketAtItsOwnPort(Hook hook) {
+  void aServerOnThisHostGetsThePacketAtItsOwnPort(Hook hook) {
     try (Rig rig = Rig.open()) {
       rig.apply(Rig.table(Rig.WEB, "rr", List.of(nat("10.2.0.1"))));
       RealServerRecords lines = new RealServerRecords(rig.plane.maps().reals);
-      lines.hop(1, NextHops.Hop.LOCAL);
+      lines.writeHop(1, NextHopResolver.Hop.LOCAL);
       Outcome out = rig.send(hook, request("198.51.100.1"));
       assertThat(out.passed(hook)).isTrue();
       Ends seen = Ends.of(ip(out.bytes()));
@@ -62,7 +62,7 @@ class LocalTrafficTest {
   void nothingIsTranslatedToTheLoopback(Hook hook) {
     try (Rig rig = Rig.open()) {
       rig.apply(Rig.table(Rig.WEB, "rr", List.of(nat("127.0.0.1"))));
-      new RealServerRecords(rig.plane.maps().reals).hop(1, NextHops.Hop.LOCAL);
+      new RealServerRecords(rig.plane.maps().reals).writeHop(1, NextHopResolver.Hop.LOCAL);
       Outcome out = rig.send(hook, Frame.tcp());
       assertThat(out.passed(hook)).isTrue();
       assertThat(out.bytes()).isEqualTo(Frame.tcp().bytes());
@@ -72,7 +72,7 @@ class LocalTrafficTest {
   /** A table with this machine as its one server. */
   private static void serveHere(Rig rig, ServiceTable table) {
     rig.apply(table);
-    new RealServerRecords(rig.plane.maps().reals).hop(1, NextHops.Hop.LOCAL);
+    new RealServerRecords(rig.plane.maps().reals).writeHop(1, NextHopResolver.Hop.LOCAL);
   }
 
   /** The outcome for a frame that a program of this machine sends. */
@@ -155,12 +155,12 @@ class LocalTrafficTest {
 
   /** The other director's health checks among them. */
   @Test
-  void whoSpeaksToTheProgramItselfIsAnswered() {
+  void aDirectClientOfTheLocalProgramGetsAReply() {
     try (Rig rig = Rig.open()) {
       serveHere(rig, Rig.table(Rig.WEB, "rr", List.of(nat("10.2.0.1"))));
-      IpvsSysctls.Builder knobs = IpvsSysctls.IPVS.with();
+      IpvsSysctls.Builder knobs = IpvsSysctls.IPVS.toBuilder();
       assertThat(knobs.set("nat_icmp_send", 1)).isTrue();
-      rig.plane.set(knobs.build());
+      rig.plane.setSysctls(knobs.build());
       byte[] answer =
           Ip4.frame(new Ends("10.2.0.1", 8080, "198.51.100.9", 4000, Frame.ACK).bytes());
       assertThat(leave(rig, answer).bytes()).isEqualTo(answer);
@@ -168,7 +168,7 @@ class LocalTrafficTest {
   }
 
   @Test
-  void programsOfThisMachineReachServicesWithNatAlone() {
+  void localProgramsReachOnlyNatServices() {
     try (Rig rig = Rig.open()) {
       var program = rig.tc("sluice_own");
       byte[] own = request(VIP);

@@ -7,9 +7,9 @@ import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Access;
+import dev.sluice.lvs.ServiceTable.Activation;
+import dev.sluice.lvs.ServiceTable.Exclusion;
 import dev.sluice.lvs.ServiceTable.Features;
-import dev.sluice.lvs.ServiceTable.Force;
-import dev.sluice.lvs.ServiceTable.Lost;
 import dev.sluice.lvs.ServiceTable.LostServer;
 import dev.sluice.lvs.ServiceTable.Persistence;
 import dev.sluice.lvs.ServiceTable.Real;
@@ -18,7 +18,7 @@ import dev.sluice.lvs.ServiceTable.Timeouts;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import dev.sluice.plane.xdp.connection.ConnectionTable;
-import dev.sluice.plane.xdp.connection.IdleClients;
+import dev.sluice.plane.xdp.connection.IdleClientProber;
 import dev.sluice.plane.xdp.maps.PlaneMaps;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -37,7 +37,7 @@ class LostServerTest {
   private static final Real FIRST = Rig.real(11, 1);
   private static final Real SECOND = Rig.real(12, 1);
   private static final Real DRAINED = Rig.real(11, 0);
-  private static final Real DEAD = FIRST.asLost();
+  private static final Real DEAD = FIRST.asFailed();
   private static final Persistence FIVE_MINUTES = new Persistence(300, 32);
 
   private static ServiceTable table(
@@ -48,7 +48,14 @@ class LostServerTest {
       Real... r) {
     Features features =
         new Features(
-            false, null, Timeouts.PLANE, lost, Access.EVERYBODY, 0, SynProxy.OFF, Force.ALWAYS);
+            false,
+            null,
+            Timeouts.PLANE_DEFAULTS,
+            lost,
+            Access.EVERYBODY,
+            0,
+            SynProxy.OFF,
+            Activation.ALWAYS);
     return new ServiceTable(
         List.of(
             new ServiceTable.Service(
@@ -108,7 +115,7 @@ class LostServerTest {
   /** He asks again after a second, and need not wait until his system gives up. */
   @ParameterizedTest
   @EnumSource
-  void whoseServerDiedBeforeItAnsweredGetsAnotherOne(Hook hook) {
+  void aClientWhoseServerDiedBeforeReplyingGetsAnotherServer(Hook hook) {
     try (Rig rig = Rig.open()) {
       rig.apply(table(Rig.WEB, "rr", Persistence.NONE, LostServer.PLANE, FIRST));
       assertThat(rig.send(hook, packet(4000, Frame.SYN)).server()).isEqualTo(11);
@@ -144,10 +151,19 @@ class LostServerTest {
         port += 2;
         rig.apply(table(Rig.WEB, "rr", FIVE_MINUTES, lost, FIRST));
         assertThat(connect(rig, hook, port)).isEqualTo(11);
-        rig.apply(table(Rig.WEB, "rr", FIVE_MINUTES, lost, FIRST.as(Lost.DRAINED), SECOND));
+        rig.apply(
+            table(
+                Rig.WEB, "rr", FIVE_MINUTES, lost, FIRST.withExclusion(Exclusion.DRAINED), SECOND));
         assertThat(connect(rig, hook, port + 1)).as("persistent, %s", lost).isEqualTo(12);
         assertThat(rig.send(hook, packet(port, Frame.ACK)).server()).as("%s", lost).isEqualTo(11);
-        rig.apply(table(Rig.WEB, "rr", FIVE_MINUTES, lost, FIRST.as(Lost.ENDED), SECOND));
+        rig.apply(
+            table(
+                Rig.WEB,
+                "rr",
+                FIVE_MINUTES,
+                lost,
+                FIRST.withExclusion(Exclusion.DRAIN_EXPIRED),
+                SECOND));
         Outcome ended = rig.send(hook, packet(port, Frame.ACK));
         assertThat(lost == LostServer.RESCHEDULE ? ended.server() == 12 : ended.passed(hook))
             .as("to be reset, %s", lost)
@@ -180,7 +196,7 @@ class LostServerTest {
       for (String scheduler : List.of("rr", "mh", "maglev")) {
         rig.apply(table(dns, scheduler, FIVE_MINUTES, LostServer.RESET, FIRST));
         assertThat(rig.send(hook, datagram()).server()).isEqualTo(11);
-        Real keeping = FIRST.as(Lost.DRAINED_WITH_FLOWS);
+        Real keeping = FIRST.withExclusion(Exclusion.DRAINED_WITH_FLOWS);
         rig.apply(table(dns, scheduler, FIVE_MINUTES, LostServer.RESET, keeping, SECOND));
         assertThat(rig.send(hook, datagram()).server()).as(scheduler).isEqualTo(11);
         for (int client = 7; client < 23; client++) {
@@ -188,7 +204,13 @@ class LostServerTest {
           assertThat(rig.send(hook, another).server()).as(scheduler).isEqualTo(12);
         }
         rig.apply(
-            table(dns, scheduler, FIVE_MINUTES, LostServer.RESET, FIRST.as(Lost.DRAINED), SECOND));
+            table(
+                dns,
+                scheduler,
+                FIVE_MINUTES,
+                LostServer.RESET,
+                FIRST.withExclusion(Exclusion.DRAINED),
+                SECOND));
         assertThat(rig.send(hook, datagram()).server()).as("without the option").isEqualTo(12);
         rig.forgetConnections();
       }
@@ -202,7 +224,7 @@ class LostServerTest {
             .services()
             .getFirst()
             .features()
-            .withProbesIdle(wanted);
+            .withProbesIdleClients(wanted);
     try (Rig rig = Rig.open()) {
       rig.apply(table(Rig.WEB, "rr", Persistence.NONE, LostServer.PLANE, FIRST));
       connect(rig, Hook.TC, 4000);
@@ -212,7 +234,8 @@ class LostServerTest {
                   new ServiceTable.Service(
                       Rig.WEB, Scheduling.of("rr"), Persistence.NONE, features, List.of(after)))));
       PlaneMaps maps = rig.plane.maps();
-      var idle = new IdleClients(new ConnectionTable(maps.connections, maps.clients6, maps), maps);
+      var idle =
+          new IdleClientProber(new ConnectionTable(maps.connections, maps.clients6, maps), maps);
       var servers = new BitSet();
       servers.set(1, 8);
       List<Integer> ticks = new ArrayList<>();
@@ -236,8 +259,10 @@ class LostServerTest {
     assertThat(probes(LostServer.RESET, true, DEAD, SECOND)).containsExactly(1, 2, 4, 8, 16);
     assertThat(probes(LostServer.PLANE, true, DEAD, SECOND)).as("it may finish").isEmpty();
     assertThat(probes(LostServer.PLANE, false, SECOND)).isEmpty();
-    for (Lost why : List.of(Lost.NO, Lost.DRAINED, Lost.PAUSED)) {
-      assertThat(probes(LostServer.RESET, true, FIRST.as(why), SECOND)).as("%s", why).isEmpty();
+    for (Exclusion why : List.of(Exclusion.NONE, Exclusion.DRAINED, Exclusion.PAUSED)) {
+      assertThat(probes(LostServer.RESET, true, FIRST.withExclusion(why), SECOND))
+          .as("%s", why)
+          .isEmpty();
     }
   }
 }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.lab.Command;
+import dev.sluice.lab.ExternalCommand;
 import dev.sluice.linux.bpf.BpfMap;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Features;
@@ -16,7 +16,7 @@ import dev.sluice.lvs.ServiceTable.Prefix;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.ServiceTable.Scheduling;
-import dev.sluice.plane.xdp.ForwardNet.Heard;
+import dev.sluice.plane.xdp.ForwardNet.Received;
 import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.options.XdpMode;
 import java.lang.foreign.Arena;
@@ -62,8 +62,8 @@ class ManyPortsNatTest {
   @BeforeEach
   void needs() {
     Assumptions.assumeTrue(Rig.isRoot(), "needs root");
-    Assumptions.assumeTrue(Command.find("ip").isPresent(), "needs iproute2");
-    Assumptions.assumeTrue(Command.find("ethtool").isPresent(), "needs ethtool");
+    Assumptions.assumeTrue(ExternalCommand.find("ip").isPresent(), "needs iproute2");
+    Assumptions.assumeTrue(ExternalCommand.find("ethtool").isPresent(), "needs ethtool");
   }
 
   @AfterEach
@@ -94,7 +94,7 @@ class ManyPortsNatTest {
         .inDirector(() -> {
           ForwardPlane p = ForwardPlane.open(mode);
           plane = p;
-          assertThat(p.plane().unsupported(table)).isEmpty();
+          assertThat(p.plane().unsupportedServices(table)).isEmpty();
           var _ = p.plane().apply(table);
           return p.plane();
         });
@@ -124,7 +124,7 @@ class ManyPortsNatTest {
 
   /** The packets that arrive at the other side. */
   private static List<byte[]> send(boolean byServer, byte[] ip) {
-    Heard heard = new Heard();
+    Received heard = new Received();
     net().send(byServer, ip);
     net().settle(heard);
     return byServer ? heard.client : heard.server;

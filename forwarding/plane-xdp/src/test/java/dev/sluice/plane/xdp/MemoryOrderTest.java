@@ -2,7 +2,7 @@ package dev.sluice.plane.xdp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.lab.Command;
+import dev.sluice.lab.ExternalCommand;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * and the function; herd7 goes through all that two processors can see there, by Arm's model.
  *
  * <p>The means are written as arm64 executes them: {@code SWPAL} is STORE_RELEASE of {@code
- * include/memory_order.h}, {@code AND} with X10, which is 0, is ADDR_DEP.
+ * include/order.h}, {@code AND} with X10, which is 0, is ADDR_DEP.
  */
 @Lane.Apart
 class MemoryOrderTest {
@@ -76,12 +76,12 @@ class MemoryOrderTest {
   /** Never, Sometimes or Always. */
   private String observed(String test) throws IOException {
     Optional<Path> herd =
-        Command.find("herd7")
+        ExternalCommand.find("herd7")
             .or(() -> Optional.of(Path.of("../../.build/herd7/herd7")).filter(Files::isExecutable));
     Assumptions.assumeTrue(herd.isPresent(), "needs herd7 ('./dev setup' fetches it)");
     Path file = Files.writeString(folder.resolve("test.litmus"), test);
     String program = herd.orElseThrow().toAbsolutePath().toString();
-    String out = Command.run(List.of(program, file.toString())).orThrow();
+    String out = ExternalCommand.run(List.of(program, file.toString())).orThrow();
     Matcher found = OBSERVATION.matcher(out);
     assertThat(found.find()).as(out).isTrue();
     return found.group(1);

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.lvs.Plane;
-import dev.sluice.lvs.Plane.RealCounters;
+import dev.sluice.lvs.DataPlane;
+import dev.sluice.lvs.DataPlane.RealCounters;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Features;
 import dev.sluice.lvs.ServiceTable.Persistence;
@@ -16,8 +16,8 @@ import dev.sluice.lvs.ServiceTable.Scheduling;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import dev.sluice.plane.xdp.layout.Event;
-import dev.sluice.plane.xdp.options.Compatibility;
-import dev.sluice.plane.xdp.options.Options;
+import dev.sluice.plane.xdp.options.IpvsCompatibility;
+import dev.sluice.plane.xdp.options.PlaneOptions;
 import dev.sluice.plane.xdp.options.PlaneSize;
 import dev.sluice.plane.xdp.options.XdpMode;
 import java.nio.file.Path;
@@ -50,8 +50,8 @@ class MigrationTest {
 
   private static final int OPEN = CLIENTS + HALF_OPEN + FAITHFUL;
 
-  private final Options options =
-      new Options(
+  private final PlaneOptions options =
+      new PlaneOptions(
           INSTANCE,
           XdpMode.AUTO,
           List.of(),
@@ -61,7 +61,7 @@ class MigrationTest {
           1000,
           1 << 16,
           16384,
-          Compatibility.IPVS);
+          IpvsCompatibility.IPVS);
 
   private static final VirtualServer.Key SERVERLESS = Rig.key(Protocol.TCP, VIP, 84);
   private static final long DROPPED = 5;
@@ -184,32 +184,32 @@ class MigrationTest {
       assertThat(plane.plane().status().adopted()).isFalse();
       plane.apply(table(true));
       assertThat(active(plane)).isEqualTo(OPEN);
-      assertThat(plane.connections()).isEqualTo(OPEN);
+      assertThat(plane.currentConnections()).isEqualTo(OPEN);
       assertThat(answers(plane, Frame.ACK)).isEqualTo(servers);
-      assertThat(plane.connections()).isEqualTo(OPEN);
+      assertThat(plane.currentConnections()).isEqualTo(OPEN);
       assertThat(plane.plane().events().get(Event.EVICTED)).isZero();
       assertThat(plane.plane().counters(Set.of(SERVERLESS)).getFirst().drops())
           .isEqualTo(Map.of("no_server", DROPPED));
       for (int i = 0; i < FAITHFUL; i++) {
         assertThat(faithful(plane, i, 2048)).isEqualTo(faithful.get(i));
       }
-      plane.settle();
+      plane.sweepUntilStable();
       assertThat(answers(plane, Frame.ACK)).isEqualTo(servers);
     }
     try (DetachedPlane next = planes.pinned(options)) {
       assertThat(next.plane().status().adopted()).isTrue();
-      assertThat(next.connections()).isEqualTo(OPEN + FAITHFUL);
+      assertThat(next.currentConnections()).isEqualTo(OPEN + FAITHFUL);
     }
   }
 
   @Test
-  void thePlaneKeepsTheRoomThatItHasGrownTo() {
+  void thePlaneKeepsItsGrownCapacity() {
     PlaneSize grown;
     try (DetachedPlane plane = planes.pinned(options.withFullNat(true))) {
       grown = plane.plane().size();
     }
     OtherLayout.renumber(OtherLayout.pins(INSTANCE));
-    Options least = options.withTables(1 << 10, 1 << 10).withLimits(20, 100, 1 << 14, 16384);
+    PlaneOptions least = options.withTables(1 << 10, 1 << 10).withLimits(20, 100, 1 << 14, 16384);
     try (DetachedPlane plane = planes.pinned(least)) {
       assertThat(plane.plane().status().adopted()).isFalse();
       assertThat(plane.plane().size()).isEqualTo(grown);
@@ -218,9 +218,9 @@ class MigrationTest {
 
   /** The addresses of some half open clients in a flood are not known: they are left behind. */
   @Test
-  void nobodyComesAlongWithAnothersAddress() {
+  void noConnectionMigratesWithAnothersAddress() {
     int flood = 5000; // a few more than there is room for
-    Options small = options.withTables(1 << 16, 1 << 12);
+    PlaneOptions small = options.withTables(1 << 16, 1 << 12);
     try (DetachedPlane plane = planes.pinned(small)) {
       plane.apply(table(false));
       for (int i = 0; i < flood; i++) {
@@ -230,9 +230,9 @@ class MigrationTest {
     OtherLayout.renumber(OtherLayout.pins(INSTANCE));
     try (DetachedPlane plane = planes.pinned(small)) {
       plane.apply(table(false));
-      List<Plane.Connection> there = plane.plane().connections(Integer.MAX_VALUE);
+      List<DataPlane.Connection> there = plane.plane().connections(Integer.MAX_VALUE);
       assertThat(there).isNotEmpty();
-      for (Plane.Connection c : there) {
+      for (DataPlane.Connection c : there) {
         assertThat(c.client()).isEqualTo(Rig.ip(numberedClient(c.clientPort() - 1024)));
       }
     }
@@ -276,7 +276,7 @@ class MigrationTest {
     try (DetachedPlane plane = planes.pinned(options)) {
       assertThat(plane.plane().status().adopted()).isFalse();
       plane.apply(table(false));
-      assertThat(plane.connections()).isZero();
+      assertThat(plane.currentConnections()).isZero();
       assertThat(server(plane, 0, Frame.ACK)).isEqualTo(-1);
       assertThat(server(plane, 0, Frame.SYN)).isBetween(11, 13);
     }

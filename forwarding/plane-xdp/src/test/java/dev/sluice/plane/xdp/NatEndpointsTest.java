@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.lab.Await;
-import dev.sluice.lab.Command;
-import dev.sluice.lab.Host;
+import dev.sluice.lab.ExternalCommand;
 import dev.sluice.lab.Lab;
-import dev.sluice.lab.Segment;
+import dev.sluice.lab.LabHost;
+import dev.sluice.lab.VirtualSwitch;
 import dev.sluice.linux.Diagnosis;
-import dev.sluice.lvs.Plane.Attachment;
+import dev.sluice.lvs.DataPlane.Attachment;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class NatEndpointsTest {
   private static final String VIP = "172.29.93.222";
   private static final String VIP6 = "fd93::222";
-  private static final Duration PATIENCE = Duration.ofSeconds(90);
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
   private static final int BYTES = 3_000_000;
 
   /** Two tun devices that are one wire: here, and in the namespace that is named. */
@@ -58,12 +58,12 @@ class NatEndpointsTest {
 
   private static final class Net implements AutoCloseable {
     final Lab lab = Lab.open();
-    final Segment outside = lab.segment("outside");
-    final Segment inside = lab.segment("inside");
-    final Host client = outside.join(lab.host("client"), "172.29.93.10/24");
-    final Host director = outside.join(lab.host("director"), "172.29.93.224/24");
-    final Host web = inside.join(lab.host("web"), "172.29.94.11/24");
-    final Host far = lab.host("far");
+    final VirtualSwitch outside = lab.segment("outside");
+    final VirtualSwitch inside = lab.segment("inside");
+    final LabHost client = outside.join(lab.host("client"), "172.29.93.10/24");
+    final LabHost director = outside.join(lab.host("director"), "172.29.93.224/24");
+    final LabHost web = inside.join(lab.host("web"), "172.29.94.11/24");
+    final LabHost far = lab.host("far");
     final RunningPlane running;
     final XdpPlane plane;
 
@@ -80,16 +80,16 @@ class NatEndpointsTest {
       web.ip("route", "add", "default", "via", "172.29.94.254");
       web.ip("-6", "route", "add", "default", "via", "fd94::254");
       if (mode == XdpMode.NATIVE) {
-        outside.asHardware(director, "eth0");
-        outside.asHardware(client, "eth0");
-        inside.asHardware(director, "eth1");
-        inside.asHardware(web, "eth0");
+        outside.emulatePhysicalNic(director, "eth0");
+        outside.emulatePhysicalNic(client, "eth0");
+        inside.emulatePhysicalNic(director, "eth1");
+        inside.emulatePhysicalNic(web, "eth0");
       }
       running = new RunningPlane(director, mode);
       plane = running.plane;
     }
 
-    private static void address(Host host, String device, String... addresses) {
+    private static void address(LabHost host, String device, String... addresses) {
       for (String address : addresses) {
         if (address.contains(":")) {
           host.ip("addr", "add", address, "dev", device, "nodad");
@@ -114,7 +114,7 @@ class NatEndpointsTest {
     String fault(String server, int port, ForwardingMethod method) {
       var real = new Real(new RealKey(Rig.ip(server), port), 1, method);
       var key = Rig.key(Protocol.TCP, VIP, 80);
-      return running.in(() -> plane.unusable(key, List.of(real))).values().stream()
+      return running.in(() -> plane.unusableServers(key, List.of(real))).values().stream()
           .map(Diagnosis::sentence)
           .collect(Collectors.joining());
     }
@@ -126,17 +126,17 @@ class NatEndpointsTest {
     /** A host that a device without Ethernet leads to. */
     void connectFar() {
       var _ = director.start("wire", List.of("python3", "-c", WIRE, far.namespace()));
-      Await.until("both ends are there", PATIENCE, () -> has(far, "tun0") && has(director, "tun0"));
+      Await.until("both ends are there", TIMEOUT, () -> has(far, "tun0") && has(director, "tun0"));
       director.ip("link", "set", "tun0", "up");
       far.ip("link", "set", "tun0", "up");
       address(director, "tun0", "172.29.95.1/24", "fd95::1/64");
       address(far, "tun0", "172.29.95.2/24", "fd95::2/64");
       far.ip("route", "add", "default", "dev", "tun0");
       far.ip("-6", "route", "add", "default", "dev", "tun0");
-      Await.until("it has the plane", PATIENCE, () -> "tcx".equals(hook("tun0")));
+      Await.until("it has the plane", TIMEOUT, () -> "tcx".equals(hook("tun0")));
     }
 
-    private static boolean has(Host host, String device) {
+    private static boolean has(LabHost host, String device) {
       return host.run("ip", "link", "show", device).status() == 0;
     }
 
@@ -164,8 +164,8 @@ class NatEndpointsTest {
       names = {"AUTO", "NATIVE"})
   void clientsAndServersAreAnywhere(XdpMode mode) throws Exception {
     Assumptions.assumeTrue(Rig.isRoot(), "needs root");
-    Assumptions.assumeTrue(Command.find("ip").isPresent(), "needs iproute2");
-    Assumptions.assumeTrue(Command.find("python3").isPresent(), "needs python3");
+    Assumptions.assumeTrue(ExternalCommand.find("ip").isPresent(), "needs iproute2");
+    Assumptions.assumeTrue(ExternalCommand.find("python3").isPresent(), "needs python3");
     try (Net net = new Net(mode)) {
       Echo.serve(net.web, "172.29.94.11", 7000);
       Echo.serve(net.web, "fd94::11", 7000);
@@ -198,8 +198,8 @@ class NatEndpointsTest {
     }
   }
 
-  private static void talk(int port, Host... clients) throws Exception {
-    for (Host client : clients) {
+  private static void talk(int port, LabHost... clients) throws Exception {
+    for (LabHost client : clients) {
       Echo.talk(client, VIP, port, BYTES);
       Echo.talk(client, VIP6, port, BYTES);
     }

@@ -10,7 +10,7 @@ import dev.sluice.plane.xdp.connection.ConnectionTable;
 import dev.sluice.plane.xdp.layout.Event;
 import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.Verdict;
-import dev.sluice.plane.xdp.route.NextHops;
+import dev.sluice.plane.xdp.route.NextHopResolver;
 import dev.sluice.plane.xdp.service.RealServerRecords;
 import java.util.Arrays;
 import java.util.stream.Stream;
@@ -231,7 +231,8 @@ class PacketPathTest {
     try (Rig rig = Rig.open()) {
       rig.apply(Rig.table(Rig.WEB, "rr", Rig.reals(1)));
       RealServerRecords lines = new RealServerRecords(rig.plane.maps().reals);
-      lines.hop(1, new NextHops.Hop(false, 1, Rig.ip("10.2.0.11"), null, new MacAddress(1)));
+      lines.writeHop(
+          1, new NextHopResolver.Hop(false, 1, Rig.ip("10.2.0.11"), null, new MacAddress(1)));
       Outcome out = rig.send(hook, Frame.tcp());
       if (hook == Hook.XDP) {
         out = rig.sendBehind(out);
@@ -239,10 +240,10 @@ class PacketPathTest {
       assertThat(out.forwarded(Hook.TC)).isTrue();
       assertThat(rig.verdict(Verdict.NEIGHBOUR)).isEqualTo(1);
       assertThat(Frame.sum(out.bytes(), 20)).isEqualTo(0xffff);
-      lines.hop(1, NextHops.Hop.NONE);
+      lines.writeHop(1, NextHopResolver.Hop.NONE);
       assertThat(rig.send(hook, Frame.tcp()).dropped(hook)).isTrue();
       assertThat(rig.verdict(Verdict.UNRESOLVED)).isEqualTo(1);
-      lines.hop(1, NextHops.Hop.LOCAL);
+      lines.writeHop(1, NextHopResolver.Hop.LOCAL);
       Outcome local = rig.send(hook, Frame.tcp());
       assertThat(local.passed(hook)).isTrue();
       assertThat(local.bytes()).isEqualTo(Frame.tcp().bytes());
@@ -256,10 +257,10 @@ class PacketPathTest {
     try (Rig rig = Rig.open()) {
       rig.apply(Rig.table(Rig.WEB, "rr", Rig.reals(1)));
       var _ = rig.send(hook, Frame.tcp());
-      assertThat(entries(rig, rig.plane.maps().embryos)).isEqualTo(1);
+      assertThat(entries(rig, rig.plane.maps().halfOpenConnections)).isEqualTo(1);
       assertThat(entries(rig, rig.plane.maps().connections)).isZero();
       var _ = rig.send(hook, Frame.tcp().flags(Frame.ACK));
-      assertThat(entries(rig, rig.plane.maps().embryos)).isZero();
+      assertThat(entries(rig, rig.plane.maps().halfOpenConnections)).isZero();
       assertThat(entries(rig, rig.plane.maps().connections)).isEqualTo(1);
       assertThat(rig.plane.events().get(Event.PROMOTED)).isEqualTo(1);
     }
@@ -274,7 +275,7 @@ class PacketPathTest {
 
   @ParameterizedTest
   @EnumSource
-  void nobodyIsRefusedWhoseConnectionMayStillMigrate(Hook hook) {
+  void noClientIsRefusedWhileItsConnectionMayStillMigrate(Hook hook) {
     try (Rig rig = Rig.open()) {
       rig.apply(Rig.table(Rig.WEB, "rr", Rig.reals(1)));
       Frame unknown = Frame.tcp().from("198.51.100.1", 1024).flags(Frame.ACK);
@@ -288,7 +289,7 @@ class PacketPathTest {
   /** Many more SYNs than the tables hold: established connections and exact counts survive. */
   @ParameterizedTest
   @EnumSource
-  void aFloodOfSynsTakesNoPlaceFromTheEstablished(Hook hook) {
+  void aSynFloodEvictsNoEstablishedConnection(Hook hook) {
     try (Rig rig = Rig.open()) {
       rig.apply(Rig.table(Rig.WEB, "rr", Rig.reals(1, 1)));
       int established = 1000;
@@ -303,7 +304,7 @@ class PacketPathTest {
         Outcome out = rig.send(hook, Frame.tcp().from(0x0a010000 + i, 7).flags(Frame.ACK));
         assertThat(out.forwarded(hook)).as("connection %d", i).isTrue();
       }
-      long embryos = entries(rig, rig.plane.maps().embryos);
+      long embryos = entries(rig, rig.plane.maps().halfOpenConnections);
       assertThat(embryos).isBetween(800L, 1024L);
       long active =
           rig.plane.counters().getFirst().reals().stream().mapToLong(r -> r.active()).sum();

@@ -2,13 +2,13 @@ package dev.sluice.plane.xdp;
 
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
-import dev.sluice.lab.Host;
+import dev.sluice.lab.LabHost;
 import dev.sluice.lab.LabProcess;
 import dev.sluice.linux.loop.EventLoop;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
-import dev.sluice.plane.xdp.options.Options;
+import dev.sluice.plane.xdp.options.PlaneOptions;
 import dev.sluice.plane.xdp.options.XdpMode;
 import java.io.File;
 import java.io.IOException;
@@ -31,13 +31,13 @@ final class PlaneDaemon {
 
   /** Starts it on a host, for a service on port 80. */
   static LabProcess start(
-      Host host, String verb, Path runtime, String vip, String scheduler, String... reals) {
+      LabHost host, String verb, Path runtime, String vip, String scheduler, String... reals) {
     return start(host, XdpMode.AUTO, verb, runtime, vip, scheduler, reals);
   }
 
   /** Starts a daemon with another choice of hooks. */
   static LabProcess start(
-      Host host,
+      LabHost host,
       XdpMode mode,
       String verb,
       Path runtime,
@@ -69,7 +69,7 @@ final class PlaneDaemon {
   }
 
   /** The pins of the plane on a host. */
-  static List<Path> pins(Host host) {
+  static List<Path> pins(LabHost host) {
     Path planes = Path.of("/sys/fs/bpf/sluice");
     if (!Files.isDirectory(planes)) {
       return List.of();
@@ -90,7 +90,7 @@ final class PlaneDaemon {
   }
 
   /** Leaves nothing of a host's plane in the kernel but what a daemon holds that still runs. */
-  static void unpin(Host host) {
+  static void unpin(LabHost host) {
     List<Path> pins = pins(host);
     try {
       for (Path pin : pins) {
@@ -125,8 +125,9 @@ final class PlaneDaemon {
   }
 
   public static void main(String[] args) {
-    Options options =
-        Options.of(Path.of(args[1]), XdpMode.valueOf(args[2]), List.of()).withTables(65536, 16384);
+    PlaneOptions options =
+        PlaneOptions.of(Path.of(args[1]), XdpMode.valueOf(args[2]), List.of())
+            .withTables(65536, 16384);
     XdpPlane plane = XdpPlane.open(options);
     if (args[0].equals("remove")) {
       plane.remove();

@@ -1,9 +1,9 @@
 package dev.sluice.plane.xdp;
 
 import dev.sluice.lvs.PlaneSpec;
+import dev.sluice.plane.xdp.maps.BpfObjectVariant;
 import dev.sluice.plane.xdp.maps.PlaneMaps;
-import dev.sluice.plane.xdp.maps.ProgramSource;
-import dev.sluice.plane.xdp.options.Options;
+import dev.sluice.plane.xdp.options.PlaneOptions;
 import java.util.Deque;
 import java.util.Map;
 import java.util.concurrent.ConcurrentLinkedDeque;
@@ -19,21 +19,21 @@ public final class PlaneLender implements AutoCloseable {
   public PlaneLender() {}
 
   /** As {@link XdpPlane#open(Options)}. */
-  XdpPlane open(Options options) {
-    return open(options, XdpPlane.Setting.REAL);
+  XdpPlane open(PlaneOptions options) {
+    return open(options, XdpPlane.Environment.PRODUCTION);
   }
 
   /** As {@link DetachedPlane#pinned}. */
-  public DetachedPlane pinned(Options options) {
-    return DetachedPlane.of(open(options, new XdpPlane.Setting(true, false, false)));
+  public DetachedPlane pinned(PlaneOptions options) {
+    return DetachedPlane.of(open(options, new XdpPlane.Environment(true, false, false)));
   }
 
   /** As {@link DetachedPlane#open(Options)}. */
-  DetachedPlane detached(Options options) {
-    return DetachedPlane.of(open(options, new XdpPlane.Setting(false, false, false)));
+  DetachedPlane detached(PlaneOptions options) {
+    return DetachedPlane.of(open(options, new XdpPlane.Environment(false, false, false)));
   }
 
-  private XdpPlane open(Options options, XdpPlane.Setting setting) {
+  private XdpPlane open(PlaneOptions options, XdpPlane.Environment setting) {
     return XdpPlane.open(
         options,
         setting,
@@ -41,7 +41,7 @@ public final class PlaneLender implements AutoCloseable {
         (sizes, source, _, replaces) -> lend(sizes, source, replaces));
   }
 
-  private PlaneMaps lend(Map<String, Integer> sizes, ProgramSource source, boolean replaces) {
+  private PlaneMaps lend(Map<String, Integer> sizes, BpfObjectVariant source, boolean replaces) {
     LoadedPrograms programs = LoadedPrograms.take(sizes, source);
     lent.push(programs);
     programs.removeStages();

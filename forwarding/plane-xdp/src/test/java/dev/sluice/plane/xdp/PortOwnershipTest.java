@@ -4,11 +4,11 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.forwarding.ConnectionLimits.SynProxy;
-import dev.sluice.lab.Command;
+import dev.sluice.lab.ExternalCommand;
+import dev.sluice.lvs.PacketTraceBatch;
 import dev.sluice.lvs.ServiceTable.Features;
 import dev.sluice.lvs.ServiceTable.Persistence;
-import dev.sluice.lvs.Trace;
-import dev.sluice.plane.xdp.ForwardNet.Heard;
+import dev.sluice.plane.xdp.ForwardNet.Received;
 import dev.sluice.plane.xdp.PortRig.Family;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.layout.Verdict;
@@ -55,7 +55,7 @@ class PortOwnershipTest {
   static void openNet() {
     Assumptions.assumeTrue(Rig.isRoot(), "needs root");
     Assumptions.assumeTrue(
-        Stream.of("ip", "ethtool").allMatch(name -> Command.find(name).isPresent()),
+        Stream.of("ip", "ethtool").allMatch(name -> ExternalCommand.find(name).isPresent()),
         "needs iproute2 and ethtool");
     net = new ForwardNet();
   }
@@ -174,7 +174,7 @@ class PortOwnershipTest {
   }
 
   @Test
-  void halfOpenConnectionsGiveWay() {
+  void halfOpenConnectionsLoseTheirPortsFirst() {
     run(plane -> {
       plane.serve(4);
       for (int client = 1; client < 100; client++) {
@@ -222,13 +222,13 @@ class PortOwnershipTest {
     run(plane -> {
       plane.serve(1);
       Connection _ = Connection.open(plane, 1);
-      var all = new Trace.Filter(null, 0, false);
-      Trace before = plane.rig.plane.trace(all, -1);
+      var all = new PacketTraceBatch.Filter(null, 0, false);
+      PacketTraceBatch before = plane.rig.plane.trace(all, -1);
       assertThat(getsPort(plane, 2)).isFalse();
       assertThat(plane.rig.verdict(Verdict.NO_PORT)).isOne();
       assertThat(plane.rig.verdict(Verdict.FORWARDED)).isEqualTo(2);
-      assertThat(plane.rig.plane.trace(all, before.last()).packets())
-          .extracting(Trace.Packet::verdict)
+      assertThat(plane.rig.plane.trace(all, before.lastSequence()).packets())
+          .extracting(PacketTraceBatch.Packet::verdict)
           .containsExactly("no_port");
     });
   }
@@ -288,7 +288,7 @@ class PortOwnershipTest {
         }
         plane.rig.resolve(servers);
         plane.pass(1);
-        Heard heard = new Heard();
+        Received heard = new Received();
         wires.settle(heard);
         for (byte[] packet : heard.server) {
           Segment syn = Segment.of(packet);

@@ -9,16 +9,16 @@ import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.forwarding.Tunnel;
 import dev.sluice.linux.MacAddress;
 import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.Exclusion;
 import dev.sluice.lvs.ServiceTable.Features;
-import dev.sluice.lvs.ServiceTable.Lost;
 import dev.sluice.lvs.ServiceTable.Persistence;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.ServiceTable.Scheduling;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
+import dev.sluice.plane.xdp.layout.DeviceTable;
 import dev.sluice.plane.xdp.layout.Layout;
-import dev.sluice.plane.xdp.layout.XdpDevices;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -67,7 +67,7 @@ final class PortRig {
     boolean _ =
         net.inDirector(() -> {
           try (Rig rig = Rig.open(Rig.options().withFullNat(true))) {
-            new XdpDevices(rig.plane.maps().devices)
+            new DeviceTable(rig.plane.maps().devices)
                 .write(net.toClients, new MacAddress(2), Layout.DEVICE_XMIT);
             test.accept(new PortRig(rig, hook, family));
           }
@@ -105,7 +105,7 @@ final class PortRig {
 
   /** The plane draws its first port; every run of a test should get the same ones. */
   static void startAtFirstPort(XdpPlane plane) {
-    MemorySegment sources = plane.maps().sources;
+    MemorySegment sources = plane.maps().fullNatSources;
     for (long at = 0; at < sources.byteSize(); at += Layout.FnatSource.SIZE) {
       sources.set(JAVA_INT, at + Layout.FnatSource.PORT_CURSOR, 0);
     }
@@ -125,7 +125,7 @@ final class PortRig {
         0,
         Tunnel.ipip(),
         new FullNat(locals.toList(), tells),
-        Lost.NO);
+        Exclusion.NONE);
   }
 
   double seconds() {

@@ -4,7 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.forwarding.FullNat.ClientAddress;
-import dev.sluice.lab.Command;
+import dev.sluice.lab.ExternalCommand;
 import dev.sluice.lvs.ServiceTable.Features;
 import dev.sluice.lvs.ServiceTable.Persistence;
 import dev.sluice.plane.xdp.PortConnection.Event;
@@ -57,7 +57,7 @@ class PortStatesTest {
   static void openNet() {
     Assumptions.assumeTrue(Rig.isRoot(), "needs root");
     Assumptions.assumeTrue(
-        Stream.of("ip", "ethtool").allMatch(name -> Command.find(name).isPresent()),
+        Stream.of("ip", "ethtool").allMatch(name -> ExternalCommand.find(name).isPresent()),
         "needs iproute2 and ethtool");
     net = new ForwardNet();
   }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.forwarding.FullNat.ClientAddress;
 import dev.sluice.config.model.forwarding.Protocol;
-import dev.sluice.lab.Command;
+import dev.sluice.lab.ExternalCommand;
 import dev.sluice.linux.bpf.BpfProgram;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Persistence;
@@ -16,8 +16,8 @@ import dev.sluice.plane.xdp.PortRig.Family;
 import dev.sluice.plane.xdp.PortTransitions.Kind;
 import dev.sluice.plane.xdp.PortTransitions.Row;
 import dev.sluice.plane.xdp.Rig.Hook;
-import dev.sluice.plane.xdp.options.Compatibility;
-import dev.sluice.plane.xdp.options.Options;
+import dev.sluice.plane.xdp.options.IpvsCompatibility;
+import dev.sluice.plane.xdp.options.PlaneOptions;
 import dev.sluice.plane.xdp.options.XdpMode;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -46,7 +46,7 @@ class PortUpgradeTest {
   static void openNet() {
     Assumptions.assumeTrue(Rig.isRoot(), "needs root");
     Assumptions.assumeTrue(
-        Stream.of("ip", "ethtool").allMatch(name -> Command.find(name).isPresent()),
+        Stream.of("ip", "ethtool").allMatch(name -> ExternalCommand.find(name).isPresent()),
         "needs iproute2 and ethtool");
     net = new ForwardNet();
   }
@@ -77,7 +77,7 @@ class PortUpgradeTest {
 
   private static DetachedPlane pinned() {
     var options =
-        new Options(
+        new PlaneOptions(
             INSTANCE,
             XdpMode.AUTO,
             List.of(),
@@ -87,9 +87,9 @@ class PortUpgradeTest {
             100,
             1 << 14,
             16384,
-            Compatibility.IPVS);
+            IpvsCompatibility.IPVS);
     var plane =
-        DetachedPlane.open(options.withFullNat(true), new XdpPlane.Setting(true, false, true));
+        DetachedPlane.open(options.withFullNat(true), new XdpPlane.Environment(true, false, true));
     plane.setClock(1000);
     plane.apply(table());
     return plane;
@@ -152,7 +152,7 @@ class PortUpgradeTest {
   @ParameterizedTest
   @EnumSource(names = {"PLAIN", "HEADER", "TOA"})
   void aHandshakeMayGoOnBetweenTwoCopies(Kind kind) {
-    Options options = Rig.options().withFullNat(true);
+    PlaneOptions options = Rig.options().withFullNat(true);
     boolean survived =
         requireNonNull(net)
             .inDirector(() -> {
@@ -164,7 +164,7 @@ class PortUpgradeTest {
                 for (Event event : List.of(Event.CLIENT_SYN, Event.SERVER_SYN_ACK)) {
                   connection.play(wire(one.tc()), event);
                   var copies = FullNatTakeoverTest.shared(one.plane.connectionStore());
-                  var _ = other.plane.connectionStore().enter(copies);
+                  var _ = other.plane.connectionStore().insert(copies);
                 }
                 return survives(connection, kind, wire(other.tc()));
               }

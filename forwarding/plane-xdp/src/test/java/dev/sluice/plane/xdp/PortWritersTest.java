@@ -35,7 +35,7 @@ class PortWritersTest {
           "proxied|synproxy_port\\..*|reply_seq_delta");
 
   @Test
-  void onlyItsMachineWritesAField() throws IOException {
+  void onlyItsStateMachineWritesAField() throws IOException {
     Set<String> writers = new HashSet<>();
     try (Stream<Path> files = Files.walk(Path.of("src/main/bpf"))) {
       for (Path file : files.filter(Files::isRegularFile).toList()) {

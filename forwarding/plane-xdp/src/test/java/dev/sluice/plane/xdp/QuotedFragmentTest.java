@@ -49,7 +49,7 @@ class QuotedFragmentTest {
 
   @ParameterizedTest
   @EnumSource
-  void theServerHearsThatItsFragmentsAreTooBig(Hook hook) {
+  void theServerIsNotifiedThatItsFragmentsAreTooBig(Hook hook) {
     byte[] none = {};
     byte[] options = {Ip6.FRAGMENT, 1, 1, 12, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0};
     for (ForwardingMethod method : List.of(ForwardingMethod.DR, ForwardingMethod.NAT)) {

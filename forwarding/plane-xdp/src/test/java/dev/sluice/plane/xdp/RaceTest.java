@@ -7,13 +7,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.linux.CFunction;
 import dev.sluice.linux.Sys;
 import dev.sluice.linux.bpf.BpfProgram;
-import dev.sluice.lvs.Plane.RealCounters;
+import dev.sluice.lvs.DataPlane.RealCounters;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.plane.xdp.layout.Event;
 import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.Verdict;
-import dev.sluice.plane.xdp.maps.Machine;
-import dev.sluice.plane.xdp.options.Options;
+import dev.sluice.plane.xdp.maps.CpuArchitecture;
+import dev.sluice.plane.xdp.options.PlaneOptions;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -36,13 +36,13 @@ class RaceTest {
   /** Flows of TCP and as many of UDP: enough for the table to grow meanwhile. */
   private static final int FLOWS = 6000;
 
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final int XDP_DROP = 1;
   private static final CFunction SET_AFFINITY = Sys.bind("sched_setaffinity");
 
   /** Whose programs run. */
-  Machine machine() {
-    return Machine.here();
+  CpuArchitecture machine() {
+    return CpuArchitecture.current();
   }
 
   @Test
@@ -102,7 +102,7 @@ class RaceTest {
   @Test
   void noLocalPortIsGivenTwice() throws Exception {
     Assumptions.assumeTrue(Runtime.getRuntime().availableProcessors() >= 2, "needs two processors");
-    Options options = Rig.options().withTables(1 << 17, 1 << 16).withFullNat(true);
+    PlaneOptions options = Rig.options().withTables(1 << 17, 1 << 16).withFullNat(true);
     try (Rig rig = Rig.open(options, true, machine())) {
       rig.apply(Rig.table(Rig.WEB, "rr", List.of(FullNatTest.real(11, "10.2.0.254"))));
       rig.plane.maps().config.set(JAVA_INT, Layout.Config.LPORT_COUNT, 2 * FLOWS + FLOWS / 10);
@@ -134,13 +134,13 @@ class RaceTest {
   void aPortIsNotTakenWhileItsHandshakeCompletes() {
     Assumptions.assumeTrue(Runtime.getRuntime().availableProcessors() >= 2, "needs two processors");
     int ports = 64;
-    Options options = Rig.options().withTables(1 << 17, 1 << 16).withFullNat(true);
+    PlaneOptions options = Rig.options().withTables(1 << 17, 1 << 16).withFullNat(true);
     try (Rig rig = Rig.open(options, true, machine());
         PacketSender flood = PacketSender.open(rig.plane, PacketSender.Hook.XDP)) {
       rig.apply(Rig.table(Rig.WEB, "rr", List.of(FullNatTest.real(11, "10.2.0.254"))));
       rig.plane.maps().config.set(JAVA_INT, Layout.Config.LPORT_COUNT, ports);
-      flood.requests(Frame.tcp().from("11.0.0.0", 1024).flags(Frame.SYN).payload(10).bytes());
-      flood.clients(1 << 20, true);
+      flood.useRequests(Frame.tcp().from("11.0.0.0", 1024).flags(Frame.SYN).payload(10).bytes());
+      flood.setClients(1 << 20, true);
       AtomicBoolean over = new AtomicBoolean();
       CompletableFuture<Void> flooding =
           on(
@@ -208,7 +208,7 @@ class RaceTest {
     while (!out.forwarded(Rig.Hook.XDP)) {
       assertThat(Duration.ofNanos(System.nanoTime() - began))
           .as("the time for which a packet is dropped")
-          .isLessThan(PATIENCE);
+          .isLessThan(TIMEOUT);
       out = rig.send(Rig.Hook.XDP, frame);
     }
     return (out.bytes()[34] & 0xff) << 8 | (out.bytes()[35] & 0xff);
@@ -239,8 +239,8 @@ class RaceTest {
             }
           }
           BpfProgram.TestRun run;
-          do { // dropped as contended when the other thread was taken off its processor: clients
-            // retry
+          // A packet is dropped as contended if the other thread was descheduled. Clients retry.
+          do {
             run = rig.xdp.testRun(packet, out, MemorySegment.NULL, 1);
           } while (run.returned() == XDP_DROP);
         }

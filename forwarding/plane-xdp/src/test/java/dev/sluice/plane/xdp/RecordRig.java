@@ -4,22 +4,22 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.linux.MacAddress;
-import dev.sluice.linux.bpf.Clsact;
+import dev.sluice.linux.bpf.ClsactFilter;
 import dev.sluice.lvs.ServiceTable;
-import dev.sluice.lvs.connection.ConnectionRecord;
-import dev.sluice.lvs.connection.ConnectionRecord.Kind;
-import dev.sluice.lvs.connection.RecordServers;
-import dev.sluice.lvs.connection.Recording;
-import dev.sluice.lvs.connection.Recording.CookieKey;
-import dev.sluice.lvs.connection.Recording.Recipient;
-import dev.sluice.lvs.connection.Secret;
-import dev.sluice.lvs.connection.SharedConnection;
+import dev.sluice.lvs.connection.PlaneSyncSettings;
+import dev.sluice.lvs.connection.PlaneSyncSettings.CookieKey;
+import dev.sluice.lvs.connection.PlaneSyncSettings.Recipient;
+import dev.sluice.lvs.connection.SipHashKey;
+import dev.sluice.lvs.connection.SyncRecord;
+import dev.sluice.lvs.connection.SyncRecord.Kind;
+import dev.sluice.lvs.connection.SyncRecordServerCache;
+import dev.sluice.lvs.connection.SyncedConnection;
 import dev.sluice.plane.xdp.PortRig.Family;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
+import dev.sluice.plane.xdp.layout.DeviceTable;
 import dev.sluice.plane.xdp.layout.Layout;
-import dev.sluice.plane.xdp.layout.XdpDevices;
-import dev.sluice.plane.xdp.maps.Programs.Part;
+import dev.sluice.plane.xdp.maps.PlanePrograms.Part;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -31,8 +31,8 @@ import java.util.function.Consumer;
 
 /** A master that sends records over a real network, and a backup that is given them. */
 final class RecordRig implements AutoCloseable {
-  static final Secret KEY = new Secret(1, 2);
-  static final List<CookieKey> COOKIE_KEYS = List.of(new CookieKey(1, new Secret(3, 4)));
+  static final SipHashKey KEY = new SipHashKey(1, 2);
+  static final List<CookieKey> COOKIE_KEYS = List.of(new CookieKey(1, new SipHashKey(3, 4)));
   static final byte[] NONE = {};
 
   private static final int LOOPBACK = 1;
@@ -44,10 +44,10 @@ final class RecordRig implements AutoCloseable {
   final Hook hook;
   final Family family;
   private final ForwardNet net;
-  private final RecordServers servers = new RecordServers();
+  private final SyncRecordServerCache servers = new SyncRecordServerCache();
 
   /** The recipient's channel, from the next {@link #sendTo} on. */
-  long channel = ConnectionRecord.newChannel(77);
+  long channel = SyncRecord.newChannel(77);
 
   /** The length of the IP packet of the last record of a connection. */
   int packetBytes;
@@ -66,14 +66,14 @@ final class RecordRig implements AutoCloseable {
     this.hook = hook;
     this.family = family;
     for (Rig rig : List.of(master, backup)) {
-      rig.plane.maps().programs().needIpv6();
-      var devices = new XdpDevices(rig.plane.maps().devices);
+      rig.plane.maps().programs().enableIpv6();
+      var devices = new DeviceTable(rig.plane.maps().devices);
       devices.write(net.toClients, new MacAddress(2), Layout.DEVICE_XMIT);
       devices.write(LOOPBACK, new MacAddress(0), Layout.DEVICE_XMIT | Layout.DEVICE_SENDER);
     }
     sendTo(family);
-    backup.plane.record(new Recording(true, List.of(), COOKIE_KEYS));
-    backup.plane.maps().programs().need(Set.of(Part.MIGRATION, Part.MIGRATION_PORTS));
+    backup.plane.configureSyncRecords(new PlaneSyncSettings(true, List.of(), COOKIE_KEYS));
+    backup.plane.maps().programs().ensureLoaded(Set.of(Part.MIGRATION, Part.MIGRATION_PORTS));
     attach();
   }
 
@@ -94,16 +94,16 @@ final class RecordRig implements AutoCloseable {
   void sendTo(Family peers) {
     String network = peers == Family.IPV4 ? "10.2.0." : "2001:db8:2::";
     var peer = new Recipient(Rig.ip(network + 29), Rig.ip(network + 254), PORT, channel, 0, KEY);
-    master.plane.record(new Recording(true, List.of(peer), COOKIE_KEYS));
+    master.plane.configureSyncRecords(new PlaneSyncSettings(true, List.of(peer), COOKIE_KEYS));
   }
 
   void attach() {
-    Clsact.attachEgress(master.plane.maps().program("sluice_record"), LOOPBACK);
+    ClsactFilter.attachEgress(master.plane.maps().program("sluice_record"), LOOPBACK);
   }
 
   /** Until {@link #attach}, records do not leave. */
   void detach() {
-    boolean _ = Clsact.detachEgress(LOOPBACK);
+    boolean _ = ClsactFilter.detachEgress(LOOPBACK);
   }
 
   void apply(ServiceTable table) {
@@ -152,22 +152,22 @@ final class RecordRig implements AutoCloseable {
   }
 
   /** The connections of the records since the last call; a probe shows that all have come. */
-  List<SharedConnection> records() {
+  List<SyncedConnection> records() {
     Outcome _ = Rig.run(master.plane.maps().program("sluice_probe"), Frame.tcp().bytes());
-    List<SharedConnection> found = new ArrayList<>();
-    var heard = new ForwardNet.Heard();
+    List<SyncedConnection> found = new ArrayList<>();
+    var heard = new ForwardNet.Received();
     for (int read = 0; ; read++) {
       net.await(heard, 0, read + 1);
       byte[] ip = heard.server.get(read);
       if (ip[ip[0] >> 4 == 6 ? 6 : 9] != UDP) {
         continue; // the SYN proxy greets its server
       }
-      ConnectionRecord record = read(ip);
-      Integer last = numbers.put(record.processor(), record.number());
+      SyncRecord record = read(ip);
+      Integer last = numbers.put(record.cpu(), record.sequence());
       if (checksNumbers) {
-        assertThat(record.number())
+        assertThat(record.sequence())
             .isPositive()
-            .isEqualTo(last == null ? record.number() : last + 1);
+            .isEqualTo(last == null ? record.sequence() : last + 1);
       }
       probe = record.kind();
       if (probe != Kind.CONNECTION) {
@@ -179,15 +179,15 @@ final class RecordRig implements AutoCloseable {
   }
 
   /** Gives the backup the new records, and returns them. */
-  List<SharedConnection> share() {
-    List<SharedConnection> records = records();
+  List<SyncedConnection> share() {
+    List<SyncedConnection> records = records();
     // As the daemon does; records for servers that the backup does not use are left to its owner.
-    List<SharedConnection> left = backup.plane.connectionStore().enterRecords(records);
-    assertThat(backup.plane.connectionStore().enter(left).taken()).isEqualTo(left.size());
+    List<SyncedConnection> left = backup.plane.connectionStore().insertSyncRecords(records);
+    assertThat(backup.plane.connectionStore().insert(left).inserted()).isEqualTo(left.size());
     return records;
   }
 
-  private ConnectionRecord read(byte[] ip) {
+  private SyncRecord read(byte[] ip) {
     boolean ipv6 = ip[0] >> 4 == 6;
     int udp = ipv6 ? 40 : 20;
     int addresses = ipv6 ? 32 : 8;
@@ -199,8 +199,8 @@ final class RecordRig implements AutoCloseable {
         .as("what a device writes that still sums up the segment")
         .isEqualTo(~Ip4.sum(ip, udp, ip.length - udp, 0) & 0xffff);
     assertThat(bytes.getShort(udp + 2)).isEqualTo((short) PORT);
-    ConnectionRecord record = requireNonNull(ConnectionRecord.of(bytes.position(udp + 8)));
-    assertThat(ConnectionRecord.channelOf(bytes)).isEqualTo(channel);
+    SyncRecord record = requireNonNull(SyncRecord.of(bytes.position(udp + 8)));
+    assertThat(SyncRecord.channelOf(bytes)).isEqualTo(channel);
     assertThat(record.isSignedBy(KEY)).isTrue();
     assertThat(System.nanoTime() - record.nanos()).isBetween(0L, 60_000_000_000L);
     return record;

@@ -14,22 +14,22 @@ import dev.sluice.config.model.forwarding.FullNat.ClientAddress;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.forwarding.Tunnel;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.lab.Command;
-import dev.sluice.lvs.Plane;
+import dev.sluice.lab.ExternalCommand;
+import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.Exclusion;
 import dev.sluice.lvs.ServiceTable.Features;
-import dev.sluice.lvs.ServiceTable.Lost;
 import dev.sluice.lvs.ServiceTable.Persistence;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.ServiceTable.Scheduling;
-import dev.sluice.lvs.connection.ConnectionRecord.Kind;
 import dev.sluice.lvs.connection.ConnectionState;
 import dev.sluice.lvs.connection.ConnectionStore;
-import dev.sluice.lvs.connection.Recording;
-import dev.sluice.lvs.connection.Recording.CookieKey;
-import dev.sluice.lvs.connection.Secret;
-import dev.sluice.lvs.connection.SharedConnection;
+import dev.sluice.lvs.connection.PlaneSyncSettings;
+import dev.sluice.lvs.connection.PlaneSyncSettings.CookieKey;
+import dev.sluice.lvs.connection.SipHashKey;
+import dev.sluice.lvs.connection.SyncRecord.Kind;
+import dev.sluice.lvs.connection.SyncedConnection;
 import dev.sluice.plane.xdp.PortRig.Family;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
@@ -75,7 +75,7 @@ class RecordsTest {
   static void openNet() {
     Assumptions.assumeTrue(Rig.isRoot(), "needs root");
     Assumptions.assumeTrue(
-        Stream.of("ip", "ethtool").allMatch(name -> Command.find(name).isPresent()),
+        Stream.of("ip", "ethtool").allMatch(name -> ExternalCommand.find(name).isPresent()),
         "needs iproute2 and ethtool");
     net = new ForwardNet();
   }
@@ -100,7 +100,7 @@ class RecordsTest {
     var fullNat = new FullNat(List.of(Rig.ip(network + 254)), told);
     var key = new RealKey(Rig.ip(network + number), 80);
     return method == ForwardingMethod.FULLNAT
-        ? new Real(key, 1, method, 0, 0, Tunnel.ipip(), fullNat, Lost.NO)
+        ? new Real(key, 1, method, 0, 0, Tunnel.ipip(), fullNat, Exclusion.NONE)
         : new Real(key, 1, method);
   }
 
@@ -135,7 +135,7 @@ class RecordsTest {
   }
 
   private static List<String> states(Rig rig) {
-    return rig.plane.connections(100).stream().map(Plane.Connection::state).toList();
+    return rig.plane.connections(100).stream().map(DataPlane.Connection::state).toList();
   }
 
   @ParameterizedTest
@@ -165,20 +165,20 @@ class RecordsTest {
       r.backup.apply(table("rr", Persistence.NONE, Features.NONE, List.of(kept)));
       byte[] _ = r.forward(r.master, r.request(1, SYN, 0));
       byte[] _ = r.forward(r.master, r.request(2, SYN, 0));
-      List<SharedConnection> records = r.records();
+      List<SyncedConnection> records = r.records();
       var store = r.backup.plane.connectionStore();
 
-      assertThat(CompletableFuture.supplyAsync(() -> store.enterRecords(records)).join())
+      assertThat(CompletableFuture.supplyAsync(() -> store.insertSyncRecords(records)).join())
           .singleElement()
           .matches(left -> !left.server().real().equals(kept.key()));
       assertThat(r.backup.plane.connections(100))
-          .extracting(Plane.Connection::real)
+          .extracting(DataPlane.Connection::real)
           .containsExactly(kept.key());
 
       r.backup.plane.pauseSweeps();
-      assertThat(store.enterRecords(records)).as("while a larger plane takes over").hasSize(2);
+      assertThat(store.insertSyncRecords(records)).as("while a larger plane takes over").hasSize(2);
       r.backup.plane.resumeSweeps();
-      assertThat(store.enterRecords(records)).hasSize(1);
+      assertThat(store.insertSyncRecords(records)).hasSize(1);
     });
   }
 
@@ -187,7 +187,7 @@ class RecordsTest {
     run(r -> {
       r.apply(table(ForwardingMethod.DR));
       byte[] _ = r.forward(r.master, r.request(1, SYN, 0));
-      List<SharedConnection> current = r.records();
+      List<SyncedConnection> current = r.records();
       assertThat(r.packetBytes).isEqualTo(family == Family.IPV4 ? 80 : 200);
 
       r.channel |= 1;
@@ -261,8 +261,8 @@ class RecordsTest {
       r.master.plane.setClock(1001);
       byte[] _ = r.forward(r.master, r.request(1, ACK, cookie + 1, DATA));
       ConnectionStore store = r.master.plane.connectionStore();
-      long before = store.look();
-      var _ = r.backup.plane.connectionStore().enter(store.changed(0, 0).connections());
+      long before = store.scan();
+      var _ = r.backup.plane.connectionStore().insert(store.readChanges(0, 0).connections());
 
       r.master.plane.setClock(1010);
       r.backup.plane.setClock(1010);
@@ -273,8 +273,8 @@ class RecordsTest {
           .extracting(Segment::flags, Segment::sequence, Segment::acknowledges)
           .containsExactly(SYN | ACK, 9000L, 70_001L);
 
-      long _ = store.look();
-      var _ = r.backup.plane.connectionStore().enter(store.changed(before, 0).connections());
+      long _ = store.scan();
+      var _ = r.backup.plane.connectionStore().insert(store.readChanges(before, 0).connections());
       Segment data = again.next(70_001, 9001, ACK, DATA);
       assertThat(Segment.of(r.forward(r.backup, data)).acknowledges()).isEqualTo(9001);
       assertThat(r.records()).hasSize(2);
@@ -318,18 +318,19 @@ class RecordsTest {
         assertThat(r.send(r.backup, guess).dropped(hook)).as("bit %d", bit).isTrue();
       }
       Segment ack = r.request(1, ACK, cookie + 1);
-      var other = new CookieKey(1, new Secret(5, 6));
-      r.backup.plane.record(new Recording(true, List.of(), List.of(other)));
+      var other = new CookieKey(1, new SipHashKey(5, 6));
+      r.backup.plane.configureSyncRecords(new PlaneSyncSettings(true, List.of(), List.of(other)));
       assertThat(r.send(r.backup, ack).dropped(hook)).as("another key").isTrue();
 
-      r.backup.plane.record(new Recording(true, List.of(), RecordRig.COOKIE_KEYS));
+      r.backup.plane.configureSyncRecords(
+          new PlaneSyncSettings(true, List.of(), RecordRig.COOKIE_KEYS));
       Segment request = r.request(1, ACK, cookie + 1, DATA);
       assertThat(r.send(r.backup, request).dropped(hook)).as("a server may have it").isTrue();
 
       r.backup.plane.tick();
       r.backup.resolve();
-      var newer = new CookieKey(2, new Secret(5, 6));
-      r.backup.plane.record(new Recording(true, List.of(), List.of(newer)));
+      var newer = new CookieKey(2, new SipHashKey(5, 6));
+      r.backup.plane.configureSyncRecords(new PlaneSyncSettings(true, List.of(), List.of(newer)));
       assertThat(Segment.of(r.forward(r.backup, ack)).flags())
           .as("just after a rotation")
           .isEqualTo(SYN);
@@ -358,7 +359,7 @@ class RecordsTest {
       r.apply(table("rr", Persistence.NONE, Features.NONE, servers));
       int first = r.send(r.master, r.request(1, SYN, 0)).server();
       assertThat(r.share()).hasSize(1);
-      List<Real> lost = List.of(servers.getFirst(), servers.getLast().asLost());
+      List<Real> lost = List.of(servers.getFirst(), servers.getLast().asFailed());
       r.master.apply(table("rr", Persistence.NONE, Features.NONE, lost));
       r.master.plane.setClock(1001);
       r.backup.plane.setClock(1001);
@@ -388,13 +389,13 @@ class RecordsTest {
       r.apply(table(ForwardingMethod.DR));
       byte[] _ = r.forward(r.master, r.request(9, SYN, 0));
       int elsewhere = r.send(r.master, r.request(1, SYN, 0)).server();
-      List<SharedConnection> records = r.records().subList(1, 2);
+      List<SyncedConnection> records = r.records().subList(1, 2);
       int own = r.send(r.backup, r.request(1, SYN, 0)).server();
       assertThat(own).isNotEqualTo(elsewhere);
       byte[] _ = r.forward(r.backup, r.request(1, ACK, 501));
 
       r.backup.plane.setClock(1003);
-      var _ = r.backup.plane.connectionStore().enter(older(records, 300));
+      var _ = r.backup.plane.connectionStore().insert(older(records, 300));
       assertThat(r.send(r.backup, r.request(1, ACK, 501)).server()).isEqualTo(own);
       assertThat(states(r.backup)).containsExactly("ESTABLISHED");
     });
@@ -405,14 +406,14 @@ class RecordsTest {
     run(r -> {
       r.apply(table(ForwardingMethod.NAT));
       ConnectionStore store = r.master.plane.connectionStore();
-      long _ = store.look();
-      long before = store.look();
+      long _ = store.scan();
+      long before = store.scan();
       Opened _ = open(r, r.master, 1);
       byte[] _ = r.forward(r.master, r.request(1, ACK, 501));
       byte[] _ = r.forward(r.master, r.request(1, RST, 0));
       assertThat(r.share()).hasSize(1);
-      long _ = store.look();
-      var _ = r.backup.plane.connectionStore().enter(store.changed(before, 0).connections());
+      long _ = store.scan();
+      var _ = r.backup.plane.connectionStore().insert(store.readChanges(before, 0).connections());
       assertThat(states(r.backup)).containsExactly("CLOSE");
     });
   }
@@ -423,8 +424,8 @@ class RecordsTest {
     run(r -> {
       r.apply(table(ForwardingMethod.DR));
       ConnectionStore store = r.master.plane.connectionStore();
-      long _ = store.look();
-      long before = store.look();
+      long _ = store.scan();
+      long before = store.scan();
       for (int time : new int[] {1000, 1005}) {
         r.master.plane.setClock(time);
         r.backup.plane.setClock(time);
@@ -432,8 +433,8 @@ class RecordsTest {
           byte[] _ = r.forward(r.master, r.request(1, flags, 501));
         }
         assertThat(r.share()).hasSize(1);
-        long look = store.look();
-        var _ = r.backup.plane.connectionStore().enter(store.changed(before, 0).connections());
+        long look = store.scan();
+        var _ = r.backup.plane.connectionStore().insert(store.readChanges(before, 0).connections());
         before = look;
         assertThat(states(r.backup)).as("at %d s", time).containsExactly("FIN_WAIT");
       }
@@ -454,9 +455,9 @@ class RecordsTest {
                       Scheduling.of("rr"),
                       new Persistence(60, family == Family.IPV4 ? 32 : 128),
                       Features.NONE,
-                      List.of(web.at(new RealKey(web.key().address(), port)))))));
+                      List.of(web.withKey(new RealKey(web.key().address(), port)))))));
       ConnectionStore store = r.master.plane.connectionStore();
-      long before = store.look();
+      long before = store.scan();
       for (int client = 1; client <= 150; client++) {
         var syn =
             new Segment(
@@ -473,15 +474,15 @@ class RecordsTest {
         byte[] _ = r.forward(r.master, sent.answer(500, sent.sequence() + 1, SYN | ACK));
         Segment data = syn.next(101, 501, ACK, DATA);
         byte[] expected = r.forward(r.master, data);
-        long look = store.look();
-        var _ = r.backup.plane.connectionStore().enter(store.changed(before, 0).connections());
+        long look = store.scan();
+        var _ = r.backup.plane.connectionStore().insert(store.readChanges(before, 0).connections());
         before = look;
         assertThat(r.forward(r.backup, data)).isEqualTo(expected);
         assertThat(r.records()).hasSize(1);
       }
-      assertThat(store.changed(0, 0).connections())
+      assertThat(store.readChanges(0, 0).connections())
           .as("in a full copy")
-          .filteredOn(copy -> copy.detail() instanceof SharedConnection.LocalPort)
+          .filteredOn(copy -> copy.detail() instanceof SyncedConnection.LocalPort)
           .hasSize(150);
     });
   }
@@ -499,9 +500,9 @@ class RecordsTest {
                       Scheduling.of("rr"),
                       new Persistence(60, family == Family.IPV4 ? 32 : 128),
                       Features.NONE,
-                      List.of(web.at(new RealKey(web.key().address(), 0)))))));
+                      List.of(web.withKey(new RealKey(web.key().address(), 0)))))));
       ConnectionStore store = r.master.plane.connectionStore();
-      long before = store.look();
+      long before = store.scan();
       List<Integer> sentPerRound = new ArrayList<>();
       for (int round = 0; round < 3; round++) {
         r.master.plane.setClock(1000 + 0.6 * round);
@@ -526,13 +527,13 @@ class RecordsTest {
           }
           assertThat(r.records()).hasSize(1);
         }
-        long look = store.look();
-        List<SharedConnection> copies =
-            store.changed(before, 0).connections().stream()
-                .filter(copy -> !copy.state().template())
+        long look = store.scan();
+        List<SyncedConnection> copies =
+            store.readChanges(before, 0).connections().stream()
+                .filter(copy -> !copy.state().isTemplate())
                 .toList();
         before = look;
-        assertThat(copies).allMatch(copy -> copy.detail() instanceof SharedConnection.LocalPort);
+        assertThat(copies).allMatch(copy -> copy.detail() instanceof SyncedConnection.LocalPort);
         sentPerRound.add(copies.size());
       }
       assertThat(sentPerRound).containsExactly(20, 4, 16);
@@ -562,16 +563,16 @@ class RecordsTest {
   }
 
   @Test
-  void handshakesThatNobodyCompletesLeaveRoomForNewOnes() {
+  void incompleteHandshakesLeaveCapacityForNewOnes() {
     run(r -> {
       r.apply(table(ForwardingMethod.FULLNAT));
       Opened _ = open(r, r.master, 1);
-      SharedConnection real = r.records().getFirst();
-      List<SharedConnection> stale = new ArrayList<>();
+      SyncedConnection real = r.records().getFirst();
+      List<SyncedConnection> stale = new ArrayList<>();
       for (int port = 5000; port < 9000; port++) {
         var localPort = port == 8999 ? real.detail() : null;
         stale.add(
-            new SharedConnection(
+            new SyncedConnection(
                 real.server(),
                 real.clientHigh(),
                 real.clientLow(),
@@ -580,8 +581,8 @@ class RecordsTest {
                 9100 - port,
                 localPort));
       }
-      var _ = r.backup.plane.connectionStore().enter(stale);
-      var _ = r.backup.plane.connectionStore().enter(List.of(real));
+      var _ = r.backup.plane.connectionStore().insert(stale);
+      var _ = r.backup.plane.connectionStore().insert(List.of(real));
       Segment data = r.request(1, ACK, 501, DATA);
       assertThat(r.forward(r.backup, data)).isEqualTo(r.forward(r.master, data));
     });
@@ -620,13 +621,14 @@ class RecordsTest {
       byte[] _ = r.forward(r.master, r.request(2, ACK, 501));
       assertThat(r.records()).hasSize(1);
       ConnectionStore store = r.master.plane.connectionStore();
-      long _ = store.look();
+      long _ = store.scan();
 
       var _ =
           r.backup
               .plane
               .connectionStore()
-              .enter(store.changed(0, 0).connections(), servedByPeer ? Set.of(key()) : Set.of());
+              .insert(
+                  store.readChanges(0, 0).connections(), servedByPeer ? Set.of(key()) : Set.of());
 
       assertThat(states(r.backup)).containsExactly("ESTABLISHED");
       Segment data = r.request(servedByPeer ? 2 : 1, ACK, 501, DATA);
@@ -650,8 +652,8 @@ class RecordsTest {
       byte[] _ = r.forward(r.backup, r.request(1, FIN | ACK, 501));
 
       ConnectionStore store = r.backup.plane.connectionStore();
-      long _ = store.look();
-      var _ = r.master.plane.connectionStore().enter(store.changed(0, 0).connections());
+      long _ = store.scan();
+      var _ = r.master.plane.connectionStore().insert(store.readChanges(0, 0).connections());
       assertThat(states(r.master)).containsExactly(method.translates() ? "CLOSE_WAIT" : "FIN_WAIT");
     });
   }
@@ -689,11 +691,11 @@ class RecordsTest {
       close(r, r.master, syn, 501);
       var _ = r.records();
       ConnectionStore store = r.master.plane.connectionStore();
-      long _ = store.look();
-      List<SharedConnection> withoutPort =
-          store.changed(0, 0).connections().stream()
+      long _ = store.scan();
+      List<SyncedConnection> withoutPort =
+          store.readChanges(0, 0).connections().stream()
               .map(c ->
-                  new SharedConnection(
+                  new SyncedConnection(
                       c.server(),
                       c.clientHigh(),
                       c.clientLow(),
@@ -703,7 +705,7 @@ class RecordsTest {
                       null))
               .toList();
 
-      var _ = r.backup.plane.connectionStore().enter(withoutPort);
+      var _ = r.backup.plane.connectionStore().insert(withoutPort);
 
       assertThat(states(r.backup)).containsExactly("TIME_WAIT");
     });
@@ -731,8 +733,8 @@ class RecordsTest {
       r.backup.plane.awaitConnections(true);
       assertThat(r.send(r.backup, data).dropped(hook)).isTrue();
       ConnectionStore store = r.master.plane.connectionStore();
-      long _ = store.look();
-      var _ = r.backup.plane.connectionStore().enter(store.changed(0, 0).connections());
+      long _ = store.scan();
+      var _ = r.backup.plane.connectionStore().insert(store.readChanges(0, 0).connections());
       assertThat(Segment.of(r.forward(r.backup, data)).to()).isEqualTo(second.to());
     });
   }
@@ -755,7 +757,7 @@ class RecordsTest {
       Segment data = r.request(1, ACK, 501, DATA);
       byte[] _ = r.forward(r.backup, data); // overtakes the record, and renews the stale entry
 
-      var _ = r.backup.plane.connectionStore().enter(older(r.records(), 10));
+      var _ = r.backup.plane.connectionStore().insert(older(r.records(), 10));
 
       assertThat(r.forward(r.backup, data)).isEqualTo(r.forward(r.master, data));
     });
@@ -820,7 +822,7 @@ class RecordsTest {
       long cookie = Segment.of(r.forward(r.master, first)).sequence();
       Segment call = Segment.of(r.forward(r.master, r.request(1, ACK, cookie + 1)));
       byte[] _ = r.forward(r.master, call.answer(500, call.sequence() + 1, SYN | ACK));
-      var _ = r.backup.plane.connectionStore().enter(r.records());
+      var _ = r.backup.plane.connectionStore().insert(r.records());
       assertThat(states(r.backup)).contains("SYNACK");
       close(r, r.master, call, cookie + 1);
       var second =
@@ -861,7 +863,7 @@ class RecordsTest {
       Segment sent =
           Segment.of(r.forward(r.master, r.request(1, ACK, first.synAck().sequence() + 1)));
       long received = sent.sequence() + sent.data().length;
-      var _ = r.backup.plane.connectionStore().enter(r.records());
+      var _ = r.backup.plane.connectionStore().insert(r.records());
       r.master.plane.setClock(1000.1);
       r.backup.plane.setClock(1000.1);
       byte[] _ = r.forward(r.master, call.answer(501, received, FIN | ACK));
@@ -935,8 +937,8 @@ class RecordsTest {
 
   private static void copyTable(RecordRig r) {
     ConnectionStore store = r.master.plane.connectionStore();
-    long _ = store.look();
-    var _ = r.backup.plane.connectionStore().enter(store.changed(0, 0).connections());
+    long _ = store.scan();
+    var _ = r.backup.plane.connectionStore().insert(store.readChanges(0, 0).connections());
   }
 
   /** During a handover, scans send handshakes, too, and may overtake their records. */
@@ -947,7 +949,7 @@ class RecordsTest {
       r.apply(table(method));
       long next = open(r, r.master, 1).synAck().sequence() + 1;
       var copy = r.master.plane.connectionStore().halfOpen();
-      assertThat(r.backup.plane.connectionStore().enter(copy).taken()).isOne();
+      assertThat(r.backup.plane.connectionStore().insert(copy).inserted()).isOne();
       assertThat(r.share()).hasSize(1);
 
       r.backup.plane.setClock(1003);
@@ -962,19 +964,19 @@ class RecordsTest {
   void aConnectionThatAPageCaughtBetweenTwoScansHasItsEndSentWithoutRecords() {
     run(r -> {
       r.apply(table(ForwardingMethod.DR));
-      r.master.plane.record(new Recording(true, List.of(), List.of()));
+      r.master.plane.configureSyncRecords(new PlaneSyncSettings(true, List.of(), List.of()));
       ConnectionStore store = r.master.plane.connectionStore();
       for (int flags : new int[] {SYN, ACK, FIN | ACK}) {
         byte[] _ = r.forward(r.master, r.request(1, flags, 501));
       }
-      long first = store.look();
+      long first = store.scan();
       byte[] _ = r.forward(r.master, r.request(1, SYN, 0));
       byte[] _ = r.forward(r.master, r.request(1, ACK, 501));
-      var _ = r.backup.plane.connectionStore().enter(store.changed(0, 0).connections());
+      var _ = r.backup.plane.connectionStore().insert(store.readChanges(0, 0).connections());
       byte[] _ = r.forward(r.master, r.request(1, FIN | ACK, 501));
 
-      long _ = store.look();
-      var _ = r.backup.plane.connectionStore().enter(store.changed(first, 0).connections());
+      long _ = store.scan();
+      var _ = r.backup.plane.connectionStore().insert(store.readChanges(first, 0).connections());
 
       assertThat(states(r.backup)).containsExactly("FIN_WAIT");
     });
@@ -985,7 +987,7 @@ class RecordsTest {
   void aConnectionThatNoScanHasSeenDoesNotStayEstablishedAtThePeer() {
     run(r -> {
       r.apply(table(ForwardingMethod.DR));
-      r.master.plane.record(new Recording(true, List.of(), List.of()));
+      r.master.plane.configureSyncRecords(new PlaneSyncSettings(true, List.of(), List.of()));
       ConnectionStore store = r.master.plane.connectionStore();
       int clients = 200;
       IntConsumer open =
@@ -996,19 +998,19 @@ class RecordsTest {
             }
           };
       open.accept(4000);
-      long first = store.look();
+      long first = store.scan();
       r.master.forgetConnections();
 
       open.accept(4001);
-      var _ = r.backup.plane.connectionStore().enter(store.changed(0, 0).connections());
+      var _ = r.backup.plane.connectionStore().insert(store.readChanges(0, 0).connections());
       for (int client = 1; client <= clients; client++) {
         byte[] _ = r.forward(r.master, r.requestFrom(client, 4001, Frame.RST));
       }
-      long _ = store.look();
-      var _ = r.backup.plane.connectionStore().enter(store.changed(first, 0).connections());
+      long _ = store.scan();
+      var _ = r.backup.plane.connectionStore().insert(store.readChanges(first, 0).connections());
 
       assertThat(r.backup.plane.connections(1000))
-          .extracting(Plane.Connection::state)
+          .extracting(DataPlane.Connection::state)
           .doesNotContain("ESTABLISHED");
     });
   }
@@ -1020,11 +1022,11 @@ class RecordsTest {
       byte[] _ = r.forward(r.master, r.request(1, SYN, 0));
       byte[] _ = r.forward(r.master, r.request(2, SYN, 0));
       assertThat(r.share()).hasSize(2);
-      assertThat(r.backup.plane.connectionStore().ownHalfOpen()).isEmpty();
+      assertThat(r.backup.plane.connectionStore().localHalfOpen()).isEmpty();
 
       r.backup.plane.setClock(1001);
       byte[] _ = r.forward(r.backup, r.request(2, SYN, 0));
-      assertThat(r.backup.plane.connectionStore().ownHalfOpen()).hasSize(1);
+      assertThat(r.backup.plane.connectionStore().localHalfOpen()).hasSize(1);
     });
   }
 
@@ -1042,7 +1044,7 @@ class RecordsTest {
       copyTable(r);
 
       var _ =
-          r.backup.plane.connectionStore().enter(r.master.plane.connectionStore().ownHalfOpen());
+          r.backup.plane.connectionStore().insert(r.master.plane.connectionStore().localHalfOpen());
 
       assertThat(states(r.backup)).containsExactly("SYN_RECV");
     });
@@ -1081,13 +1083,13 @@ class RecordsTest {
       long cookie = Segment.of(r.forward(r.master, r.request(1, SYN, 0))).sequence();
       Segment call = Segment.of(r.forward(r.master, r.request(1, ACK, cookie + 1)));
       byte[] _ = r.forward(r.master, call.answer(500, call.sequence() + 1, SYN | ACK));
-      List<SharedConnection> echo = r.records();
+      List<SyncedConnection> echo = r.records();
       close(r, r.master, call, cookie + 1);
       r.master.plane.setClock(1000.3);
 
       Segment again = r.request(1, SYN, 0).next(70_000, 0, SYN);
       long next = Segment.of(r.forward(r.master, again)).sequence() + 1;
-      var _ = r.master.plane.connectionStore().enter(older(echo, 30));
+      var _ = r.master.plane.connectionStore().insert(older(echo, 30));
 
       var _ = r.send(r.master, r.request(1, Frame.RST, 0)); // the answer to a late segment
 
@@ -1107,7 +1109,7 @@ class RecordsTest {
       var echo = r.backup.plane.connectionStore().halfOpen();
       r.master.plane.setClock(1001);
 
-      assertThat(r.master.plane.connectionStore().enter(echo).taken()).isOne();
+      assertThat(r.master.plane.connectionStore().insert(echo).inserted()).isOne();
 
       assertThat(open(r, r.master, 2).syn().port()).isEqualTo(first + 1);
       assertThat(r.records()).hasSize(1);
@@ -1116,7 +1118,7 @@ class RecordsTest {
 
   @ParameterizedTest
   @EnumSource(names = {"DR", "NAT", "FULLNAT"})
-  void norDoesItReopenAConnectionThatHasEnded(ForwardingMethod method) {
+  void anEchoedHandshakeDoesNotReopenAnEndedConnection(ForwardingMethod method) {
     run(r -> {
       r.apply(table(method));
       long next = 501;
@@ -1132,16 +1134,16 @@ class RecordsTest {
       List<String> closing = states(r.master);
       r.master.plane.setClock(1000.05);
 
-      assertThat(r.master.plane.connectionStore().enter(echo).taken()).isOne();
+      assertThat(r.master.plane.connectionStore().insert(echo).inserted()).isOne();
       assertThat(states(r.master)).isEqualTo(closing);
 
       r.master.plane.awaitConnections(true);
       r.master.plane.setClock(1003);
-      assertThat(r.master.plane.connectionStore().enter(echo).taken()).isOne();
+      assertThat(r.master.plane.connectionStore().insert(echo).inserted()).isOne();
       assertThat(states(r.master)).as("after a long way, in a handover").isEqualTo(closing);
 
       r.master.plane.awaitConnections(false);
-      assertThat(r.master.plane.connectionStore().enter(echo).taken()).isOne();
+      assertThat(r.master.plane.connectionStore().insert(echo).inserted()).isOne();
       assertThat(r.master.plane.connectionStore().halfOpen()).as("a later one is new").hasSize(1);
     });
   }
@@ -1149,7 +1151,7 @@ class RecordsTest {
   /** A new master sends its whole table, with the copies that it has just got from the old one. */
   @ParameterizedTest
   @EnumSource(names = {"DR", "NAT", "FULLNAT"})
-  void norDoesACopyThatCrossesItsEndInAHandover(ForwardingMethod method) {
+  void aCopyThatCrossesTheEndInAHandoverDoesNotReopenAConnection(ForwardingMethod method) {
     run(r -> {
       r.apply(table(method));
       long next = 501;
@@ -1161,18 +1163,18 @@ class RecordsTest {
       assertThat(r.share()).hasSize(1);
       byte[] _ = r.forward(r.master, r.request(1, ACK, next));
       ConnectionStore store = r.master.plane.connectionStore();
-      long _ = store.look();
-      List<SharedConnection> echo = store.changed(0, 0).connections();
+      long _ = store.scan();
+      List<SyncedConnection> echo = store.readChanges(0, 0).connections();
       byte[] _ = r.forward(r.master, r.request(1, FIN | ACK, next));
       List<String> closing = states(r.master);
       r.master.plane.awaitConnections(true);
       r.master.plane.setClock(1000.05);
 
-      assertThat(store.enter(echo).taken()).isOne();
+      assertThat(store.insert(echo).inserted()).isOne();
       assertThat(states(r.master)).isEqualTo(closing);
 
       r.master.plane.setClock(1001);
-      assertThat(store.enter(echo).taken()).isOne();
+      assertThat(store.insert(echo).inserted()).isOne();
       assertThat(states(r.master)).as("a later one is new").containsExactly("ESTABLISHED");
     });
   }
@@ -1199,8 +1201,8 @@ class RecordsTest {
     });
   }
 
-  private static List<SharedConnection> older(List<SharedConnection> copies, int hundredths) {
-    return copies.stream().map(copy -> copy.older(hundredths)).toList();
+  private static List<SyncedConnection> older(List<SyncedConnection> copies, int hundredths) {
+    return copies.stream().map(copy -> copy.agedBy(hundredths)).toList();
   }
 
   /** The reset hold of a handover may be over when the copy comes, or be another director's. */
@@ -1213,13 +1215,13 @@ class RecordsTest {
       assertThat(r.records()).hasSize(1);
       byte[] _ = r.forward(r.master, r.request(1, ACK, next));
       ConnectionStore store = r.master.plane.connectionStore();
-      long _ = store.look();
-      List<SharedConnection> copy = store.changed(0, 0).connections();
+      long _ = store.scan();
+      List<SyncedConnection> copy = store.readChanges(0, 0).connections();
       r.master.plane.setClock(1000.1);
       byte[] _ = r.forward(r.master, r.request(1, FIN | ACK, next));
 
       r.master.plane.setClock(1002);
-      assertThat(store.enter(older(copy, 200)).taken()).isOne();
+      assertThat(store.insert(older(copy, 200)).inserted()).isOne();
       assertThat(states(r.master)).containsExactly("CLOSE_WAIT");
     });
   }
@@ -1236,15 +1238,15 @@ class RecordsTest {
       byte[] _ = r.forward(r.master, r.request(1, FIN | ACK, 501));
       byte[] _ = r.forward(r.master, first.answer(501, first.sequence() + 2, FIN | ACK));
       ConnectionStore store = r.master.plane.connectionStore();
-      long _ = store.look();
-      List<SharedConnection> end = store.changed(0, 0).connections();
+      long _ = store.scan();
+      List<SyncedConnection> end = store.readChanges(0, 0).connections();
       r.master.plane.setClock(1000.2);
       Opened _ = open(r, r.master, 1);
       Segment data = r.request(1, ACK, 501, DATA);
       byte[] before = r.forward(r.master, data);
 
       r.master.plane.setClock(1001);
-      assertThat(store.enter(older(end, 100)).taken()).isOne();
+      assertThat(store.insert(older(end, 100)).inserted()).isOne();
       assertThat(r.forward(r.master, data)).isEqualTo(before);
       assertThat(r.records()).hasSize(2);
     });
@@ -1255,19 +1257,19 @@ class RecordsTest {
     run(r -> {
       List<Real> servers = servers(ForwardingMethod.DR, ClientAddress.HIDDEN);
       r.apply(table("maglev", Persistence.NONE, Features.NONE, servers));
-      IpvsSysctls.Builder knobs = r.backup.plane.knobs().with();
+      IpvsSysctls.Builder knobs = r.backup.plane.sysctls().toBuilder();
       assertThat(knobs.set("sloppy_tcp", 1)).isTrue();
-      r.backup.plane.set(knobs.build());
+      r.backup.plane.setSysctls(knobs.build());
       ConnectionStore store = r.master.plane.connectionStore();
-      long _ = store.look(Set.of(key()));
-      long _ = store.look(Set.of(key()));
+      long _ = store.scan(Set.of(key()));
+      long _ = store.scan(Set.of(key()));
       int server = r.send(r.master, r.request(1, SYN, 0)).server();
       assertThat(r.records()).isEmpty();
       Outcome moved = r.send(r.backup, r.request(1, ACK, 501));
       assertThat(moved.forwarded(hook)).isTrue();
       assertThat(moved.server()).isEqualTo(server);
 
-      long _ = store.look(Set.of());
+      long _ = store.scan(Set.of());
       byte[] _ = r.forward(r.master, r.request(2, SYN, 0));
       assertThat(r.records()).hasSize(1);
     });
@@ -1276,7 +1278,7 @@ class RecordsTest {
   /** The end was 200 ms on its way, so it looks newer than the connection that followed it. */
   @ParameterizedTest
   @CsvSource({"NAT, 1", "NAT, 2", "FULLNAT, 1", "FULLNAT, 2"})
-  void anUndatedCopyOfAnEndGivesWayToTheClientsNextConnection(
+  void anUndatedCopyOfAnEndIsReplacedByTheClientsNextConnection(
       ForwardingMethod method, int servers) {
     run(r -> {
       List<Real> all = servers(method, ClientAddress.HIDDEN).subList(0, servers);
@@ -1285,27 +1287,27 @@ class RecordsTest {
       byte[] _ = r.forward(r.master, r.request(1, ACK, 501));
       byte[] _ = r.forward(r.master, r.request(1, FIN | ACK, 501));
       byte[] _ = r.forward(r.master, first.answer(501, first.sequence() + 2, FIN | ACK));
-      List<SharedConnection> end = undatedCopy(r.master);
+      List<SyncedConnection> end = undatedCopy(r.master);
       r.master.plane.setClock(1000.05);
       Opened _ = open(r, r.master, 1);
       Segment data = r.request(1, ACK, 501, DATA);
       byte[] expected = r.forward(r.master, data);
 
       r.backup.plane.setClock(1000.2);
-      var _ = r.backup.plane.connectionStore().enter(end);
+      var _ = r.backup.plane.connectionStore().insert(end);
       r.master.plane.setClock(1000.3);
       r.backup.plane.setClock(1000.3);
-      var _ = r.backup.plane.connectionStore().enter(undatedCopy(r.master));
+      var _ = r.backup.plane.connectionStore().insert(undatedCopy(r.master));
       assertThat(states(r.backup)).containsExactly("ESTABLISHED");
       assertThat(r.forward(r.backup, data)).isEqualTo(expected);
       assertThat(r.records()).hasSize(2);
     });
   }
 
-  private static List<SharedConnection> undatedCopy(Rig rig) {
+  private static List<SyncedConnection> undatedCopy(Rig rig) {
     ConnectionStore store = rig.plane.connectionStore();
-    long _ = store.look();
-    return store.changed(0, 0).connections().stream().map(SharedConnection::asUndated).toList();
+    long _ = store.scan();
+    return store.readChanges(0, 0).connections().stream().map(SyncedConnection::asUndated).toList();
   }
 
   @Test
@@ -1326,7 +1328,7 @@ class RecordsTest {
       r.master.plane.setClock(1001.1);
       byte[] _ = r.forward(r.master, r.request(3, SYN, 0));
       assertThat(r.records())
-          .extracting(SharedConnection::state)
+          .extracting(SyncedConnection::state)
           .containsExactly(ConnectionState.SYN_RECV);
       assertThat(r.probe).isEqualTo(Kind.PROBE);
     });
@@ -1349,7 +1351,7 @@ class RecordsTest {
       assertThat(r.send(r.backup, second).passed(hook)).isTrue();
       assertThat(r.backup.verdict(Verdict.AWAITED)).isEqualTo(4);
 
-      r.backup.plane.record(Recording.OFF);
+      r.backup.plane.configureSyncRecords(PlaneSyncSettings.OFF);
       assertThat(r.send(r.backup, r.request(3, ACK, 501)).passed(hook)).as("without sync").isTrue();
     });
   }
@@ -1374,9 +1376,9 @@ class RecordsTest {
   void aConnectionThatWeEndIsResetAtOnce() {
     run(r -> {
       r.apply(table(ForwardingMethod.DR));
-      IpvsSysctls.Builder knobs = r.backup.plane.knobs().with();
+      IpvsSysctls.Builder knobs = r.backup.plane.sysctls().toBuilder();
       assertThat(knobs.set("expire_nodest_conn", 1)).isTrue();
-      r.backup.plane.set(knobs.build());
+      r.backup.plane.setSysctls(knobs.build());
       byte[] _ = r.forward(r.backup, r.request(1, SYN, 0));
       byte[] _ = r.forward(r.backup, r.request(1, ACK, 501));
       r.backup.apply(table("rr", Persistence.NONE, Features.NONE, List.of()));

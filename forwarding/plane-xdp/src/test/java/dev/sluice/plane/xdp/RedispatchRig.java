@@ -11,8 +11,8 @@ import dev.sluice.config.model.forwarding.Tunnel;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.PlaneEvent;
 import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.Exclusion;
 import dev.sluice.lvs.ServiceTable.Features;
-import dev.sluice.lvs.ServiceTable.Lost;
 import dev.sluice.lvs.ServiceTable.Persistence;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
@@ -68,7 +68,7 @@ final class RedispatchRig {
     this.method = method;
     rig = ports.rig;
     service = Rig.key(Protocol.TCP, family.vip, port);
-    rig.plane.listen(events::add);
+    rig.plane.setListener(events::add);
     sysctl("expire_nodest_conn", 1); // the daemon's default
   }
 
@@ -85,7 +85,7 @@ final class RedispatchRig {
             : FullNat.PLAIN;
     servers.clear();
     for (int i = 1; i <= count; i++) {
-      servers.put(i, new Real(key(i), i, method, 0, 0, Tunnel.ipip(), seen, Lost.NO));
+      servers.put(i, new Real(key(i), i, method, 0, 0, Tunnel.ipip(), seen, Exclusion.NONE));
     }
     apply();
   }
@@ -99,8 +99,8 @@ final class RedispatchRig {
     persistence = new Persistence(300, family == Family.IPV6 ? 128 : 32);
   }
 
-  void lose(int server, Lost why) {
-    servers.put(server, Objects.requireNonNull(servers.get(server)).as(why));
+  void lose(int server, Exclusion why) {
+    servers.put(server, Objects.requireNonNull(servers.get(server)).withExclusion(why));
     apply();
   }
 
@@ -122,9 +122,9 @@ final class RedispatchRig {
   }
 
   void sysctl(String name, int value) {
-    IpvsSysctls.Builder knobs = rig.plane.knobs().with();
+    IpvsSysctls.Builder knobs = rig.plane.sysctls().toBuilder();
     assertThat(knobs.set(name, value)).isTrue();
-    rig.plane.set(knobs.build());
+    rig.plane.setSysctls(knobs.build());
     tick();
   }
 

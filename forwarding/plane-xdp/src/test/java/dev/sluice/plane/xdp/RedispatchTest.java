@@ -16,13 +16,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.FullNat.ClientAddress;
 import dev.sluice.config.model.forwarding.Protocol;
-import dev.sluice.lab.Command;
+import dev.sluice.lab.ExternalCommand;
+import dev.sluice.lvs.PacketTraceBatch;
 import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.Exclusion;
 import dev.sluice.lvs.ServiceTable.Features;
-import dev.sluice.lvs.ServiceTable.Lost;
-import dev.sluice.lvs.Trace;
 import dev.sluice.lvs.connection.ConnectionStore;
-import dev.sluice.lvs.connection.SharedConnection;
+import dev.sluice.lvs.connection.SyncedConnection;
 import dev.sluice.lvs.scheduler.SchedulerKind;
 import dev.sluice.plane.xdp.PortRig.Family;
 import dev.sluice.plane.xdp.Rig.Hook;
@@ -53,7 +53,8 @@ class RedispatchTest {
   private static final List<ForwardingMethod> ALL = List.of(DR, NAT, FULLNAT);
   private static final byte[] DATA = {'G', 'E', 'T', ' '};
   private static final int REFUSED = Frame.RST | Frame.ACK;
-  private static final Trace.Filter EVERYTHING = new Trace.Filter(null, 0, false);
+  private static final PacketTraceBatch.Filter EVERYTHING =
+      new PacketTraceBatch.Filter(null, 0, false);
 
   private static @Nullable ForwardNet net;
 
@@ -67,7 +68,7 @@ class RedispatchTest {
   static void openNet() {
     Assumptions.assumeTrue(Rig.isRoot(), "needs root");
     Assumptions.assumeTrue(
-        Stream.of("ip", "ethtool").allMatch(name -> Command.find(name).isPresent()),
+        Stream.of("ip", "ethtool").allMatch(name -> ExternalCommand.find(name).isPresent()),
         "needs iproute2 and ethtool");
     net = new ForwardNet();
   }
@@ -175,11 +176,12 @@ class RedispatchTest {
           r.serve(4);
           Segment syn = r.syn(1000);
           List<Consumer<Integer>> deaths =
-              List.of(s -> r.lose(s, Lost.PAUSED), s -> r.lose(s, Lost.FAILED), r::remove);
+              List.of(
+                  s -> r.lose(s, Exclusion.PAUSED), s -> r.lose(s, Exclusion.FAILED), r::remove);
           for (Consumer<Integer> death : deaths) {
             int server = r.serverOf(syn);
             r.pass(1);
-            r.lose(server, Lost.DRAINED_WITH_FLOWS);
+            r.lose(server, Exclusion.DRAINED_WITH_FLOWS);
             assertThat(r.serverOf(syn)).isEqualTo(server);
             death.accept(server);
             assertThat(r.serverOf(syn)).isNotIn(0, server);
@@ -199,7 +201,7 @@ class RedispatchTest {
             r.serve(3);
             Segment syn = r.syn(port++);
             int first = r.serverOf(syn);
-            r.lose(first, Lost.PAUSED);
+            r.lose(first, Exclusion.PAUSED);
             assertThat(r.serverOf(syn)).as("%s", kind).isNotIn(0, first);
             r.serverOf(syn.next(FIRST + 1, 1, Frame.FIN | Frame.ACK));
           }
@@ -213,7 +215,7 @@ class RedispatchTest {
         r -> {
           r.scheduler = "ovf";
           r.serve(4);
-          int before = r.rig.plane.trace(EVERYTHING, -1).last();
+          int before = r.rig.plane.trace(EVERYTHING, -1).lastSequence();
           Segment second = r.forward(refusal(r.forward(r.syn(1000))));
           assertThat(second)
               .extracting(
@@ -323,7 +325,7 @@ class RedispatchTest {
           r.pass(1);
           assertThat(r.serverOf(r.syn(1000))).isEqualTo(server(first));
           assertThat(r.failing()).isEmpty();
-          r.lose(server(first), Lost.PAUSED);
+          r.lose(server(first), Exclusion.PAUSED);
           assertThat(r.serverOf(r.syn(1000))).isEqualTo(server(first));
           r.remove(server(first));
           assertConnects(r, r.forward(r.syn(1000)));
@@ -344,7 +346,7 @@ class RedispatchTest {
             r.pass(1);
             assertThat(r.serverOf(s)).isEqualTo(server);
           }
-          r.lose(server, Lost.PAUSED);
+          r.lose(server, Exclusion.PAUSED);
           for (Segment s : List.of(syn, data, syn.next(FIRST + 5, 1, Frame.FIN | Frame.ACK))) {
             assertThat(r.serverOf(s)).isEqualTo(server);
           }
@@ -363,9 +365,9 @@ class RedispatchTest {
     with(
         ALL,
         r -> {
-          for (Lost pause : List.of(Lost.PAUSED, Lost.DRAINED_WITH_FLOWS)) {
+          for (Exclusion pause : List.of(Exclusion.PAUSED, Exclusion.DRAINED_WITH_FLOWS)) {
             r.serve(3);
-            Segment syn = r.syn(pause == Lost.PAUSED ? 1000 : 1001);
+            Segment syn = r.syn(pause == Exclusion.PAUSED ? 1000 : 1001);
             int server = r.serverOf(syn);
             r.serverOf(syn.next(FIRST + 1, 1, Frame.ACK));
             r.serverOf(syn.next(FIRST + 1, 1, Frame.FIN | Frame.ACK));
@@ -391,7 +393,7 @@ class RedispatchTest {
           }
           int server = r.serverOf(syn);
           r.pass(1);
-          r.lose(server, Lost.DRAINED);
+          r.lose(server, Exclusion.DRAINED);
           assertThat(r.serverOf(syn)).isEqualTo(server);
           assertThat(r.forward(syn).port()).isEqualTo(sent.port());
         });
@@ -451,7 +453,7 @@ class RedispatchTest {
             for (int flags : new int[] {Frame.ACK, Frame.FIN | Frame.ACK, REFUSED}) {
               r.forward(sent.answer(SERVER_FIRST + 1, sent.sequence() + 1 + DATA.length, flags));
             }
-            for (Lost lost : List.of(Lost.NO, Lost.PAUSED)) {
+            for (Exclusion lost : List.of(Exclusion.NONE, Exclusion.PAUSED)) {
               r.lose(server(sent), lost);
               r.pass(4);
               Segment again = r.forward(bare);
@@ -503,7 +505,7 @@ class RedispatchTest {
             Segment bare = r.syn(1000 + secure);
             int server = r.serverOf(bare.next(FIRST, 0, Frame.SYN, DATA));
             r.serverOf(bare.next(FIRST, 1, Frame.SYN | Frame.ACK));
-            for (Lost lost : List.of(Lost.NO, Lost.PAUSED, Lost.FAILED)) {
+            for (Exclusion lost : List.of(Exclusion.NONE, Exclusion.PAUSED, Exclusion.FAILED)) {
               r.lose(server, lost);
               r.pass(1);
               assertThat(r.serverOf(bare)).as("%s", lost).isEqualTo(server);
@@ -511,7 +513,7 @@ class RedispatchTest {
             r.remove(server);
             assertThat(r.serverOf(bare)).isZero();
             int other = r.serverOf(r.syn(2000 + secure));
-            r.lose(other, Lost.PAUSED);
+            r.lose(other, Exclusion.PAUSED);
             assertThat(r.serverOf(r.syn(2000 + secure))).as("without data").isNotIn(0, other);
           }
         });
@@ -532,7 +534,7 @@ class RedispatchTest {
             assertThat(sent.to()).isEqualTo(first.to());
             assertThat(r.send(refusal(sent)) != null).isEqualTo(refusals == 3);
           }
-          r.lose(server(first), Lost.PAUSED);
+          r.lose(server(first), Exclusion.PAUSED);
           int next = r.serverOf(r.syn(1000));
           assertThat(next).isNotIn(0, server(first));
           r.serve(3);
@@ -544,7 +546,7 @@ class RedispatchTest {
   void aMovedConnectionOfAHashSurvivesAFailover() {
     for (String scheduler : List.of("maglev", "sh")) {
       for (ForwardingMethod method : List.of(DR, NAT)) {
-        List<SharedConnection> shared = new ArrayList<>();
+        List<SyncedConnection> shared = new ArrayList<>();
         int[] moved = new int[1];
         with(
             List.of(method),
@@ -552,18 +554,18 @@ class RedispatchTest {
               master.scheduler = scheduler;
               master.serve(3);
               ConnectionStore store = master.rig.plane.connectionStore();
-              long before = store.look(Set.of(master.service));
+              long before = store.scan(Set.of(master.service));
               Segment syn = master.syn(1000);
               int hashed = master.serverOf(syn);
               master.pass(1);
-              master.lose(hashed, Lost.PAUSED);
+              master.lose(hashed, Exclusion.PAUSED);
               moved[0] = master.serverOf(syn);
               assertThat(moved[0]).isNotIn(0, hashed);
               master.serverOf(syn.next(FIRST + 1, 1, Frame.ACK));
-              long _ = store.look(Set.of(master.service));
+              long _ = store.scan(Set.of(master.service));
               master.serve(3); // the tables agree again; until then the director withholds nothing
-              long _ = store.look(Set.of(master.service));
-              shared.addAll(store.changed(before, 0).connections());
+              long _ = store.scan(Set.of(master.service));
+              shared.addAll(store.readChanges(before, 0).connections());
             });
         with(
             List.of(method),
@@ -571,7 +573,7 @@ class RedispatchTest {
               backup.scheduler = scheduler;
               backup.serve(3);
               backup.sysctl("sloppy_tcp", 1);
-              var _ = backup.rig.plane.connectionStore().enter(shared);
+              var _ = backup.rig.plane.connectionStore().insert(shared);
               assertThat(backup.serverOf(backup.syn(1000).next(FIRST + 1, 1, Frame.ACK, DATA)))
                   .as(scheduler)
                   .isEqualTo(moved[0]);
@@ -595,7 +597,7 @@ class RedispatchTest {
           assertThat(r.failing()).containsExactly(r.key(server(call)));
           assertThat(r.moves()).containsExactly(r.oneFrom(server(call)));
           int second = r.serverOf(ack);
-          r.lose(second, Lost.PAUSED);
+          r.lose(second, Exclusion.PAUSED);
           r.pass(2);
           assertThat(r.moves()).containsExactly(r.oneFrom(second));
         });
@@ -702,7 +704,7 @@ class RedispatchTest {
             }
             assertThat(r.failing()).containsExactly(r.key(1));
             if (port % 20 == 0) {
-              r.lose(1, Lost.PAUSED);
+              r.lose(1, Exclusion.PAUSED);
             } else {
               r.remove(1);
             }
@@ -746,12 +748,12 @@ class RedispatchTest {
             assertThat(r.failing()).contains(r.key(server(calls.getFirst())));
             calls.add(r.forward(ack(cookie)));
             r.pass(1);
-            int before = r.rig.plane.trace(EVERYTHING, -1).last();
+            int before = r.rig.plane.trace(EVERYTHING, -1).lastSequence();
             assertThat(r.moves())
                 .containsExactlyInAnyOrder(
                     r.oneFrom(server(calls.get(0))), r.oneFrom(server(calls.get(1))));
             assertThat(r.rig.plane.trace(EVERYTHING, before).packets())
-                .extracting(Trace.Packet::verdict)
+                .extracting(PacketTraceBatch.Packet::verdict)
                 .containsExactly("redispatched");
             calls.add(r.forward(ack(cookie)));
             assertThat(calls).extracting(Segment::to).doesNotHaveDuplicates();
@@ -836,7 +838,7 @@ class RedispatchTest {
           int first = r.serverOf(ack);
           r.pass(1);
           assertThat(r.moves()).isEmpty();
-          r.lose(first, Lost.PAUSED);
+          r.lose(first, Exclusion.PAUSED);
           r.pass(1);
           assertThat(r.moves()).containsExactly(r.oneFrom(first));
           r.serve(3);

@@ -7,9 +7,9 @@ import dev.sluice.config.model.forwarding.FullNat;
 import dev.sluice.config.model.forwarding.FullNat.ClientAddress;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.forwarding.Tunnel;
-import dev.sluice.lab.Command;
+import dev.sluice.lab.ExternalCommand;
 import dev.sluice.lvs.PlaneEvent;
-import dev.sluice.lvs.ServiceTable.Lost;
+import dev.sluice.lvs.ServiceTable.Exclusion;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.plane.xdp.PortRig.Family;
@@ -47,7 +47,7 @@ class RefusedDatagramTest {
   static void openNet() {
     Assumptions.assumeTrue(Rig.isRoot(), "needs root");
     Assumptions.assumeTrue(
-        Stream.of("ip", "ethtool").allMatch(name -> Command.find(name).isPresent()),
+        Stream.of("ip", "ethtool").allMatch(name -> ExternalCommand.find(name).isPresent()),
         "needs iproute2 and ethtool");
     net = new ForwardNet();
   }
@@ -70,13 +70,13 @@ class RefusedDatagramTest {
         family,
         ports -> {
           var r = new RedispatchRig(ports, hook, family, FULLNAT);
-          r.rig.plane.listen(event -> {
+          r.rig.plane.setListener(event -> {
             if (event instanceof PlaneEvent.DatagramRefused refused) {
               reported.add(refused.server());
             }
           });
           var seen = new FullNat(List.of(Rig.ip(local)), ClientAddress.HIDDEN);
-          var server = new Real(r.key(1), 1, FULLNAT, 0, 0, Tunnel.ipip(), seen, Lost.NO);
+          var server = new Real(r.key(1), 1, FULLNAT, 0, 0, Tunnel.ipip(), seen, Exclusion.NONE);
           r.rig.apply(Rig.table(Rig.key(Protocol.UDP, family.vip, 80), "rr", List.of(server)));
           r.pass(1);
           byte[] sent = Objects.requireNonNull(r.send(ports.datagram(1).bytes()));

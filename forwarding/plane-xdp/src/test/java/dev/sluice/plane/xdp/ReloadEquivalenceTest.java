@@ -12,8 +12,8 @@ import dev.sluice.lvs.ServiceTable.Scheduling;
 import dev.sluice.lvs.scheduler.SchedulerKind;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
-import dev.sluice.plane.xdp.options.Compatibility;
-import dev.sluice.plane.xdp.options.Options;
+import dev.sluice.plane.xdp.options.IpvsCompatibility;
+import dev.sluice.plane.xdp.options.PlaneOptions;
 import dev.sluice.plane.xdp.options.XdpMode;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -37,8 +37,8 @@ class ReloadEquivalenceTest {
   private static final int DRAWN = 10;
 
   /** In IPVS's own order a server's place depends on when it came. */
-  private static final Options PLANE =
-      new Options(
+  private static final PlaneOptions PLANE =
+      new PlaneOptions(
           "test",
           XdpMode.AUTO,
           List.of(),
@@ -48,10 +48,10 @@ class ReloadEquivalenceTest {
           1000,
           1 << 16,
           16384,
-          Compatibility.SLUICE);
+          IpvsCompatibility.SLUICE);
 
   private static final int CLIENTS = 60;
-  private static final int MOST_WEIGHT = 3;
+  private static final int MAX_WEIGHT = 3;
 
   private static final List<VirtualServer.Key> KEYS =
       List.of(
@@ -137,7 +137,7 @@ class ReloadEquivalenceTest {
         fresh.get(i).forEach(server -> more.merge(server, -1, Integer::sum));
         assertThat(more.values())
             .as("%s: more connections than after a start: %s", what, more)
-            .allSatisfy(n -> assertThat(n).isBetween(-MOST_WEIGHT, MOST_WEIGHT));
+            .allSatisfy(n -> assertThat(n).isBetween(-MAX_WEIGHT, MAX_WEIGHT));
       }
     }
   }
@@ -178,7 +178,7 @@ class ReloadEquivalenceTest {
       List<Real> reals = new ArrayList<>();
       for (int server = 11; server < 17; server++) {
         if (random.nextBoolean()) {
-          reals.add(Rig.real(server, least + random.nextInt(MOST_WEIGHT)));
+          reals.add(Rig.real(server, least + random.nextInt(MAX_WEIGHT)));
         }
       }
       Collections.shuffle(reals, random);

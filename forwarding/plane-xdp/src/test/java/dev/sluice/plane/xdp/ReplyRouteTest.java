@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.lab.Await;
-import dev.sluice.lab.Host;
 import dev.sluice.lab.Lab;
+import dev.sluice.lab.LabHost;
 import dev.sluice.linux.NetworkNamespace;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 @Lane.OnDevices
 class ReplyRouteTest {
   private static final int CLIENTS = 2000;
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final int NOT_SENT = -1;
 
   /** By turns in 10.8.0.0/16 and 10.9.0.0/16. */
@@ -41,7 +41,7 @@ class ReplyRouteTest {
     return true;
   }
 
-  private static void router(Host host, String address, int mac) {
+  private static void router(LabHost host, String address, int mac) {
     host.ip("neigh", "replace", address, "lladdr", "02:00:00:00:00:0" + mac, "dev", "eth0");
   }
 
@@ -49,7 +49,7 @@ class ReplyRouteTest {
   void repliesFollowRoutesAndNeighbours() throws Exception {
     Assumptions.assumeTrue(Rig.isRoot(), "needs root");
     try (Lab lab = Lab.open()) {
-      Host host = lab.segment("lan").join(lab.host("director"), "172.29.97.1/24");
+      LabHost host = lab.segment("lan").join(lab.host("director"), "172.29.97.1/24");
       host.sysctl("net.ipv4.ip_forward", "1");
       router(host, "172.29.97.2", 2);
       router(host, "172.29.97.3", 3);
@@ -77,19 +77,19 @@ class ReplyRouteTest {
     }
   }
 
-  private static void changeRoutes(Host host, DetachedPlane plane) {
-    Await.until("the first route", PATIENCE, () -> repliesGoTo(plane, 2, 2));
+  private static void changeRoutes(LabHost host, DetachedPlane plane) {
+    Await.until("the first route", TIMEOUT, () -> repliesGoTo(plane, 2, 2));
 
     host.ip("route", "add", "10.9.0.0/16", "via", "172.29.97.3");
-    Await.until("a route beside a busy one", PATIENCE, () -> repliesGoTo(plane, 2, 3));
+    Await.until("a route beside a busy one", TIMEOUT, () -> repliesGoTo(plane, 2, 3));
     for (int i = 0; i < 5; i++) {
       assertThat(repliesGoTo(plane, 2, 3)).as("clients whose routes have the same slot").isTrue();
     }
 
     router(host, "172.29.97.2", 4);
-    Await.until("a new MAC", PATIENCE, () -> repliesGoTo(plane, 4, 3));
+    Await.until("a new MAC", TIMEOUT, () -> repliesGoTo(plane, 4, 3));
 
     host.ip("route", "replace", "blackhole", "10.9.0.0/16");
-    Await.until("a blackhole", PATIENCE, () -> repliesGoTo(plane, 4, NOT_SENT));
+    Await.until("a blackhole", TIMEOUT, () -> repliesGoTo(plane, 4, NOT_SENT));
   }
 }

@@ -13,16 +13,16 @@ import dev.sluice.linux.bpf.BpfProgram;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.plane.xdp.layout.DeviceTable;
 import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.Verdict;
-import dev.sluice.plane.xdp.layout.XdpDevices;
-import dev.sluice.plane.xdp.maps.Machine;
+import dev.sluice.plane.xdp.maps.BpfObjectVariant;
+import dev.sluice.plane.xdp.maps.CpuArchitecture;
 import dev.sluice.plane.xdp.maps.PlaneMaps;
-import dev.sluice.plane.xdp.maps.ProgramSource;
-import dev.sluice.plane.xdp.options.Compatibility;
-import dev.sluice.plane.xdp.options.Options;
+import dev.sluice.plane.xdp.options.IpvsCompatibility;
+import dev.sluice.plane.xdp.options.PlaneOptions;
 import dev.sluice.plane.xdp.options.XdpMode;
-import dev.sluice.plane.xdp.route.NextHops;
+import dev.sluice.plane.xdp.route.NextHopResolver;
 import dev.sluice.plane.xdp.service.RealServerRecords;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -98,23 +98,23 @@ final class Rig implements AutoCloseable {
     return plane.maps().program(program);
   }
 
-  static Options options() {
+  static PlaneOptions options() {
     return options(XdpMode.AUTO);
   }
 
-  static Options options(XdpMode mode) {
-    return new Options(
-        "test", mode, List.of(), 4096, 1024, 64, 1000, 1 << 16, 16384, Compatibility.IPVS);
+  static PlaneOptions options(XdpMode mode) {
+    return new PlaneOptions(
+        "test", mode, List.of(), 4096, 1024, 64, 1000, 1 << 16, 16384, IpvsCompatibility.IPVS);
   }
 
   /** Always with IPv6's stages, or packets for no service would depend on the tests before. */
   static Rig open() {
     Rig rig = open(options());
-    rig.plane.maps().programs().needIpv6();
+    rig.plane.maps().programs().enableIpv6();
     return rig;
   }
 
-  static Rig open(Options options) {
+  static Rig open(PlaneOptions options) {
     return open(options, true);
   }
 
@@ -123,8 +123,8 @@ final class Rig implements AutoCloseable {
    *
    * @param wholeTables false: as before Linux 6.0
    */
-  static Rig open(Options options, boolean wholeTables) {
-    return open(options, wholeTables, Machine.here());
+  static Rig open(PlaneOptions options, boolean wholeTables) {
+    return open(options, wholeTables, CpuArchitecture.current());
   }
 
   /**
@@ -132,10 +132,10 @@ final class Rig implements AutoCloseable {
    *
    * @param wholeTables false: as before Linux 6.0
    */
-  static Rig open(Options options, boolean wholeTables, Machine machine) {
+  static Rig open(PlaneOptions options, boolean wholeTables, CpuArchitecture machine) {
     Assumptions.assumeTrue(isRoot(), "needs root");
-    XdpPlane.Setting setting = new XdpPlane.Setting(false, false, true);
-    var source = new ProgramSource(machine, wholeTables, setting.testClock());
+    XdpPlane.Environment setting = new XdpPlane.Environment(false, false, true);
+    var source = new BpfObjectVariant(machine, wholeTables, setting.testClock());
     LoadedPrograms programs;
     try {
       programs = LoadedPrograms.take(PlaneMaps.sizes(options), source);
@@ -153,10 +153,10 @@ final class Rig implements AutoCloseable {
   }
 
   /** The processor that this machine does not have. Only the second tier has its programs. */
-  static Machine otherMachine() {
-    return switch (Machine.here()) {
-      case X86_64 -> Machine.ARM64;
-      case ARM64 -> Machine.X86_64;
+  static CpuArchitecture otherMachine() {
+    return switch (CpuArchitecture.current()) {
+      case X86_64 -> CpuArchitecture.ARM64;
+      case ARM64 -> CpuArchitecture.X86_64;
     };
   }
 
@@ -169,7 +169,7 @@ final class Rig implements AutoCloseable {
   }
 
   private void writeDevices() {
-    XdpDevices devices = new XdpDevices(plane.maps().devices);
+    DeviceTable devices = new DeviceTable(plane.maps().devices);
     devices.write(1, new MacAddress(0), Layout.DEVICE_XMIT);
     devices.write(SERVERS, SOURCE, Layout.DEVICE_XMIT);
   }
@@ -220,15 +220,15 @@ final class Rig implements AutoCloseable {
   void resolve(int ifindex) {
     RealServerRecords lines = new RealServerRecords(plane.maps().reals);
     int features = plane.maps().config.get(JAVA_INT, Layout.Config.FEATURES);
-    lines.fastPath((features & Layout.NO_FAST_PATH) == 0);
+    lines.fastPathEnabled((features & Layout.NO_FAST_PATH) == 0);
     for (int r = 1; r < lines.limit(); r++) {
       if ((lines.flags(r) & Layout.REAL_USED) != 0) {
         InetAddress address = lines.key(r).address();
         byte[] bytes = address.getAddress();
         int last = bytes[bytes.length - 1] & 0xff;
-        lines.hop(
+        lines.writeHop(
             r,
-            new NextHops.Hop(
+            new NextHopResolver.Hop(
                 false, ifindex, address, new MacAddress(0x020000000000L | last), SOURCE));
       }
     }
@@ -262,7 +262,7 @@ final class Rig implements AutoCloseable {
   /** Empties the connection tables; the counts of the servers stay. */
   void forgetConnections() {
     plane.maps().connections.fill((byte) 0);
-    plane.maps().embryos.fill((byte) 0);
+    plane.maps().halfOpenConnections.fill((byte) 0);
   }
 
   long verdict(Verdict verdict) {

@@ -1,8 +1,8 @@
 package dev.sluice.plane.xdp;
 
-import dev.sluice.lab.Host;
+import dev.sluice.lab.LabHost;
 import dev.sluice.linux.NetworkNamespace;
-import dev.sluice.plane.xdp.options.Compatibility;
+import dev.sluice.plane.xdp.options.IpvsCompatibility;
 import dev.sluice.plane.xdp.options.XdpMode;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,7 +23,7 @@ final class RunningPlane implements AutoCloseable {
   private final ScheduledExecutorService thread;
   final XdpPlane plane;
 
-  RunningPlane(Host host, XdpMode mode) {
+  RunningPlane(LabHost host, XdpMode mode) {
     thread =
         Executors.newSingleThreadScheduledExecutor(task ->
             Thread.ofPlatform()
@@ -33,13 +33,13 @@ final class RunningPlane implements AutoCloseable {
                   NetworkNamespace.enter(host.namespaceFile());
                   task.run();
                 }));
-    plane = in(() -> lender.open(Rig.options(mode).withCompatibility(Compatibility.SLUICE)));
+    plane = in(() -> lender.open(Rig.options(mode).withCompatibility(IpvsCompatibility.SLUICE)));
     every(1000, plane::tick);
   }
 
   /** Serves what {@link PlaneDaemon#table} describes, and follows the network's changes. */
   static RunningPlane serve(
-      Host host, XdpMode mode, String vip, String scheduler, String... reals) {
+      LabHost host, XdpMode mode, String vip, String scheduler, String... reals) {
     var running = new RunningPlane(host, mode);
     var _ = running.in(() -> running.plane.apply(PlaneDaemon.table(vip, scheduler, reals)));
     running.every(20, running.plane::onNetworkChange);

@@ -3,7 +3,7 @@ package dev.sluice.plane.xdp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.lvs.Plane.RealCounters;
+import dev.sluice.lvs.DataPlane.RealCounters;
 import dev.sluice.lvs.ServiceTable.MarkRule;
 import dev.sluice.lvs.ServiceTable.Ports;
 import dev.sluice.lvs.ServiceTable.Prefix;
@@ -96,7 +96,7 @@ class SchedulersGoldenTest {
     private final Vector vector;
     private final RecordedTable table = new RecordedTable();
     private final Map<Integer, Open> open = new HashMap<>();
-    private final IpvsSysctls.Builder knobs = IpvsSysctls.IPVS.with();
+    private final IpvsSysctls.Builder knobs = IpvsSysctls.IPVS.toBuilder();
     private double clock = 1000;
 
     /**
@@ -144,7 +144,7 @@ class SchedulersGoldenTest {
                 .isEqualTo(d.chosen());
         case Sysctl s -> {
           assertThat(knobs.set(s.name(), s.value())).as(s.name()).isTrue();
-          rig.plane.set(knobs.build());
+          rig.plane.setSysctls(knobs.build());
         }
         case Sleep s -> {
           // The daemon looks after its entries once a second.

@@ -11,8 +11,8 @@ import dev.sluice.lvs.ServiceTable.Scheduling;
 import dev.sluice.lvs.contract.SampleServers;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
-import dev.sluice.plane.xdp.options.Compatibility;
-import dev.sluice.plane.xdp.options.Options;
+import dev.sluice.plane.xdp.options.IpvsCompatibility;
+import dev.sluice.plane.xdp.options.PlaneOptions;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -27,18 +27,18 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Lane.Apart
 class SchedulersTest {
 
-  private static Options like(Compatibility compatibility) {
-    Options o = Rig.options();
-    return new Options(
+  private static PlaneOptions like(IpvsCompatibility compatibility) {
+    PlaneOptions o = Rig.options();
+    return new PlaneOptions(
         o.instance(),
         o.mode(),
         o.interfaces(),
         1 << 14,
         1 << 12,
-        o.services(),
+        o.maxServices(),
         4000,
-        o.poolPicks(),
-        o.ringPicks(),
+        o.schedulePoolSlots(),
+        o.maxSequenceLength(),
         compatibility);
   }
 
@@ -71,7 +71,7 @@ class SchedulersTest {
 
   @Test
   void roundRobinKeepsTheOrderOfTheConfiguration() {
-    try (Rig rig = Rig.open(like(Compatibility.SLUICE))) {
+    try (Rig rig = Rig.open(like(IpvsCompatibility.SLUICE))) {
       rig.apply(Rig.table(Rig.WEB, "rr", Rig.reals(1, 1, 1)));
       assertThat(open(rig, 0, 4)).containsExactly(11, 12, 13, 11);
       // 12 dies and comes back: it is in its place again, and nobody is passed over.
@@ -85,7 +85,7 @@ class SchedulersTest {
   @ParameterizedTest
   @ValueSource(strings = {"sed", "nq", "wlc"})
   void udpFlowsCountAsLoad(String scheduler) {
-    try (Rig rig = Rig.open(like(Compatibility.SLUICE))) {
+    try (Rig rig = Rig.open(like(IpvsCompatibility.SLUICE))) {
       rig.apply(Rig.table(Rig.DNS, scheduler, Rig.reals(1, 1, 1)));
       List<Integer> chosen = new ArrayList<>();
       for (int port = 5000; port < 5009; port++) {
@@ -101,7 +101,7 @@ class SchedulersTest {
   /** 120 connections held open of the recording: 40/40/40, 60/40/20 within a few, never the 0. */
   @Test
   void twosSharesByWeight() {
-    try (Rig rig = Rig.open(like(Compatibility.IPVS))) {
+    try (Rig rig = Rig.open(like(IpvsCompatibility.IPVS))) {
       rig.apply(Rig.table(Rig.WEB, "twos", Rig.reals(3, 2, 0, 1)));
       List<Integer> chosen = open(rig, 0, 1200);
       assertThat(Collections.frequency(chosen, 11)).isBetween(500, 700);
@@ -115,7 +115,7 @@ class SchedulersTest {
   void maglevIsTheSameOnEveryDirector() {
     List<Real> reals = new ArrayList<>(Rig.reals(1, 1, 1, 1, 1));
     List<Integer> chosen;
-    try (Rig rig = Rig.open(like(Compatibility.SLUICE))) {
+    try (Rig rig = Rig.open(like(IpvsCompatibility.SLUICE))) {
       rig.apply(web(Scheduling.of("maglev"), reals));
       chosen = clients(rig, 1001, 300);
       for (int server = 11; server <= 15; server++) {
@@ -124,7 +124,7 @@ class SchedulersTest {
     }
     // Another order in the file, another history: a server that came, died and came back.
     Collections.shuffle(reals, new Random(1));
-    try (Rig rig = Rig.open(like(Compatibility.IPVS))) {
+    try (Rig rig = Rig.open(like(IpvsCompatibility.IPVS))) {
       rig.apply(web(Scheduling.of("maglev"), reals.subList(0, 4)));
       rig.apply(web(Scheduling.of("maglev"), reals));
       assertThat(clients(rig, 1002, 300)).isEqualTo(chosen);
@@ -152,7 +152,7 @@ class SchedulersTest {
     for (int server = 11; server <= 110; server++) {
       reals.add(Rig.real(server, server == 11 ? 1 : 100));
     }
-    try (Rig rig = Rig.open(like(Compatibility.SLUICE))) {
+    try (Rig rig = Rig.open(like(IpvsCompatibility.SLUICE))) {
       rig.apply(web(Scheduling.of("maglev"), reals));
       assertThat(clients(rig, 1001, 250)).anyMatch(server -> server > 100);
     }
@@ -162,7 +162,7 @@ class SchedulersTest {
   @ParameterizedTest
   @ValueSource(strings = {"wlc", "lc", "sed", "nq", "fo", "wrr"})
   void listsMayBeLong(String scheduler) {
-    try (Rig rig = Rig.open(like(Compatibility.SLUICE))) {
+    try (Rig rig = Rig.open(like(IpvsCompatibility.SLUICE))) {
       List<Real> reals = new ArrayList<>();
       for (int i = 1; i < 3000; i++) {
         RealKey key = new RealKey(Rig.ip("10.3." + i / 250 + "." + (i % 250 + 1)), 80);
@@ -176,7 +176,7 @@ class SchedulersTest {
 
   @Test
   void fallbackFindsTheOnlyUsableServer() {
-    try (Rig rig = Rig.open(like(Compatibility.SLUICE))) {
+    try (Rig rig = Rig.open(like(IpvsCompatibility.SLUICE))) {
       List<Real> reals = new ArrayList<>();
       for (int i = 1; i <= 200; i++) {
         reals.add(Rig.real(i, 1));
@@ -194,7 +194,7 @@ class SchedulersTest {
   /** A server at its limit gets nothing until enough connections have gone. */
   @Test
   void thresholdsHoldAcrossHandshakesAndExpiry() {
-    try (Rig rig = Rig.open(like(Compatibility.SLUICE))) {
+    try (Rig rig = Rig.open(like(IpvsCompatibility.SLUICE))) {
       Real limited = SampleServers.of(Rig.real(11, 1).key(), 1, ForwardingMethod.DR, 2, 0);
       rig.apply(web(Scheduling.of("rr"), List.of(limited, Rig.real(12, 1))));
       assertThat(open(rig, 0, 6)).containsExactly(11, 12, 11, 12, 12, 12);
@@ -208,7 +208,7 @@ class SchedulersTest {
   /** A limit goes with its server, and is not that of the next one with its number. */
   @Test
   void aNewServerHasNoLimitOfAnother() {
-    try (Rig rig = Rig.open(like(Compatibility.SLUICE))) {
+    try (Rig rig = Rig.open(like(IpvsCompatibility.SLUICE))) {
       Real limited = SampleServers.of(Rig.real(11, 1).key(), 1, ForwardingMethod.DR, 2, 0);
       rig.apply(web(Scheduling.of("lc"), List.of(limited, Rig.real(12, 1))));
       assertThat(open(rig, 0, 6)).filteredOn(server -> server == 11).hasSize(2);

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.lvs.Plane.Connection;
+import dev.sluice.lvs.DataPlane.Connection;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.connection.ConnectionState;
 import dev.sluice.lvs.golden.IpvsVectors;
@@ -65,7 +65,7 @@ class SctpStatesGoldenTest {
 
   private static int state(String shown) {
     return Stream.of(ConnectionState.values())
-        .filter(s -> s.name().startsWith("SCTP_") && s.shown().equals(shown))
+        .filter(s -> s.name().startsWith("SCTP_") && s.displayName().equals(shown))
         .findFirst()
         .orElseThrow()
         .number();
@@ -80,14 +80,14 @@ class SctpStatesGoldenTest {
     rig.apply(Rig.table(SIGNALS, "rr", List.of(real)));
     rig.forgetConnections();
     // From NONE the recordings are of entries that begin with any packet.
-    IpvsSysctls.Builder knobs = IpvsSysctls.IPVS.with();
+    IpvsSysctls.Builder knobs = IpvsSysctls.IPVS.toBuilder();
     assertThat(knobs.set("sloppy_sctp", none ? 1 : 0)).isTrue();
     // The recorded entries were made to go on, as some are CLOSED.
     assertThat(knobs.set("conn_reuse_mode", 0)).isTrue();
-    rig.plane.set(knobs.build());
+    rig.plane.setSysctls(knobs.build());
     if (!none) {
       var _ = rig.send(hook, Frame.sctp(1).at("192.0.2.10", 3868));
-      force(rig.plane.maps().embryos, state(row[3]));
+      force(rig.plane.maps().halfOpenConnections, state(row[3]));
     }
     Frame frame = Frame.sctp(chunk(row[4].substring(2)));
     if (row[4].startsWith("o:")) {

@@ -6,12 +6,12 @@ import dev.sluice.config.model.forwarding.ConnectionLimits.SynProxy;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.lvs.ServerChoice;
-import dev.sluice.lvs.ServerChoice.Reason;
+import dev.sluice.lvs.PredictedServerChoice;
+import dev.sluice.lvs.PredictedServerChoice.Reason;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Access;
+import dev.sluice.lvs.ServiceTable.Activation;
 import dev.sluice.lvs.ServiceTable.Features;
-import dev.sluice.lvs.ServiceTable.Force;
 import dev.sluice.lvs.ServiceTable.LostServer;
 import dev.sluice.lvs.ServiceTable.MarkRule;
 import dev.sluice.lvs.ServiceTable.Persistence;
@@ -75,12 +75,12 @@ class ServerQuestionFuzzTest {
           new Features(
               false,
               null,
-              Timeouts.PLANE,
+              Timeouts.PLANE_DEFAULTS,
               any(List.of(LostServer.values())),
               Access.EVERYBODY,
               random.nextInt(2) * 5,
               SynProxy.OFF,
-              Force.ALWAYS);
+              Activation.ALWAYS);
       all.add(
           new ServiceTable.Service(
               key,
@@ -102,17 +102,17 @@ class ServerQuestionFuzzTest {
       var key = new RealKey(Rig.ip(service.ipv6() ? "2001:db8:2::" + i : "10.2.0." + i), 0);
       Real real = SampleServers.of(key, random.nextInt(4), method, random.nextInt(2) * 3L, 0);
       if (random.nextInt(8) > 0) {
-        reals.add(random.nextInt(5) == 0 ? real.asLost() : real);
+        reals.add(random.nextInt(5) == 0 ? real.asFailed() : real);
       }
     }
     return reals;
   }
 
   /** A packet of one of few clients to one of the services. */
-  private ServerChoice.Packet packet() {
+  private PredictedServerChoice.Packet packet() {
     VirtualServer.Key to = any(SERVICES);
     String client = (to.ipv6() ? "2001:db8:c::" : "198.51.100.") + random.nextInt(1, 5);
-    return new ServerChoice.Packet(
+    return new PredictedServerChoice.Packet(
         Rig.ip(client),
         random.nextInt(1000, 1006),
         to.mark() == 0 ? to.address() : Rig.ip(MARKED),
@@ -121,7 +121,7 @@ class ServerQuestionFuzzTest {
         0);
   }
 
-  private static byte[] frame(ServerChoice.Packet p, int flags) {
+  private static byte[] frame(PredictedServerChoice.Packet p, int flags) {
     String client = p.client().getHostAddress();
     String vip = p.destination().getHostAddress();
     if (vip.contains(":")) {
@@ -138,12 +138,12 @@ class ServerQuestionFuzzTest {
   }
 
   /** The last byte of the server's address; 0: none, and the client may get an error. */
-  private static int send(Rig rig, ServerChoice.Packet packet, int flags) {
+  private static int send(Rig rig, PredictedServerChoice.Packet packet, int flags) {
     Rig.Outcome out = rig.send(Hook.XDP, frame(packet, flags));
     return out.forwarded(Hook.XDP) && !out.refused() && out.server() > 10 ? out.server() : 0;
   }
 
-  private static boolean isOpen(ServerChoice choice) {
+  private static boolean isOpen(PredictedServerChoice choice) {
     return choice.reason() instanceof Reason.Connection(String state, long _)
         && state.equals("ESTABLISHED");
   }
@@ -164,12 +164,12 @@ class ServerQuestionFuzzTest {
           rig.plane.tick();
           rig.resolve();
         }
-        ServerChoice.Packet packet = packet();
+        PredictedServerChoice.Packet packet = packet();
         if (random.nextInt(3) == 0) {
           int _ = send(rig, packet, any(List.of(Frame.ACK, Frame.FIN | Frame.ACK, Frame.RST)));
           continue;
         }
-        ServerChoice choice = ServerQuestionTest.ask(rig, packet);
+        PredictedServerChoice choice = ServerQuestionTest.ask(rig, packet);
         assertThat(ServerQuestionTest.server(choice))
             .as("seed %d, packet %d: %s gets %s", SEED, i, packet, choice)
             .isEqualTo(send(rig, packet, isOpen(choice) ? Frame.ACK : Frame.SYN));

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
-import dev.sluice.lvs.ServerChoice;
-import dev.sluice.lvs.ServerChoice.Reason;
+import dev.sluice.lvs.PredictedServerChoice;
+import dev.sluice.lvs.PredictedServerChoice.Reason;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Features;
 import dev.sluice.lvs.ServiceTable.Persistence;
@@ -30,9 +30,9 @@ class ServerQuestionTest {
   private static final String CLIENT = "198.51.100.1";
 
   /** Asks, and looks whether anything is another than before. */
-  static ServerChoice ask(Rig rig, ServerChoice.Packet packet) {
+  static PredictedServerChoice ask(Rig rig, PredictedServerChoice.Packet packet) {
     List<byte[]> before = tables(rig);
-    ServerChoice choice = rig.plane.choice(packet);
+    PredictedServerChoice choice = rig.plane.predictServer(packet);
     List<byte[]> after = tables(rig);
     for (int i = 0; i < before.size(); i++) {
       assertThat(after.get(i)).as("table %d", i).isEqualTo(before.get(i));
@@ -46,16 +46,16 @@ class ServerQuestionTest {
     return Stream.concat(
             Stream.of(
                     maps.services,
-                    maps.pool,
+                    maps.schedulePool,
                     maps.reals,
                     maps.loads,
-                    maps.owns,
+                    maps.perCpuSlots,
                     maps.traffic,
                     maps.connections,
                     maps.clients6,
-                    maps.embryos,
-                    maps.embryos6,
-                    maps.presence,
+                    maps.halfOpenConnections,
+                    maps.halfOpenClients6,
+                    maps.connectionFilters,
                     maps.config,
                     maps.map("hints").mmap())
                 .map(segment -> segment.toArray(JAVA_BYTE)),
@@ -64,14 +64,14 @@ class ServerQuestionTest {
         .toList();
   }
 
-  private static ServerChoice ask(Rig rig, String client, int port) {
+  private static PredictedServerChoice ask(Rig rig, String client, int port) {
     return ask(
         rig,
-        new ServerChoice.Packet(
+        new PredictedServerChoice.Packet(
             Rig.ip(client), port, Rig.WEB.address(), Rig.WEB.port(), Protocol.TCP, 0));
   }
 
-  private static ServerChoice ask(Rig rig, int port) {
+  private static PredictedServerChoice ask(Rig rig, int port) {
     return ask(rig, CLIENT, port);
   }
 
@@ -81,10 +81,10 @@ class ServerQuestionTest {
   }
 
   /** The last byte of the server's address; 0: none. */
-  static int server(ServerChoice choice) {
+  static int server(PredictedServerChoice choice) {
     RealKey real = choice.real();
     byte[] address = real == null ? new byte[1] : real.address().getAddress();
-    return choice.served() ? address[address.length - 1] & 0xff : 0;
+    return choice.isServed() ? address[address.length - 1] & 0xff : 0;
   }
 
   private static ServiceTable web(Persistence persistence, List<Real> reals) {
@@ -106,12 +106,12 @@ class ServerQuestionTest {
       for (List<Real> reals : List.of(Rig.reals(3, 1, 2), List.of(Rig.real(11, 1), limited))) {
         rig.apply(Rig.table(Rig.WEB, scheduler, reals));
         for (int port = 20000 + 100 * reals.size(); port % 100 < 20; port++) {
-          ServerChoice first = ask(rig, port);
+          PredictedServerChoice first = ask(rig, port);
           for (int i = 0; i < 10; i++) {
             assertThat(ask(rig, port)).isEqualTo(first);
           }
           assertThat(server(first)).isEqualTo(send(rig, port, Frame.SYN));
-          assertThat(first.reason()).isEqualTo(first.served() ? new Reason.Scheduled() : null);
+          assertThat(first.reason()).isEqualTo(first.isServed() ? new Reason.Scheduled() : null);
         }
       }
     }
@@ -125,11 +125,13 @@ class ServerQuestionTest {
       assertThat(ask(rig, 20000).reason()).isEqualTo(new Reason.Connection("SYN_RECV", 60));
       assertThat(send(rig, 20000, Frame.ACK)).isEqualTo(server);
       List<Real> reals = new ArrayList<>(Rig.reals(1, 1));
-      reals.replaceAll(
-          r -> r.key().address().getAddress()[3] == server ? r.as(ServiceTable.Lost.DRAINED) : r);
+      reals.replaceAll(r ->
+          r.key().address().getAddress()[3] == server
+              ? r.withExclusion(ServiceTable.Exclusion.DRAINED)
+              : r);
       rig.apply(web(Persistence.NONE, reals));
       rig.plane.setClock(1100);
-      ServerChoice choice = ask(rig, 20000);
+      PredictedServerChoice choice = ask(rig, 20000);
       assertThat(choice.reason()).isEqualTo(new Reason.Connection("ESTABLISHED", 800));
       assertThat(server(choice)).isEqualTo(server).isEqualTo(send(rig, 20000, Frame.ACK));
       // Without a port it is one without a connection.
@@ -144,11 +146,11 @@ class ServerQuestionTest {
       int server = send(rig, 20000, Frame.SYN);
       rig.plane.setClock(1100);
       for (String client : List.of(CLIENT, "198.51.100.200")) {
-        ServerChoice choice = ask(rig, client, 0);
+        PredictedServerChoice choice = ask(rig, client, 0);
         assertThat(choice.reason()).isEqualTo(new Reason.Persistence(200));
         assertThat(server(choice)).isEqualTo(server);
       }
-      ServerChoice stranger = ask(rig, "198.51.101.1", 0);
+      PredictedServerChoice stranger = ask(rig, "198.51.101.1", 0);
       assertThat(stranger.reason()).isEqualTo(new Reason.Scheduled());
       assertThat(server(stranger)).isNotEqualTo(server);
     }

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.config.model.forwarding.ConnectionLimits.SynProxy;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Access;
+import dev.sluice.lvs.ServiceTable.Activation;
 import dev.sluice.lvs.ServiceTable.Features;
-import dev.sluice.lvs.ServiceTable.Force;
 import dev.sluice.lvs.ServiceTable.LostServer;
 import dev.sluice.lvs.ServiceTable.Persistence;
 import dev.sluice.lvs.ServiceTable.Prefix;
@@ -15,7 +15,7 @@ import dev.sluice.lvs.ServiceTable.Scheduling;
 import dev.sluice.lvs.ServiceTable.Timeouts;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
-import dev.sluice.plane.xdp.layout.AccessLists;
+import dev.sluice.plane.xdp.layout.AccessListTrie;
 import dev.sluice.plane.xdp.layout.Verdict;
 import dev.sluice.plane.xdp.options.IpvsSysctls;
 import java.util.List;
@@ -44,7 +44,14 @@ class ServiceOptionsTest {
 
   private static Features access(Access access) {
     return new Features(
-        false, null, Timeouts.PLANE, LostServer.PLANE, access, 0, SynProxy.OFF, Force.ALWAYS);
+        false,
+        null,
+        Timeouts.PLANE_DEFAULTS,
+        LostServer.PLANE,
+        access,
+        0,
+        SynProxy.OFF,
+        Activation.ALWAYS);
   }
 
   private static Prefix net(String address, int bits) {
@@ -87,9 +94,9 @@ class ServiceOptionsTest {
   }
 
   @Test
-  void aServiceOutOfForceIsAsIfItWereNotThere() {
+  void anInactiveServiceIsIgnored() {
     ServiceTable on = table(PLAIN, Rig.reals(1, 1));
-    ServiceTable off = table(PLAIN.in(Force.NEVER), Rig.reals(1, 1));
+    ServiceTable off = table(PLAIN.withActivation(Activation.NEVER), Rig.reals(1, 1));
     try (Rig rig = Rig.open()) {
       rig.apply(off);
       assertThat(passes(rig, 1)).as("never in force").isTrue();
@@ -120,7 +127,7 @@ class ServiceOptionsTest {
             Access.EVERYBODY,
             0,
             SynProxy.OFF,
-            Force.ALWAYS);
+            Activation.ALWAYS);
     try (Rig rig = Rig.open()) {
       rig.apply(table(own, Rig.reals(1, 1)));
       var _ = rig.send(Hook.XDP, Frame.tcp().flags(Frame.SYN));
@@ -150,11 +157,18 @@ class ServiceOptionsTest {
   void lostConnections(LostServer lost, boolean expireNodest, Verdict.Action expected) {
     var own =
         new Features(
-            false, null, Timeouts.PLANE, lost, Access.EVERYBODY, 0, SynProxy.OFF, Force.ALWAYS);
+            false,
+            null,
+            Timeouts.PLANE_DEFAULTS,
+            lost,
+            Access.EVERYBODY,
+            0,
+            SynProxy.OFF,
+            Activation.ALWAYS);
     try (Rig rig = Rig.open()) {
-      IpvsSysctls.Builder knobs = IpvsSysctls.IPVS.with();
+      IpvsSysctls.Builder knobs = IpvsSysctls.IPVS.toBuilder();
       assertThat(knobs.set("expire_nodest_conn", expireNodest ? 1 : 0)).isTrue();
-      rig.plane.set(knobs.build());
+      rig.plane.setSysctls(knobs.build());
       rig.apply(table(own, List.of(Rig.real(11, 1))));
       var _ = rig.send(Hook.XDP, Frame.tcp().flags(Frame.SYN));
       assertThat(rig.send(Hook.XDP, Frame.tcp().flags(Frame.ACK)).server()).isEqualTo(11);
@@ -181,9 +195,9 @@ class ServiceOptionsTest {
   void aNewMasterAdoptsConnectionsWhereTheChoiceIsAFunction(String scheduler) {
     try (Rig old = Rig.open();
         Rig fresh = Rig.open()) {
-      IpvsSysctls.Builder knobs = IpvsSysctls.SLUICE.with();
+      IpvsSysctls.Builder knobs = IpvsSysctls.SLUICE.toBuilder();
       assertThat(knobs.set("sloppy_tcp", 1)).isTrue();
-      fresh.plane.set(knobs.build());
+      fresh.plane.setSysctls(knobs.build());
       List<Real> reals = Rig.reals(1, 1, 1);
       old.apply(Rig.table(Rig.WEB, scheduler, reals));
       fresh.apply(Rig.table(Rig.WEB, scheduler, reals));
@@ -203,12 +217,12 @@ class ServiceOptionsTest {
         new Features(
             false,
             null,
-            Timeouts.PLANE,
+            Timeouts.PLANE_DEFAULTS,
             LostServer.PLANE,
             Access.EVERYBODY,
             10,
             SynProxy.OFF,
-            Force.ALWAYS);
+            Activation.ALWAYS);
     try (Rig rig = Rig.open()) {
       rig.apply(table(guarded, Rig.reals(1, 1)));
       for (int second = 0; second < 3; second++) {
@@ -237,14 +251,14 @@ class ServiceOptionsTest {
       Predicate<Access> fits =
           lists -> rig.plane.apply(table(access(lists), Rig.reals(1, 1))).leftOut().isEmpty();
       rig.apply(table(access(wide), Rig.reals(1, 1)));
-      var others = new AccessLists(rig.plane.maps().map("access"), false);
+      var others = new AccessListTrie(rig.plane.maps().map("access"), false);
       var filling =
           new Access(
               IntStream.range(2, 65_536)
                   .mapToObj(i -> net("10.0." + (i >> 8) + "." + (i & 255), 32))
                   .toList(),
               List.of());
-      others.change(999, Access.EVERYBODY, filling);
+      others.replaceList(999, Access.EVERYBODY, filling);
 
       assertThat(fits.test(narrow)).as("in the place of the old list").isTrue();
       assertThat(welcome(rig, "198.51.100.1", 1)).isTrue();
@@ -259,7 +273,7 @@ class ServiceOptionsTest {
         assertThat(fits.test(first)).isFalse();
         assertThat(welcome(rig, "198.51.100.9", 3)).isFalse();
       }
-      others.change(999, filling, Access.EVERYBODY);
+      others.replaceList(999, filling, Access.EVERYBODY);
       assertThat(fits.test(longer)).isTrue();
       assertThat(welcome(rig, "198.51.100.3", 4)).isTrue();
     }

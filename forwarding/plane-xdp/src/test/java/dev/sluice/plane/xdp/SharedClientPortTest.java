@@ -15,11 +15,11 @@ import dev.sluice.config.model.forwarding.FullNat.ClientAddress;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.forwarding.Tunnel;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.lab.Command;
-import dev.sluice.linux.socket.TcpProbe;
+import dev.sluice.lab.ExternalCommand;
+import dev.sluice.linux.socket.TcpAckProbe;
 import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.Exclusion;
 import dev.sluice.lvs.ServiceTable.Features;
-import dev.sluice.lvs.ServiceTable.Lost;
 import dev.sluice.lvs.ServiceTable.MarkRule;
 import dev.sluice.lvs.ServiceTable.Persistence;
 import dev.sluice.lvs.ServiceTable.Ports;
@@ -81,7 +81,7 @@ class SharedClientPortTest {
   static void openNet() {
     Assumptions.assumeTrue(Rig.isRoot(), "needs root");
     Assumptions.assumeTrue(
-        Stream.of("ip", "ethtool").allMatch(name -> Command.find(name).isPresent()),
+        Stream.of("ip", "ethtool").allMatch(name -> ExternalCommand.find(name).isPresent()),
         "needs iproute2 and ethtool");
     net = new ForwardNet();
   }
@@ -122,7 +122,7 @@ class SharedClientPortTest {
             ? FullNat.PLAIN
             : new FullNat(List.of(Rig.ip(family.locals + 1)), ClientAddress.HIDDEN);
     var address = new RealKey(Rig.ip(family.server), serverPort);
-    var server = new Real(address, 1, method, 0, 0, Tunnel.ipip(), seen, Lost.NO);
+    var server = new Real(address, 1, method, 0, 0, Tunnel.ipip(), seen, Exclusion.NONE);
     Features features = key.protocol() == Protocol.UDP ? Features.NONE : r.features;
     var vip =
         new ServiceTable.Prefix(Rig.ip(vipWithLastDigit(0)), family == Family.IPV6 ? 120 : 24);
@@ -153,8 +153,8 @@ class SharedClientPortTest {
       return atServer.answer(SERVER_FIRST + 1, atServer.sequence() + 1, flags);
     }
 
-    TcpProbe probe() {
-      return new TcpProbe(
+    TcpAckProbe probe() {
+      return new TcpAckProbe(
           new InetSocketAddress(Rig.ip(atServer.from()), atServer.port()),
           new InetSocketAddress(Rig.ip(atServer.to()), atServer.toPort()));
     }
@@ -228,7 +228,7 @@ class SharedClientPortTest {
 
   @ParameterizedTest
   @EnumSource
-  void aStaleEntryGivesWayToTheRepeatedSyn(Kind kind) {
+  void aStaleEntryIsReplacedByTheRepeatedSyn(Kind kind) {
     run((_, r) -> {
       serve(r, kind);
       assertStaleEntryGivesWay(r, connect(r, 30_000), 2001);
@@ -274,7 +274,7 @@ class SharedClientPortTest {
   }
 
   @Test
-  void aStaleEntryOfAnotherNatServiceGivesWayToo() {
+  void aStaleEntryOfAnotherNatServiceIsReplacedToo() {
     run((_, r) -> {
       List<Real> server = List.of(new Real(r.key(1), 1, NAT));
       r.otherServices =
@@ -291,15 +291,15 @@ class SharedClientPortTest {
   void aProbeReachesItsServerFromTheClientsAddress() {
     ForwardNet network = Objects.requireNonNull(net);
     var probe =
-        new TcpProbe(
+        new TcpAckProbe(
             new InetSocketAddress(Rig.ip(family.clients + 1), CLIENT_PORT),
             new InetSocketAddress(Rig.ip(family.server), 8080));
     boolean _ =
         network.inDirector(() -> {
-          TcpProbe.sendTransparently(List.of(probe));
+          TcpAckProbe.sendTransparently(List.of(probe));
           return true;
         });
-    var heard = new ForwardNet.Heard();
+    var heard = new ForwardNet.Received();
     network.await(heard, 0, 1);
     assertThat(Segment.of(heard.server.getFirst()))
         .extracting(Segment::from, Segment::port, Segment::toPort, Segment::flags)

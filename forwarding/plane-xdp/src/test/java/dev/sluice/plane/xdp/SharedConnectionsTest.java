@@ -16,12 +16,12 @@ import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.ServiceTable.Scheduling;
 import dev.sluice.lvs.connection.ConnectionState;
 import dev.sluice.lvs.connection.ConnectionStore;
-import dev.sluice.lvs.connection.ConnectionStore.Entered;
-import dev.sluice.lvs.connection.SharedConnection;
+import dev.sluice.lvs.connection.ConnectionStore.InsertResult;
+import dev.sluice.lvs.connection.SyncedConnection;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import dev.sluice.plane.xdp.layout.Layout;
-import dev.sluice.plane.xdp.maps.TableResizer;
+import dev.sluice.plane.xdp.maps.ConnectionTableResizer;
 import dev.sluice.plane.xdp.options.IpvsSysctls;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -133,18 +133,18 @@ class SharedConnectionsTest {
         .bytes();
   }
 
-  private static List<SharedConnection> changed(ConnectionStore store, long after) {
-    List<SharedConnection> all = new ArrayList<>();
+  private static List<SyncedConnection> changed(ConnectionStore store, long after) {
+    List<SyncedConnection> all = new ArrayList<>();
     for (long from = 0; from >= 0; ) {
-      ConnectionStore.Page page = store.changed(after, from);
+      ConnectionStore.Page page = store.readChanges(after, from);
       all.addAll(page.connections());
       from = page.next();
     }
     return all;
   }
 
-  private static Entered copy(Rig from, long after, Rig to) {
-    return to.plane.connectionStore().enter(changed(from.plane.connectionStore(), after));
+  private static InsertResult copy(Rig from, long after, Rig to) {
+    return to.plane.connectionStore().insert(changed(from.plane.connectionStore(), after));
   }
 
   @Test
@@ -162,9 +162,9 @@ class SharedConnectionsTest {
         faithful.add(server(one, faithful(i, 1024, Frame.SYN)));
         calls.add(server(one, invite(i, 5060)));
       }
-      long look = one.plane.connectionStore().look();
-      Entered entered = copy(one, 0, other);
-      assertThat(entered.unknown() + entered.homeless()).isZero();
+      long look = one.plane.connectionStore().scan();
+      InsertResult entered = copy(one, 0, other);
+      assertThat(entered.unknownService() + entered.tableFull()).isZero();
 
       assertThat(servers(other, Frame.ACK)).isEqualTo(servers);
       for (int i = 0; i < 20; i++) {
@@ -203,10 +203,10 @@ class SharedConnectionsTest {
           three.services().stream().map(ServiceTable.Service::key).collect(Collectors.toSet());
       ConnectionStore store = one.plane.connectionStore();
       one.apply(three);
-      long _ = store.look(all); // the first one withholds nothing
+      long _ = store.scan(all); // the first one withholds nothing
       List<Integer> servers = servers(one, Frame.SYN);
       assertThat(servers(one, Frame.ACK)).isEqualTo(servers).doesNotContain(-1);
-      long first = store.look(all);
+      long first = store.scan(all);
       assertThat(changed(store, 0))
           .hasSize(CLIENTS / 3)
           .allMatch(c -> c.server().method() == ForwardingMethod.NAT);
@@ -219,18 +219,18 @@ class SharedConnectionsTest {
               IntStream.range(0, CLIENTS)
                   .filter(i -> i % 3 != 1 && !now.get(i).equals(servers.get(i)))
                   .count();
-      long second = store.look(all);
+      long second = store.scan(all);
       assertThat(moved).isBetween(CLIENTS / 12, CLIENTS / 3);
       assertThat(changed(store, first)).hasSize(moved);
 
       other.forgetConnections();
-      IpvsSysctls.Builder knobs = IpvsSysctls.SLUICE.with();
+      IpvsSysctls.Builder knobs = IpvsSysctls.SLUICE.toBuilder();
       assertThat(knobs.set("sloppy_tcp", 1)).isTrue();
-      other.plane.set(knobs.build());
+      other.plane.setSysctls(knobs.build());
       copy(one, 0, other);
       assertThat(servers(other, Frame.ACK)).isEqualTo(servers);
 
-      long _ = store.look(Set.of());
+      long _ = store.scan(Set.of());
       assertThat(changed(store, second)).hasSize(2 * CLIENTS / 3 - moved);
     }
   }
@@ -247,8 +247,9 @@ class SharedConnectionsTest {
       other.plane.awaitConnections(true);
       assertThat(other.send(Hook.XDP, segment(0, Frame.ACK)).dropped(Hook.XDP)).isTrue();
 
-      Entered entered = other.plane.connectionStore().enter(one.plane.connectionStore().halfOpen());
-      assertThat(entered.taken()).isEqualTo(CLIENTS);
+      InsertResult entered =
+          other.plane.connectionStore().insert(one.plane.connectionStore().halfOpen());
+      assertThat(entered.inserted()).isEqualTo(CLIENTS);
       assertThat(servers(other, Frame.ACK)).isEqualTo(servers);
       other.plane.awaitConnections(false);
       assertThat(other.send(Hook.XDP, segment(CLIENTS, Frame.ACK)).passed(Hook.XDP)).isTrue();
@@ -265,11 +266,11 @@ class SharedConnectionsTest {
         assertThat(server(one, marked(i, Frame.SYN))).isEqualTo(11);
         assertThat(server(one, marked(i, Frame.ACK))).isEqualTo(11);
       }
-      long _ = one.plane.connectionStore().look();
+      long _ = one.plane.connectionStore().scan();
       // The first round reads all addresses, later ones look each up.
       assertThat(changed(one.plane.connectionStore(), 0))
           .isEqualTo(changed(one.plane.connectionStore(), 0));
-      assertThat(copy(one, 0, other).taken()).isEqualTo(10);
+      assertThat(copy(one, 0, other).inserted()).isEqualTo(10);
       assertThat(askers(one)).hasSize(10);
       assertThat(askers(other)).isEqualTo(askers(one));
     }
@@ -306,34 +307,34 @@ class SharedConnectionsTest {
   }
 
   @Test
-  void onlyWhatChangedIsToldAgain() {
+  void onlyChangesAreSentAgain() {
     try (Rig rig = Rig.open()) {
       rig.apply(table(3));
       ConnectionStore store = rig.plane.connectionStore();
       var _ = servers(rig, Frame.SYN);
-      long first = store.look();
+      long first = store.scan();
       assertThat(changed(store, 0)).as("half open").isEmpty();
       var _ = servers(rig, Frame.ACK);
-      long second = store.look();
+      long second = store.scan();
       assertThat(changed(store, first)).hasSize(CLIENTS);
 
       rig.plane.setClock(1001);
       var _ = servers(rig, Frame.ACK);
-      long grown = store.look();
+      long grown = store.scan();
       assertThat(changed(store, second)).as("they have proved to live").hasSize(CLIENTS);
       rig.plane.setClock(1002);
       var _ = servers(rig, Frame.ACK);
-      long third = store.look();
+      long third = store.scan();
       assertThat(changed(store, grown)).as("packets alone").isEmpty();
       var _ = server(rig, segment(0, Frame.FIN | Frame.ACK));
-      long fourth = store.look();
+      long fourth = store.scan();
       assertThat(changed(store, third))
           .singleElement()
           .satisfies(c -> assertThat(c.state()).isEqualTo(ConnectionState.FIN_WAIT));
 
       rig.plane.setClock(1002 + 900 / 8 + 2);
       var _ = server(rig, segment(6, Frame.ACK));
-      long fifth = store.look();
+      long fifth = store.scan();
       assertThat(changed(store, fourth))
           .as("it lives, and must not expire elsewhere")
           .singleElement()
@@ -344,18 +345,18 @@ class SharedConnectionsTest {
   }
 
   @Test
-  void whatAnotherTellsIsNotToldBack() {
+  void receivedEntriesAreNotSentBack() {
     try (Rig one = Rig.open();
         Rig other = Rig.open()) {
       one.apply(table(3));
       other.apply(table(3));
       var _ = servers(one, Frame.SYN);
       List<Integer> servers = servers(one, Frame.ACK);
-      long _ = one.plane.connectionStore().look();
+      long _ = one.plane.connectionStore().scan();
       ConnectionStore store = other.plane.connectionStore();
-      long before = store.look();
+      long before = store.scan();
       var _ = copy(one, 0, other);
-      long after = store.look();
+      long after = store.scan();
       assertThat(changed(store, before)).isEmpty();
       assertThat(changed(store, 0)).as("for a third one that begins").hasSize(CLIENTS);
 
@@ -363,27 +364,27 @@ class SharedConnectionsTest {
       other.plane.setClock(1200);
       assertThat(server(other, segment(0, Frame.ACK))).isEqualTo(servers.getFirst());
       assertThat(server(other, segment(1, Frame.FIN | Frame.ACK))).isEqualTo(servers.get(1));
-      long _ = store.look();
+      long _ = store.scan();
       assertThat(changed(store, after)).hasSize(2);
     }
   }
 
   @Test
-  void newsCountAlsoWhenClocksDifferALittle() {
+  void updatesApplyDespiteSmallClockDifferences() {
     try (Rig one = Rig.open();
         Rig other = Rig.open()) {
       one.apply(table(3));
       other.apply(table(3));
       var _ = server(one, segment(0, Frame.SYN));
       var _ = server(one, segment(0, Frame.ACK));
-      long first = one.plane.connectionStore().look();
+      long first = one.plane.connectionStore().scan();
       var _ = copy(one, 0, other);
       var _ = server(one, segment(0, Frame.FIN | Frame.ACK));
-      long _ = one.plane.connectionStore().look();
+      long _ = one.plane.connectionStore().scan();
       other.plane.setClock(999.8);
       var _ = copy(one, first, other);
       assertThat(changed(other.plane.connectionStore(), 0)).isEmpty(); // nobody looked yet
-      long _ = other.plane.connectionStore().look();
+      long _ = other.plane.connectionStore().scan();
       assertThat(changed(other.plane.connectionStore(), 0))
           .singleElement()
           .satisfies(c -> assertThat(c.state()).isEqualTo(ConnectionState.FIN_WAIT));
@@ -392,27 +393,27 @@ class SharedConnectionsTest {
 
   /** So that nobody takes its last connections for a difference between configurations. */
   @Test
-  void aServerThatWasRemovedIsToldAsSuch() {
+  void aRemovedServerIsSentAsRemoved() {
     try (Rig rig = Rig.open()) {
       rig.apply(table(3));
       ConnectionStore store = rig.plane.connectionStore();
       var _ = servers(rig, Frame.SYN);
       var _ = servers(rig, Frame.ACK);
-      long first = store.look();
+      long first = store.scan();
       assertThat(changed(store, 0)).noneMatch(c -> c.server().removed());
       rig.apply(table(2));
-      long second = store.look();
+      long second = store.scan();
       assertThat(changed(store, first)).isEmpty();
-      assertThat(store.removed(first))
+      assertThat(store.removedServers(first))
           .as("one of each service but the last")
           .hasSize(8)
-          .allMatch(SharedConnection.Server::removed);
-      assertThat(store.removed(second)).isEmpty();
+          .allMatch(SyncedConnection.Server::removed);
+      assertThat(store.removedServers(second)).isEmpty();
       assertThat(changed(store, 0).stream().filter(c -> c.server().removed()))
           .hasSizeGreaterThan(CLIENTS / 4);
       rig.apply(table(3));
-      long _ = store.look();
-      assertThat(store.removed(second)).isEmpty();
+      long _ = store.scan();
+      assertThat(store.removedServers(second)).isEmpty();
       assertThat(changed(store, 0)).noneMatch(c -> c.server().removed());
     }
   }
@@ -424,36 +425,36 @@ class SharedConnectionsTest {
       ServiceTable table = table(3);
       rig.apply(table);
       ConnectionStore store = rig.plane.connectionStore();
-      long before = store.look();
+      long before = store.scan();
       rig.apply(ServiceTable.empty());
-      long after = store.look();
-      assertThat(store.removed(before))
+      long after = store.scan();
+      assertThat(store.removedServers(before))
           .hasSize(table.services().stream().mapToInt(service -> service.reals().size()).sum())
-          .allMatch(SharedConnection.Server::removed);
-      assertThat(store.removed(after)).isEmpty();
+          .allMatch(SyncedConnection.Server::removed);
+      assertThat(store.removedServers(after)).isEmpty();
     }
   }
 
   /** A peer that names unknown servers must not take the room of existing ones. */
   @Test
-  void serversThatOnlyOthersKnowTakeAQuarterOfTheRoom() {
+  void remoteOnlyServersTakeAQuarterOfTheCapacity() {
     try (Rig rig = Rig.open()) {
       rig.apply(table(3));
       VirtualServer.Key web = Rig.key(Protocol.TCP, VIP, 80);
-      List<SharedConnection> invented = new ArrayList<>();
+      List<SyncedConnection> invented = new ArrayList<>();
       for (int i = 0; i < 3000; i++) {
         var server =
-            new SharedConnection.Server(
+            new SyncedConnection.Server(
                 web,
                 new RealKey(Rig.ip("10.9." + i / 250 + "." + i % 250), 80),
                 ForwardingMethod.DR);
         invented.add(
-            new SharedConnection(
+            new SyncedConnection(
                 server, 0, 0x0a000000L + i, 1024, ConnectionState.ESTABLISHED, 0, null));
       }
-      Entered entered = rig.plane.connectionStore().enter(invented);
-      assertThat(entered.taken()).isEqualTo(1024 / 4);
-      assertThat(entered.homeless()).isEqualTo(3000 - 1024 / 4);
+      InsertResult entered = rig.plane.connectionStore().insert(invented);
+      assertThat(entered.inserted()).isEqualTo(1024 / 4);
+      assertThat(entered.tableFull()).isEqualTo(3000 - 1024 / 4);
       List<Real> many = new ArrayList<>();
       for (int i = 0; i < 700; i++) {
         many.add(
@@ -476,9 +477,9 @@ class SharedConnectionsTest {
       other.apply(table(2));
       var _ = servers(one, Frame.SYN);
       List<Integer> servers = servers(one, Frame.ACK);
-      long _ = one.plane.connectionStore().look();
-      Entered entered = copy(one, 0, other);
-      assertThat(entered).isEqualTo(new Entered(CLIENTS, 0, 0));
+      long _ = one.plane.connectionStore().scan();
+      InsertResult entered = copy(one, 0, other);
+      assertThat(entered).isEqualTo(new InsertResult(CLIENTS, 0, 0));
       other.apply(table(3));
       assertThat(servers(other, Frame.ACK)).isEqualTo(servers);
     }
@@ -492,8 +493,9 @@ class SharedConnectionsTest {
       other.apply(new ServiceTable(table(3).services().subList(0, 1)));
       var _ = servers(one, Frame.SYN);
       var _ = servers(one, Frame.ACK);
-      long _ = one.plane.connectionStore().look();
-      assertThat(copy(one, 0, other)).isEqualTo(new Entered(CLIENTS / 6, CLIENTS - CLIENTS / 6, 0));
+      long _ = one.plane.connectionStore().scan();
+      assertThat(copy(one, 0, other))
+          .isEqualTo(new InsertResult(CLIENTS / 6, CLIENTS - CLIENTS / 6, 0));
     }
   }
 
@@ -508,14 +510,14 @@ class SharedConnectionsTest {
       for (int i = 0; i < 6; i++) {
         servers.add(server(one, datagram(i)));
       }
-      long first = one.plane.connectionStore().look();
+      long first = one.plane.connectionStore().scan();
       assertThat(changed(one.plane.connectionStore(), 0)).as("question and answer").isEmpty();
       one.plane.setClock(1001);
       for (int i = 0; i < 6; i++) {
         assertThat(server(one, datagram(i))).isEqualTo(servers.get(i));
       }
-      long _ = one.plane.connectionStore().look();
-      assertThat(copy(one, first, other)).isEqualTo(new Entered(6, 0, 0));
+      long _ = one.plane.connectionStore().scan();
+      assertThat(copy(one, first, other)).isEqualTo(new InsertResult(6, 0, 0));
       for (int i = 5; i >= 0; i--) {
         assertThat(server(other, datagram(i))).isEqualTo(servers.get(i));
       }
@@ -527,7 +529,7 @@ class SharedConnectionsTest {
   }
 
   @Test
-  void aSmallerTableTakesWhatItHasRoomFor() {
+  void aSmallerTableAcceptsEntriesUpToItsCapacity() {
     int clients = 3000;
     try (Rig one = Rig.open(Rig.options().withTables(1 << 13, 1 << 13));
         Rig other = Rig.open(Rig.options().withTables(1 << 10, 1 << 10))) {
@@ -540,25 +542,25 @@ class SharedConnectionsTest {
               server(one, Frame.tcp().from(0x0a000000 + i, 1024).at(VIP, 80).flags(flags).bytes());
         }
       }
-      long _ = one.plane.connectionStore().look();
-      Entered entered = copy(one, 0, other);
-      assertThat(entered.taken() + entered.homeless()).isEqualTo(clients);
-      assertThat(entered.taken()).isBetween(1000, 2048);
-      long _ = other.plane.connectionStore().look();
-      assertThat(changed(other.plane.connectionStore(), 0)).hasSize(entered.taken());
+      long _ = one.plane.connectionStore().scan();
+      InsertResult entered = copy(one, 0, other);
+      assertThat(entered.inserted() + entered.tableFull()).isEqualTo(clients);
+      assertThat(entered.inserted()).isBetween(1000, 2048);
+      long _ = other.plane.connectionStore().scan();
+      assertThat(changed(other.plane.connectionStore(), 0)).hasSize(entered.inserted());
     }
   }
 
   @Test
-  void aClosedPlaneHasNothingMoreToTell() {
+  void aClosedPlaneSendsNothing() {
     Rig rig = Rig.open();
     rig.apply(table(3));
     ConnectionStore store = rig.plane.connectionStore();
     var _ = servers(rig, Frame.SYN);
     var _ = servers(rig, Frame.ACK);
-    long look = store.look();
+    long look = store.scan();
     rig.close();
-    assertThat(store.look()).isEqualTo(look);
+    assertThat(store.scan()).isEqualTo(look);
     assertThat(changed(store, 0)).isEmpty();
   }
 
@@ -567,17 +569,17 @@ class SharedConnectionsTest {
     try (Rig rig = Rig.open(Rig.options().withTables(1 << 13, 1 << 13))) {
       rig.apply(table(3));
       ConnectionStore store = rig.plane.connectionStore();
-      long before = store.look();
+      long before = store.scan();
       for (int i = 0; i < 4200; i++) {
         assertThat(server(rig, segment(6 * i, Frame.SYN)))
             .isEqualTo(server(rig, segment(6 * i, Frame.ACK)));
       }
-      long look = store.look();
-      ConnectionStore.Page first = store.changed(before, 0);
+      long look = store.scan();
+      ConnectionStore.Page first = store.readChanges(before, 0);
       var _ = server(rig, segment(0, Frame.FIN | Frame.ACK));
-      long _ = store.look();
+      long _ = store.scan();
 
-      assertThat(store.changed(before, first.next()).connections())
+      assertThat(store.readChanges(before, first.next()).connections())
           .hasSize(4200 - first.connections().size());
       assertThat(changed(store, look)).hasSize(1);
     }
@@ -593,8 +595,8 @@ class SharedConnectionsTest {
         int _ = server(rig, segment(i, Frame.ACK));
       }
       ConnectionStore store = rig.plane.connectionStore();
-      long before = store.look();
-      var size = new TableResizer(rig.plane.maps());
+      long before = store.scan();
+      var size = new ConnectionTableResizer(rig.plane.maps());
       int sets = size.sets();
       rig.plane.tick();
       assertThat(size.sets()).isGreaterThan(sets);
@@ -602,7 +604,7 @@ class SharedConnectionsTest {
         int _ = server(rig, segment(i, Frame.RST));
       }
 
-      long _ = store.look();
+      long _ = store.scan();
 
       assertThat(
               changed(store, before).stream()

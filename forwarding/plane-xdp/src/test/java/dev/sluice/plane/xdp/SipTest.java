@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.lvs.Plane.Connection;
+import dev.sluice.lvs.DataPlane.Connection;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Features;
 import dev.sluice.lvs.ServiceTable.Persistence;
@@ -100,7 +100,7 @@ class SipTest {
       rig.apply(table(true, 24));
       var _ = send(rig, Hook.XDP, 5060, "Call-ID: 1@example.org\r\n");
       Connection template = rig.plane.connections(2).getFirst();
-      assertThat(template.call()).isEqualTo("1@example.org");
+      assertThat(template.callId()).isEqualTo("1@example.org");
       assertThat(template.client()).isEqualTo(Rig.ip("198.51.100.0"));
       assertThat(template.clientPort()).isZero();
       assertThat(template.expiresInSeconds()).isEqualTo(360);

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
-import dev.sluice.plane.xdp.maps.Machine;
+import dev.sluice.plane.xdp.maps.CpuArchitecture;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -48,9 +48,9 @@ class SmallValuesTest {
   @ParameterizedTest
   @EnumSource
   @Tag("rest")
-  void packetsEndTheSameOnEachMachine(Hook hook) {
-    try (Rig arm = Rig.open(Rig.options(), true, Machine.ARM64);
-        Rig x86 = Rig.open(Rig.options(), true, Machine.X86_64)) {
+  void packetsHaveTheSameResultOnEachArchitecture(Hook hook) {
+    try (Rig arm = Rig.open(Rig.options(), true, CpuArchitecture.ARM64);
+        Rig x86 = Rig.open(Rig.options(), true, CpuArchitecture.X86_64)) {
       assertThat(story(arm, hook)).isEqualTo(story(x86, hook));
     }
   }

@@ -2,7 +2,7 @@ package dev.sluice.plane.xdp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.plane.xdp.maps.Machine;
+import dev.sluice.plane.xdp.maps.CpuArchitecture;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -31,7 +31,7 @@ class StackTest {
   private static final int DEEPEST = 8;
 
   /** Maps that a program may refer to ({@code MAX_USED_MAPS}); each data section is one. */
-  private static final int MOST_MAPS = 64;
+  private static final int MAX_MAPS = 64;
 
   private static final int SYMBOLS = 2;
   private static final int RELOCATIONS = 9;
@@ -77,19 +77,19 @@ class StackTest {
 
   @ParameterizedTest
   @MethodSource("objects")
-  void olderKernelsHaveRoomForEachChainOfCallsAndItsMaps(String name) throws IOException {
-    check(name, Machine.here());
+  void eachCallChainFitsTheStackOfOlderKernels(String name) throws IOException {
+    check(name, CpuArchitecture.current());
   }
 
   @ParameterizedTest
   @MethodSource("objects")
   @Tag("rest")
-  void theyHaveRoomOnTheOtherMachine(String name) throws IOException {
+  void callChainsFitOnTheOtherArchitecture(String name) throws IOException {
     check(name, Rig.otherMachine());
   }
 
-  private void check(String name, Machine machine) throws IOException {
-    String object = machine == Machine.ARM64 ? name + "_arm64" : name;
+  private void check(String name, CpuArchitecture machine) throws IOException {
+    String object = machine == CpuArchitecture.ARM64 ? name + "_arm64" : name;
     try (InputStream in =
         Objects.requireNonNull(
             XdpPlane.class.getResourceAsStream("bpf/" + object + ".bpf.o"), object)) {
@@ -99,7 +99,7 @@ class StackTest {
     functions.keySet().forEach(place -> follow(place, "", 0, 1));
     assertThat(tooDeep).isEmpty();
     functions.forEach((place, function) ->
-        assertThat(mapsOf(place)).as(function.name).hasSizeLessThanOrEqualTo(MOST_MAPS));
+        assertThat(mapsOf(place)).as(function.name).hasSizeLessThanOrEqualTo(MAX_MAPS));
     assertThat(functions.keySet())
         .anySatisfy(place -> assertThat(mapsOf(place)).contains("scratch", ".data.config"));
   }

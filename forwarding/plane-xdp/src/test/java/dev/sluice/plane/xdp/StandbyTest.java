@@ -8,11 +8,11 @@ import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Features;
 import dev.sluice.lvs.connection.ConnectionState;
-import dev.sluice.lvs.connection.SharedConnection;
+import dev.sluice.lvs.connection.SyncedConnection;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.SharedMemory;
-import dev.sluice.plane.xdp.maps.TableResizer;
+import dev.sluice.plane.xdp.maps.ConnectionTableResizer;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
@@ -49,14 +49,14 @@ class StandbyTest {
   /** Enters clients of the first server, as a peer does. */
   private void copy(VirtualServer.Key service, ConnectionState state, int first, int count) {
     var server =
-        new SharedConnection.Server(
+        new SyncedConnection.Server(
             service, Rig.reals(1).getFirst().key(), ForwardingMethod.DR, false);
-    int port = state.template() ? 0 : 1024;
-    List<SharedConnection> copies =
+    int port = state.isTemplate() ? 0 : 1024;
+    List<SyncedConnection> copies =
         IntStream.range(first, first + count)
-            .mapToObj(i -> new SharedConnection(server, 0, 0x0a000000L + i, port, state, 0, null))
+            .mapToObj(i -> new SyncedConnection(server, 0, 0x0a000000L + i, port, state, 0, null))
             .toList();
-    assertThat(backup.plane.connectionStore().enter(copies).homeless()).isZero();
+    assertThat(backup.plane.connectionStore().insert(copies).tableFull()).isZero();
   }
 
   /** Returns how many sets were read. */
@@ -125,7 +125,7 @@ class StandbyTest {
   void theTableGrowsAndFollowsAShorterTimeout() {
     standBy(1);
     standBy(4000);
-    assertThat(new TableResizer(backup.plane.maps()).sets()).isEqualTo(SETS);
+    assertThat(new ConnectionTableResizer(backup.plane.maps()).sets()).isEqualTo(SETS);
     assertThat(pass(70)).isZero();
 
     backup.plane.timeouts(new ServiceTable.Timeouts(60, 0, 0));
@@ -148,7 +148,7 @@ class StandbyTest {
   }
 
   @Test
-  void aBusyBackupSweepsUntilItsPeerCalmsDown() {
+  void aBusyBackupSweepsUntilItsPeerIsIdle() {
     backup.apply(
         new ServiceTable(
             List.of(

@@ -66,16 +66,16 @@ class SweepTest {
       tick(rig, 1000, 1001);
       IntStream.rangeClosed(1, 20).forEach(client -> send(rig, client, 1024));
       var seen = rig.plane.handshakes(Set.of(Rig.DNS)).get(Rig.DNS).getFirst();
-      assertThat(seen.received()).isEqualTo(seen.opened()).isOne();
+      assertThat(seen.clientPackets()).isEqualTo(seen.opened()).isOne();
 
       tick(rig, 1001, 1002);
       seen = rig.plane.handshakes(Set.of(Rig.DNS)).get(Rig.DNS).getFirst();
-      assertThat(seen.received()).isEqualTo(seen.opened()).isEqualTo(21);
+      assertThat(seen.clientPackets()).isEqualTo(seen.opened()).isEqualTo(21);
     }
   }
 
   @Test
-  void aTableRestsUntilSomethingChangesOrCanExpire() {
+  void aTableIsNotSweptUntilSomethingChangesOrCanExpire() {
     try (Rig rig = open()) {
       rig.apply(Rig.table(Rig.DNS, "rr", Rig.reals(1)));
       rig.plane.timeouts(new ServiceTable.Timeouts(0, 0, 50));

@@ -2,7 +2,7 @@ package dev.sluice.plane.xdp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.plane.xdp.PacketSender.Crowd;
+import dev.sluice.plane.xdp.PacketSender.ClientDistribution;
 import dev.sluice.plane.xdp.layout.Event;
 import dev.sluice.plane.xdp.layout.Verdict;
 import org.junit.jupiter.api.Tag;
@@ -23,12 +23,12 @@ class SynBurstTest {
 
   @ParameterizedTest
   @EnumSource
-  void nobodyLosesHisHandshake(Crowd crowd) {
+  void noHandshakeIsLost(ClientDistribution crowd) {
     try (Rig rig = Rig.open(Rig.options().withTables(1 << 20, ROOM));
         PacketSender sender = PacketSender.open(rig.plane, PacketSender.Hook.XDP)) {
       rig.apply(Rig.table(Rig.WEB, "rr", Rig.reals(1, 1)));
-      sender.requests(Frame.tcp().from("172.16.0.0", 1024).payload(10).bytes());
-      sender.crowd(crowd);
+      sender.useRequests(Frame.tcp().from("172.16.0.0", 1024).payload(10).bytes());
+      sender.setClientDistribution(crowd);
       send(rig, sender, Frame.SYN);
       send(rig, sender, Frame.ACK);
       assertThat(evicted(rig)).isZero();
@@ -42,14 +42,14 @@ class SynBurstTest {
 
   @ParameterizedTest
   @EnumSource
-  void noConnectionGivesWayInATableWithRoom(Crowd crowd) {
+  void noConnectionIsEvictedFromATableWithFreeCapacity(ClientDistribution crowd) {
     fill(crowd, 0, PLANES / 10);
   }
 
   @ParameterizedTest
   @EnumSource
   @Tag("rest")
-  void noConnectionGivesWayWithOtherFactors(Crowd crowd) {
+  void noConnectionIsEvictedWithOtherFactors(ClientDistribution crowd) {
     fill(crowd, PLANES / 10, PLANES);
   }
 
@@ -57,16 +57,16 @@ class SynBurstTest {
    * As many connections as the table is for, with any clients and any factors of the hash, while
    * all of it is in use and while it still has to grow.
    */
-  private static void fill(Crowd crowd, int firstPlane, int end) {
+  private static void fill(ClientDistribution crowd, int firstPlane, int end) {
     for (int plane = firstPlane; plane < end; plane++) {
       try (Rig rig = Rig.open(Rig.options().withTables(CONNECTIONS, 1 << 10));
           PacketSender sender = PacketSender.open(rig.plane, PacketSender.Hook.XDP)) {
         rig.apply(Rig.table(Rig.DNS, "rr", Rig.reals(1, 1)));
-        sender.requests(
+        sender.useRequests(
             Frame.udp().from("172.16.0.0", 1024).at("192.0.2.10", 53).payload(22).bytes());
-        sender.crowd(crowd);
+        sender.setClientDistribution(crowd);
         for (int begun = 0; begun < CONNECTIONS; begun += CONNECTIONS / 4) {
-          sender.clients(CONNECTIONS, true, begun);
+          sender.setClients(CONNECTIONS, true, begun);
           double _ = sender.send(rig.xdp, CONNECTIONS / 4);
           if (plane % 2 == 0) {
             rig.plane.tick();
@@ -83,7 +83,7 @@ class SynBurstTest {
    * renewed.
    */
   @Test
-  void whoIsHalfOpenKeepsHisServerWhileTheTableIsSwept() {
+  void aHalfOpenConnectionKeepsItsServerDuringASweep() {
     try (Rig rig = Rig.open(Rig.options().withTables(1 << 16, 1 << 10))) {
       rig.apply(Rig.table(Rig.WEB, "rr", Rig.reals(1, 1, 1, 1, 1)));
       int clients = 600;
@@ -109,8 +109,8 @@ class SynBurstTest {
   }
 
   private static void send(Rig rig, PacketSender sender, int flags) {
-    sender.flags(flags);
-    sender.clients(CLIENTS, true);
+    sender.setTcpFlags(flags);
+    sender.setClients(CLIENTS, true);
     double _ = sender.send(rig.xdp, CLIENTS);
   }
 

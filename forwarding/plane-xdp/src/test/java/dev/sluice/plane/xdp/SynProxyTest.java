@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.forwarding.ConnectionLimits.SynProxy;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.lvs.PacketTraceBatch;
 import dev.sluice.lvs.PlaneEvent;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Features;
@@ -11,7 +12,6 @@ import dev.sluice.lvs.ServiceTable.Persistence;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.ServiceTable.Scheduling;
-import dev.sluice.lvs.Trace;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import dev.sluice.plane.xdp.layout.Verdict;
@@ -92,12 +92,15 @@ class SynProxyTest {
 
   @ParameterizedTest
   @EnumSource
-  void aServerHearsOfAClientThatHasAnsweredOnly(Hook hook) {
+  void onlyAClientThatCompletesTheHandshakeReachesAServer(Hook hook) {
     try (Rig rig = open()) {
-      Trace before = rig.plane.trace(new Trace.Filter(null, 0, false), -1);
+      PacketTraceBatch before = rig.plane.trace(new PacketTraceBatch.Filter(null, 0, false), -1);
       Outcome answer = rig.send(hook, syn(1001));
-      assertThat(rig.plane.trace(new Trace.Filter(null, 0, false), before.last()).packets())
-          .extracting(Trace.Packet::verdict)
+      assertThat(
+              rig.plane
+                  .trace(new PacketTraceBatch.Filter(null, 0, false), before.lastSequence())
+                  .packets())
+          .extracting(PacketTraceBatch.Packet::verdict)
           .containsExactly("proxied");
       ByteBuffer cookie = ByteBuffer.wrap(answer.bytes());
       assertThat(rig.verdict(Verdict.PROXIED)).as(rig.plane.status().verdicts().toString()).isOne();
@@ -164,7 +167,7 @@ class SynProxyTest {
 
   @ParameterizedTest
   @EnumSource
-  void aChecksumThatOnlyLooksOffloadedIsStillComputed(Hook hook) {
+  void aChecksumThatOnlyAppearsOffloadedIsStillComputed(Hook hook) {
     try (Rig rig = open()) {
       byte[] cookie = rig.send(hook, withPseudoHeaderSum(syn(1001))).bytes();
       assertThat(cookie[47]).isEqualTo((byte) (Frame.SYN | Frame.ACK));
@@ -181,7 +184,7 @@ class SynProxyTest {
 
   @ParameterizedTest
   @CsvSource({"XDP, 1", "XDP, -1", "TC, 1", "TC, -1"})
-  void nobodyGuessesACookie(Hook hook, int by) {
+  void aGuessedCookieIsRejected(Hook hook, int by) {
     try (Rig rig = open()) {
       ByteBuffer cookie = ByteBuffer.wrap(rig.send(hook, syn(1001)).bytes());
       cookie.putInt(38, cookie.getInt(38) + (by << 26));
@@ -193,7 +196,7 @@ class SynProxyTest {
 
   @ParameterizedTest
   @EnumSource
-  void withNatTheServerHearsFromTheClientItself(Hook hook) {
+  void withNatTheServerSeesTheClientsAddress(Hook hook) {
     try (Rig rig = open(SynProxy.ON, NAT)) {
       ByteBuffer cookie = ByteBuffer.wrap(rig.send(hook, syn(1001)).bytes());
       assertThat(rig.verdict(Verdict.FORWARDED)).isZero();
@@ -228,7 +231,7 @@ class SynProxyTest {
   /** After a takeover its connection may be on its way here, and the stack would reset it. */
   @ParameterizedTest
   @EnumSource
-  void whileConnectionsAreAwaitedNobodyIsReset(Hook hook) {
+  void noClientIsResetWhileConnectionsAreAwaited(Hook hook) {
     try (Rig rig = open()) {
       rig.plane.awaitConnections(true);
       assertThat(rig.send(hook, segment(1001, Frame.ACK, 1, 2)).passed(hook)).isFalse();
@@ -252,7 +255,7 @@ class SynProxyTest {
   void itSwitchesItselfByWhatStaysHalfOpen(boolean nat) {
     try (Rig rig = open(SynProxy.auto(100), nat ? NAT : FullNatTest.real(11, LOCAL))) {
       List<PlaneEvent> events = new ArrayList<>();
-      rig.plane.listen(events::add);
+      rig.plane.setListener(events::add);
       nextSecond(rig, 0);
       for (int client = 2000; client < 2300; client++) {
         assertThat(passes(rig, client)).isTrue();
@@ -285,11 +288,12 @@ class SynProxyTest {
 
   /** A second of a million SYNs, as fast as they can be sent, with honest clients between them. */
   @Test
-  void honestClientsAreServedInAFloodOfWhichServersHearNothing() {
+  void realClientsAreServedDuringAFloodThatReachesNoServer() {
     try (Rig rig = open();
         PacketSender flood = PacketSender.open(rig.plane, PacketSender.Hook.XDP)) {
-      flood.answered(Frame.tcp().from("10.0.0.0", 1024).flags(Frame.SYN).payload(10).bytes());
-      flood.clients(1 << 20, true);
+      flood.useAnsweredRequests(
+          Frame.tcp().from("10.0.0.0", 1024).flags(Frame.SYN).payload(10).bytes());
+      flood.setClients(1 << 20, true);
       int served = 0;
       for (int client = 2000; client < 2100; client++) {
         ByteBuffer cookie = ByteBuffer.wrap(rig.send(Hook.XDP, syn(client)).bytes());

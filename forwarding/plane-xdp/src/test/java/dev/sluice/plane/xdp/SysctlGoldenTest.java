@@ -56,7 +56,7 @@ class SysctlGoldenTest {
   private List<String> complaints(String name, String value) throws IOException {
     Path file = folder.resolve(name + ".conf");
     Files.writeString(file, "lvs_settings {\n    " + name + " " + value + "\n}\n");
-    LoadResult loaded = ConfigLoader.load(file, ConfigEnvironment.ofThisMachine());
+    LoadResult loaded = ConfigLoader.load(file, ConfigEnvironment.ofThisHost());
     return loaded.diagnostics().stream().map(Diagnostic::code).toList();
   }
 
@@ -66,10 +66,10 @@ class SysctlGoldenTest {
       return; // it is for the kernel's IPVS alone
     }
     int number = Integer.parseInt(value);
-    IpvsSysctls.Builder kernel = IpvsSysctls.IPVS.with();
+    IpvsSysctls.Builder kernel = IpvsSysctls.IPVS.toBuilder();
     assertThat(kernel.set(name, number)).isTrue();
     assertThat(kernel.build()).isEqualTo(IpvsSysctls.IPVS);
-    IpvsSysctls.Builder ours = IpvsSysctls.SLUICE.with();
+    IpvsSysctls.Builder ours = IpvsSysctls.SLUICE.toBuilder();
     assertThat(ours.set(name, number)).isTrue();
     // The one that is better on purpose: connections end with their server.
     assertThat(ours.build().equals(IpvsSysctls.SLUICE))

@@ -5,7 +5,7 @@ import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.forwarding.ForwardingMethod;
-import dev.sluice.lvs.Plane.Connection;
+import dev.sluice.lvs.DataPlane.Connection;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.connection.ConnectionState;
 import dev.sluice.lvs.golden.IpvsVectors;
@@ -64,13 +64,13 @@ class TcpStatesGoldenTest {
     rig.apply(Rig.table(Rig.WEB, "rr", List.of(real)));
     rig.forgetConnections();
     // From NONE the recordings are of entries that begin with any packet.
-    IpvsSysctls.Builder knobs = IpvsSysctls.IPVS.with();
+    IpvsSysctls.Builder knobs = IpvsSysctls.IPVS.toBuilder();
     assertThat(knobs.set("sloppy_tcp", none ? 1 : 0)).isTrue();
     assertThat(knobs.set("secure_tcp", Integer.parseInt(row[2]))).isTrue();
-    rig.plane.set(knobs.build());
+    rig.plane.setSysctls(knobs.build());
     if (!none) {
       var _ = rig.send(hook, Frame.tcp());
-      force(rig.plane.maps().embryos, ConnectionState.valueOf(row[3]).number());
+      force(rig.plane.maps().halfOpenConnections, ConnectionState.valueOf(row[3]).number());
     }
     if (reply) {
       // Its destination depends on the routing table, which this rig does not have.

@@ -3,10 +3,10 @@ package dev.sluice.plane.xdp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.lvs.PacketTraceBatch;
+import dev.sluice.lvs.PacketTraceBatch.Filter;
 import dev.sluice.lvs.ServiceTable.Prefix;
 import dev.sluice.lvs.ServiceTable.Real;
-import dev.sluice.lvs.Trace;
-import dev.sluice.lvs.Trace.Filter;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.Verdict;
@@ -31,14 +31,16 @@ class TraceTest {
           Rig.table(
               Rig.WEB, "rr", List.of(new Real(Rig.real(11, 1).key(), 1, ForwardingMethod.NAT))));
       var _ = rig.send(hook, Frame.tcp().from("198.51.100.7", 1).flags(Frame.SYN));
-      Trace before = rig.plane.trace(one, -1);
+      PacketTraceBatch before = rig.plane.trace(one, -1);
       assertThat(before.packets()).isEmpty();
       var _ = rig.send(hook, Frame.tcp().from("198.51.100.7", 2).flags(Frame.SYN));
       var _ = rig.send(hook, Frame.tcp().from("198.51.100.8", 2).flags(Frame.SYN));
       var _ = rig.send(hook, Frame.tcp().from("198.51.100.7", 3).flags(Frame.ACK));
-      Trace seen = rig.plane.trace(one, before.last());
-      assertThat(seen.packets()).extracting(Trace.Packet::sourcePort).containsExactly(2, 3);
-      Trace.Packet first = seen.packets().getFirst();
+      PacketTraceBatch seen = rig.plane.trace(one, before.lastSequence());
+      assertThat(seen.packets())
+          .extracting(PacketTraceBatch.Packet::sourcePort)
+          .containsExactly(2, 3);
+      PacketTraceBatch.Packet first = seen.packets().getFirst();
       assertThat(first.verdict()).isEqualTo(Verdict.FORWARDED.label());
       assertThat(first.destination()).isEqualTo(Rig.ip("192.0.2.10"));
       assertThat(first.destinationPort()).isEqualTo(80);
@@ -46,7 +48,7 @@ class TraceTest {
       assertThat(first.real()).isEqualTo(Rig.real(11, 1).key());
       assertThat(first.bytes()).isEqualTo(40);
       assertThat(seen.packets().getLast().verdict()).isEqualTo(Verdict.NO_CONNECTION.label());
-      assertThat(rig.plane.trace(one, seen.last()).packets()).isEmpty();
+      assertThat(rig.plane.trace(one, seen.lastSequence()).packets()).isEmpty();
     }
   }
 
@@ -58,16 +60,18 @@ class TraceTest {
     Filter port = new Filter(null, 81, false);
     try (Rig rig = Rig.open()) {
       rig.apply(Rig.table(Rig.WEB, "rr", Rig.reals(1)));
-      int first = rig.plane.trace(client, -1).last();
-      int second = rig.plane.trace(port, -1).last();
+      int first = rig.plane.trace(client, -1).lastSequence();
+      int second = rig.plane.trace(port, -1).lastSequence();
       var _ = rig.send(hook, Frame.tcp().from("198.51.100.7", 2).flags(Frame.SYN));
       var _ = rig.send(hook, Frame.tcp().from("198.51.100.8", 81).flags(Frame.SYN));
       assertThat(rig.plane.trace(client, first).packets())
-          .extracting(Trace.Packet::sourcePort)
+          .extracting(PacketTraceBatch.Packet::sourcePort)
           .containsExactly(2);
-      Trace other = rig.plane.trace(port, second);
-      assertThat(other.packets()).extracting(Trace.Packet::sourcePort).containsExactly(81);
-      assertThat(rig.plane.trace(port, other.last()).packets()).isEmpty();
+      PacketTraceBatch other = rig.plane.trace(port, second);
+      assertThat(other.packets())
+          .extracting(PacketTraceBatch.Packet::sourcePort)
+          .containsExactly(81);
+      assertThat(rig.plane.trace(port, other.lastSequence()).packets()).isEmpty();
     }
   }
 
@@ -79,7 +83,7 @@ class TraceTest {
       rig.apply(
           Rig.table(
               Rig.WEB, "rr", List.of(new Real(Rig.real(11, 1).key(), 1, ForwardingMethod.NAT))));
-      Trace before = rig.plane.trace(new Filter(null, 0, false), -1);
+      PacketTraceBatch before = rig.plane.trace(new Filter(null, 0, false), -1);
       var _ = rig.send(hook, Frame.tcp().from("198.51.100.7", 2).flags(Frame.SYN));
       Map<String, Long> counted = rig.plane.status().verdicts();
       var _ =
@@ -91,8 +95,8 @@ class TraceTest {
               .filter(v -> v.getValue() > counted.getOrDefault(v.getKey(), 0L))
               .map(Map.Entry::getKey)
               .collect(Collectors.joining());
-      assertThat(rig.plane.trace(new Filter(null, 0, false), before.last()).packets())
-          .extracting(Trace.Packet::verdict)
+      assertThat(rig.plane.trace(new Filter(null, 0, false), before.lastSequence()).packets())
+          .extracting(PacketTraceBatch.Packet::verdict)
           .containsExactly(Verdict.FORWARDED.label(), verdict);
     }
   }
@@ -103,14 +107,14 @@ class TraceTest {
     Filter all = new Filter(null, 0, false);
     try (Rig rig = Rig.open()) {
       rig.apply(Rig.table(Rig.WEB, "rr", Rig.reals(1)));
-      Trace before = rig.plane.trace(all, -1);
+      PacketTraceBatch before = rig.plane.trace(all, -1);
       for (int i = 0; i < Layout.TRACE_RECORDS + 10; i++) {
         var _ = rig.send(hook, Frame.tcp().from("198.51.100.7", 1000 + i).flags(Frame.SYN));
       }
-      Trace seen = rig.plane.trace(all, before.last());
+      PacketTraceBatch seen = rig.plane.trace(all, before.lastSequence());
       assertThat(seen.packets()).hasSize(Layout.TRACE_RECORDS);
       assertThat(seen.packets().getFirst().sourcePort()).isEqualTo(1010);
-      assertThat(seen.last()).isEqualTo(Layout.TRACE_RECORDS + 10);
+      assertThat(seen.lastSequence()).isEqualTo(Layout.TRACE_RECORDS + 10);
       assertThat(seen.missed()).isEqualTo(10);
     }
   }
@@ -125,15 +129,15 @@ class TraceTest {
           Rig.table(
               Rig.WEB, "rr", List.of(new Real(Rig.real(11, 1).key(), 1, ForwardingMethod.NAT))));
       for (int payload : List.of(0, 3, 1400, 2000)) {
-        int before = rig.plane.trace(frames, -1).last();
+        int before = rig.plane.trace(frames, -1).lastSequence();
         byte[] sent = Frame.tcp().payload("x".repeat(payload)).bytes();
         long start = System.nanoTime();
         var _ = rig.send(hook, sent.clone());
 
-        Trace.Packet seen = rig.plane.trace(frames, before).packets().getFirst();
+        PacketTraceBatch.Packet seen = rig.plane.trace(frames, before).packets().getFirst();
         assertThat(seen.frame())
             .isEqualTo(
-                new Trace.Frame(
+                new PacketTraceBatch.Frame(
                     ByteBuffer.wrap(sent, 0, Math.min(sent.length, Layout.TRACE_FRAME)),
                     sent.length));
         assertThat(seen.nanos()).isBetween(start, System.nanoTime());

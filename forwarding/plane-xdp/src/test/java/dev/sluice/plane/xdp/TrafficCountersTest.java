@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.lvs.Plane;
+import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.layout.Verdict;
@@ -68,6 +68,6 @@ class TrafficCountersTest {
   }
 
   private static List<Map<String, Long>> drops(Rig rig) {
-    return rig.plane.counters().stream().map(Plane.ServiceCounters::drops).toList();
+    return rig.plane.counters().stream().map(DataPlane.ServiceCounters::drops).toList();
   }
 }

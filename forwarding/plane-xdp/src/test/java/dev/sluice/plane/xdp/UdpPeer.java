@@ -1,6 +1,6 @@
 package dev.sluice.plane.xdp;
 
-import dev.sluice.lab.Host;
+import dev.sluice.lab.LabHost;
 import dev.sluice.linux.NetworkNamespace;
 import java.io.IOException;
 import java.net.DatagramPacket;
@@ -18,7 +18,7 @@ final class UdpPeer {
   private UdpPeer() {}
 
   /** Runs something in a host's network. */
-  static <T> T in(Host host, Callable<T> task) {
+  static <T> T in(LabHost host, Callable<T> task) {
     FutureTask<T> result =
         new FutureTask<>(() -> {
           NetworkNamespace.enter(host.namespaceFile());
@@ -36,7 +36,7 @@ final class UdpPeer {
   }
 
   /** Echoes until closed; what it sends back begins with this byte. */
-  static DatagramSocket echo(Host host, String address, int port, byte name) {
+  static DatagramSocket echo(LabHost host, String address, int port, byte name) {
     DatagramSocket socket =
         in(host, () -> new DatagramSocket(new InetSocketAddress(address, port)));
     var _ =
@@ -59,7 +59,7 @@ final class UdpPeer {
   }
 
   /** A connected socket. */
-  static DatagramSocket connect(Host host, String address, int port) {
+  static DatagramSocket connect(LabHost host, String address, int port) {
     return in(
         host,
         () -> {

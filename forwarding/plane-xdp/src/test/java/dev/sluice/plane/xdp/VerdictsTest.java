@@ -44,7 +44,12 @@ class VerdictsTest {
         new StringBuilder(
             """
             /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
-            /* Generated from verdicts.def; do not edit. */
+            /*
+             * verdict: the counters for what the data plane did with a packet. Every packet gets one verdict,
+             * and events are counted in addition. VERDICTS_PASS and VERDICTS_DROP have one bit per verdict.
+             *
+             * Generated from verdicts.def; do not edit.
+             */
             #ifndef SLUICE_VERDICT_H
             #define SLUICE_VERDICT_H
 
@@ -54,11 +59,13 @@ class VerdictsTest {
       String[] v = d.verdicts.get(i);
       passing |= v[2].equals("pass") ? 1L << i : 0;
       dropping |= v[2].equals("drop") ? 1L << i : 0;
+      out.append("\t/* ").append(v[3]).append(" */\n");
       out.append("\tVERDICT_").append(upper(v[1])).append(" = ").append(i).append(",\n");
     }
     out.append("\tVERDICT_COUNT = ").append(d.verdicts.size()).append(",\n};\n\nenum event {\n");
     for (int i = 0; i < d.events.size(); i++) {
       String name = upper(d.events.get(i)[1]);
+      out.append("\t/* ").append(d.events.get(i)[3]).append(" */\n");
       out.append("\tEVENT_").append(name).append(" = ").append(i).append(",\n");
     }
     out.append("\tEVENT_COUNT = ").append(d.events.size()).append(",\n};\n\n");

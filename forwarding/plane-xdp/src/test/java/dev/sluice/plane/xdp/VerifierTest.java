@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.linux.KernelVersion;
 import dev.sluice.linux.bpf.BpfProgram.ProgramInfo;
-import dev.sluice.plane.xdp.maps.Machine;
-import dev.sluice.plane.xdp.maps.Programs.Part;
+import dev.sluice.plane.xdp.maps.CpuArchitecture;
+import dev.sluice.plane.xdp.maps.PlanePrograms.Part;
 import java.util.EnumSet;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -37,22 +37,22 @@ class VerifierTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void otherKernelsHaveRoomToVerifyEachProgram(boolean wholeTables) {
-    verify(wholeTables, Machine.here());
+  void eachProgramFitsTheVerifierLimitsOfOtherKernels(boolean wholeTables) {
+    verify(wholeTables, CpuArchitecture.current());
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   @Tag("rest")
-  void theyHaveRoomOnTheOtherMachine(boolean wholeTables) {
+  void programsFitTheVerifierLimitsOnTheOtherArchitecture(boolean wholeTables) {
     verify(wholeTables, Rig.otherMachine());
   }
 
-  private static void verify(boolean wholeTables, Machine machine) {
+  private static void verify(boolean wholeTables, CpuArchitecture machine) {
     // With the tables for which other tests load most of the programs.
     try (Rig rig = Rig.open(Rig.options().withFullNat(wholeTables), wholeTables, machine)) {
       EnumSet<Part> conntrack = EnumSet.of(Part.TRACKED_XDP, Part.TRACKED_TC);
-      rig.plane.maps().programs().need(EnumSet.complementOf(conntrack));
+      rig.plane.maps().programs().ensureLoaded(EnumSet.complementOf(conntrack));
       assertThat(rig.plane.programs())
           .extracting(ProgramInfo::name)
           .contains("sluice_xdp4", "sluice_tc4", "sluice_send", "sluice_move", "sluice_which4");

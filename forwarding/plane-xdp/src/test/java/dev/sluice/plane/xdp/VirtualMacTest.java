@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.linux.MacAddress;
 import dev.sluice.plane.xdp.Rig.Hook;
-import dev.sluice.plane.xdp.layout.XdpDevices;
+import dev.sluice.plane.xdp.layout.DeviceTable;
 import java.nio.ByteBuffer;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -63,7 +63,7 @@ class VirtualMacTest {
   void onlyTheSuccessorOfAnOverdueDaemonSilencesIt(
       Hook hook, Kind takeover, Kind question, boolean holdResets) {
     try (Rig rig = Rig.open()) {
-      new XdpDevices(rig.plane.maps().devices).write(1, OURS, 0);
+      new DeviceTable(rig.plane.maps().devices).write(1, OURS, 0);
       byte[] asks = question.from(OTHER);
 
       rig.plane.virtualMacOverdueAt(System.nanoTime() + HOUR_NANOS, holdResets);

@@ -1,6 +1,6 @@
 package dev.sluice.plane.xdp;
 
-import dev.sluice.lvs.Plane;
+import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.contract.PlaneContract;
 import dev.sluice.lvs.contract.SharingContract;
@@ -48,7 +48,7 @@ class XdpPlaneContractTest {
     }
 
     @Override
-    public Plane plane() {
+    public DataPlane plane() {
       return rig.plane;
     }
 

@@ -8,13 +8,15 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A rule of netfilter, or the elements of a set.
+ * One netfilter rule, or the elements of a set, as a line of text. The methods use pattern matching
+ * to find out whether the rule translates addresses, and which addresses it concerns. {@link
+ * FirewallRuleReader} reads the rules from the host.
  *
- * @param place the chain's name: {@code table inet filter, chain input}
- * @param text as nft(8) or iptables-save(8) writes it
- * @param networks the networks that it names
+ * @param location the table and the chain, such as {@code table inet filter, chain input}
+ * @param text the rule as nft(8) or iptables-save(8) writes it
+ * @param networks the addresses and prefixes that appear in the text
  */
-public record FirewallRule(String place, String text, List<Network> networks) {
+public record FirewallRule(String location, String text, List<Network> networks) {
   static final Pattern SOURCE = Pattern.compile("\\bmasquerade\\b|\\bsnat |-j MASQUERADE|-j SNAT ");
   static final Pattern DESTINATION =
       Pattern.compile("\\bredirect\\b|\\bdnat |-j REDIRECT|-j DNAT ");
@@ -28,55 +30,62 @@ public record FirewallRule(String place, String text, List<Network> networks) {
     networks = List.copyOf(networks);
   }
 
-  /** Whether it changes the source of packets. */
+  /** Returns whether the rule changes the source of packets (source NAT or masquerading). */
   public boolean changesSource() {
     return SOURCE.matcher(text).find();
   }
 
-  /** Whether it changes the destination of packets. */
+  /**
+   * Returns whether the rule changes the destination of packets (destination NAT or a redirect).
+   */
   public boolean changesDestination() {
     return DESTINATION.matcher(text).find();
   }
 
-  /** Whether it redirects connections to this address and port. */
+  /** Returns whether the rule redirects connections that are addressed to this address and port. */
   public boolean diverts(InetAddress address, int port) {
     return changesDestination()
         && text.contains("dport")
-        && IneffectiveRule.namesOneOf(text, Set.of(port))
-        && (names(address) || networks.stream().noneMatch(this::isDestination));
+        && IneffectiveFirewallRule.appliesToAnyPort(text, Set.of(port))
+        && (mentions(address) || networks.stream().noneMatch(this::isDestination));
   }
 
   private boolean isDestination(Network network) {
     return text.matches(".*(daddr|-d) " + Pattern.quote(Addresses.text(network.address)) + ".*");
   }
 
-  /** The new destination of packets, as {@code 10.0.0.11:80}; empty: it names none. */
-  public String receiver() {
+  /**
+   * Returns the target of destination NAT, such as {@code 10.0.0.11:80}, or an empty string if the
+   * rule has none.
+   */
+  public String natDestination() {
     Matcher m = RECEIVER.matcher(text);
     return m.find() ? m.group(1) : "";
   }
 
-  /** The destination port after the change; the given one if the rule keeps it. */
-  public int receiverPort(int port) {
-    Matcher m = PORT.matcher(receiver());
+  /**
+   * Returns the destination port after NAT, which is the given port if the rule does not change it.
+   */
+  public int natDestinationPort(int port) {
+    Matcher m = PORT.matcher(natDestination());
     return m.find() ? Integer.parseInt(m.group(1)) : port;
   }
 
-  /** Whether the address is among those it names. */
-  public boolean names(InetAddress address) {
+  /** Returns whether one of the rule's addresses or prefixes contains this address. */
+  public boolean mentions(InetAddress address) {
     return networks.stream().anyMatch(n -> n.holds(address));
   }
 
-  /** Addresses that agree in their leading bits. */
+  /** An IP prefix: an address and the number of leading bits that count. */
   public record Network(InetAddress address, int bits) {
     boolean holds(InetAddress other) {
-      byte[] mine = address.getAddress();
-      byte[] theirs = other.getAddress();
-      if (mine.length != theirs.length) {
+      byte[] networkBytes = address.getAddress();
+      byte[] otherBytes = other.getAddress();
+      if (networkBytes.length != otherBytes.length) {
         return false;
       }
       for (int i = 0; i < bits; i++) {
-        if (((mine[i / 8] ^ theirs[i / 8]) >> (7 - i % 8) & 1) != 0) {
+        if (((networkBytes[i / 8] ^ otherBytes[i / 8]) >> (7 - i % 8) & 1) != 0) {
           return false;
         }
       }

@@ -15,8 +15,13 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * The runtime directories of daemons that differ by their pid files, as keepalived's do. A pid file
- * always leads to the same directory, so a daemon never adopts what another one left behind.
+ * Assigns runtime directories to several daemons on one host. As with keepalived, such daemons
+ * differ by their pid files. The main daemon has the default directories, and every other daemon
+ * gets a directory whose name is derived from its pid file. A pid file always leads to the same
+ * directory, so a daemon never adopts the state that another daemon left behind.
+ *
+ * <p>A starting daemon uses this class to get its directory, and the command line uses it to find
+ * the running daemons. All methods access the file system on the caller's thread.
  */
 public final class DaemonDirectories {
   /** The pid file of the machine's main daemon, when that is started as keepalived. */
@@ -24,10 +29,13 @@ public final class DaemonDirectories {
 
   private static final RuntimeDir MAIN = RuntimeDir.of(null, Map.of());
 
-  /** The pid file whose daemon has the main directories. */
+  /** The file that contains the path of the main daemon's pid file. */
   private static final Path OWNER = MAIN.state().resolve("owner");
 
-  /** The path of a socket has at most 107 bytes. */
+  /**
+   * The maximum length of the readable part of a directory's name. The path of a Unix socket is
+   * limited to 107 bytes.
+   */
   private static final int NAME_LENGTH = 36;
 
   private DaemonDirectories() {}
@@ -49,7 +57,7 @@ public final class DaemonDirectories {
         .resolve((instance == null ? "keepalived" : "keepalived_" + instance) + extension);
   }
 
-  /** The directories of the daemon with this pid file, whether it runs or not. */
+  /** Returns the directories of the daemon with this pid file, whether or not that daemon runs. */
   public static RuntimeDir of(Path pidFile) {
     Path file = canonical(pidFile);
     if (file.equals(KEEPALIVED_PID)
@@ -69,8 +77,9 @@ public final class DaemonDirectories {
   }
 
   /**
-   * The directories for a daemon that starts. Earlier releases used the main ones whatever the pid
-   * file, and recorded no owner: the first daemon after the upgrade keeps them, with their state.
+   * Returns the directories for a starting daemon. Earlier releases used the main directories
+   * whatever the pid file was, and recorded no owner. The first daemon after an upgrade therefore
+   * keeps the main directories and their state.
    */
   public static RuntimeDir claim(Path pidFile) {
     boolean used = Files.exists(MAIN.runningFile()) || Files.exists(MAIN.pidFile());
@@ -83,18 +92,19 @@ public final class DaemonDirectories {
   }
 
   /**
-   * Called by a daemon before it opens its sockets. The main one keeps others from claiming its
-   * directories. Where there is none, as in a container, the default sockets become links to those
-   * of the first daemon: programs that were written for earlier releases connect there.
+   * Registers a daemon before it opens its sockets. The main daemon records itself as the owner,
+   * which keeps other daemons from claiming its directories. If there is no main daemon, as in a
+   * container, the default sockets become links to the sockets of the first daemon, because
+   * programs written for earlier releases connect there.
    */
   public static void register(RuntimeDir runtime) {
     try {
-      if (!runtime.asked()) {
+      if (!runtime.isExplicit()) {
         recordOwner(KEEPALIVED_PID);
         removeLinks();
       } else if (runtime.directory().startsWith(RuntimeDir.DAEMONS)
           && !hasMain()
-          && further().isEmpty()) {
+          && additionalDaemons().isEmpty()) {
         removeLinks();
         for (Path socket : List.of(runtime.controlSocket(), runtime.monitorSocket())) {
           Files.createSymbolicLink(
@@ -103,7 +113,8 @@ public final class DaemonDirectories {
         }
       }
     } catch (IOException _) {
-      // Another daemon was faster, or the folder is not ours. The verbs need no link.
+      // Another daemon was faster, or the folder belongs to another user. sluice's own subcommands
+      // need no link.
     }
   }
 
@@ -124,13 +135,13 @@ public final class DaemonDirectories {
     }
   }
 
-  /** Whether this machine has had a main daemon. */
+  /** Returns whether a main daemon has ever run on this host. */
   public static boolean hasMain() {
     return Files.exists(OWNER);
   }
 
-  /** The daemons that run beside the main one. */
-  public static List<RuntimeDir> further() {
+  /** Returns the directories of the running daemons other than the main one. */
+  public static List<RuntimeDir> additionalDaemons() {
     if (!Files.isDirectory(RuntimeDir.DAEMONS)) {
       return List.of();
     }
@@ -141,11 +152,11 @@ public final class DaemonDirectories {
     }
   }
 
-  /** The process of a directory's daemon; 0: it does not run. */
+  /** Returns the process ID of the daemon that uses this directory, or 0 if it is not running. */
   public static int pid(RuntimeDir runtime) {
     String pid = read(runtime.pidFile());
     return pid.matches("[0-9]{1,9}")
-            && read(Path.of("/proc", pid, "cmdline")).contains(OtherDaemon.MAIN)
+            && read(Path.of("/proc", pid, "cmdline")).contains(OtherDaemon.MAIN_CLASS)
         ? Integer.parseInt(pid)
         : 0;
   }

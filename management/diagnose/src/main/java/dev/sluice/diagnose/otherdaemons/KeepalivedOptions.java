@@ -1,9 +1,9 @@
 package dev.sluice.diagnose.otherdaemons;
 
-import dev.sluice.diagnose.otherdaemons.GnuOptions.Argument;
-import dev.sluice.diagnose.otherdaemons.GnuOptions.BadLineException;
-import dev.sluice.diagnose.otherdaemons.GnuOptions.Given;
-import dev.sluice.diagnose.otherdaemons.GnuOptions.Option;
+import dev.sluice.diagnose.otherdaemons.GnuOptionParser.Argument;
+import dev.sluice.diagnose.otherdaemons.GnuOptionParser.BadLineException;
+import dev.sluice.diagnose.otherdaemons.GnuOptionParser.Given;
+import dev.sluice.diagnose.otherdaemons.GnuOptionParser.Option;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -11,23 +11,25 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A parsed command line of keepalived (options of keepalived 2.4, plus sluice's own long ones).
+ * A parsed keepalived command line: the options of keepalived 2.4, plus sluice's own long options.
+ * sluice parses its own arguments with it when it is started in place of keepalived, and {@link
+ * OtherDaemon} parses those of other processes.
  *
- * @param configFile as written; null: none
- * @param vrrp whether VRRP runs: not with {@code -C} alone
- * @param checkers whether health checks and virtual servers run: not with {@code -P} alone
- * @param bfd whether BFD sessions run: not with {@code -B}
+ * @param configFile the configuration file as written, or null
+ * @param vrrp whether VRRP runs; false with {@code -C} alone
+ * @param checkers whether health checks and virtual servers run; false with {@code -P} alone
+ * @param bfd whether BFD sessions run; false with {@code -B}
  * @param foreground {@code -n}
  * @param logConsole {@code -l}
- * @param logDetail how often {@code -D} stood there
- * @param pidFile as written; null: the runtime directory's
+ * @param logDetail how often {@code -D} was given
+ * @param pidFile the pid file as written, or null for the one in the runtime directory
  * @param keepPlane {@code -I} or {@code --keep-plane}
- * @param configId {@code -i}; null: the short host name
- * @param testLog file of {@code -t}; null: standard output
- * @param signalName of {@code --signum}
+ * @param configId {@code -i}, or null for the short host name
+ * @param testLog the file of {@code -t}, or null for standard output
+ * @param signalName the value of {@code --signum}
  * @param snmp {@code -x} and {@code -A}
- * @param childPidFiles of {@code -r}, {@code -c} and {@code -b}, as written
- * @param without effect here: one sentence for each option that was accepted and changes nothing
+ * @param childPidFiles the values of {@code -r}, {@code -c} and {@code -b}, as written
+ * @param ignoredOptions one message for each option that is accepted but has no effect in sluice
  */
 public record KeepalivedOptions(
     Action action,
@@ -49,14 +51,14 @@ public record KeepalivedOptions(
     SnmpOption snmp,
     @Nullable String api,
     List<String> childPidFiles,
-    List<String> without) {
+    List<String> ignoredOptions) {
 
   public KeepalivedOptions {
-    without = List.copyOf(without);
+    ignoredOptions = List.copyOf(ignoredOptions);
     childPidFiles = List.copyOf(childPidFiles);
   }
 
-  /** The purpose of the line. */
+  /** What the command line asks the program to do. */
   public enum Action {
     RUN,
     TEST,
@@ -65,8 +67,8 @@ public record KeepalivedOptions(
     SIGNAL_NUMBER
   }
 
-  private static final GnuOptions PARSER =
-      new GnuOptions(
+  private static final GnuOptionParser PARSER =
+      new GnuOptionParser(
           List.of(
               required('f', "use-file"),
               flag('P', "vrrp"),
@@ -124,9 +126,9 @@ public record KeepalivedOptions(
     return new Option(letter, name, Argument.OPTIONAL);
   }
 
-  /** Takes a line apart; the exception's message is for the user. */
-  public static KeepalivedOptions parse(List<String> words) throws BadLineException {
-    GnuOptions.Line line = PARSER.parse(words);
+  /** Parses a command line. The message of the exception is meant for the user. */
+  public static KeepalivedOptions parse(List<String> args) throws BadLineException {
+    GnuOptionParser.Line line = PARSER.parse(args);
     if (!line.operands().isEmpty()) {
       throw new BadLineException("unexpected '" + String.join("', '", line.operands()) + "'");
     }
@@ -137,7 +139,7 @@ public record KeepalivedOptions(
     return builder.build();
   }
 
-  /** Collects; later options win, as with keepalived. */
+  /** Collects the options. A later option overrides an earlier one, as in keepalived. */
   private static final class Builder {
     private Action action = Action.RUN;
     private @Nullable String configFile;
@@ -158,7 +160,7 @@ public record KeepalivedOptions(
     private @Nullable String api;
     private final List<String> childPidFiles = new ArrayList<>();
     private SnmpOption snmp = SnmpOption.NONE;
-    private final Set<String> without = new LinkedHashSet<>();
+    private final Set<String> ignoredOptions = new LinkedHashSet<>();
 
     void take(Given given) throws BadLineException {
       String name = given.option().name();
@@ -201,11 +203,14 @@ public record KeepalivedOptions(
             throw new BadLineException("--config-fd is internal to keepalived; give a FILE");
         case "genhash" ->
             throw new BadLineException("--genhash is not supported; use 'curl -s URL | md5sum'");
-        default -> without.add(noEffect(given.option()));
+        default -> ignoredOptions.add(noEffect(given.option()));
       }
     }
 
-    /** Help and version win over whatever else stands there. */
+    /**
+     * Returns the action to keep. {@code --help} and {@code --version} take precedence over later
+     * options.
+     */
     private Action stronger(Action asked) {
       return action == Action.HELP || action == Action.VERSION ? action : asked;
     }
@@ -250,7 +255,7 @@ public record KeepalivedOptions(
           snmp,
           api,
           childPidFiles,
-          new ArrayList<>(without));
+          new ArrayList<>(ignoredOptions));
     }
   }
 }

@@ -1,7 +1,7 @@
 package dev.sluice.diagnose.otherdaemons;
 
 import dev.sluice.api.RuntimeDir;
-import dev.sluice.diagnose.otherdaemons.GnuOptions.BadLineException;
+import dev.sluice.diagnose.otherdaemons.GnuOptionParser.BadLineException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -14,56 +14,59 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A keepalived or a sluice of this machine, as its command line describes it.
+ * A keepalived or sluice daemon that runs on this host, as described by its command line in {@code
+ * /proc}. {@link ConflictingDaemonFinder} and {@code sluice doctor} use it to find daemons that
+ * conflict with this one.
  *
- * @param file its configuration
- * @param vrrp whether it speaks VRRP at all
- * @param runtime the runtime directory of a sluice; null: it is keepalived
+ * @param file the daemon's configuration file
+ * @param vrrp whether the daemon runs VRRP at all
+ * @param runtime the runtime directory of a sluice daemon, or null for keepalived
  */
 public record OtherDaemon(long pid, Path file, boolean vrrp, @Nullable Path runtime) {
   /** The name of another daemon of sluice in messages. */
   public static final String SLUICE = "another sluice";
 
-  /** The class that the launcher starts, by which a process of Java is known as a sluice. */
-  public static final String MAIN = "dev.sluice.cli.Main";
+  /** The main class that the launcher starts. It identifies a Java process as sluice. */
+  public static final String MAIN_CLASS = "dev.sluice.cli.Main";
 
   private static final Path KEEPALIVED_DEFAULT = Path.of("/etc/keepalived/keepalived.conf");
   private static final String RUNTIME_DIR = "--runtime-dir";
 
-  /** The daemon that a process is; null: neither keepalived nor a daemon of sluice. */
+  /** Describes a process, or returns null if it is neither keepalived nor a sluice daemon. */
   public static @Nullable OtherDaemon of(long pid) {
-    return of(pid, words(pid), environment(pid), workingDirectory(pid));
+    return of(pid, commandLine(pid), environment(pid), workingDirectory(pid));
   }
 
   /**
-   * The daemon that a command line starts; null: neither keepalived nor a daemon of sluice.
+   * Returns the daemon that a command line starts, or null if it is neither keepalived nor a sluice
+   * daemon.
    *
-   * @param words of /proc/PID/cmdline, with the empty one at the end
-   * @param environment its variables
-   * @param directory what relative names are relative to
+   * @param args the arguments from /proc/PID/cmdline, including the empty one at the end
+   * @param environment the environment variables of the process
+   * @param directory the working directory, against which relative paths are resolved
    */
   static @Nullable OtherDaemon of(
-      long pid, List<String> words, Map<String, String> environment, Path directory) {
+      long pid, List<String> args, Map<String, String> environment, Path directory) {
     int main = -1;
-    for (int i = 0; i < words.size(); i++) {
-      if (words.get(i).endsWith("/" + MAIN)) {
+    for (int i = 0; i < args.size(); i++) {
+      if (args.get(i).endsWith("/" + MAIN_CLASS)) {
         main = i;
       }
     }
-    boolean java = !words.isEmpty() && words.getFirst().endsWith("java");
-    if (words.isEmpty() || (java && main < 0)) {
+    boolean java = !args.isEmpty() && args.getFirst().endsWith("java");
+    if (args.isEmpty() || (java && main < 0)) {
       return null;
     }
     List<String> options = new ArrayList<>();
     String runtime = null;
-    for (int i = Math.max(main, 0) + 1; i < words.size(); i++) {
-      String word = words.get(i);
-      if (word.startsWith(RUNTIME_DIR + "=")) {
-        runtime = word.substring(RUNTIME_DIR.length() + 1);
-      } else if (word.equals(RUNTIME_DIR) && i + 1 < words.size()) {
-        runtime = words.get(++i);
-      } else if (!word.isEmpty()) {
-        options.add(word);
+    for (int i = Math.max(main, 0) + 1; i < args.size(); i++) {
+      String arg = args.get(i);
+      if (arg.startsWith(RUNTIME_DIR + "=")) {
+        runtime = arg.substring(RUNTIME_DIR.length() + 1);
+      } else if (arg.equals(RUNTIME_DIR) && i + 1 < args.size()) {
+        runtime = args.get(++i);
+      } else if (!arg.isEmpty()) {
+        options.add(arg);
       }
     }
     if (main >= 0 && !options.isEmpty() && options.getFirst().equals("run")) {
@@ -87,7 +90,7 @@ public record OtherDaemon(long pid, Path file, boolean vrrp, @Nullable Path runt
     }
   }
 
-  private static List<String> words(long pid) {
+  private static List<String> commandLine(long pid) {
     try {
       byte[] bytes = Files.readAllBytes(Path.of("/proc/" + pid + "/cmdline"));
       return List.of(new String(bytes, StandardCharsets.UTF_8).split("\0", -1));
@@ -104,7 +107,10 @@ public record OtherDaemon(long pid, Path file, boolean vrrp, @Nullable Path runt
     }
   }
 
-  /** The variables of a process that matter here. */
+  /**
+   * Reads the only environment variable of a process that matters here, which names the runtime
+   * directory.
+   */
   private static Map<String, String> environment(long pid) {
     try {
       byte[] bytes = Files.readAllBytes(Path.of("/proc/" + pid + "/environ"));
@@ -114,15 +120,16 @@ public record OtherDaemon(long pid, Path file, boolean vrrp, @Nullable Path runt
         }
       }
     } catch (IOException e) {
-      // It has ended.
+      // The process has exited.
     }
     return Map.of();
   }
 
-  /** Why both must not run, with the remedy. */
-  String sentence(Set<String> shared) {
+  /** Returns a message that says why this daemon conflicts with ours, and how to stop it. */
+  String conflictMessage(Set<String> shared) {
     String name = runtime == null ? "keepalived" : SLUICE;
-    // Nothing of its command line: people copy this into a root shell.
+    // Include nothing from the other daemon's command line, because people copy this text into a
+    // root shell.
     String stop =
         runtime == null
             ? "'systemctl disable --now keepalived' (or 'kill " + pid + "')"

@@ -4,16 +4,17 @@ import dev.sluice.config.model.global.GlobalDefs;
 import org.jspecify.annotations.Nullable;
 
 /**
- * keepalived's {@code -x} and {@code -A}, with which SNMP needs no keyword.
+ * keepalived's command-line options {@code -x} and {@code -A}, which turn on SNMP without a keyword
+ * in the configuration file.
  *
- * @param all every MIB is shown
- * @param socket the agent's; null: as the configuration says
+ * @param all whether {@code -x} was given, which enables every MIB
+ * @param socket the SNMP agent's socket from {@code -A}, or null to use the configured one
  */
 public record SnmpOption(boolean all, @Nullable String socket) {
-  /** Neither was given. */
+  /** The value for a command line that has neither {@code -x} nor {@code -A}. */
   public static final SnmpOption NONE = new SnmpOption(false, null);
 
-  /** What is shown with this configuration. */
+  /** Returns the configured SNMP settings with these options applied on top. */
   public GlobalDefs.Snmp over(GlobalDefs.Snmp written) {
     return new GlobalDefs.Snmp(
         all || written.vrrp(),

@@ -1,26 +1,29 @@
 package dev.sluice.diagnose.symptom;
 
-import dev.sluice.director.event.Explanation;
-import dev.sluice.director.plan.NameLookup;
+import dev.sluice.director.event.SymptomExplanation;
+import dev.sluice.director.plan.ServiceNameLookup;
 import dev.sluice.lvs.symptom.Symptom;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A present symptom.
+ * A symptom that is currently present, such as clients that get no answer, together with the facts
+ * that are needed to explain it. {@code SymptomDetector} creates it, and problems and status
+ * reports are built from it.
  *
- * @param scene the network when the symptom appeared
- * @param dropped the verdict by which this director drops the clients' packets; null: it does not
+ * @param context the routes when the symptom appeared, and the latest probe result
+ * @param dropped the verdict with which this director drops the clients' packets, or null if it
+ *     drops none
  */
 public record ActiveSymptom(
-    Symptom sign, NetworkContext scene, Instant since, @Nullable DropVerdict dropped) {
-  /** One that no drops of this director account for. */
-  public ActiveSymptom(Symptom sign, NetworkContext scene, Instant since) {
-    this(sign, scene, since, null);
+    Symptom symptom, SymptomNetworkContext context, Instant since, @Nullable DropVerdict dropped) {
+  /** Creates a symptom that is not caused by drops on this director. */
+  public ActiveSymptom(Symptom symptom, SymptomNetworkContext context, Instant since) {
+    this(symptom, context, since, null);
   }
 
-  /** The present explanation. */
-  public Explanation explanation(NameLookup names) {
-    return SymptomText.of(sign, scene, dropped, names);
+  /** Explains the symptom from the facts that are currently known. */
+  public SymptomExplanation explanation(ServiceNameLookup names) {
+    return SymptomExplainer.of(symptom, context, dropped, names);
   }
 }

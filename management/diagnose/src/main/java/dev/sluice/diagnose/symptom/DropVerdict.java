@@ -16,8 +16,12 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Every verdict of the eBPF plane that drops a packet, and whether an operator has to know:
- * docs/reference/metrics.md#drops-that-are-a-problem. A test compares it with {@code verdicts.def}.
+ * The verdicts with which the eBPF data plane drops a packet, each classified as {@link Harmless}
+ * or as a {@link Fault} that an operator has to know about. {@code PacketDropWatch} uses the
+ * classification to raise problems; see docs/reference/metrics.md#drops-that-are-a-problem.
+ *
+ * <p>The constants' names in lower case are the labels in status and metrics. A test compares them
+ * with {@code verdicts.def}.
  */
 public enum DropVerdict {
   DENIED(Harmless.CONFIGURED),
@@ -27,12 +31,15 @@ public enum DropVerdict {
   DEFENDED(Harmless.CONFIGURED),
   NO_CALL(Harmless.CONFIGURED),
 
-  /** Traceroute, which monitors run all day. A loop has its own problem. */
+  /**
+   * Usually caused by traceroute, which monitoring tools run all day. A forwarding loop is reported
+   * as a separate problem.
+   */
   TTL_EXPIRED(Harmless.ROUTINE),
-  /** Late packets of servers. */
+  /** Packets from servers that arrive after their connection has ended. */
   UNSOLICITED(Harmless.ROUTINE),
   WITHHELD(Harmless.ROUTINE),
-  /** Also every stray segment, and never for more than a second. */
+  /** This verdict also counts every stray segment, and the wait never lasts more than a second. */
   AWAITED(Harmless.ROUTINE),
 
   NO_SERVER(
@@ -84,43 +91,49 @@ public enum DropVerdict {
       Fault.of(
               "they exceed the MTU, and their senders do not switch to smaller ones",
               "let ICMP 'fragmentation needed' and 'packet too big' from the virtual address reach the senders, or raise the MTU; NAT46 and NAT64 cannot forward fragments")
-          .beyond(0.6, Fault.SECONDS)),
-  /** Races between processors are rare, and the hold after a takeover ends with sync_wait. */
+          .withThresholds(0.6, Fault.DEFAULT_SECONDS)),
+  /**
+   * A few of these drops are normal: races between CPUs are rare, and the wait for a peer's
+   * connections after a takeover ends after {@code sync_wait}.
+   */
   CONTENDED(
       Fault.of(
               "this director is still waiting for a peer's connections after a takeover, or its CPUs compete for the same table entries",
               "check connection sync with 'sluice get peers', and the CPU load of this director")
-          .beyond(0.01, 60));
+          .withThresholds(0.01, 60));
 
-  /** Why drops are no problem, however many there are. */
-  public enum Harmless implements Judgement {
-    /** The configuration or an operator asks for them. */
+  /** The reason why a verdict's drops are not a problem, however many there are. */
+  public enum Harmless implements Classification {
+    /** The configuration or an operator asks for these drops. */
     CONFIGURED,
-    /** They belong to normal operation, and cost no client its connection. */
+    /** These drops belong to normal operation, and cost no client its connection. */
     ROUTINE
   }
 
   /** What the drops of a verdict mean. */
-  public sealed interface Judgement {}
+  public sealed interface Classification {}
 
   /**
    * Drops that nobody has asked for.
    *
-   * @param reportedAs problems that have the same cause
-   * @param normalShare the part of a service's packets that normal operation may drop
-   * @param seconds in how many different seconds it takes drops to make a problem
+   * @param reportedAs other problems that report the same cause
+   * @param normalShare the fraction of a service's packets that normal operation may drop
+   * @param seconds the number of different seconds with drops after which they are a problem
    */
   public record Fault(
       String cause, String remedy, Set<ProblemCode> reportedAs, double normalShare, int seconds)
-      implements Judgement {
-    /** More than the retransmissions of one connection take. */
-    private static final int SECONDS = 15;
+      implements Classification {
+    /**
+     * The default number of seconds with drops. The retransmissions of a single connection stay
+     * below it.
+     */
+    private static final int DEFAULT_SECONDS = 15;
 
     private static Fault of(String cause, String remedy, ProblemCode... reportedAs) {
-      return new Fault(cause, remedy, Set.of(reportedAs), 0, SECONDS);
+      return new Fault(cause, remedy, Set.of(reportedAs), 0, DEFAULT_SECONDS);
     }
 
-    private Fault beyond(double share, int longer) {
+    private Fault withThresholds(double share, int longer) {
       return new Fault(cause, remedy, reportedAs, share, longer);
     }
   }
@@ -129,29 +142,34 @@ public enum DropVerdict {
       Arrays.stream(values()).collect(Collectors.toUnmodifiableMap(DropVerdict::label, v -> v));
 
   @SuppressWarnings("ImmutableEnumChecker") // Set.of is immutable
-  private final Judgement judgement;
+  private final Classification classification;
 
-  DropVerdict(Judgement judgement) {
-    this.judgement = judgement;
+  DropVerdict(Classification classification) {
+    this.classification = classification;
   }
 
-  /** The verdict with this label; null: there is none. */
+  /** Returns the verdict with this label, or null if there is none. */
   public static @Nullable DropVerdict named(String label) {
     return BY_LABEL.get(label);
   }
 
-  /** The name in status and metrics. */
+  /** Returns the verdict's name in status and metrics. */
   public String label() {
     return name().toLowerCase(Locale.ROOT);
   }
 
-  /** What is wrong if its drops go on; null: nothing. */
+  /**
+   * Returns the fault that lasting drops with this verdict indicate, or null if they are harmless.
+   */
   public @Nullable Fault fault() {
-    return judgement instanceof Fault fault ? fault : null;
+    return classification instanceof Fault fault ? fault : null;
   }
 
-  /** Whether it hits connections that have a server, which then seems not to answer. */
-  public boolean looksLikeSilentServer() {
-    return judgement instanceof Fault fault && fault.reportedAs.contains(CLIENTS_UNANSWERED);
+  /**
+   * Returns whether this verdict drops packets of connections that already have a server, so that
+   * the server appears not to answer.
+   */
+  public boolean mimicsSilentServer() {
+    return classification instanceof Fault fault && fault.reportedAs.contains(CLIENTS_UNANSWERED);
   }
 }

@@ -11,14 +11,16 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * An advert that a VRRP instance received and dropped.
+ * A VRRP advert that one of our instances received and rejected, usually because the two routers
+ * are configured differently. {@code DroppedAdvertTracker} lists the current ones; this record
+ * turns them into problems with a fix.
  *
- * @param instance the instance that dropped it
- * @param text the fault, in words
+ * @param instance the instance that dropped the advert
+ * @param text the reason, as a message for the operator
  */
 public record DroppedAdvert(String instance, InetAddress sender, VrrpCounter reason, String text) {
 
-  /** One problem for each instance that drops some of these. */
+  /** Returns one problem for each instance that drops some of these adverts. */
   public static List<Problem> problems(List<DroppedAdvert> adverts) {
     return adverts.stream()
         .collect(Collectors.groupingBy(DroppedAdvert::instance, TreeMap::new, Collectors.toList()))
@@ -42,7 +44,7 @@ public record DroppedAdvert(String instance, InetAddress sender, VrrpCounter rea
     return instance + " drops the adverts of " + Addresses.text(sender) + ": " + text;
   }
 
-  /** The change that makes the two configurations agree. */
+  /** Returns advice on how to make the configurations of the two routers agree. */
   public String remedy() {
     return switch (reason) {
       case AUTH_INVALID_TYPE, AUTH_TYPE_MISMATCH, AUTH_FAILURE -> same("auth_type and auth_pass");

@@ -1,13 +1,13 @@
 package dev.sluice.diagnose.symptom;
 
-import static dev.sluice.diagnose.symptom.ConnectionProbe.ETHERNET;
+import static dev.sluice.diagnose.symptom.DirectRoutingSynProbe.ETHERNET;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 
 import dev.sluice.config.model.forwarding.Tunnel;
-import dev.sluice.diagnose.symptom.ProbeResult.Direct;
+import dev.sluice.diagnose.symptom.ServerProbeResult.Direct;
 import dev.sluice.linux.netlink.Route;
-import dev.sluice.linux.netlink.RouteNetlink;
-import dev.sluice.linux.netlink.VrfRoutes;
+import dev.sluice.linux.netlink.RtnetlinkClient;
+import dev.sluice.linux.netlink.VrfRouteLookup;
 import dev.sluice.linux.socket.PacketSocket;
 import dev.sluice.linux.socket.RawIpSocket;
 import java.io.IOException;
@@ -28,13 +28,14 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tests whether servers accept a connection to the VIP through their tunnel. A health check cannot
- * show that, because it goes to the server's own address.
+ * Tests whether real servers accept a connection to the VIP through their tunnel. A health check
+ * cannot show that, because it goes to the server's own address. {@link FailingServerProbe} and
+ * {@code ReserveTunnelWatch} call it on background threads.
  *
- * <p>The probe is a SYN from this director's own address, wrapped as the plane wraps a client's
- * packet. The server replies from the VIP, and the kernel discards packets from one of its own
- * addresses, so a packet socket reads the reply. The call blocks for up to three seconds for each
- * address family.
+ * <p>The probe is a SYN from this director's own address, encapsulated in the same way as the data
+ * plane encapsulates a client's packet. The server replies from the VIP, and the kernel discards
+ * packets from one of its own addresses, so a packet socket reads the reply. The call blocks for up
+ * to three seconds for each address family.
  */
 public final class TunnelProbe {
   private static final int ATTEMPTS = 3;
@@ -43,7 +44,10 @@ public final class TunnelProbe {
   private static final int FIRST_SOURCE_PORT = 32_768;
   private static final int SOURCE_PORTS = 28_000;
 
-  /** A server without the VIP must not route the SYN on to a director, which would answer it. */
+  /**
+   * The TTL of the encapsulated SYN. A server without the VIP must not route the SYN on to a
+   * director, which would answer it.
+   */
   private static final byte INNER_TTL = 1;
 
   private static final int PROTOCOL_IPV4 = 4;
@@ -86,11 +90,11 @@ public final class TunnelProbe {
       Collection<Target> targets, Set<InetAddress> vips) {
     Map<InetSocketAddress, Target> all = new HashMap<>();
     int offset = ThreadLocalRandom.current().nextInt(SOURCE_PORTS);
-    try (var netlink = RouteNetlink.open()) {
-      var routes = new VrfRoutes(netlink);
-      var sources = new ProbeSource(netlink.addresses(), vips);
+    try (var netlink = RtnetlinkClient.open()) {
+      var routes = new VrfRouteLookup(netlink);
+      var sources = new ProbeSourceSelector(netlink.addresses(), vips);
       for (Target target : targets) {
-        Route route = LinkProbe.route(routes, target.server());
+        Route route = LinkFaultProbe.route(routes, target.server());
         InetAddress source =
             route == null || !route.forwards()
                 ? null
@@ -112,7 +116,11 @@ public final class TunnelProbe {
       MemorySegment buffer = arena.allocate(2048, 8);
       for (int attempt = 0; attempt < ATTEMPTS && !pending.isEmpty(); attempt++) {
         for (var probe : pending.entrySet()) {
-          send(probe.getValue(), probe.getKey(), ServerProbe.SYN_SEQUENCE, ConnectionProbe.SYN);
+          send(
+              probe.getValue(),
+              probe.getKey(),
+              FailingServerProbe.SYN_SEQUENCE,
+              DirectRoutingSynProbe.SYN);
         }
         long deadline = System.nanoTime() + TIMEOUT_NANOS;
         while (!pending.isEmpty() && System.nanoTime() - deadline < 0) {
@@ -121,9 +129,10 @@ public final class TunnelProbe {
             LockSupport.parkNanos(POLL_NANOS);
             continue;
           }
-          onReply(ConnectionProbe.read(buffer.asSlice(ETHERNET), length, ipv4), pending, results);
+          onReply(
+              DirectRoutingSynProbe.read(buffer.asSlice(ETHERNET), length, ipv4), pending, results);
           // A device such as WireGuard's delivers the packet without an Ethernet header.
-          onReply(ConnectionProbe.read(buffer, ETHERNET + length, ipv4), pending, results);
+          onReply(DirectRoutingSynProbe.read(buffer, ETHERNET + length, ipv4), pending, results);
         }
       }
     }
@@ -131,7 +140,7 @@ public final class TunnelProbe {
   }
 
   private static void onReply(
-      ConnectionProbe.@Nullable Segment reply,
+      DirectRoutingSynProbe.@Nullable Segment reply,
       Map<InetSocketAddress, Target> pending,
       Map<Target, Direct> results)
       throws IOException {
@@ -145,10 +154,10 @@ public final class TunnelProbe {
       return;
     }
     pending.remove(source);
-    boolean accepted = (reply.flags() & ConnectionProbe.SYN) != 0;
+    boolean accepted = (reply.flags() & DirectRoutingSynProbe.SYN) != 0;
     results.put(target, accepted ? Direct.ANSWERS : Direct.REFUSES);
     if (accepted) {
-      send(target, source, ServerProbe.SYN_SEQUENCE + 1, ConnectionProbe.RST);
+      send(target, source, FailingServerProbe.SYN_SEQUENCE + 1, DirectRoutingSynProbe.RST);
     }
   }
 
@@ -172,11 +181,14 @@ public final class TunnelProbe {
     }
   }
 
-  /** The tunnel's own header, if it has one, and the TCP segment with its IP header. */
+  /**
+   * Builds the payload of the outer packet: the tunnel's own header, if it has one, followed by the
+   * inner IP and TCP headers.
+   */
   static byte[] payload(Target target, InetSocketAddress source, int sequence, int flags) {
     byte[] frame = new byte[128];
     int length =
-        ConnectionProbe.write(
+        DirectRoutingSynProbe.write(
             source, target.service(), INNER_TTL, sequence, flags, MemorySegment.ofArray(frame));
     Tunnel tunnel = target.tunnel();
     boolean greChecksum =
@@ -196,7 +208,8 @@ public final class TunnelProbe {
     out.put(frame, ETHERNET, length - ETHERNET);
     byte[] payload = Arrays.copyOf(out.array(), out.position());
     if (greChecksum) {
-      LoopProbe.checksum(MemorySegment.ofArray(payload), 4, 0, payload.length, 0); // RFC 2784, 2.5
+      ForwardingLoopProbe.checksum(
+          MemorySegment.ofArray(payload), 4, 0, payload.length, 0); // RFC 2784, 2.5
     }
     return payload;
   }

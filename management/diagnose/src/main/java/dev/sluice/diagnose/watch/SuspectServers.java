@@ -1,6 +1,6 @@
 package dev.sluice.diagnose.watch;
 
-import dev.sluice.lvs.Plane;
+import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.symptom.Symptom;
@@ -13,13 +13,24 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The servers of one service that symptoms have blamed, until the counters clear them. */
+/**
+ * The real servers of one service that symptoms have blamed for failed clients. A server stays
+ * suspect until the data plane's counters show a completed handshake that clears it. {@link
+ * ClientProblemTracker} keeps an instance for each open problem, on the core thread, and resolves
+ * the problem only when no suspect is left.
+ */
 final class SuspectServers {
 
   private enum Blame {
-    /** It failed while others served, so only a connection of its own clears it. */
+    /**
+     * The server failed while others worked, so only a completed connection to this server clears
+     * it.
+     */
     ALONE,
-    /** All failed, perhaps because of the director, so a connection to any server may clear it. */
+    /**
+     * All servers failed, perhaps because of the director, so a completed connection to any server
+     * may clear this one.
+     */
     SHARED
   }
 
@@ -28,20 +39,26 @@ final class SuspectServers {
   private final Map<RealKey, Blame> suspects = new HashMap<>();
   private final Map<RealKey, Count> counts = new HashMap<>();
 
-  /** When the first connection after the last symptom was completed; null: none was. */
+  /**
+   * The time at which the first connection after the last symptom was completed, or null if none
+   * has been.
+   */
   private @Nullable Long servedAt;
 
-  /** Takes a symptom that is present. */
+  /** Marks the servers of a current symptom as suspect. */
   void blame(Symptom.Scope scope) {
     servedAt = null;
     scope.servers().forEach(s -> suspects.put(s, scope.all() ? Blame.SHARED : Blame.ALONE));
   }
 
-  /** Takes the plane's totals. */
-  void count(ServiceTable.Service service, List<Plane.Handshakes> totals, long now) {
+  /**
+   * Compares the plane's handshake totals with the previous ones, and clears the servers that work
+   * again.
+   */
+  void count(ServiceTable.Service service, List<DataPlane.Handshakes> totals, long now) {
     Set<RealKey> active = active(service).collect(Collectors.toSet());
     boolean othersServe = servedAt != null;
-    for (Plane.Handshakes h : totals) {
+    for (DataPlane.Handshakes h : totals) {
       Count before = counts.getOrDefault(h.real(), new Count(h.opened(), h.established()));
       if (h.opened() < before.opened) {
         before = new Count(0, 0); // its counters restarted
@@ -59,14 +76,14 @@ final class SuspectServers {
       }
     }
 
-    if (servedAt != null && now - servedAt >= ClientProblems.RECOVERY_NANOS) {
+    if (servedAt != null && now - servedAt >= ClientProblemTracker.RECOVERY_NANOS) {
       suspects
           .entrySet()
           .removeIf(s -> s.getValue() == Blame.SHARED || !active.contains(s.getKey()));
     }
   }
 
-  /** The next totals cannot be compared with the last. */
+  /** Forgets the previous totals, because the next ones cannot be compared with them. */
   void forgetCounts() {
     counts.clear();
   }
@@ -79,13 +96,13 @@ final class SuspectServers {
     return suspects.isEmpty();
   }
 
-  /** Whether the plane has each of them. */
+  /** Returns whether every suspect server is in the service's table. */
   boolean areAllIn(ServiceTable.Service service) {
     return service.reals().stream().filter(r -> suspects.containsKey(r.key())).count()
         == suspects.size();
   }
 
-  /** Whether no other server takes clients. */
+  /** Returns whether only suspect servers get clients. */
   boolean areAlone(ServiceTable.Service service) {
     return active(service).allMatch(suspects::containsKey);
   }

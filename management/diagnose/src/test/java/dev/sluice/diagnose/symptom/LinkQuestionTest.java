@@ -12,15 +12,16 @@ class LinkQuestionTest {
   /** Commands wait for the thread that does this; the limit is far above the usual time. */
   @Test
   void manyServersInARowAreAskedForAtOnce() {
-    Set<LinkProbe.Direct> direct = new HashSet<>();
+    Set<LinkFaultProbe.DirectServer> direct = new HashSet<>();
     for (int service = 0; service < 10_000; service++) {
       InetAddress vip = ip("10.97.%d.%d", service);
       for (int server = 0; server < 10; server++) {
-        direct.add(new LinkProbe.Direct(ip("10.96.%d.%d", (service * 10 + server) % 250), vip));
+        direct.add(
+            new LinkFaultProbe.DirectServer(ip("10.96.%d.%d", (service * 10 + server) % 250), vip));
       }
     }
     long begin = System.nanoTime();
-    var question = new LinkProbe.Question(direct, Set.of(), Set.of());
+    var question = new LinkFaultProbe.Request(direct, Set.of(), Set.of());
     assertThat(Duration.ofNanos(System.nanoTime() - begin)).isLessThan(Duration.ofSeconds(2));
     assertThat(question.direct()).hasSize(100_000);
   }
@@ -32,7 +33,8 @@ class LinkQuestionTest {
     for (int service = 0; service < 1_000; service++) {
       for (int node = 0; node < 100; node++) {
         hashes.add(
-            new LinkProbe.Direct(ip("10.96.%d.%d", node), ip("10.97.%d.%d", service)).hashCode());
+            new LinkFaultProbe.DirectServer(ip("10.96.%d.%d", node), ip("10.97.%d.%d", service))
+                .hashCode());
       }
     }
     assertThat(hashes.size()).isGreaterThan(99_000);

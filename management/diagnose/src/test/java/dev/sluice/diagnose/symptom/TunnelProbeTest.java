@@ -20,7 +20,7 @@ class TunnelProbeTest {
                 InetAddress.ofLiteral(ipv6 ? "2001:db8::10" : "198.51.100.10"), 80));
     var source =
         new InetSocketAddress(InetAddress.ofLiteral(ipv6 ? "2001:db8:1::11" : "10.1.0.11"), 40_000);
-    return TunnelProbe.payload(target, source, 1, ConnectionProbe.SYN);
+    return TunnelProbe.payload(target, source, 1, DirectRoutingSynProbe.SYN);
   }
 
   private static String hex(Tunnel.Type type, boolean ipv6) {

@@ -1,7 +1,7 @@
 package dev.sluice.hooks.notify;
 
 import dev.sluice.director.event.JournalEvent;
-import dev.sluice.linux.ErrorText;
+import dev.sluice.linux.ExceptionMessages;
 import java.io.IOException;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
@@ -12,33 +12,34 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends mails one after the other, on a thread that exists while there are some. At most {@link
- * #WAITING} wait; more are dropped, with an event. The result for each mail is an event, too.
+ * Sends the email alerts of {@link Notifier} one at a time, on a background thread that exits when
+ * it is idle. At most {@link #QUEUE_CAPACITY} emails are queued, and further ones are dropped.
+ * Sent, failed and dropped emails are reported as journal events. Any thread may call it.
  */
 final class Mailer implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger(Mailer.class.getName());
-  static final int WAITING = 256;
+  static final int QUEUE_CAPACITY = 256;
 
   private static final long IDLE_SECONDS = 10;
 
-  /** Time for the last mails at a stop; keepalived loses them. */
-  static final long GOODBYE_MILLIS = 700;
+  /** How long a shutdown waits for queued emails. keepalived loses such emails. */
+  static final long SHUTDOWN_TIMEOUT_MILLIS = 700;
 
-  private final Carrier carrier;
+  private final MailTransport transport;
   private final Consumer<JournalEvent> journal;
   private final AtomicLong dropped = new AtomicLong();
   private final ThreadPoolExecutor executor;
-  private volatile @Nullable MailAccount account;
+  private volatile @Nullable MailAlertSettings account;
 
-  /** Delivers mails to a server. */
+  /** Delivers emails to a mail server. */
   @FunctionalInterface
-  interface Carrier {
-    /** Delivers a mail; may take as long as the account's time limits permit. */
-    void send(MailAccount account, Alert alert) throws IOException;
+  interface MailTransport {
+    /** Delivers one email. It may block for as long as the configured timeouts allow. */
+    void send(MailAlertSettings account, MailAlert alert) throws IOException;
   }
 
-  Mailer(Carrier carrier, Consumer<JournalEvent> journal) {
-    this.carrier = carrier;
+  Mailer(MailTransport transport, Consumer<JournalEvent> journal) {
+    this.transport = transport;
     this.journal = journal;
     this.executor =
         new ThreadPoolExecutor(
@@ -46,31 +47,32 @@ final class Mailer implements AutoCloseable {
             1,
             IDLE_SECONDS,
             TimeUnit.SECONDS,
-            new ArrayBlockingQueue<>(WAITING),
+            new ArrayBlockingQueue<>(QUEUE_CAPACITY),
             task -> Thread.ofPlatform().name("sluice-mail").daemon().unstarted(task));
     executor.allowCoreThreadTimeOut(true);
   }
 
-  /** Sets the account; null: no mail is sent. */
-  void account(@Nullable MailAccount next) {
+  /** Sets the mail settings. With null, no emails are sent. */
+  void account(@Nullable MailAlertSettings next) {
     account = next;
   }
 
-  /** Queues a mail. */
-  void send(Alert alert) {
-    MailAccount to = account;
-    if (to == null) {
+  /** Queues an email, or drops it if the queue is full. Does nothing if mail is not configured. */
+  void send(MailAlert alert) {
+    MailAlertSettings settings = account;
+    if (settings == null) {
       return;
     }
     try {
-      executor.execute(() -> sendNow(to, alert));
+      executor.execute(() -> sendNow(settings, alert));
     } catch (RejectedExecutionException e) {
       long lost = dropped.incrementAndGet();
+      // Report only the 1st, 2nd, 4th, 8th and so on, to avoid flooding the journal.
       if (Long.bitCount(lost) == 1) {
         journal.accept(
             new JournalEvent.NotifyFailed(
                 "the mail server "
-                    + to.server()
+                    + settings.server()
                     + " is too slow or unreachable: "
                     + lost
                     + " mails were dropped so far"));
@@ -78,40 +80,40 @@ final class Mailer implements AutoCloseable {
     }
   }
 
-  private void sendNow(MailAccount to, Alert alert) {
+  private void sendNow(MailAlertSettings settings, MailAlert alert) {
     try {
-      carrier.send(to, alert);
-      journal.accept(new JournalEvent.MailSent(alert.subject(), to.to().size()));
+      transport.send(settings, alert);
+      journal.accept(new JournalEvent.MailSent(alert.subject(), settings.to().size()));
     } catch (IOException | RuntimeException e) {
-      failed(to, alert, ErrorText.of(e, LOG));
+      reportFailure(settings, alert, ExceptionMessages.of(e, LOG));
     } catch (LinkageError e) {
-      failed(to, alert, "this build lacks the mail library (" + e.getMessage() + ")");
+      reportFailure(settings, alert, "this build lacks the mail library (" + e.getMessage() + ")");
     }
   }
 
-  private void failed(MailAccount to, Alert alert, String why) {
+  private void reportFailure(MailAlertSettings settings, MailAlert alert, String why) {
     journal.accept(
         new JournalEvent.NotifyFailed(
             "mail '"
                 + alert.subject()
                 + "' was not sent by "
-                + to.server()
+                + settings.server()
                 + " port "
-                + to.port()
+                + settings.port()
                 + ": "
                 + why));
   }
 
   @Override
   public void close() {
-    close(GOODBYE_MILLIS);
+    close(SHUTDOWN_TIMEOUT_MILLIS);
   }
 
-  /** Ends; pending mails have this long. */
-  void close(long patienceMillis) {
+  /** Shuts down, and waits at most the given time for queued emails. */
+  void close(long timeoutMillis) {
     executor.shutdown();
     try {
-      if (!executor.awaitTermination(patienceMillis, TimeUnit.MILLISECONDS)) {
+      if (!executor.awaitTermination(timeoutMillis, TimeUnit.MILLISECONDS)) {
         var lost = executor.shutdownNow();
         if (!lost.isEmpty()) {
           journal.accept(

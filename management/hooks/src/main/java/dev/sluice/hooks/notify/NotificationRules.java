@@ -25,45 +25,56 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Determines the notifications of an event under a configuration, without side effects. The lines
- * and arguments are keepalived's, as tools read them:
+ * Maps a journal event to the pipe lines, notify scripts and emails that the configuration asks
+ * for. An instance is immutable and has no side effects; {@link Notifier} replaces it at each
+ * reload.
+ *
+ * <p>Lines and script arguments have keepalived's format, because existing tools parse them:
  *
  * <pre>
  * INSTANCE "name" STATE priority      GROUP "name" STATE 0
  * VS [ip]:tcp:80 UP|DOWN              RS [ip]:tcp:80 [vs]:tcp:80 UP|DOWN
  * </pre>
  *
- * Services of groups and firewall marks have other names ({@link ServiceNames}). STATE is MASTER,
- * BACKUP, FAULT, DELETED, STOP, MASTER_RX_LOWER_PRI, MASTER_PRIORITY or BACKUP_PRIORITY. DELETED is
- * an instance whose interface is gone, or which a reload has taken away; reported as FAULT unless
- * {@code notify_deleted} is given. The last three are no states: only the pipes get them, because a
- * {@code notify} script takes everything but MASTER for the end of it.
+ * Services of groups and firewall marks have other names (see {@link NotifyNameFormatter}).
+ *
+ * <p>STATE is MASTER, BACKUP, FAULT, DELETED, STOP, MASTER_RX_LOWER_PRI, MASTER_PRIORITY or
+ * BACKUP_PRIORITY. DELETED means that the instance's interface is gone, or that a reload has
+ * removed the instance. It is reported as FAULT unless {@code notify_deleted} is set. The last
+ * three values are not states. They go to the pipes but not to the generic {@code notify} script,
+ * which would take anything other than MASTER to mean that the instance is no longer master.
  */
 final class NotificationRules {
   private final Map<String, VrrpInstance> instances = new HashMap<>();
   private final Map<String, VrrpSyncGroup> groups = new HashMap<>();
   private final Map<String, VrrpSyncGroup> groupOf = new HashMap<>();
-  private final ServiceNames names;
+  private final NotifyNameFormatter names;
   private final GlobalDefs settings;
 
-  /** The instances of the previous configuration: removed ones still cause notifications. */
-  private final Map<String, VrrpInstance> former;
+  /**
+   * The instances of the previous configuration. They are needed to notify about an instance that a
+   * reload has removed.
+   */
+  private final Map<String, VrrpInstance> previousInstances;
 
   NotificationRules(Configuration configuration) {
     this(configuration, Map.of(), null);
   }
 
-  /** The rules after a reload. */
-  NotificationRules next(Configuration configuration) {
+  /**
+   * Returns the rules for a reloaded configuration. They remember the current objects, so that
+   * their removal can be reported.
+   */
+  NotificationRules afterReload(Configuration configuration) {
     return new NotificationRules(configuration, Map.copyOf(instances), names);
   }
 
   private NotificationRules(
       Configuration configuration,
-      Map<String, VrrpInstance> former,
-      @Nullable ServiceNames formerNames) {
-    this.former = former;
-    names = new ServiceNames(configuration, formerNames);
+      Map<String, VrrpInstance> previousInstances,
+      @Nullable NotifyNameFormatter formerNames) {
+    this.previousInstances = previousInstances;
+    names = new NotifyNameFormatter(configuration, formerNames);
     settings = configuration.global();
     configuration.vrrpInstances().forEach(i -> instances.put(i.name(), i));
     for (VrrpSyncGroup group : configuration.syncGroups()) {
@@ -72,15 +83,15 @@ final class NotificationRules {
     }
   }
 
-  /** The notifications of an event, in order. */
+  /** Returns the notifications that an event triggers, in the order of delivery. */
   List<Notification> of(JournalEvent event) {
     return switch (event) {
       case JournalEvent.Vrrp(VrrpEvent vrrp) -> {
-        Notification notice = vrrp(vrrp);
+        Notification notice = forVrrpEvent(vrrp);
         yield notice == null ? List.of() : List.of(notice);
       }
       case JournalEvent.Pool(PoolEvent pool, var _) -> {
-        Notification notice = pool(pool);
+        Notification notice = forPoolEvent(pool);
         yield notice == null ? List.of() : List.of(notice);
       }
       case JournalEvent.VrrpReloaded(VrrpSnapshot states) ->
@@ -128,12 +139,13 @@ final class NotificationRules {
 
   // --- VRRP -------------------------------------------------------------------------------------
 
-  private @Nullable Notification vrrp(VrrpEvent event) {
+  private @Nullable Notification forVrrpEvent(VrrpEvent event) {
     return switch (event) {
-      case VrrpEvent.StateChanged e -> changed(e);
-      case VrrpEvent.GroupStateChanged e -> changed(e);
-      case VrrpEvent.InstanceStopped e when e.removed() -> removed(e);
-      // The predecessor has run scripts and sent mails; readers of our new pipes know nothing yet.
+      case VrrpEvent.StateChanged e -> forStateChange(e);
+      case VrrpEvent.GroupStateChanged e -> forStateChange(e);
+      case VrrpEvent.InstanceStopped e when e.removed() -> forRemovedInstance(e);
+      // The previous daemon has already run the scripts and sent the emails, but readers of the new
+      // pipes need the state.
       case VrrpEvent.Resumed e -> instanceForPipes(e.instance(), "MASTER", e.priority());
       case VrrpEvent.GroupResumed e -> groupForPipes(e.group(), "MASTER");
       case VrrpEvent.InstanceStopped e -> {
@@ -147,7 +159,7 @@ final class NotificationRules {
       case VrrpEvent.PriorityChanged e ->
           switch (e.state()) {
             case MASTER, BACKUP ->
-                tellsPriority(e.instance())
+                notifiesPriorityChanges(e.instance())
                     ? instanceForPipes(e.instance(), e.state() + "_PRIORITY", e.to())
                     : null;
             case INIT, FAULT -> null;
@@ -155,7 +167,12 @@ final class NotificationRules {
       case VrrpEvent.LowerPrioritySeen e -> {
         NotifyScripts scripts = scriptsOf(e.instance());
         yield instance(
-            e.instance(), "MASTER_RX_LOWER_PRI", e.ours(), scripts.masterRxLowerPri(), null, null);
+            e.instance(),
+            "MASTER_RX_LOWER_PRI",
+            e.localPriority(),
+            scripts.masterRxLowerPri(),
+            null,
+            null);
       }
       case VrrpEvent.PacketRejected _,
           VrrpEvent.MasterSeen _,
@@ -175,25 +192,25 @@ final class NotificationRules {
     };
   }
 
-  private @Nullable Notification changed(VrrpEvent.StateChanged e) {
+  private @Nullable Notification forStateChange(VrrpEvent.StateChanged e) {
     if (e.to() == VrrpState.INIT) {
       return null;
     }
     NotifyScripts scripts = scriptsOf(e.instance());
     boolean deleted = e.interfaceGone() && scripts.tellsDeleted();
-    String word = deleted ? "DELETED" : e.to().name();
+    String stateName = deleted ? "DELETED" : e.to().name();
     VrrpInstance config = instances.get(e.instance());
     boolean mails = config != null && config.notification().smtpAlert();
     return instance(
         e.instance(),
-        word,
+        stateName,
         e.priority(),
-        deleted ? scripts.deleted() : own(scripts, e.to()),
+        deleted ? scripts.deleted() : scriptForState(scripts, e.to()),
         scripts.any(),
         mails ? alert("VRRP Instance " + e.instance(), e.to(), e.cause()) : null);
   }
 
-  private @Nullable Notification changed(VrrpEvent.GroupStateChanged e) {
+  private @Nullable Notification forStateChange(VrrpEvent.GroupStateChanged e) {
     if (e.to() == VrrpState.INIT) {
       return null;
     }
@@ -203,17 +220,17 @@ final class NotificationRules {
     return group(
         e.group(),
         e.to().name(),
-        own(scripts, e.to()),
+        scriptForState(scripts, e.to()),
         scripts.any(),
         mails ? alert("VRRP Group " + e.group(), e.to(), "its members moved together") : null);
   }
 
   /**
-   * Reports an instance that a reload has removed, as keepalived does: nothing if it was in FAULT
-   * already.
+   * Returns the notification for an instance that a reload has removed. As in keepalived, there is
+   * none if the instance was already in FAULT and has no {@code notify_deleted}.
    */
-  private @Nullable Notification removed(VrrpEvent.InstanceStopped e) {
-    VrrpInstance config = former.get(e.instance());
+  private @Nullable Notification forRemovedInstance(VrrpEvent.InstanceStopped e) {
+    VrrpInstance config = previousInstances.get(e.instance());
     NotifyScripts scripts = config == null ? NotifyScripts.none() : config.notification().scripts();
     boolean deleted = scripts.tellsDeleted();
     if (!deleted && e.from() == VrrpState.FAULT) {
@@ -228,7 +245,7 @@ final class NotificationRules {
         null);
   }
 
-  private static @Nullable Script own(NotifyScripts scripts, VrrpState state) {
+  private static @Nullable Script scriptForState(NotifyScripts scripts, VrrpState state) {
     return switch (state) {
       case MASTER -> scripts.master();
       case BACKUP -> scripts.backup();
@@ -237,16 +254,16 @@ final class NotificationRules {
     };
   }
 
-  private @Nullable Alert alert(String subject, VrrpState state, String cause) {
+  private @Nullable MailAlert alert(String subject, VrrpState state, String cause) {
     if (state == VrrpState.FAULT && settings.mail().noFaults()) {
       return null;
     }
-    return new Alert(
+    return new MailAlert(
         subject + " - Entering " + state + " state",
         subject + " is now in state " + state + ".\nCause: " + cause + ".\n");
   }
 
-  private boolean tellsPriority(String instance) {
+  private boolean notifiesPriorityChanges(String instance) {
     VrrpInstance config = instances.get(instance);
     VrrpSyncGroup group = groupOf.get(instance);
     return (config != null && config.notification().priorityChanges())
@@ -265,53 +282,69 @@ final class NotificationRules {
 
   /** Returns a notification about an instance that runs no script and sends no mail. */
   private static Notification instanceForPipes(String name, String state, int priority) {
-    return instance(name, state, priority, /* own= */ null, /* any= */ null, /* alert= */ null);
+    return instance(
+        name,
+        state,
+        priority,
+        /* stateScript= */ null,
+        /* genericScript= */ null,
+        /* alert= */ null);
   }
 
   /** Returns a notification about a sync group that runs no script and sends no mail. */
   private static Notification groupForPipes(String name, String state) {
-    return group(name, state, /* own= */ null, /* any= */ null, /* alert= */ null);
+    return group(
+        name, state, /* stateScript= */ null, /* genericScript= */ null, /* alert= */ null);
   }
 
   private static Notification instance(
       String name,
-      String word,
+      String stateName,
       int priority,
-      @Nullable Script own,
-      @Nullable Script any,
-      @Nullable Alert alert) {
-    return notice("INSTANCE", name, word, priority, own, any, alert);
+      @Nullable Script stateScript,
+      @Nullable Script genericScript,
+      @Nullable MailAlert alert) {
+    return vrrpNotification(
+        "INSTANCE", name, stateName, priority, stateScript, genericScript, alert);
   }
 
   private static Notification group(
-      String name, String word, @Nullable Script own, @Nullable Script any, @Nullable Alert alert) {
-    return notice("GROUP", name, word, 0, own, any, alert);
+      String name,
+      String stateName,
+      @Nullable Script stateScript,
+      @Nullable Script genericScript,
+      @Nullable MailAlert alert) {
+    return vrrpNotification("GROUP", name, stateName, 0, stateScript, genericScript, alert);
   }
 
-  private static Notification notice(
+  private static Notification vrrpNotification(
       String kind,
       String name,
-      String word,
+      String stateName,
       int priority,
-      @Nullable Script own,
-      @Nullable Script any,
-      @Nullable Alert alert) {
+      @Nullable Script stateScript,
+      @Nullable Script genericScript,
+      @Nullable MailAlert alert) {
     List<Call> calls = new ArrayList<>(2);
-    if (own != null) {
-      calls.add(new Call(own, List.of()));
+    if (stateScript != null) {
+      calls.add(new Call(stateScript, List.of()));
     }
-    if (any != null) {
-      calls.add(new Call(any, List.of(kind, name, word, Integer.toString(priority))));
+    if (genericScript != null) {
+      calls.add(
+          new Call(genericScript, List.of(kind, name, stateName, Integer.toString(priority))));
     }
     return new Notification(
         Pipes.VRRP,
         kind + " " + name,
-        kind + " \"" + name + "\" " + word + " " + priority,
+        kind + " \"" + name + "\" " + stateName + " " + priority,
         calls,
         alert);
   }
 
-  /** The states of instances and groups, as lines for pipes only. */
+  /**
+   * Returns the current states of instances and sync groups as pipe lines, without scripts or
+   * emails.
+   */
   static List<Notification> states(VrrpSnapshot states) {
     List<Notification> all = new ArrayList<>();
     for (VrrpSnapshot.Instance i : states.instances()) {
@@ -329,7 +362,10 @@ final class NotificationRules {
 
   // --- services ---------------------------------------------------------------------------------
 
-  /** The states of services and their servers, as lines for pipes only. */
+  /**
+   * Returns the current states of services and their real servers as pipe lines, without scripts or
+   * emails.
+   */
   List<Notification> services(List<PoolStatus> states) {
     List<Notification> all = new ArrayList<>();
     for (PoolStatus pool : states) {
@@ -345,21 +381,21 @@ final class NotificationRules {
     return new Notification(Pipes.LVS, pool.key().toString(), line, List.of(), null);
   }
 
-  private String line(VirtualServer.Key service, String word) {
-    return "VS " + names.of(service) + " " + word;
+  private String line(VirtualServer.Key service, String stateName) {
+    return "VS " + names.of(service) + " " + stateName;
   }
 
-  private String line(VirtualServer.Key service, RealKey real, String word) {
-    return "RS " + names.of(service, real) + " " + names.of(service) + " " + word;
+  private String line(VirtualServer.Key service, RealKey real, String stateName) {
+    return "RS " + names.of(service, real) + " " + names.of(service) + " " + stateName;
   }
 
-  private @Nullable Notification pool(PoolEvent event) {
+  private @Nullable Notification forPoolEvent(PoolEvent event) {
     return switch (event) {
-      case PoolEvent.RealUp e -> real(e, e.real(), "UP", e.cause());
-      case PoolEvent.RealDown e -> real(e, e.real(), "DOWN", e.cause());
+      case PoolEvent.RealUp e -> forRealServer(e, e.real(), "UP", e.cause());
+      case PoolEvent.RealDown e -> forRealServer(e, e.real(), "DOWN", e.cause());
       case PoolEvent.QuorumGained e ->
-          service(e, "UP", "the weight of its live real servers is " + e.weight());
-      case PoolEvent.QuorumLost e -> service(e, "DOWN", e.cause());
+          forService(e, "UP", "the weight of its live real servers is " + e.weight());
+      case PoolEvent.QuorumLost e -> forService(e, "DOWN", e.cause());
       case PoolEvent.WeightChanged _,
           PoolEvent.SorryServerIn _,
           PoolEvent.SorryServerOut _,
@@ -374,20 +410,21 @@ final class NotificationRules {
     };
   }
 
-  private Notification real(PoolEvent event, RealKey key, String word, String cause) {
+  private Notification forRealServer(PoolEvent event, RealKey key, String stateName, String cause) {
     String service = names.of(event.service());
     String real = names.of(event.service(), key);
-    RealServer written = settings.mail().noChecker() ? null : names.written(event.service(), key);
-    Alert alert =
-        written != null && written.notification().smtpAlert()
-            ? new Alert(
-                "Realserver " + real + " of virtual server " + service + " - " + word,
+    RealServer configured =
+        settings.mail().noChecker() ? null : names.configured(event.service(), key);
+    MailAlert alert =
+        configured != null && configured.notification().smtpAlert()
+            ? new MailAlert(
+                "Realserver " + real + " of virtual server " + service + " - " + stateName,
                 "Real server "
-                    + ObjectNames.label(written.name(), real)
+                    + ObjectNames.label(configured.name(), real)
                     + " of "
-                    + labelled(event.service())
+                    + serviceLabel(event.service())
                     + " is "
-                    + word
+                    + stateName
                     + ".\nCause: "
                     + cause
                     + ".\n")
@@ -395,22 +432,22 @@ final class NotificationRules {
     return new Notification(
         Pipes.LVS,
         event.service() + " " + key,
-        line(event.service(), key, word),
+        line(event.service(), key, stateName),
         calls(event.script()),
         alert);
   }
 
-  private Notification service(PoolEvent event, String word, String cause) {
+  private Notification forService(PoolEvent event, String stateName, String cause) {
     String name = names.of(event.service());
-    VirtualServer config = names.written(event.service());
-    Alert alert =
+    VirtualServer config = names.configured(event.service());
+    MailAlert alert =
         config != null && config.notification().smtpAlert()
-            ? new Alert(
-                "Virtualserver " + name + " - " + word,
+            ? new MailAlert(
+                "Virtualserver " + name + " - " + stateName,
                 "Virtual server "
-                    + labelled(event.service())
+                    + serviceLabel(event.service())
                     + " is "
-                    + word
+                    + stateName
                     + ".\nCause: "
                     + cause
                     + ".\n")
@@ -418,15 +455,18 @@ final class NotificationRules {
     return new Notification(
         Pipes.LVS,
         event.service().toString(),
-        line(event.service(), word),
+        line(event.service(), stateName),
         calls(event.script()),
         alert);
   }
 
-  /** For the text of a mail. Its subject stays keepalived's, as filters read that. */
-  private String labelled(VirtualServer.Key service) {
-    VirtualServer written = names.written(service);
-    return ObjectNames.label(written == null ? null : written.name(), names.of(service));
+  /**
+   * Returns the service's label for the body of an email. The subject keeps keepalived's format,
+   * because mail filters match on it.
+   */
+  private String serviceLabel(VirtualServer.Key service) {
+    VirtualServer configured = names.configured(service);
+    return ObjectNames.label(configured == null ? null : configured.name(), names.of(service));
   }
 
   private static List<Call> calls(@Nullable Script script) {

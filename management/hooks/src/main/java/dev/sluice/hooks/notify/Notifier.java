@@ -13,44 +13,54 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Notifies scripts, pipes and mail recipients of the journal's events. Its own events, such as
- * failed scripts and pipes without a reader, go into the journal, too.
+ * Delivers state changes to keepalived's three kinds of hooks: notify scripts, notify pipes and
+ * email. {@link NotificationRules} decides what each event triggers. The notifier reports its own
+ * events, such as a failed script or a pipe without a reader, back to the journal.
+ *
+ * <p>The daemon registers the notifier as a reader of its journal, so {@link #accept} runs on the
+ * journal's thread. It does not wait for scripts, pipes or mail servers.
  */
 public final class Notifier implements Consumer<JournalEvent>, AutoCloseable {
   private final NotifyScriptRunner scripts;
-  private final Fifos fifos;
+  private final NotifyFifos fifos;
   private final Mailer mailer;
-  private volatile NotificationRules notices = new NotificationRules(EmptyConfiguration.get());
+  private volatile NotificationRules rules = new NotificationRules(EmptyConfiguration.get());
 
-  /** Provides all present states; asked from any thread. */
-  public interface States {
+  /**
+   * Supplies the current state of all objects for a new reader of a pipe. Any thread may call it.
+   */
+  public interface StateProvider {
     /**
-     * Appends {@link JournalEvent.VrrpStands} to the journal, which keeps it in order with all
-     * other events.
+     * Requests the states of all VRRP instances and sync groups. They arrive as a {@link
+     * JournalEvent.VrrpStands} event, so that the journal keeps them in order with all other
+     * events.
      *
-     * @param pipe the pipe that asks
-     * @param missing only objects that the pipe had no line about
+     * @param pipe the path of the pipe that needs the states
+     * @param onlyMissing whether to skip objects about which the pipe has already had a line
      */
-    void vrrp(String pipe, boolean missing);
+    void vrrp(String pipe, boolean onlyMissing);
 
-    /** Appends {@link JournalEvent.ServicesStand} to the journal. */
+    /**
+     * Requests the states of all services and real servers. They arrive as a {@link
+     * JournalEvent.ServicesStand} event.
+     */
     void services(String pipe);
   }
 
   /**
-   * Creates it without a configuration.
+   * Creates a notifier that does nothing until it is configured.
    *
-   * @param standing a folder for the process numbers of running scripts
+   * @param pidFolder the directory in which the PIDs of running scripts are recorded
    */
   public Notifier(
       ScriptRunner runner,
-      Path standing,
+      Path pidFolder,
       ScheduledExecutorService timers,
       Consumer<JournalEvent> journal,
-      States states) {
-    this.scripts = new NotifyScriptRunner(runner, new RunningScripts(standing), journal);
+      StateProvider states) {
+    this.scripts = new NotifyScriptRunner(runner, new NotifyScriptRegistry(pidFolder), journal);
     this.fifos =
-        new Fifos(
+        new NotifyFifos(
             runner,
             timers,
             journal,
@@ -68,25 +78,26 @@ public final class Notifier implements Consumer<JournalEvent>, AutoCloseable {
   /**
    * Applies a configuration.
    *
-   * @param scriptUser the owner of pipes that name none; null: our user
+   * @param scriptUser the owner of pipes for which the configuration names none, or null for the
+   *     daemon's user
    */
-  public void configuration(Configuration next, @Nullable ScriptUser scriptUser) {
+  public void configure(Configuration next, @Nullable ScriptUser scriptUser) {
     fifos.apply(next.global().fifos(), scriptUser);
-    scripts.limit(next.global().scripts().notifyTimeout());
-    mailer.account(MailAccount.of(next.global()).orElse(null));
-    notices = notices.next(next);
+    scripts.timeout(next.global().scripts().notifyTimeout());
+    mailer.account(MailAlertSettings.of(next.global()).orElse(null));
+    rules = rules.afterReload(next);
   }
 
   @Override
   public void accept(JournalEvent event) {
-    if (event instanceof JournalEvent.VrrpStands(var pipe, var missing, var states)) {
-      fifos.tell(pipe, NotificationRules.states(states), missing);
+    if (event instanceof JournalEvent.VrrpStands(var pipe, var onlyMissing, var states)) {
+      fifos.writeStates(pipe, NotificationRules.states(states), onlyMissing);
     } else if (event instanceof JournalEvent.ServicesStand(var pipe, var states)) {
-      fifos.tell(pipe, notices.services(states), false);
+      fifos.writeStates(pipe, rules.services(states), false);
     } else if (event instanceof JournalEvent.Stopping) {
       scripts.stopping();
     }
-    for (Notification notice : notices.of(event)) {
+    for (Notification notice : rules.of(event)) {
       scripts.run(notice.object(), notice.calls());
       if (!notice.line().isEmpty()) {
         fifos.write(notice);
@@ -97,28 +108,29 @@ public final class Notifier implements Consumer<JournalEvent>, AutoCloseable {
     }
   }
 
-  /** Notify scripts that have not ended for a while; from any thread. */
+  /** Returns the notify scripts that have been running for a long time. Any thread may call it. */
   public List<LongRunningScript> longRuns() {
     return scripts.longRuns();
   }
 
   /**
-   * Waits for the scripts of the stop, at most this long, and ends those from before it. Scripts
-   * that still run then outlive the daemon.
+   * Waits at most the given time for the scripts that the shutdown has triggered, and terminates
+   * scripts that were started before the shutdown. Scripts that are still running afterward outlive
+   * the daemon.
    */
   public void endScripts(long timeoutMillis) {
     scripts.end(timeoutMillis);
   }
 
-  /** Closes the pipes, and gives pending mails a moment. */
+  /** Closes the pipes, and waits briefly for queued emails. */
   @Override
   public void close() {
-    close(Mailer.GOODBYE_MILLIS);
+    close(Mailer.SHUTDOWN_TIMEOUT_MILLIS);
   }
 
-  /** Closes the pipes, and gives pending mails this long at most. */
-  public void close(long patienceMillis) {
+  /** Closes the pipes, and waits at most the given time for queued emails. */
+  public void close(long timeoutMillis) {
     fifos.close();
-    mailer.close(Math.min(patienceMillis, Mailer.GOODBYE_MILLIS));
+    mailer.close(Math.min(timeoutMillis, Mailer.SHUTDOWN_TIMEOUT_MILLIS));
   }
 }

@@ -18,55 +18,64 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 
 /**
- * Runs notify scripts: at once, side by side, for as long as they like, as keepalived does.
+ * Runs notify scripts for {@link Notifier}, and reports the end of each script as a journal event.
+ * As in keepalived, scripts start immediately, run concurrently, and have no time limit unless one
+ * is configured.
  *
- * <p>Unlike there, when an object changes twice within a {@link #TURN}, as after a stall, the
- * scripts of the second change wait for those of the first, at most until it is over: else the
- * older of two short scripts could end last. Every end is an event in the journal.
+ * <p>There is one difference. If an object changes twice within {@link #ORDERING_WINDOW}, as after
+ * a stall, the scripts of the second change wait for those of the first, at most until that window
+ * has passed. Otherwise the older of two short scripts could finish last, and leave the wrong state
+ * behind.
+ *
+ * <p>{@link #run} is called on the journal's thread, and does not wait for the scripts.
  */
 final class NotifyScriptRunner {
-  /** Longest time that scripts of a later event wait for those of an earlier one. */
-  static final Duration TURN = Duration.ofSeconds(1);
+  /** The maximum time that the scripts of a later event wait for those of an earlier event. */
+  static final Duration ORDERING_WINDOW = Duration.ofSeconds(1);
 
   private final ScriptRunner runner;
-  private final RunningScripts standing;
+  private final NotifyScriptRegistry registry;
   private final Consumer<JournalEvent> journal;
 
-  /** The newest turn of each object. */
-  private final Map<String, CompletableFuture<?>> turns = new ConcurrentHashMap<>();
+  /**
+   * For each object, a future that completes when the scripts of its latest event have exited, or
+   * when the ordering window has passed.
+   */
+  private final Map<String, CompletableFuture<?>> latestBatches = new ConcurrentHashMap<>();
 
-  /** Running scripts. */
+  /** The scripts that are running, each with its description for the daemon's status. */
   private final Map<ScriptRunner.Run, LongRunningScript> running = new ConcurrentHashMap<>();
 
-  private volatile Duration limit = Duration.ZERO;
+  private volatile Duration timeout = Duration.ZERO;
   private volatile boolean stopping;
 
-  NotifyScriptRunner(ScriptRunner runner, RunningScripts standing, Consumer<JournalEvent> journal) {
+  NotifyScriptRunner(
+      ScriptRunner runner, NotifyScriptRegistry registry, Consumer<JournalEvent> journal) {
     this.runner = runner;
-    this.standing = standing;
+    this.registry = registry;
     this.journal = journal;
   }
 
-  /** Sets the time limit of scripts; zero: none. */
-  void limit(Duration next) {
-    limit = next;
+  /** Sets the timeout of scripts. Zero means no timeout. */
+  void timeout(Duration next) {
+    timeout = next;
   }
 
-  /** Runs the scripts of one event. Called by one thread at a time. */
+  /** Runs the scripts of one event. Only one thread at a time may call it. */
   void run(String object, List<Call> calls) {
     if (calls.isEmpty()) {
       return;
     }
-    var turn = new CompletableFuture<Void>();
-    CompletableFuture<?> before = turns.put(object, turn);
-    var _ = turn.completeOnTimeout(null, TURN.toMillis(), TimeUnit.MILLISECONDS);
-    var _ = turn.thenRun(() -> turns.remove(object, turn));
+    var batch = new CompletableFuture<Void>();
+    CompletableFuture<?> before = latestBatches.put(object, batch);
+    var _ = batch.completeOnTimeout(null, ORDERING_WINDOW.toMillis(), TimeUnit.MILLISECONDS);
+    var _ = batch.thenRun(() -> latestBatches.remove(object, batch));
     Runnable begin =
         () -> {
           var ends = calls.stream().map(call -> start(object, call));
           var _ =
               CompletableFuture.allOf(ends.toArray(CompletableFuture[]::new))
-                  .whenComplete((_, _) -> turn.complete(null));
+                  .whenComplete((_, _) -> batch.complete(null));
         };
     if (before == null) {
       begin.run();
@@ -77,17 +86,20 @@ final class NotifyScriptRunner {
 
   private CompletableFuture<?> start(String object, Call call) {
     long begun = System.nanoTime();
-    ScriptRunner.Run run = runner.startIndependent(call.script(), call.arguments(), limit);
+    ScriptRunner.Run run = runner.startIndependent(call.script(), call.arguments(), timeout);
     if (!stopping) {
-      standing.add(run.process());
+      registry.add(run.process());
     }
-    running.put(run, new LongRunningScript(words(call), object, Instant.now()));
-    var _ = run.outcome().thenAccept(outcome -> tell(object, call, outcome, begun));
+    running.put(run, new LongRunningScript(commandLine(call), object, Instant.now()));
+    var _ = run.outcome().thenAccept(outcome -> publishOutcome(object, call, outcome, begun));
     var _ = run.gone().whenComplete((_, _) -> running.remove(run));
     return run.gone();
   }
 
-  /** Scripts that have been running for a while, the oldest first; from any thread. */
+  /**
+   * Returns the scripts that have been running for a long time, oldest first. Any thread may call
+   * it.
+   */
   List<LongRunningScript> longRuns() {
     return running.values().stream()
         .filter(LongRunningScript::isLong)
@@ -95,17 +107,17 @@ final class NotifyScriptRunner {
         .toList();
   }
 
-  private void tell(String object, Call call, Outcome outcome, long begunNanos) {
+  private void publishOutcome(String object, Call call, Outcome outcome, long begunNanos) {
     journal.accept(
         new JournalEvent.ScriptEnded(
             object,
-            words(call),
+            commandLine(call),
             outcome.success(),
             outcome.evidence(),
             Duration.ofNanos(System.nanoTime() - begunNanos)));
   }
 
-  private static String words(Call call) {
+  private static String commandLine(Call call) {
     String command = call.script().shown();
     return call.arguments().isEmpty()
         ? command
@@ -113,27 +125,28 @@ final class NotifyScriptRunner {
   }
 
   /**
-   * Called when the daemon stops: scripts that start from now on are about that, and may outlive
-   * it.
+   * Notes that the daemon is stopping. Scripts that start from now on report the stop, and may
+   * outlive the daemon.
    */
   void stopping() {
     stopping = true;
   }
 
   /**
-   * Before the process ends: waits until every script has begun, and has ended or had its turn, at
-   * most this long. Then those from before the stop get SIGTERM, as keepalived's do.
+   * Waits, at most for the given time, until every script has started and has either exited or used
+   * up its ordering window. Then sends SIGTERM to the scripts from before the stop, as keepalived
+   * does.
    */
   void end(long timeoutMillis) {
     try {
       Object _ =
-          CompletableFuture.allOf(turns.values().toArray(CompletableFuture[]::new))
+          CompletableFuture.allOf(latestBatches.values().toArray(CompletableFuture[]::new))
               .get(timeoutMillis, TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException _) {
-      // The process ends all the same.
+      // The shutdown continues without waiting any longer.
     }
-    standing.end();
+    registry.terminate();
   }
 }

@@ -2,40 +2,45 @@ package dev.sluice.hooks.notify;
 
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.loop.EventLoop;
-import dev.sluice.linux.loop.PipeReaders;
+import dev.sluice.linux.loop.PipeReaderDetector;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds new readers of the pipes, on a thread of its own that exists once there is a pipe:
- * searching /proc may take some milliseconds.
+ * Detects when a process starts to read a notify pipe. After a pipe has been opened or closed, it
+ * scans /proc for the pipe's readers, at most once a second, and passes them to the {@link
+ * NotifyPipeWriter}.
+ *
+ * <p>A scan may take some milliseconds, so it runs on the thread {@code sluice-pipes}, which starts
+ * when {@link NotifyFifos} adds the first pipe.
  */
 final class PipeReaderWatch implements AutoCloseable {
   /**
-   * Delay before readers are looked up: some open a pipe for a moment only, or follow another one.
+   * The delay between an open or close and the scan. Some processes open a pipe only briefly, and a
+   * new reader may follow right after the old one.
    */
-  private static final long SETTLE_NANOS = 50_000_000L;
+  private static final long SCAN_DELAY_NANOS = 50_000_000L;
 
-  private static final long LEAST_PERIOD_NANOS = 1_000_000_000L;
+  private static final long MIN_SCAN_INTERVAL_NANOS = 1_000_000_000L;
 
   private @Nullable EventLoop loop;
-  private final Map<PipeWriter, Watched> watched = new HashMap<>();
+  private final Map<NotifyPipeWriter, Watched> watched = new HashMap<>();
 
   private static final class Watched {
-    final PipeReaders readers;
+    final PipeReaderDetector readers;
     final EventLoop.Watch watch;
     final EventLoop.Timer timer;
-    long lookedNanos;
+    long lastScanNanos;
 
-    Watched(EventLoop loop, PipeWriter pipe, PipeReaders readers) {
+    Watched(EventLoop loop, NotifyPipeWriter pipe, PipeReaderDetector readers) {
       this.readers = readers;
-      this.lookedNanos = loop.nowNanos() - LEAST_PERIOD_NANOS;
+      this.lastScanNanos = loop.nowNanos() - MIN_SCAN_INTERVAL_NANOS;
       this.timer =
           loop.timer(() -> {
-            lookedNanos = loop.nowNanos();
-            PipeReaders.Look look = readers.look();
-            pipe.looked(look.reading(), look.living());
+            lastScanNanos = loop.nowNanos();
+            PipeReaderDetector.ScanResult scan = readers.scan();
+            pipe.onReadersScanned(scan.reading(), scan.living());
           });
       this.watch =
           loop.watch(
@@ -44,11 +49,13 @@ final class PipeReaderWatch implements AutoCloseable {
               _ -> {
                 if (readers.changed() && !timer.armed()) {
                   timer.at(
-                      Math.max(loop.nowNanos() + SETTLE_NANOS, lookedNanos + LEAST_PERIOD_NANOS));
+                      Math.max(
+                          loop.nowNanos() + SCAN_DELAY_NANOS,
+                          lastScanNanos + MIN_SCAN_INTERVAL_NANOS));
                 }
               });
-      // A process may have had it open before it was ours.
-      timer.after(SETTLE_NANOS);
+      // Scan once at the start, because a process may already have the pipe open.
+      timer.after(SCAN_DELAY_NANOS);
     }
 
     void end() {
@@ -59,40 +66,40 @@ final class PipeReaderWatch implements AutoCloseable {
   }
 
   /**
-   * Reports a pipe's readers to it from now on.
+   * Starts watching a pipe, and reports its readers to its writer.
    *
-   * @throws SyscallException when it cannot be watched
+   * @throws SyscallException if the pipe cannot be watched
    */
-  void add(PipeWriter pipe) {
-    EventLoop on = loop;
-    if (on == null) {
+  void add(NotifyPipeWriter pipe) {
+    EventLoop currentLoop = loop;
+    if (currentLoop == null) {
       EventLoop opened = EventLoop.open("pipes");
-      on = opened;
-      loop = on;
+      currentLoop = opened;
+      loop = currentLoop;
       Thread _ = Thread.ofPlatform().name("sluice-pipes").daemon().start(() -> run(opened));
     }
-    EventLoop running = on;
-    PipeReaders readers = PipeReaders.of(pipe.path());
+    EventLoop running = currentLoop;
+    PipeReaderDetector readers = PipeReaderDetector.of(pipe.path());
     running.execute(() -> watched.put(pipe, new Watched(running, pipe, readers)));
   }
 
-  private void run(EventLoop on) {
+  private void run(EventLoop currentLoop) {
     try {
-      on.runSupervised();
+      currentLoop.runSupervised();
     } finally {
-      watched.values().forEach(one -> one.readers.close());
-      on.close();
+      watched.values().forEach(entry -> entry.readers.close());
+      currentLoop.close();
     }
   }
 
-  /** The pipe is closed. */
-  void remove(PipeWriter pipe) {
-    EventLoop on = loop;
-    if (on != null) {
-      on.execute(() -> {
-        Watched one = watched.remove(pipe);
-        if (one != null) {
-          one.end();
+  /** Stops watching a pipe. */
+  void remove(NotifyPipeWriter pipe) {
+    EventLoop currentLoop = loop;
+    if (currentLoop != null) {
+      currentLoop.execute(() -> {
+        Watched entry = watched.remove(pipe);
+        if (entry != null) {
+          entry.end();
         }
       });
     }
@@ -100,10 +107,10 @@ final class PipeReaderWatch implements AutoCloseable {
 
   @Override
   public void close() {
-    EventLoop on = loop;
-    if (on != null) {
+    EventLoop currentLoop = loop;
+    if (currentLoop != null) {
       loop = null;
-      on.stop();
+      currentLoop.stop();
     }
   }
 }

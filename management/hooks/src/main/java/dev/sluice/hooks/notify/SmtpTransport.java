@@ -1,7 +1,7 @@
 package dev.sluice.hooks.notify;
 
-import dev.sluice.config.PlainText;
-import dev.sluice.linux.netlink.SourceAddress;
+import dev.sluice.config.TextSanitizer;
+import dev.sluice.linux.netlink.SourceAddressSelector;
 import jakarta.mail.Message;
 import jakarta.mail.MessagingException;
 import jakarta.mail.Session;
@@ -17,62 +17,68 @@ import java.util.Properties;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delivers mail to a server like keepalived: plain SMTP with HELO, MAIL, RCPT and DATA, without TLS
- * or login. The only class that names the mail library, so that nothing of it is loaded before the
- * first mail.
+ * Sends an email as keepalived does: by plain SMTP with HELO, MAIL, RCPT and DATA, without TLS or
+ * authentication. It blocks the thread of {@link Mailer}. This is the only class that refers to the
+ * mail library, so that the library is not loaded before the first email.
  */
-final class SmtpTransport implements Mailer.Carrier {
+final class SmtpTransport implements Mailer.MailTransport {
 
-  /** Limit of a reason's length: several lines of a mail server's answer. */
-  private static final int LONGEST = 512;
+  /**
+   * The maximum length of a failure reason, which may quote several lines of the mail server's
+   * response.
+   */
+  private static final int MAX_REASON_LENGTH = 512;
 
-  private static final String NAMELESS =
+  private static final String NO_DOMAIN_HINT =
       "; this machine's name has no domain: write smtp_helo_name and notification_email_from, or"
           + " give it one in /etc/hosts";
 
   @Override
-  public void send(MailAccount account, Alert alert) throws IOException {
+  public void send(MailAlertSettings account, MailAlert alert) throws IOException {
     Thread.currentThread().setContextClassLoader(SmtpTransport.class.getClassLoader());
-    String greeting = account.greeting();
-    InetAddress from = SourceAddress.to(InetAddress.getByName(account.server()));
-    String sender = account.sender();
-    Session session = Session.getInstance(settings(account, from, greeting, sender));
+    String heloName = account.resolveHeloName();
+    InetAddress from = SourceAddressSelector.to(InetAddress.getByName(account.server()));
+    String sender = account.resolveSender();
+    Session session = Session.getInstance(settings(account, from, heloName, sender));
     try {
       MimeMessage message = new MimeMessage(session);
       message.setFrom(new InternetAddress(sender, false));
       for (String recipient : account.to()) {
         message.addRecipient(Message.RecipientType.TO, new InternetAddress(recipient, false));
       }
-      message.setSubject(PlainText.line("[" + account.router() + "] " + alert.subject()), "UTF-8");
+      message.setSubject(
+          TextSanitizer.line("[" + account.router() + "] " + alert.subject()), "UTF-8");
       message.setHeader(
           "Date",
           DateTimeFormatter.RFC_1123_DATE_TIME.format(ZonedDateTime.now(ZoneId.systemDefault())));
       message.setHeader("X-Mailer", "sluice");
-      message.setText(PlainText.lines(alert.body()), "UTF-8");
+      message.setText(TextSanitizer.lines(alert.body()), "UTF-8");
       Transport.send(message);
     } catch (MessagingException e) {
       String reason = reason(e);
-      boolean refused = reason.startsWith("5") && greeting.indexOf('.') < 0;
-      throw new IOException(refused ? reason + NAMELESS : reason, e);
+      // A permanent SMTP error (5xx) after a HELO name without a domain is probably caused by that
+      // name.
+      boolean refused = reason.startsWith("5") && heloName.indexOf('.') < 0;
+      throw new IOException(refused ? reason + NO_DOMAIN_HINT : reason, e);
     }
   }
 
   private static Properties settings(
-      MailAccount account, @Nullable InetAddress from, String greeting, String sender) {
+      MailAlertSettings account, @Nullable InetAddress from, String heloName, String sender) {
     String millis = Long.toString(Math.max(1, account.timeout().toMillis()));
     Properties settings = new Properties();
     settings.setProperty("mail.transport.protocol", "smtp");
     settings.setProperty("mail.smtp.host", account.server());
     settings.setProperty("mail.smtp.port", Integer.toString(account.port()));
-    settings.setProperty("mail.smtp.localhost", greeting);
-    // The Message-ID gets its domain.
+    settings.setProperty("mail.smtp.localhost", heloName);
+    // The library takes the domain of the Message-ID from this address.
     settings.setProperty("mail.from", sender);
     settings.setProperty("mail.smtp.ehlo", "false");
     settings.setProperty("mail.smtp.auth", "false");
     settings.setProperty("mail.smtp.starttls.enable", "false");
-    // One recipient that does not exist must not keep the others from their mail.
+    // An invalid recipient must not prevent delivery to the other recipients.
     settings.setProperty("mail.smtp.sendpartial", "true");
-    var _ = settings.put("mail.smtp.socketFactory", new LimitedSockets(from));
+    var _ = settings.put("mail.smtp.socketFactory", new SmtpSizeLimitSocketFactory(from));
     settings.setProperty("mail.smtp.socketFactory.fallback", "false");
     settings.setProperty("mail.smtp.connectiontimeout", millis);
     settings.setProperty("mail.smtp.timeout", millis);
@@ -80,13 +86,16 @@ final class SmtpTransport implements Mailer.Carrier {
     return settings;
   }
 
-  /** The first cause, which the library wraps, without control characters and shortened. */
+  /** Returns the message of the root cause, truncated and without control characters. */
   private static String reason(MessagingException e) {
     Throwable last = e;
     while (last instanceof MessagingException m && m.getNextException() != null) {
       last = m.getNextException();
     }
-    String words = String.valueOf(last.getMessage()).strip().replaceAll("\\R", " ");
-    return PlainText.line(words.length() <= LONGEST ? words : words.substring(0, LONGEST) + "…");
+    String message = String.valueOf(last.getMessage()).strip().replaceAll("\\R", " ");
+    return TextSanitizer.line(
+        message.length() <= MAX_REASON_LENGTH
+            ? message
+            : message.substring(0, MAX_REASON_LENGTH) + "…");
   }
 }

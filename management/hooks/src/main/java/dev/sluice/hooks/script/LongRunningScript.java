@@ -5,17 +5,20 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A script that has been running for a while.
+ * A script that has not exited yet. Scripts for which {@link #isLong} holds are listed in the
+ * daemon's status.
  *
  * @param name the name of a {@code vrrp_script}, or the command of a notify script
- * @param of the instance or group that a notify script was called for; null: a tracked script
+ * @param of the object, such as an instance or group, for which a notify script was called; null
+ *     for a {@code vrrp_script}
+ * @param since when the script started
  */
 public record LongRunningScript(String name, @Nullable String of, Instant since) {
-  /** Runs from this duration on are long. */
-  private static final Duration LONG = Duration.ofSeconds(5);
+  /** A script is reported once it has been running for this long. */
+  private static final Duration REPORT_THRESHOLD = Duration.ofSeconds(5);
 
-  /** Whether it has run for long enough to be reported. */
+  /** Returns whether the script has been running long enough to be reported. */
   public boolean isLong() {
-    return since.isBefore(Instant.now().minus(LONG));
+    return since.isBefore(Instant.now().minus(REPORT_THRESHOLD));
   }
 }

@@ -1,7 +1,7 @@
 package dev.sluice.hooks.script;
 
-import dev.sluice.config.EchoedSecrets;
-import dev.sluice.config.PlainText;
+import dev.sluice.config.EchoedSecretMasker;
+import dev.sluice.config.TextSanitizer;
 import dev.sluice.config.model.script.Script;
 import dev.sluice.config.model.script.ScriptUser;
 import dev.sluice.linux.process.ScriptDefect;
@@ -17,11 +17,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs commands with a time limit: SIGTERM to the process group when it is over, SIGKILL two
- * seconds later (keepalived's manner). Never blocks; the answer is a future.
+ * Starts the operator's scripts as the configured user, and enforces their timeouts. As in
+ * keepalived, a script's process group gets SIGTERM at the timeout, and SIGKILL two seconds later.
+ *
+ * <p>The daemon shares one runner between notify scripts, tracked scripts and others. Any thread
+ * may call it. The methods never block, and return the outcome as a future.
  */
 public final class ScriptRunner {
-  private static final Duration GRACE = Duration.ofSeconds(2);
+  private static final Duration KILL_GRACE_PERIOD = Duration.ofSeconds(2);
 
   private final ScheduledExecutorService timers;
   private volatile Defaults defaults = new Defaults(null, false);
@@ -30,29 +33,29 @@ public final class ScriptRunner {
 
   /** How a command ended. */
   public sealed interface Outcome {
-    /** The outcome in words, for a log line. */
+    /** Returns a description of the outcome, for a log line. */
     String evidence();
 
-    /** Whether it exited with status 0. */
+    /** Returns whether the command exited with status 0. */
     default boolean success() {
       return this instanceof Exited e && e.status() == 0;
     }
 
-    /** Whether there was a process of the command itself. */
+    /** Returns whether the command itself was executed, as opposed to failing to start. */
     default boolean ran() {
       return true;
     }
 
-    /** The end of its output; may be empty. */
+    /** Returns the last part of the command's output, which may be empty. */
     default String output() {
       return "";
     }
 
-    /** It exited. */
+    /** The command exited with a status. */
     record Exited(int status, String output) implements Outcome {
       /**
-       * These statuses may come from the script itself; those of the launcher come with a
-       * complaint.
+       * Returns false if the launcher, setpriv, failed to execute the script. The script itself may
+       * also exit with 126 or 127, so the launcher is recognized by its error message.
        */
       @Override
       public boolean ran() {
@@ -65,7 +68,7 @@ public final class ScriptRunner {
       }
     }
 
-    /** A signal that was not ours ended it. */
+    /** The command was killed by a signal, before any timeout. */
     record Signalled(int signal, String output) implements Outcome {
       @Override
       public String evidence() {
@@ -73,7 +76,7 @@ public final class ScriptRunner {
       }
     }
 
-    /** The time limit ended it. */
+    /** The command did not exit within its timeout. */
     record TimedOut(Duration limit, String output) implements Outcome {
       @Override
       public String evidence() {
@@ -81,7 +84,7 @@ public final class ScriptRunner {
       }
     }
 
-    /** The file exists, and cannot run as it is written. */
+    /** The script file exists, but has a defect that keeps it from being executed. */
     record Defective(ScriptDefect defect) implements Outcome {
       @Override
       public boolean ran() {
@@ -94,7 +97,7 @@ public final class ScriptRunner {
       }
     }
 
-    /** It could not be started. */
+    /** The command could not be started. */
     record NotStarted(String reason) implements Outcome {
       @Override
       public boolean ran() {
@@ -118,22 +121,22 @@ public final class ScriptRunner {
   /**
    * A running command.
    *
-   * @param outcome its end; at the time limit this comes first, and the process may end a moment
-   *     later
-   * @param gone completes when the process has ended
+   * @param outcome completes with the result. At a timeout it completes immediately, although the
+   *     process may exit later
+   * @param gone completes when the process has exited
    */
   public record Run(
       Subprocess process, CompletableFuture<Outcome> outcome, CompletableFuture<?> gone) {}
 
-  /** Creates a runner that uses this executor for time limits. */
+  /** Creates a runner that schedules its timeouts on the given executor. */
   public ScriptRunner(ScheduledExecutorService timers) {
     this.timers = timers;
   }
 
   /**
-   * Sets the user and the groups of scripts without a user of their own.
+   * Sets the user and the groups of scripts that name no user.
    *
-   * @param user null: the user we run as
+   * @param user the user, or null for the daemon's own user
    * @param supplementaryGroups whether scripts get all groups of their user
    */
   public void defaults(@Nullable ScriptUser user, boolean supplementaryGroups) {
@@ -143,44 +146,47 @@ public final class ScriptRunner {
   /**
    * Runs a command.
    *
-   * @param more arguments after the configured ones
-   * @param limit zero: none
+   * @param extraArguments the arguments to append to the configured ones
+   * @param limit the timeout, or zero for none
    */
-  public CompletableFuture<Outcome> run(Script script, List<String> more, Duration limit) {
-    return start(script, more, limit).outcome();
+  public CompletableFuture<Outcome> run(
+      Script script, List<String> extraArguments, Duration limit) {
+    return start(script, extraArguments, limit).outcome();
   }
 
   /** Runs a command like {@link #run}, for callers that need to know when the process has ended. */
-  public Run start(Script script, List<String> more, Duration limit) {
-    return start(script, more, limit, false);
+  public Run start(Script script, List<String> extraArguments, Duration limit) {
+    return start(script, extraArguments, limit, false);
   }
 
   /**
-   * Runs a command whose output does not matter, such as a notify script: it survives the daemon,
-   * and its output is dropped, as with keepalived.
+   * Starts a command that may outlive the daemon, such as a notify script. As in keepalived, its
+   * output is discarded.
    */
-  public Run startIndependent(Script script, List<String> more, Duration limit) {
-    return start(script, more, limit, true);
+  public Run startIndependent(Script script, List<String> extraArguments, Duration limit) {
+    return start(script, extraArguments, limit, true);
   }
 
-  private Run start(Script script, List<String> more, Duration limit, boolean independent) {
-    Defaults by = defaults;
-    ScriptUser user = script.user() != null ? script.user() : by.user();
+  private Run start(
+      Script script, List<String> extraArguments, Duration limit, boolean independent) {
+    Defaults currentDefaults = defaults;
+    ScriptUser user = script.user() != null ? script.user() : currentDefaults.user();
     Subprocess process =
         Subprocess.start(
             new Subprocess.Spec(
-                command(script, more),
+                command(script, extraArguments),
                 user == null ? null : user.user(),
                 user == null ? null : user.group(),
                 ScriptEnvironment.inherited(),
-                by.supplementaryGroups() || (user != null && user.supplementaryGroups()),
+                currentDefaults.supplementaryGroups()
+                    || (user != null && user.supplementaryGroups()),
                 independent));
     var outcome = new CompletableFuture<Outcome>();
     ScheduledFuture<?> deadline =
         limit.isZero()
             ? null
             : timers.schedule(
-                () -> expire(script, process, limit, outcome),
+                () -> onTimeout(script, process, limit, outcome),
                 limit.toNanos(),
                 TimeUnit.NANOSECONDS);
     var gone =
@@ -194,19 +200,22 @@ public final class ScriptRunner {
                   process
                       .defect()
                       .<Outcome>map(Outcome.Defective::new)
-                      .orElseGet(() -> outcome(exit, failure, said(script, process))));
+                      .orElseGet(() -> outcome(exit, failure, sanitizedOutput(script, process))));
             });
     return new Run(process, outcome, gone);
   }
 
-  /** {@code </path} runs nothing: it tests, as the script's user, that the file can be opened. */
-  private static List<String> command(Script script, List<String> more) {
+  /**
+   * Returns the command line to execute. The special form {@code </path} becomes a {@code dd}
+   * command that only tests whether the script's user can open the file.
+   */
+  private static List<String> command(Script script, List<String> extraArguments) {
     String program = script.command().getFirst();
     if (program.startsWith("<")) {
       return List.of("dd", "if=" + program.substring(1), "of=/dev/null", "count=0", "status=none");
     }
     var command = new ArrayList<>(script.command());
-    command.addAll(more);
+    command.addAll(extraArguments);
     return command;
   }
 
@@ -221,16 +230,17 @@ public final class ScriptRunner {
     };
   }
 
-  private static String said(Script script, Subprocess process) {
-    return PlainText.lines(EchoedSecrets.hide(script, process.output()));
+  private static String sanitizedOutput(Script script, Subprocess process) {
+    return TextSanitizer.lines(EchoedSecretMasker.hide(script, process.output()));
   }
 
-  private void expire(
+  private void onTimeout(
       Script script, Subprocess process, Duration limit, CompletableFuture<Outcome> result) {
-    if (result.complete(new Outcome.TimedOut(limit, said(script, process)))) {
+    if (result.complete(new Outcome.TimedOut(limit, sanitizedOutput(script, process)))) {
       process.terminate();
-      // Even if it has ended by then: others of its group may still run.
-      var _ = timers.schedule(process::kill, GRACE.toNanos(), TimeUnit.NANOSECONDS);
+      // Send SIGKILL even if the script has exited by then, because other processes of its group
+      // may still run.
+      var _ = timers.schedule(process::kill, KILL_GRACE_PERIOD.toNanos(), TimeUnit.NANOSECONDS);
     }
   }
 }

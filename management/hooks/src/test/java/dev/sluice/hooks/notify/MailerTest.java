@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Timeout;
 class MailerTest {
   private final Queue<JournalEvent> journal = new ConcurrentLinkedQueue<>();
 
-  private static MailAccount account(int port) {
-    return new MailAccount(
+  private static MailAlertSettings account(int port) {
+    return new MailAlertSettings(
         "lb-1",
         "127.0.0.1",
         port,
@@ -34,7 +34,7 @@ class MailerTest {
     try (SmtpSink sink = SmtpSink.open();
         Mailer mailer = new Mailer(new SmtpTransport(), journal::add)) {
       mailer.account(account(sink.port()));
-      mailer.send(new Alert("VRRP Instance VI_1 - Entering MASTER state", "It is.\nWhy: ü.\n"));
+      mailer.send(new MailAlert("VRRP Instance VI_1 - Entering MASTER state", "It is.\nWhy: ü.\n"));
       Eventually.until("the mail", () -> !sink.mails().isEmpty() || !journal.isEmpty());
       SmtpSink.Mail mail = sink.mails().element();
       assertThat(mail.commands())
@@ -64,8 +64,8 @@ class MailerTest {
         Mailer mailer = new Mailer(new SmtpTransport(), journal::add)) {
       mailer.account(account(sink.port()));
       sink.refuseNext();
-      mailer.send(new Alert("first", "x\n"));
-      mailer.send(new Alert("second", "x\n"));
+      mailer.send(new MailAlert("first", "x\n"));
+      mailer.send(new MailAlert("second", "x\n"));
       Eventually.until("both", () -> journal.size() == 2);
       assertThat(journal.poll())
           .isInstanceOfSatisfying(
@@ -81,7 +81,7 @@ class MailerTest {
         Mailer mailer = new Mailer(new SmtpTransport(), journal::add)) {
       mailer.account(account(sink.port()));
       sink.greetForEver();
-      mailer.send(new Alert("first", "x\n"));
+      mailer.send(new MailAlert("first", "x\n"));
       Eventually.until("the end", () -> !journal.isEmpty());
       assertThat(journal.element())
           .isInstanceOfSatisfying(
@@ -96,12 +96,12 @@ class MailerTest {
         Mailer mailer = new Mailer(new SmtpTransport(), journal::add)) {
       sink.demandDomains();
       mailer.account(account(sink.port()));
-      mailer.send(new Alert("first", "x\n"));
+      mailer.send(new MailAlert("first", "x\n"));
       Eventually.until("the mail", () -> journal.size() == 1);
       assertThat(sink.mails().element().lines())
           .anyMatch(line -> line.matches("Message-ID: <.*@example\\.org>"));
       mailer.account(
-          new MailAccount(
+          new MailAlertSettings(
               "lb-1",
               "127.0.0.1",
               sink.port(),
@@ -109,7 +109,7 @@ class MailerTest {
               Duration.ofSeconds(10),
               null,
               List.of("ops@example.org")));
-      mailer.send(new Alert("second", "x\n"));
+      mailer.send(new MailAlert("second", "x\n"));
       Eventually.until("both", () -> journal.size() == 2);
       assertThat(journal)
           .last()
@@ -122,7 +122,7 @@ class MailerTest {
   @Test
   void noMoreThanAQueuefulWaits() {
     var go = new CountDownLatch(1);
-    int many = Mailer.WAITING + 10;
+    int many = Mailer.QUEUE_CAPACITY + 10;
     try (Mailer mailer =
         new Mailer(
             (_, _) -> {
@@ -135,7 +135,7 @@ class MailerTest {
             journal::add)) {
       mailer.account(account(25));
       for (int i = 0; i < many; i++) {
-        mailer.send(new Alert("n" + i, "x\n"));
+        mailer.send(new MailAlert("n" + i, "x\n"));
       }
       assertThat(journal).isNotEmpty().allMatch(e -> e instanceof JournalEvent.NotifyFailed);
       go.countDown();
@@ -143,14 +143,14 @@ class MailerTest {
           "those that wait",
           () ->
               journal.stream().filter(JournalEvent.MailSent.class::isInstance).count()
-                  >= Mailer.WAITING);
+                  >= Mailer.QUEUE_CAPACITY);
     }
   }
 
   @Test
   void withoutAnAccountNothingIsSent() {
     try (Mailer mailer = new Mailer(new SmtpTransport(), journal::add)) {
-      mailer.send(new Alert("s", "x\n"));
+      mailer.send(new MailAlert("s", "x\n"));
     }
     assertThat(journal).isEmpty();
   }

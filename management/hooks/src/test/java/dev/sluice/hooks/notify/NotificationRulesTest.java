@@ -9,7 +9,7 @@ import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.event.JournalEvent;
-import dev.sluice.director.event.ServerNames;
+import dev.sluice.director.event.ServiceAndServerNames;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.pool.PoolEvent;
 import dev.sluice.vrrp.VrrpEvent;
@@ -31,7 +31,7 @@ class NotificationRulesTest {
 
   /** This machine, with every interface that a test names. */
   private static ConfigEnvironment machine() {
-    ConfigEnvironment real = ConfigEnvironment.ofThisMachine();
+    ConfigEnvironment real = ConfigEnvironment.ofThisHost();
     return (ConfigEnvironment)
         Proxy.newProxyInstance(
             ConfigEnvironment.class.getClassLoader(),
@@ -116,14 +116,15 @@ class NotificationRulesTest {
         .isEqualTo("INSTANCE \"A\" DELETED 96");
     assertThat(onlyAfterReload("notify_deleted", gone).line())
         .isEqualTo("INSTANCE \"A\" DELETED 96");
-    NotificationRules notices = new NotificationRules(read(INSTANCE.formatted(""))).next(read(""));
+    NotificationRules notices =
+        new NotificationRules(read(INSTANCE.formatted(""))).afterReload(read(""));
     var faulty = new VrrpEvent.InstanceStopped("A", VrrpState.FAULT, 96, true);
     assertThat(lines(notices, new JournalEvent.Vrrp(faulty))).as("reported already").isEmpty();
   }
 
   private static Notification onlyAfterReload(String more, VrrpEvent event) {
     NotificationRules notices =
-        new NotificationRules(read(INSTANCE.formatted(more))).next(read(""));
+        new NotificationRules(read(INSTANCE.formatted(more))).afterReload(read(""));
     return notices.of(new JournalEvent.Vrrp(event)).getFirst();
   }
 
@@ -152,7 +153,7 @@ class NotificationRulesTest {
   }
 
   @Test
-  void aNotifyScriptHearsOfStatesOnly() {
+  void aNotifyScriptReceivesOnlyStates() {
     NotificationRules notices =
         new NotificationRules(
             read(
@@ -200,10 +201,11 @@ class NotificationRulesTest {
     assertThat(
             notices.of(
                 new JournalEvent.Pool(
-                    new PoolEvent.RealDown(SERVICE, real, "refused", null), ServerNames.NONE)))
+                    new PoolEvent.RealDown(SERVICE, real, "refused", null),
+                    ServiceAndServerNames.NONE)))
         .extracting(Notification::alert)
         .containsExactly(
-            new Alert(
+            new MailAlert(
                 "Realserver [10.0.0.11]:tcp:8080 of virtual server [10.0.0.1]:tcp:80 - DOWN",
                 "Real server web1 ([10.0.0.11]:tcp:8080) of shop ([10.0.0.1]:tcp:80) is DOWN.\nCause: refused.\n"));
   }
@@ -216,26 +218,29 @@ class NotificationRulesTest {
             lines(
                 notices,
                 new JournalEvent.Pool(
-                    new PoolEvent.RealDown(SERVICE, real, "refused", null), ServerNames.NONE)))
+                    new PoolEvent.RealDown(SERVICE, real, "refused", null),
+                    ServiceAndServerNames.NONE)))
         .containsExactly("RS [10.0.0.11]:tcp:8080 [10.0.0.1]:tcp:80 DOWN");
     assertThat(
             lines(
                 notices,
                 new JournalEvent.Pool(
-                    new PoolEvent.RealUp(SERVICE, real, "answers", null), ServerNames.NONE)))
+                    new PoolEvent.RealUp(SERVICE, real, "answers", null),
+                    ServiceAndServerNames.NONE)))
         .containsExactly("RS [10.0.0.11]:tcp:8080 [10.0.0.1]:tcp:80 UP");
     assertThat(
             lines(
                 notices,
                 new JournalEvent.Pool(
                     new PoolEvent.QuorumLost(SERVICE, false, 0, 1, "below quorum", null),
-                    ServerNames.NONE)))
+                    ServiceAndServerNames.NONE)))
         .containsExactly("VS [10.0.0.1]:tcp:80 DOWN");
     assertThat(
             lines(
                 notices,
                 new JournalEvent.Pool(
-                    new PoolEvent.QuorumGained(SERVICE, false, 1, 1, null), ServerNames.NONE)))
+                    new PoolEvent.QuorumGained(SERVICE, false, 1, 1, null),
+                    ServiceAndServerNames.NONE)))
         .containsExactly("VS [10.0.0.1]:tcp:80 UP");
   }
 
@@ -267,7 +272,9 @@ class NotificationRulesTest {
         .containsExactly("RS [10.0.0.11]:none:0 [marks]:0 DOWN", "VS [marks]:0 DOWN");
     assertThat(upAndDown(notices, VirtualServer.Key.ofMark(7, 4), new RealKey(server, 0)))
         .containsExactly("RS [10.0.0.11]:none:0 FWM 7 DOWN", "VS FWM 7 DOWN");
-    assertThat(upAndDown(notices.next(EmptyConfiguration.get()), SERVICE, new RealKey(server, 80)))
+    assertThat(
+            upAndDown(
+                notices.afterReload(EmptyConfiguration.get()), SERVICE, new RealKey(server, 80)))
         .as("removed by a reload")
         .contains("VS [front]:0 DOWN");
   }
@@ -277,7 +284,7 @@ class NotificationRulesTest {
     return Stream.of(
             new PoolEvent.RealDown(service, real, "refused", null),
             new PoolEvent.QuorumLost(service, false, 0, 1, "below quorum", null))
-        .flatMap(e -> lines(notices, new JournalEvent.Pool(e, ServerNames.NONE)).stream())
+        .flatMap(e -> lines(notices, new JournalEvent.Pool(e, ServiceAndServerNames.NONE)).stream())
         .toList();
   }
 }

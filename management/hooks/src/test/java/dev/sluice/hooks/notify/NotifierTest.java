@@ -35,7 +35,7 @@ class NotifierTest {
   private final List<Long> services = new ArrayList<>();
 
   /** Has no states. */
-  private static final class Nobody implements Notifier.States {
+  private static final class Nobody implements Notifier.StateProvider {
     @Override
     public void vrrp(String pipe, boolean missing) {}
 
@@ -72,7 +72,7 @@ class NotifierTest {
             timers,
             journal::add,
             new Nobody());
-    next.configuration(loaded.configuration(), null);
+    next.configure(loaded.configuration(), null);
     readers.add(next);
     return next;
   }
@@ -243,7 +243,7 @@ class NotifierTest {
   }
 
   @Test
-  void priorityChangesAreToldOnlyWhereAskedFor() {
+  void priorityChangesAreSentOnlyWhereConfigured() {
     Notifier reader = notifier();
     happened(
         reader, new VrrpEvent.PriorityChanged("VI_1", VrrpState.MASTER, 100, 90, "base 100 -10"));
@@ -255,7 +255,7 @@ class NotifierTest {
 
   /** This machine, with an eth0 even if it has none. */
   private static ConfigEnvironment machineWithEth0() {
-    ConfigEnvironment real = ConfigEnvironment.ofThisMachine();
+    ConfigEnvironment real = ConfigEnvironment.ofThisHost();
     return (ConfigEnvironment)
         Proxy.newProxyInstance(
             ConfigEnvironment.class.getClassLoader(),

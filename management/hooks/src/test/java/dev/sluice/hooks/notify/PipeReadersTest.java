@@ -7,10 +7,10 @@ import org.junit.jupiter.api.Test;
 
 /** The readers of a pipe that must get all states. */
 class PipeReadersTest {
-  private final KnownReaders audience = new KnownReaders();
+  private final KnownPipeReaders audience = new KnownPipeReaders();
 
   @Test
-  void whoeverFollowsAnotherIsNewOnce() {
+  void aReplacementReaderIsNewOnce() {
     assertThat(audience.isNew(Set.of(), Set.of(7))).isFalse();
     assertThat(audience.isNew(Set.of(7), Set.of(7))).isTrue();
     assertThat(audience.isNew(Set.of(7), Set.of(7))).isFalse();
@@ -27,8 +27,8 @@ class PipeReadersTest {
   }
 
   @Test
-  void nobodyIsToldWhileOneWhoKnowsReadsOn() {
-    audience.knows(7);
+  void nothingIsResentWhileAKnownReaderRemains() {
+    audience.markKnown(7);
     assertThat(audience.isNew(Set.of(7, 8), Set.of(7, 8))).isFalse();
     assertThat(audience.isNew(Set.of(8), Set.of(8))).as("left alone").isTrue();
   }

@@ -123,7 +123,8 @@ class ScriptsTest {
   @Test
   void trackScriptsRunAtOnceAndAgainAndStop() throws Exception {
     Queue<String> results = new ConcurrentLinkedQueue<>();
-    var track = new TrackScripts(runner, timers, (name, success, _) -> results.add(name + success));
+    var track =
+        new TrackScriptScheduler(runner, timers, (name, success, _) -> results.add(name + success));
     track.apply(
         List.of(
             tracked(script("chk", "exit 1"), Duration.ofMillis(50), Duration.ofSeconds(20), 0)));
@@ -138,7 +139,7 @@ class ScriptsTest {
     Path file = Path.of(chk.command().getFirst());
     Path away = folder.resolve("away");
     Files.move(file, away);
-    var track = new TrackScripts(runner, timers, (_, _, _) -> {});
+    var track = new TrackScriptScheduler(runner, timers, (_, _, _) -> {});
     track.apply(List.of(tracked(chk, Duration.ofMillis(50), Duration.ofSeconds(20), 0)));
     Eventually.until("a run that could not begin", () -> !track.notRun().isEmpty());
     assertThat(track.notRun().values())
@@ -158,7 +159,8 @@ class ScriptsTest {
     Queue<String> results = new ConcurrentLinkedQueue<>();
     holdLimitsUntil(starts);
     var track =
-        new TrackScripts(runner, intervals, (_, success, why) -> results.add(success + why));
+        new TrackScriptScheduler(
+            runner, intervals, (_, success, why) -> results.add(success + why));
     Script stubborn =
         script("stubborn", "trap '' TERM\necho $$ >> " + starts + "\nwhile :; do sleep 0.05; done");
     long begun = System.nanoTime();
@@ -179,7 +181,8 @@ class ScriptsTest {
     Duration best = Duration.ofDays(1);
     for (int i = 0; i < 10 && best.toMillis() > 2_000; i++) {
       Queue<String> results = new ConcurrentLinkedQueue<>();
-      var track = new TrackScripts(runner, timers, (_, success, _) -> results.add("" + success));
+      var track =
+          new TrackScriptScheduler(runner, timers, (_, success, _) -> results.add("" + success));
       long begun = System.nanoTime();
       track.apply(List.of(tracked(hangs, interval, interval, 0)));
       Eventually.until("four results", () -> results.size() >= 4);
@@ -198,7 +201,8 @@ class ScriptsTest {
     Path done = folder.resolve("done");
     Path begun = folder.resolve("begun");
     Queue<String> results = new ConcurrentLinkedQueue<>();
-    var track = new TrackScripts(runner, timers, (_, success, _) -> results.add("" + success));
+    var track =
+        new TrackScriptScheduler(runner, timers, (_, success, _) -> results.add("" + success));
     Script slow =
         script(
             "slow",
@@ -231,7 +235,7 @@ class ScriptsTest {
     assertThat(runner.startIndependent(chk, List.of(), Duration.ZERO).outcome().get().evidence())
         .as("a notify script, whose output is discarded")
         .isEqualTo(cause);
-    var track = new TrackScripts(runner, timers, (_, _, _) -> {});
+    var track = new TrackScriptScheduler(runner, timers, (_, _, _) -> {});
     track.apply(List.of(tracked(chk, Duration.ofMillis(50), Duration.ofSeconds(20), 0)));
     Eventually.until("a run that could not begin", () -> !track.notRun().isEmpty());
     assertThat(track.notRun().values())

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The thread stands still while more processes begin and end than the kernel's buffer holds. */
 @Tag("netns")
 class ProcessOverrunTest {
-  private static final long PATIENCE_NANOS = Duration.ofSeconds(60).toNanos();
+  private static final long TIMEOUT_NANOS = Duration.ofSeconds(60).toNanos();
   private static final int ROUNDS = 5;
 
   /** Runs a copy of itself, with the same name, as long as the file "two" exists. */
@@ -45,7 +45,7 @@ class ProcessOverrunTest {
   private final List<Boolean> reported = new CopyOnWriteArrayList<>();
   private @TempDir Path folder = Path.of("");
 
-  private final class Sink implements Trackings.Sink {
+  private final class Sink implements FileAndProcessTrackers.Sink {
     @Override
     public void file(String name, long value, String evidence) {}
 
@@ -56,7 +56,7 @@ class ProcessOverrunTest {
   }
 
   private void await(String what, BooleanSupplier condition) {
-    long deadline = System.nanoTime() + PATIENCE_NANOS;
+    long deadline = System.nanoTime() + TIMEOUT_NANOS;
     while (!condition.getAsBoolean()) {
       assertThat(System.nanoTime() - deadline)
           .as("waited in vain for %s; reported: %s, warned: %s", what, reported, warnings)
@@ -161,9 +161,9 @@ class ProcessOverrunTest {
     Thread thread = Thread.ofPlatform().daemon().start(loop::run);
     try {
       two(true);
-      CompletableFuture<ProcessTracking> opened = new CompletableFuture<>();
-      loop.execute(() -> opened.complete(new ProcessTracking(loop, new Sink(), warnings::add)));
-      ProcessTracking tracking = opened.join();
+      CompletableFuture<ProcessTracker> opened = new CompletableFuture<>();
+      loop.execute(() -> opened.complete(new ProcessTracker(loop, new Sink(), warnings::add)));
+      ProcessTracker tracking = opened.join();
       assumeTrue(warnings.isEmpty(), () -> warnings.toString());
       loop.execute(() -> {
         tracking.receiveBuffer(new Buffer(65536, false));

@@ -7,30 +7,33 @@ import java.net.spi.InetAddressResolverProvider;
 import java.util.stream.Stream;
 
 /**
- * Keeps the threads that answer HTTP from asking DNS for the names of their clients. The JDK's
- * server does that for each TLS connection, and uses the name for nothing; where no name server
- * answers, every client would wait for seconds. All other lookups are the JDK's.
+ * A DNS resolver provider that disables reverse lookups on the threads that serve HTTP. The JDK's
+ * server looks up the client's host name for each TLS connection, and never uses the result. If no
+ * name server responds, every client would wait for seconds.
+ *
+ * <p>The JDK loads this class as a service for the entire process. It recognizes the HTTP threads
+ * by their names, and passes all other lookups to the built-in resolver.
  */
 public final class NamelessClients extends InetAddressResolverProvider {
-  /** How the names of these threads begin. */
-  static final String THREADS = "sluice-http-";
+  /** The prefix of the names of the threads that serve HTTP requests. */
+  static final String THREAD_NAME_PREFIX = "sluice-http-";
 
   @Override
   public InetAddressResolver get(Configuration configuration) {
-    InetAddressResolver standard = configuration.builtinResolver();
+    InetAddressResolver builtin = configuration.builtinResolver();
     return new InetAddressResolver() {
       @Override
       public Stream<InetAddress> lookupByName(String host, LookupPolicy policy)
           throws UnknownHostException {
-        return standard.lookupByName(host, policy);
+        return builtin.lookupByName(host, policy);
       }
 
       @Override
       public String lookupByAddress(byte[] address) throws UnknownHostException {
-        if (Thread.currentThread().getName().startsWith(THREADS)) {
+        if (Thread.currentThread().getName().startsWith(THREAD_NAME_PREFIX)) {
           throw new UnknownHostException("reverse DNS lookups of HTTP clients are disabled");
         }
-        return standard.lookupByAddress(address);
+        return builtin.lookupByAddress(address);
       }
     };
   }

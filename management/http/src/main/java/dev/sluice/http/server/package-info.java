@@ -1,4 +1,9 @@
-/** Sockets, TLS and limits around the JDK's server. */
+/**
+ * The transport layer of the HTTP API, built on the JDK's HTTP server. {@code RunningHttpListener}
+ * binds one address and starts a virtual thread for each request, and {@code ReloadingTlsContext}
+ * supplies its certificate. {@code HttpServerLimits} sets the connection limits and timeouts, and
+ * {@code NamelessClients} suppresses reverse DNS lookups of clients.
+ */
 @NullMarked
 package dev.sluice.http.server;
 

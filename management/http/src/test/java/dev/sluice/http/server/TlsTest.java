@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.api.Answer;
 import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.token.Token;
-import dev.sluice.api.token.Tokens;
+import dev.sluice.api.token.TokenStore;
 import dev.sluice.http.CertificateSource;
-import dev.sluice.http.Listener;
+import dev.sluice.http.HttpListenerConfig;
 import dev.sluice.http.Site;
-import dev.sluice.http.answer.Desk;
+import dev.sluice.http.handler.ApiRequestHandler;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
@@ -37,14 +37,14 @@ class TlsTest {
   private static final char[] PASSWORD = "sluice".toCharArray();
 
   @TempDir Path folder;
-  private Tokens tokens;
-  private Desk desk;
+  private TokenStore tokens;
+  private ApiRequestHandler desk;
 
   @BeforeEach
   void place() {
-    tokens = new Tokens(RuntimeDir.of(folder.toString(), Map.of()));
+    tokens = new TokenStore(RuntimeDir.of(folder.toString(), Map.of()));
     desk =
-        new Desk(
+        new ApiRequestHandler(
             (_, _) -> Answer.ofText(out -> out.write("a 1\n".getBytes(StandardCharsets.UTF_8))),
             tokens);
   }
@@ -104,15 +104,18 @@ class TlsTest {
         (PrivateKey) store.getKey(name, PASSWORD));
   }
 
-  private OpenListener open(ServerTls tls) throws IOException {
+  private RunningHttpListener open(ReloadingTlsContext tls) throws IOException {
     int port = Site.reservePort();
-    return OpenListener.open(
-        new Listener(LOOPBACK, port, List.of(), null, false), tls, desk::answer);
+    return RunningHttpListener.open(
+        new HttpListenerConfig(LOOPBACK, port, List.of(), null, false), tls, desk::handle);
   }
 
   /** An answer over a connection whose server must show this certificate. */
   private static String ask(
-      OpenListener at, CertificateSource.Identity expected, String protocol, String... headers)
+      RunningHttpListener at,
+      CertificateSource.Identity expected,
+      String protocol,
+      String... headers)
       throws Exception {
     var store = KeyStore.getInstance("PKCS12");
     store.load(null, null);
@@ -139,8 +142,8 @@ class TlsTest {
     var files = new ReplacedFiles();
     var identity = identity("a", algorithm);
     files.now = Optional.of(identity);
-    try (var at = open(new ServerTls(files))) {
-      String token = tokens.make("prometheus", Token.Role.READ_ONLY, Instant.now());
+    try (var at = open(new ReloadingTlsContext(files))) {
+      String token = tokens.create("prometheus", Token.Role.READ_ONLY, Instant.now());
       for (String protocol : List.of("TLSv1.2", "TLSv1.3")) {
         assertThat(ask(at, identity, protocol))
             .startsWith("HTTP/1.1 401 ")
@@ -159,7 +162,7 @@ class TlsTest {
     var first = identity("a", "EC");
     var second = identity("b", "RSA");
     files.now = Optional.of(first);
-    var tls = new ServerTls(files);
+    var tls = new ReloadingTlsContext(files);
     try (var at = open(tls)) {
       assertThat(ask(at, first, "TLSv1.3")).startsWith("HTTP/1.1 401 ");
       files.now = Optional.empty();

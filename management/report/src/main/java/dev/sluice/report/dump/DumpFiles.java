@@ -11,24 +11,27 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files of the dumps. Exporters know one place: keepalived's, the temporary directory. A daemon
- * with a runtime directory of its own leaves a copy there, because others on the machine write to
- * the same temporary directory.
+ * Chooses the paths of the dump files, and writes them atomically for {@link KeepalivedDumpWriter}.
+ * A dump goes to the temporary directory, as with keepalived, because exporters expect it there. A
+ * daemon with a runtime directory of its own also leaves a copy in that directory, because other
+ * daemons on the host write to the same temporary directory.
  */
 final class DumpFiles {
   private final Path temporary;
-  private final @Nullable Path own;
+  private final @Nullable Path copyDirectory;
 
   /**
-   * @param temporary {@code TMPDIR}, else {@code /tmp}
-   * @param own null: the machine's only daemon
+   * Creates the paths for one daemon.
+   *
+   * @param temporary {@code TMPDIR}, or else {@code /tmp}
+   * @param copyDirectory the directory that gets a copy, or null for the host's only daemon
    */
-  DumpFiles(Path temporary, @Nullable Path own) {
+  DumpFiles(Path temporary, @Nullable Path copyDirectory) {
     this.temporary = temporary;
-    this.own = own;
+    this.copyDirectory = copyDirectory;
   }
 
-  /** The files for a name such as {@code keepalived.data}. */
+  /** Returns the paths to which a dump with a name such as {@code keepalived.data} is written. */
   List<Path> of(String name, ProcessSettings process, GlobalDefs.Dumps dumps) {
     String state = dumps.state();
     if (name.equals("keepalived.data") && state != null) {
@@ -36,8 +39,8 @@ final class DumpFiles {
     }
     String file = dumps.useInstance() ? withInstance(name, process) : name;
     List<Path> result = new ArrayList<>(List.of(temporary.resolve(file)));
-    if (own != null && !own.equals(temporary)) {
-      result.add(own.resolve(file));
+    if (copyDirectory != null && !copyDirectory.equals(temporary)) {
+      result.add(copyDirectory.resolve(file));
     }
     return result;
   }
@@ -50,7 +53,10 @@ final class DumpFiles {
     return name.substring(0, dot) + between + name.substring(dot);
   }
 
-  /** Mode 0600, or what {@code umask} leaves, as keepalived's. */
+  /**
+   * Writes a file atomically. As in keepalived, its mode is 0600 unless {@code umask} is
+   * configured.
+   */
   static void write(Path file, String text) throws IOException {
     AtomicFile.write(file, text, Umask.permissions("rw-rw-rw-", "rw-------"));
   }

@@ -2,7 +2,7 @@ package dev.sluice.report.history;
 
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
-import dev.sluice.api.problem.Problems;
+import dev.sluice.api.problem.ProblemListSorter;
 import dev.sluice.api.problem.Subject;
 import dev.sluice.director.event.JournalEvent;
 import java.time.Instant;
@@ -16,7 +16,16 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Remembers since when each problem exists, and tells when one begins and ends. Thread-safe. */
+/**
+ * Remembers since when each problem has existed, and produces journal events when a problem begins,
+ * changes its severity or ends. Problems are recomputed for every report, so this class gives them
+ * continuity.
+ *
+ * <p>Every status report passes its problems through {@link #collect}. The daemon's {@code
+ * ProblemMonitor} periodically calls {@link #advance} to get the events. A problem that a worse one
+ * hides, such as lagging sync while the peer is down, does not count as ended. The class is
+ * thread-safe.
+ */
 public final class ProblemHistory {
 
   private final Map<Problem.Key, Instant> since = new HashMap<>();
@@ -28,30 +37,34 @@ public final class ProblemHistory {
 
   private Set<Problem.Key> hidden = Set.of();
 
-  /** Knows no problem yet. */
+  /** Creates an empty history. */
   public ProblemHistory() {}
 
-  /** Takes the problems that still exist, but that another problem stands for at present. */
+  /** Sets the problems that still exist, but that another problem currently replaces. */
   public synchronized void hide(Set<Problem.Key> problems) {
     hidden = Set.copyOf(problems);
   }
 
-  /** The problems without duplicates, worst first, each with the time when it was first found. */
+  /**
+   * Returns the problems without duplicates and worst first, each with the time at which it was
+   * first found.
+   */
   public synchronized List<Problem> collect(List<Problem> found, Instant now) {
     List<Problem> all = new ArrayList<>();
-    for (Problem problem : Problems.distinct(found)) {
-      String own = problem.since();
+    for (Problem problem : ProblemListSorter.distinct(found)) {
+      String reportedSince = problem.since();
       recent.add(problem.key());
       all.add(
           problem.begunAt(
-              since.computeIfAbsent(problem.key(), _ -> own == null ? now : Instant.parse(own))));
+              since.computeIfAbsent(
+                  problem.key(), _ -> reportedSince == null ? now : Instant.parse(reportedSince))));
     }
     return all;
   }
 
   /**
-   * The events since the last call. Only one reader calls this: readings overlap, and a slow one
-   * must not end what a newer one has begun.
+   * Returns the events for the changes since the last call. Only one caller may use this method:
+   * reports overlap, and a slow one must not end a problem that a newer one has begun.
    *
    * @param problems a result of {@link #collect}
    */
@@ -84,7 +97,9 @@ public final class ProblemHistory {
     return events;
   }
 
-  /** Whether a worse problem has replaced this one, whose cause may therefore still be there. */
+  /**
+   * Returns whether a worse problem has replaced this one, whose cause may therefore still exist.
+   */
   private boolean isHidden(Problem problem, Set<Problem.Key> listed, boolean routerSilent) {
     if (hidden.contains(problem.key())) {
       return true;
@@ -92,7 +107,7 @@ public final class ProblemHistory {
     Subject subject = problem.subject();
     Predicate<ProblemCode> has =
         code -> {
-          var key = new Problem.Key(code.word(), subject.kind(), subject.id());
+          var key = new Problem.Key(code.wireName(), subject.kind(), subject.id());
           return listed.contains(key) || hidden.contains(key);
         };
     return switch (ProblemCode.named(problem.code()).orElse(ProblemCode.UNCLASSIFIED)) {

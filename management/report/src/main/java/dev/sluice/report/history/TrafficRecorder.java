@@ -2,8 +2,8 @@ package dev.sluice.report.history;
 
 import dev.sluice.api.status.TrafficHistory;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.lvs.Plane;
-import dev.sluice.lvs.Plane.Counters;
+import dev.sluice.lvs.DataPlane;
+import dev.sluice.lvs.DataPlane.Counters;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -14,41 +14,43 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the traffic of the last hour: that of all services together, and of the busiest ones. Only
- * services with traffic cost anything. On the core thread.
+ * Records the last hour of traffic in steps of ten seconds, for all services together and for each
+ * of the 200 busiest ones. The daemon calls {@link #tick} once a second, and serves the result as a
+ * {@link TrafficHistory}. Only services with traffic cost time or memory. All methods run on the
+ * core thread.
  */
 public final class TrafficRecorder {
   /** The length of a step. */
   static final int STEP_SECONDS = 10;
 
-  /** Services with a series of their own, about 4 kB each. */
-  static final int MOST_SERVICES = 200;
+  /** The maximum number of services with a series of their own. A series takes about 4 kB. */
+  static final int MAX_SERVICES = 200;
 
-  private final Map<VirtualServer.Key, Counters> last = new HashMap<>();
-  private final Map<VirtualServer.Key, Series> busiest = new HashMap<>();
-  private final Series all = new Series(0);
+  private final Map<VirtualServer.Key, Counters> lastCounters = new HashMap<>();
+  private final Map<VirtualServer.Key, TrafficSeries> busiest = new HashMap<>();
+  private final TrafficSeries all = new TrafficSeries(0);
 
   /** Services whose counters changed since the last step. */
-  private final Set<VirtualServer.Key> moving = new HashSet<>();
+  private final Set<VirtualServer.Key> changedServices = new HashSet<>();
 
   private int seconds;
 
-  /** Completed steps. */
+  /** The number of completed steps. */
   private long steps;
 
   private Instant until = Instant.EPOCH;
 
-  /** Creates one in its initial state. */
   public TrafficRecorder() {}
 
   /**
-   * Looks at the counters; called each second.
+   * Notes which services have traffic, and completes a step on every tenth call; called once a
+   * second.
    *
-   * @param plane null: nothing is forwarded
+   * @param plane the data plane, or null if nothing is forwarded
    */
-  public void tick(@Nullable Plane plane, Instant now) {
+  public void tick(@Nullable DataPlane plane, Instant now) {
     if (plane != null) {
-      moving.addAll(plane.changedServices());
+      changedServices.addAll(plane.changedServices());
     }
     if (++seconds % STEP_SECONDS != 0) {
       until = steps == 0 ? now : until;
@@ -56,15 +58,16 @@ public final class TrafficRecorder {
     }
     var got = new HashMap<VirtualServer.Key, Counters>();
     Counters sum = Counters.NONE;
-    if (plane != null && !moving.isEmpty()) {
-      for (Plane.ServiceCounters s : plane.sampledCounters(moving)) {
-        Counters before = last.put(s.key(), s.counters());
-        // What was counted before the first look may be older than this daemon.
+    if (plane != null && !changedServices.isEmpty()) {
+      for (DataPlane.ServiceCounters s : plane.sampledCounters(changedServices)) {
+        Counters before = lastCounters.put(s.key(), s.counters());
+        // The first sample only sets the baseline, because the counters may be older than this
+        // daemon.
         Counters more = before == null ? Counters.NONE : since(before, s.counters());
         got.put(s.key(), more);
         sum = sum(sum, more);
       }
-      moving.clear();
+      changedServices.clear();
     }
     all.set(steps, sum);
     got.forEach(this::admit);
@@ -73,15 +76,18 @@ public final class TrafficRecorder {
     until = now;
   }
 
-  /** Gives a service a series if there is room, or if it has more than another one's average. */
+  /**
+   * Gives a service its own series. At the limit, the service replaces the one with the lowest
+   * average, provided that it had more packets than that.
+   */
   private void admit(VirtualServer.Key key, Counters got) {
     if (busiest.containsKey(key) || got.inPackets() == 0) {
       return;
     }
-    if (busiest.size() >= MOST_SERVICES) {
+    if (busiest.size() >= MAX_SERVICES) {
       VirtualServer.Key least = null;
       double packets = Double.MAX_VALUE;
-      for (Map.Entry<VirtualServer.Key, Series> s : busiest.entrySet()) {
+      for (Map.Entry<VirtualServer.Key, TrafficSeries> s : busiest.entrySet()) {
         double average = s.getValue().average(steps);
         if (average < packets) {
           packets = average;
@@ -93,13 +99,13 @@ public final class TrafficRecorder {
       }
       busiest.remove(least);
     }
-    var series = new Series(steps);
+    var series = new TrafficSeries(steps);
     series.set(steps, got);
     busiest.put(key, series);
   }
 
   private static Counters since(Counters before, Counters now) {
-    // A service that was removed and made again begins at zero.
+    // The counters of a service that was removed and added again restart at zero.
     return now.inPackets() < before.inPackets()
         ? now
         : new Counters(
@@ -119,14 +125,14 @@ public final class TrafficRecorder {
         a.outBytes() + b.outBytes());
   }
 
-  /** The last hour of all services together. */
+  /** Returns the last hour of traffic of all services together. */
   public TrafficHistory all() {
     return history(null, all);
   }
 
-  /** That of the service with this name; null: it is none of the busiest. */
+  /** Returns the history of the service with this name, or null if it is not among the busiest. */
   public @Nullable TrafficHistory of(String name) {
-    for (Map.Entry<VirtualServer.Key, Series> s : busiest.entrySet()) {
+    for (Map.Entry<VirtualServer.Key, TrafficSeries> s : busiest.entrySet()) {
       if (s.getKey().toString().equals(name)) {
         return history(name, s.getValue());
       }
@@ -134,20 +140,21 @@ public final class TrafficRecorder {
     return null;
   }
 
-  /** That of the services of one configured name together. */
+  /** Returns the combined history of the services that share one configured name. */
   public TrafficHistory sum(String name, List<VirtualServer.Key> services) {
-    List<Series> parts = services.stream().map(busiest::get).filter(Objects::nonNull).toList();
-    return parts.isEmpty() ? none(name) : history(name, Series.sum(parts));
+    List<TrafficSeries> parts =
+        services.stream().map(busiest::get).filter(Objects::nonNull).toList();
+    return parts.isEmpty() ? emptyHistory(name) : history(name, TrafficSeries.sum(parts));
   }
 
-  /** That of a service that is none of the busiest. */
-  public TrafficHistory none(String name) {
+  /** Returns an empty history, for a service that is not among the busiest. */
+  public TrafficHistory emptyHistory(String name) {
     return new TrafficHistory(
         name, STEP_SECONDS, until.toString(), List.of(), List.of(), List.of());
   }
 
-  private TrafficHistory history(@Nullable String name, Series series) {
-    long from = Math.max(0, steps - Series.STEPS);
+  private TrafficHistory history(@Nullable String name, TrafficSeries series) {
+    long from = Math.max(0, steps - TrafficSeries.STEPS);
     return new TrafficHistory(
         name,
         STEP_SECONDS,

@@ -5,7 +5,10 @@ import dev.sluice.announce.RouteClass;
 import dev.sluice.linux.Addresses;
 import java.lang.System.Logger.Level;
 
-/** The log's lines about announced addresses. */
+/**
+ * Supplies the log level and the message for events about VIPs that are announced as routes through
+ * BIRD or FRR. {@link JournalLogFormatter} calls it.
+ */
 final class AnnounceLogText {
   private AnnounceLogText() {}
 
@@ -24,8 +27,8 @@ final class AnnounceLogText {
               "%s %s -> %s: %s"
                   .formatted(
                       Addresses.text(e.address()),
-                      RouteClass.word(e.from()),
-                      RouteClass.word(e.to()),
+                      RouteClass.wireName(e.from()),
+                      RouteClass.wireName(e.to()),
                       e.cause());
           case AnnounceEvent.RouterTrouble(String text) -> text;
           case AnnounceEvent.RouterRecovered(String text) -> text;

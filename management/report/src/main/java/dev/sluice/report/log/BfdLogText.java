@@ -7,7 +7,11 @@ import dev.sluice.linux.Addresses;
 import java.lang.System.Logger.Level;
 import java.net.InetAddress;
 
-/** BFD's events in sentences: what, why, and the remedy where there is one. */
+/**
+ * Supplies the log level and the message for BFD events: what happened, why, and the fix if there
+ * is one. {@link JournalLogFormatter} calls it, and the status reuses the public methods to explain
+ * why a session is down.
+ */
 public final class BfdLogText {
   private BfdLogText() {}
 
@@ -35,7 +39,7 @@ public final class BfdLogText {
     return switch (event) {
       case BfdEvent.Up(BfdEvent.Party party) ->
           session(party) + " is up with " + Addresses.text(party.peer());
-      case BfdEvent.Down down -> session(down.party()) + " is down: " + why(down);
+      case BfdEvent.Down down -> session(down.party()) + " is down: " + downReason(down);
       case BfdEvent.CallerLeft(BfdEvent.Party party) ->
           session(party) + " has ended: " + Addresses.text(party.peer()) + " went silent";
       case BfdEvent.AuthenticationFailed(BfdEvent.Party party, BfdCounter reason) ->
@@ -52,7 +56,7 @@ public final class BfdLogText {
               + e.reason().meaning()
               + remedy(e.reason());
       case BfdEvent.PortHeld(int port, String holder) ->
-          held(port, holder)
+          portInUseMessage(port, holder)
               + ", so no BFD session can run here; VRRP and checks continue without BFD; stop"
               + " that program, or remove bfd_instance and fast_failover from the configuration";
       case BfdEvent.PortFree(int port) -> "UDP port " + port + " is free: BFD sessions run";
@@ -76,15 +80,15 @@ public final class BfdLogText {
   }
 
   /**
-   * The owner of a port.
+   * Returns a message that names the program that has bound a UDP port.
    *
-   * @param holder empty: not known
+   * @param holder the program, or an empty string if it is not known
    */
-  public static String held(int port, String holder) {
+  public static String portInUseMessage(int port, String holder) {
     return (holder.isEmpty() ? "another program" : holder) + " has UDP port " + port;
   }
 
-  /** Why a session is down whose neighbour is heard, but not believed. */
+  /** Explains a session that is down because the neighbor's packets arrive but are rejected. */
   public static String dropped(InetAddress peer, BfdCounter reason) {
     return "packets from "
         + Addresses.text(peer)
@@ -93,13 +97,16 @@ public final class BfdLogText {
         + remedy(reason);
   }
 
-  /** Why a session is down that its neighbour does not want now, as when its daemon stops. */
+  /**
+   * Explains a session that the neighbor has shut down administratively, as it does when its daemon
+   * stops.
+   */
   public static String takenDown(InetAddress peer) {
     return Addresses.text(peer) + " shut the session down administratively, which is not a failure";
   }
 
-  /** Why a session is no longer up. */
-  public static String why(BfdEvent.Down event) {
+  /** Returns the reason why a session went down. */
+  public static String downReason(BfdEvent.Down event) {
     String peer = Addresses.text(event.party().peer());
     return switch (event) {
       case BfdEvent.TimedOut e ->
@@ -109,7 +116,7 @@ public final class BfdLogText {
               ? peer + " no longer receives our packets"
               : e.diagnostic() == BfdDiagnostic.NONE
                   ? peer + " has restarted the session"
-                  : peer + " says Down: " + e.diagnostic().words();
+                  : peer + " says Down: " + e.diagnostic().description();
       case BfdEvent.PeerAdminDown _ -> takenDown(event.party().peer());
       case BfdEvent.AdminDown _ -> "it is administratively down here";
       case BfdEvent.StoodStill _ ->

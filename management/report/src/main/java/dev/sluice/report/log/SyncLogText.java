@@ -4,7 +4,10 @@ import dev.sluice.linux.Addresses;
 import dev.sluice.sync.SyncEvent;
 import java.lang.System.Logger.Level;
 
-/** The events of connection synchronisation in sentences. */
+/**
+ * Supplies the log level and the message for events of connection sync, such as a peer that is lost
+ * or in sync again. {@link JournalLogFormatter} calls it.
+ */
 final class SyncLogText {
   private SyncLogText() {}
 

@@ -1,4 +1,8 @@
-/** The events of the journal as lines of the log and as records of the API. */
+/**
+ * Formats the events of the daemon's journal. {@link JournalLogFormatter} turns an event into log
+ * messages for people, and {@link JournalEventConverter} turns it into a structured record of the
+ * API. The classes do no I/O.
+ */
 @NullMarked
 package dev.sluice.report.log;
 

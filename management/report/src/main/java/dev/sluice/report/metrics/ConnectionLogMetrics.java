@@ -4,16 +4,17 @@ import java.io.IOException;
 import java.io.OutputStream;
 
 /**
- * The lines of all connection logs since the daemon's start.
+ * The Prometheus counters of the connection logs: how many lines were written and lost since the
+ * daemon started.
  *
- * @param overflow lost because they came faster than they were written
- * @param unwritten lost because their file did not take them
+ * @param overflow the lines that were lost because they came faster than they could be written
+ * @param unwritten the lines that were lost because writing to the file failed
  */
 public record ConnectionLogMetrics(long written, long overflow, long unwritten) {
-  /** Writes them as the text of Prometheus. */
+  /** Writes the counters in the Prometheus text format. */
   public void write(OutputStream to) throws IOException {
-    var text = new TextWriter(to);
-    var out = new PrometheusText(text);
+    var text = new BufferedUtf8Writer(to);
+    var out = new PrometheusTextEncoder(text);
     counter(out, "lines_total", "Lines written to connection logs.").add(written);
     counter(out, "lost_lines_total", "Lines of connection logs that were lost.")
         .add(overflow, "reason", "overflow")
@@ -21,7 +22,8 @@ public record ConnectionLogMetrics(long written, long overflow, long unwritten) 
     text.flush();
   }
 
-  private static PrometheusText.Family counter(PrometheusText out, String name, String help) {
-    return out.family("sluice_connection_log_" + name, PrometheusText.Type.COUNTER, help);
+  private static PrometheusTextEncoder.Family counter(
+      PrometheusTextEncoder out, String name, String help) {
+    return out.family("sluice_connection_log_" + name, PrometheusTextEncoder.Type.COUNTER, help);
   }
 }

@@ -10,7 +10,12 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What operators have drained, and since when. Nothing else has these series. */
+/**
+ * Writes the Prometheus metrics about drains: which servers, director and sites an operator has
+ * drained, and since when. Objects that are not drained have no series. {@link
+ * PrometheusMetricsWriter} creates an instance for each scrape and collects the servers in it; the
+ * static {@code write} covers the director and the sites.
+ */
 public final class DrainMetrics {
   private final List<Server> servers = new ArrayList<>();
 
@@ -18,21 +23,22 @@ public final class DrainMetrics {
 
   DrainMetrics() {}
 
-  /** Notes a server, if it is drained or in maintenance. */
+  /** Adds a server if it is drained or in maintenance. */
   void add(ServiceSnapshot service, ServiceSnapshot.Real real) {
     if (real.drain() != null) {
-      servers.add(new Server(service.name(), real.place().toString(), real.drain()));
+      servers.add(new Server(service.name(), real.endpoint().toString(), real.drain()));
     }
   }
 
-  void write(PrometheusText out) throws IOException {
+  void write(PrometheusTextEncoder out) throws IOException {
     var states =
         gauge(
             out,
             "real_drain_state",
             "1 for the state of a server that is drained or in maintenance.");
     for (Server s : servers) {
-      states.add(1, "service", s.service(), "real", s.real(), "state", s.drain().state().word());
+      states.add(
+          1, "service", s.service(), "real", s.real(), "state", s.drain().state().wireName());
     }
     var since =
         gauge(
@@ -50,14 +56,14 @@ public final class DrainMetrics {
   }
 
   /**
-   * Writes the drains of the director and of sites.
+   * Writes the metrics about drains of the director and of sites.
    *
-   * @param director null: it is not drained
+   * @param director the time at which this director was drained, or null if it is not drained
    */
   public static void write(@Nullable Instant director, Map<String, Instant> sites, OutputStream to)
       throws IOException {
-    var text = new TextWriter(to);
-    var out = new PrometheusText(text);
+    var text = new BufferedUtf8Writer(to);
+    var out = new PrometheusTextEncoder(text);
     if (director != null) {
       gauge(
               out,
@@ -76,7 +82,8 @@ public final class DrainMetrics {
     text.flush();
   }
 
-  private static PrometheusText.Family gauge(PrometheusText out, String name, String help) {
-    return out.family("sluice_" + name, PrometheusText.Type.GAUGE, help);
+  private static PrometheusTextEncoder.Family gauge(
+      PrometheusTextEncoder out, String name, String help) {
+    return out.family("sluice_" + name, PrometheusTextEncoder.Type.GAUGE, help);
   }
 }

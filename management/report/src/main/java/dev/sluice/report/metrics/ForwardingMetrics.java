@@ -6,38 +6,43 @@ import java.io.IOException;
 import java.lang.foreign.Arena;
 
 /**
- * Which services this director cannot forward though their checks pass, and whose clients it gets.
+ * Collects two Prometheus gauges about services: which ones this director cannot forward although
+ * their checks pass, and which ones are on standby because their clients go to another director.
+ * {@link PrometheusMetricsWriter} creates an instance for each scrape, adds every service, and then
+ * writes the result.
  */
 final class ForwardingMetrics {
-  private final SampleTable notForwarded;
-  private final SampleTable standby;
+  private final MetricSampleTable notForwarded;
+  private final MetricSampleTable standby;
 
   ForwardingMetrics(Arena arena) {
-    notForwarded = new SampleTable(arena, 1);
-    standby = new SampleTable(arena, 1);
+    notForwarded = new MetricSampleTable(arena, 1);
+    standby = new MetricSampleTable(arena, 1);
   }
 
   void add(ServiceSnapshot service) {
     boolean getsClients = service.serving().isHere() || service.serving() == Serving.LOCAL;
     if (service.unforwarded() != null) {
       notForwarded.add(
-          Labels.of("service", service.name(), "clients", getsClients ? "here" : "elsewhere"), 1);
+          PrometheusLabelBuffer.of(
+              "service", service.name(), "clients", getsClients ? "here" : "elsewhere"),
+          1);
     }
     if (!getsClients) {
-      standby.add(Labels.of("service", service.name()), 1);
+      standby.add(PrometheusLabelBuffer.of("service", service.name()), 1);
     }
   }
 
-  void write(PrometheusText out) throws IOException {
+  void write(PrometheusTextEncoder out) throws IOException {
     out.family(
             "sluice_service_not_forwarded",
-            PrometheusText.Type.GAUGE,
+            PrometheusTextEncoder.Type.GAUGE,
             "1 while this director cannot forward the service; the label says where its"
                 + " clients go.")
         .add(notForwarded, 0);
     out.family(
             "sluice_service_standby",
-            PrometheusText.Type.GAUGE,
+            PrometheusTextEncoder.Type.GAUGE,
             "1 while the clients of the service do not come to this director.")
         .add(standby, 0);
   }

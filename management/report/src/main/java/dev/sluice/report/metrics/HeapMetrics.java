@@ -4,14 +4,17 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
 
-/** How close the daemon is to a full heap, which ends it. */
+/**
+ * Writes the Prometheus gauges about the JVM's heap: its use, its limit and the last full garbage
+ * collection. They matter because the daemon exits when its heap is full.
+ */
 public final class HeapMetrics {
   private HeapMetrics() {}
 
   /** Writes the gauges of this JVM. */
   public static void write(Duration lastPause, OutputStream to) throws IOException {
-    var text = new TextWriter(to);
-    var out = new PrometheusText(text);
+    var text = new BufferedUtf8Writer(to);
+    var out = new PrometheusTextEncoder(text);
     Runtime jvm = Runtime.getRuntime();
     gauge(out, "used_bytes", "Heap in use, including garbage.")
         .add(jvm.totalMemory() - jvm.freeMemory());
@@ -22,7 +25,8 @@ public final class HeapMetrics {
     text.flush();
   }
 
-  private static PrometheusText.Family gauge(PrometheusText out, String name, String help) {
-    return out.family("sluice_heap_" + name, PrometheusText.Type.GAUGE, help);
+  private static PrometheusTextEncoder.Family gauge(
+      PrometheusTextEncoder out, String name, String help) {
+    return out.family("sluice_heap_" + name, PrometheusTextEncoder.Type.GAUGE, help);
   }
 }

@@ -9,15 +9,20 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Services and servers under the names of keepalived_exporter and of node_exporter's IPVS
- * collector, which write a server's address in different ways.
+ * Writes the metrics of services and real servers under the names of keepalived_exporter and of
+ * node_exporter's IPVS collector, which label a server's address in different ways. {@link
+ * ExporterCompatibleMetrics} keeps one instance for all scrapes. The only state is the running
+ * totals, which a lock protects.
  */
 final class IpvsMetrics {
-  /** The type of keepalived_exporter's counters: Prometheus wants others to end in _total. */
-  static final PrometheusText.Type PLAIN_COUNTER = PrometheusText.Type.UNTYPED;
+  /**
+   * The type of keepalived_exporter's counters. They are untyped, because Prometheus expects the
+   * name of a counter to end in {@code _total}.
+   */
+  static final PrometheusTextEncoder.Type PLAIN_COUNTER = PrometheusTextEncoder.Type.UNTYPED;
 
-  /** As IPVS counts, and in its order. */
-  private static final List<String> COUNTED =
+  /** keepalived_exporter's names for the five IPVS counters, in the order of IPVS. */
+  private static final List<String> COUNTER_SUFFIXES =
       List.of("conn", "in_packets", "out_packets", "in_bytes", "out_bytes");
 
   private static final List<String> TOTALS =
@@ -28,41 +33,44 @@ final class IpvsMetrics {
           "incoming_bytes",
           "outgoing_bytes");
 
-  /** The sum over all services when it was last told, and what was told. */
+  /**
+   * The sums over all services at the last scrape; {@code published} has the totals that were
+   * reported.
+   */
   private final long[] sum = new long[TOTALS.size()];
 
-  private final long[] told = new long[TOTALS.size()];
+  private final long[] published = new long[TOTALS.size()];
 
-  /** Writes the table, which is read once. */
-  void write(IpvsTable table, PrometheusText out) throws IOException {
+  /** Writes the metrics of all services and servers. The table is iterated only once. */
+  void write(IpvsTable table, PrometheusTextEncoder out) throws IOException {
     try (Arena arena = Arena.ofConfined()) {
-      var ofServices = new SampleTable(arena, COUNTED.size());
-      var ofServers = new SampleTable(arena, COUNTED.size());
-      var ofBackends = new SampleTable(arena, 3);
-      var labels = new Labels();
+      var ofServices = new MetricSampleTable(arena, COUNTER_SUFFIXES.size());
+      var ofServers = new MetricSampleTable(arena, COUNTER_SUFFIXES.size());
+      var ofBackends = new MetricSampleTable(arena, 3);
+      var labels = new PrometheusLabelBuffer();
       long[] all = new long[TOTALS.size()];
       for (IpvsTable.Service s : table.services()) {
         IpvsKey key = s.service().key();
         String service = name(key);
-        String protocol = Integer.toString(number(key.kind()));
+        String protocol = Integer.toString(protocolNumber(key.kind()));
         long[] counted = counted(s.statistics());
         for (int i = 0; i < all.length; i++) {
           all[i] += counted[i];
         }
-        labels.back(0);
+        labels.truncate(0);
         ofServices.add(labels.add("addr", service).add("proto", protocol), counted);
-        labels.back(0);
+        labels.truncate(0);
         int head = labels.add("vip", service).add("proto", protocol).length();
         for (IpvsTable.Server r : s.servers()) {
-          labels.back(head);
+          labels.truncate(head);
           IpvsServer server = r.server();
           labels.add("addr", server.address() + ":" + server.port());
           ofServers.add(labels, counted(r.statistics()));
         }
-        labels.back(0);
+        labels.truncate(0);
         head = backend(labels, key).length();
         for (IpvsTable.Server r : s.servers()) {
-          labels.back(head);
+          labels.truncate(head);
           labels.add("remote_address", r.server().address());
           labels.add("remote_port", Integer.toString(r.server().port()));
           ofBackends.add(labels, r.active(), r.inactive(), r.server().weight());
@@ -76,13 +84,14 @@ final class IpvsMetrics {
   }
 
   /**
-   * Written as that exporter does: without brackets. A mark has no address to tell it from others.
+   * Returns the name of a service as keepalived_exporter writes it, without brackets. A service by
+   * firewall mark has no address to identify it, so its mark is used.
    */
   private static String name(IpvsKey key) {
     return key.kind() == IpvsKey.Kind.FWM ? key.toString() : key.address() + ":" + key.port();
   }
 
-  private static int number(IpvsKey.Kind kind) {
+  private static int protocolNumber(IpvsKey.Kind kind) {
     return switch (kind) {
       case TCP -> 6;
       case UDP -> 17;
@@ -91,8 +100,8 @@ final class IpvsMetrics {
     };
   }
 
-  /** The labels of a service's servers that they share. */
-  private static Labels backend(Labels labels, IpvsKey key) {
+  /** Appends the labels that all servers of a service share in node_exporter's metrics. */
+  private static PrometheusLabelBuffer backend(PrometheusLabelBuffer labels, IpvsKey key) {
     boolean mark = key.kind() == IpvsKey.Kind.FWM;
     return labels
         .add("local_address", key.address())
@@ -105,20 +114,22 @@ final class IpvsMetrics {
     return new long[] {s.connections(), s.inPackets(), s.outPackets(), s.inBytes(), s.outBytes()};
   }
 
-  private static void columns(PrometheusText out, String kind, String of, SampleTable rows)
+  private static void columns(
+      PrometheusTextEncoder out, String kind, String of, MetricSampleTable rows)
       throws IOException {
-    for (int i = 0; i < COUNTED.size(); i++) {
+    for (int i = 0; i < COUNTER_SUFFIXES.size(); i++) {
       String what = TOTALS.get(i).replace('_', ' ');
       out.family(
-              "keepalived_lvs_" + kind + "_" + COUNTED.get(i),
+              "keepalived_lvs_" + kind + "_" + COUNTER_SUFFIXES.get(i),
               PLAIN_COUNTER,
               "LVS: " + what + " of " + of + ".")
           .add(rows, i);
     }
   }
 
-  private static void backends(PrometheusText out, SampleTable rows) throws IOException {
-    var gauge = PrometheusText.Type.GAUGE;
+  private static void backends(PrometheusTextEncoder out, MetricSampleTable rows)
+      throws IOException {
+    var gauge = PrometheusTextEncoder.Type.GAUGE;
     out.family("node_ipvs_backend_connections_active", gauge, "Connections that count as active.")
         .add(rows, 0);
     out.family("node_ipvs_backend_connections_inactive", gauge, "All other connections.")
@@ -127,18 +138,20 @@ final class IpvsMetrics {
   }
 
   /**
-   * IPVS counts for the whole machine, we for each service. When one goes, the sum falls, which
-   * Prometheus would take for a restart and count everything again: so what is told stands still.
+   * Writes the totals of all services. IPVS counts for the whole host, but sluice counts for each
+   * service, so the sum falls when a service is removed. Prometheus would take that for a restart
+   * and count everything again. The published totals therefore follow only the increases of the
+   * sum.
    */
-  private synchronized void totals(PrometheusText out, long[] all) throws IOException {
+  private synchronized void totals(PrometheusTextEncoder out, long[] all) throws IOException {
     for (int i = 0; i < all.length; i++) {
-      told[i] += Math.max(0, all[i] - sum[i]);
+      published[i] += Math.max(0, all[i] - sum[i]);
       sum[i] = all[i];
       out.family(
               "node_ipvs_" + TOTALS.get(i) + "_total",
-              PrometheusText.Type.COUNTER,
+              PrometheusTextEncoder.Type.COUNTER,
               "LVS: " + TOTALS.get(i).replace('_', ' ') + " of all services.")
-          .add(told[i]);
+          .add(published[i]);
     }
   }
 }

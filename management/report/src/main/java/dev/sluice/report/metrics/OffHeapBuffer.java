@@ -8,29 +8,35 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Numbers and texts that are read as often as one likes, in the order in which they were written.
- * Small numbers take a byte. All but the newest lie outside the heap, so that the collector, which
- * VRRP waits for, has nothing to do with them: the metrics of 100,000 servers and their checks take
- * 2 MB of it, in plain arrays 28 MB at each question.
+ * An append-only buffer of variable-length integers and bytes, which can be read any number of
+ * times in the order of writing. {@link MetricSampleTable} stores its rows in it during one scrape,
+ * on one thread.
+ *
+ * <p>Full pieces of the buffer are moved off the heap, so that they cause no garbage collection,
+ * which would pause VRRP. The metrics of 100,000 servers and their checks take 2 MB of heap this
+ * way, compared with 28 MB for each scrape in plain arrays.
  */
 final class OffHeapBuffer {
-  private static final int PIECE = 16 << 10;
+  private static final int PIECE_BYTES = 16 << 10;
 
-  /** Bytes of the largest number, seven bits in each. */
-  private static final int LONGEST = 10;
+  /** The maximum size of an encoded {@code long}. Each byte holds seven bits. */
+  private static final int MAX_VARINT_BYTES = 10;
 
   private final Arena arena;
   private final List<MemorySegment> pieces = new ArrayList<>();
-  private byte[] piece = new byte[PIECE];
+  private byte[] piece = new byte[PIECE_BYTES];
   private int end;
 
-  /** Nothing yet; what comes lives as long as the arena. */
+  /** Creates an empty buffer whose contents live as long as the arena. */
   OffHeapBuffer(Arena arena) {
     this.arena = arena;
   }
 
-  /** None of them is ever divided between two pieces. */
-  private void room(int bytes) {
+  /**
+   * Starts a new piece if the current one cannot take this many bytes. A value is never split
+   * between two pieces.
+   */
+  private void ensureCapacity(int bytes) {
     if (end + bytes > piece.length) {
       MemorySegment kept = arena.allocate(end);
       MemorySegment.copy(piece, 0, kept, JAVA_BYTE, 0, end);
@@ -41,7 +47,7 @@ final class OffHeapBuffer {
   }
 
   void add(long number) {
-    room(LONGEST);
+    ensureCapacity(MAX_VARINT_BYTES);
     long rest = number;
     while ((rest & ~0x7fL) != 0) {
       piece[end++] = (byte) (rest | 0x80);
@@ -51,24 +57,27 @@ final class OffHeapBuffer {
   }
 
   void add(byte[] text, int from, int length) {
-    room(length);
+    ensureCapacity(length);
     System.arraycopy(text, from, piece, end, length);
     end += length;
   }
 
-  /** Reads from the beginning; nothing more is written from now on. */
+  /** Returns a reader that starts at the beginning. Nothing may be added after this call. */
   Reader reader() {
     return new Reader();
   }
 
-  /** Reads what was written, by the same calls. */
+  /**
+   * Reads the buffer. The caller must read numbers and bytes in the same sequence in which they
+   * were written.
+   */
   final class Reader {
     private int next;
     private byte[] from = {};
     private int at;
     private int length;
 
-    private void turn() {
+    private void nextPiece() {
       at = 0;
       if (next == pieces.size()) {
         from = piece;
@@ -83,7 +92,7 @@ final class OffHeapBuffer {
 
     long number() {
       if (at == length) {
-        turn();
+        nextPiece();
       }
       byte bits = from[at++];
       long value = bits & 0x7fL;
@@ -96,7 +105,7 @@ final class OffHeapBuffer {
 
     void text(byte[] into, int start, int bytes) {
       if (at == length && bytes > 0) {
-        turn();
+        nextPiece();
       }
       System.arraycopy(from, at, into, start, bytes);
       at += bytes;

@@ -13,11 +13,15 @@ import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The metrics that say whether the directors of a pair are one load balancer. */
+/**
+ * Writes the Prometheus metrics that show whether the directors of a cluster work as one load
+ * balancer: whether each peer is up, whether its services differ from ours, and how many backups
+ * could take over. {@link PrometheusMetricsWriter} calls it.
+ */
 final class PeerMetrics {
   private PeerMetrics() {}
 
-  static void write(StatusReport report, PrometheusText out) throws IOException {
+  static void write(StatusReport report, PrometheusTextEncoder out) throws IOException {
     gauge(out, "config_edited", "1: the configuration file was edited and not reloaded.")
         .add(report.editedFiles().isEmpty() ? 0 : 1);
     Map<String, PeerState> peers = new LinkedHashMap<>();
@@ -57,13 +61,14 @@ final class PeerMetrics {
     }
   }
 
-  private static PrometheusText.Family gauge(PrometheusText out, String name, String help) {
-    return out.family("sluice_" + name, PrometheusText.Type.GAUGE, help);
+  private static PrometheusTextEncoder.Family gauge(
+      PrometheusTextEncoder out, String name, String help) {
+    return out.family("sluice_" + name, PrometheusTextEncoder.Type.GAUGE, help);
   }
 
-  /** A peer of which the value is not known has no sample. */
+  /** Writes a sample for each peer, except for peers whose value is not known. */
   private static void each(
-      PrometheusText.Family family,
+      PrometheusTextEncoder.Family family,
       Map<String, PeerState> peers,
       Function<PeerState, @Nullable Integer> value)
       throws IOException {

@@ -2,7 +2,10 @@ package dev.sluice.report.source;
 
 import java.lang.module.ModuleDescriptor;
 
-/** The version of sluice. */
+/**
+ * Holds the version of sluice, as reports show it. The version is read from the descriptor of this
+ * Java module.
+ */
 public final class Version {
   /** The root pom's {@code revision}, which the compiler records in each module. */
   public static final String CURRENT = ofModule();

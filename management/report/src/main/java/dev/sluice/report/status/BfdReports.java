@@ -10,7 +10,7 @@ import dev.sluice.bfd.BfdSnapshot;
 import dev.sluice.bfd.BfdState;
 import dev.sluice.linux.Addresses;
 import dev.sluice.report.log.BfdLogText;
-import dev.sluice.report.source.BfdSource;
+import dev.sluice.report.source.BfdStateSource;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -18,7 +18,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** BFD's part of the status. */
+/**
+ * Converts a snapshot of the BFD sessions into the BFD section of the status, and into problems for
+ * sessions that cannot run. {@link StatusReports} calls it.
+ */
 final class BfdReports {
   private BfdReports() {}
 
@@ -47,9 +50,9 @@ final class BfdReports {
       return "";
     }
     if (!s.waitsFor().isEmpty()) {
-      int port = BfdSource.port(s);
+      int port = BfdStateSource.port(s);
       String holder = heldPorts.get(port);
-      return holder == null ? s.waitsFor() : BfdLogText.held(port, holder);
+      return holder == null ? s.waitsFor() : BfdLogText.portInUseMessage(port, holder);
     }
     BfdCounter dropping = s.dropping();
     if (dropping != null) {
@@ -58,19 +61,19 @@ final class BfdReports {
     if (s.peerState() == BfdState.ADMIN_DOWN) {
       return BfdLogText.takenDown(s.party().peer());
     }
-    return s.count(BfdCounter.BECAME_UP) == 0 ? "was never up" : s.diagnostic().words();
+    return s.count(BfdCounter.BECAME_UP) == 0 ? "was never up" : s.diagnostic().description();
   }
 
   private static double millis(Duration interval) {
     return interval.toNanos() / 1e6;
   }
 
-  /** By their names in lower case, those that ever counted. */
+  /** Returns the counters that are not zero, by their names in lower case. */
   static Map<String, Long> counters(Map<BfdCounter, Long> counters) {
     Map<String, Long> named = new TreeMap<>();
     counters.forEach((counter, n) -> {
       if (n > 0) {
-        named.put((counter.dropped() ? "dropped_" : "") + StatusReports.word(counter), n);
+        named.put((counter.isDropReason() ? "dropped_" : "") + StatusReports.wireName(counter), n);
       }
     });
     return named;
@@ -84,7 +87,7 @@ final class BfdReports {
             problems.add(
                 ProblemCode.BFD_NOT_RUNNING.of(
                     Subject.DIRECTOR,
-                    BfdLogText.held(port, holder)
+                    BfdLogText.portInUseMessage(port, holder)
                         + ": no BFD session runs here; VRRP and checks continue without BFD",
                     "turn BFD off in that program, or remove it from this configuration")));
     for (BfdSnapshot.Session s : snapshot.sessions()) {

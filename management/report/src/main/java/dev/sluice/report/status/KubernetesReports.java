@@ -7,11 +7,11 @@ import dev.sluice.api.status.KubernetesReport;
 import dev.sluice.api.why.WhyReal;
 import dev.sluice.api.why.WhyService;
 import dev.sluice.config.model.service.Kubernetes;
-import dev.sluice.director.port.Input.Kubernetes.Origin;
-import dev.sluice.discovery.kubernetes.Allocation;
-import dev.sluice.discovery.kubernetes.ClusterPlan;
-import dev.sluice.discovery.kubernetes.ClusterSource;
-import dev.sluice.discovery.kubernetes.Explanations;
+import dev.sluice.director.port.DirectorInput.Kubernetes.Origin;
+import dev.sluice.discovery.kubernetes.KubernetesExplainer;
+import dev.sluice.discovery.kubernetes.KubernetesPlan;
+import dev.sluice.discovery.kubernetes.KubernetesWatcher;
+import dev.sluice.discovery.kubernetes.ServiceAddressAllocation;
 import dev.sluice.linux.Diagnosis;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -25,25 +25,28 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What reports say of a Kubernetes cluster. A value, for any thread.
+ * A snapshot of the Kubernetes integration, from which the Kubernetes parts of the status, the
+ * problems and {@code sluice why} are built. The daemon's {@code KubernetesService} creates it. It
+ * is immutable, so any thread may use it.
  *
- * @param allocates whether this director is the one that does
- * @param writeFault why it cannot write to the cluster; null: it can
- * @param portsFault why the other ports of the addresses are open; null: they are closed
- * @param storeFaults why the state is not stored
+ * @param allocates whether this director is the one that allocates addresses to Services
+ * @param writeFault why this director cannot write to the cluster, or null if it can
+ * @param portsFault why the director's own ports are open on the Services' addresses, or null if
+ *     they are closed
+ * @param storeFaults why the state is not stored, by file
  */
 public record KubernetesReports(
-    ClusterPlan plan,
+    KubernetesPlan plan,
     Origin origin,
-    ClusterSource.State state,
+    KubernetesWatcher.State state,
     boolean allocates,
     @Nullable String writeFault,
     @Nullable String portsFault,
     Map<Path, Diagnosis> storeFaults) {
 
-  /** The part of the status. */
+  /** Builds the Kubernetes section of the status. */
   public KubernetesReport report() {
-    List<Allocation> all = plan.allocations();
+    List<ServiceAddressAllocation> all = plan.allocations();
     Set<InetAddress> used =
         all.stream().flatMap(a -> a.served().stream()).collect(Collectors.toSet());
     return new KubernetesReport(
@@ -62,7 +65,10 @@ public record KubernetesReports(
             .toList());
   }
 
-  /** The problems with the cluster, and one for each Service that has any. */
+  /**
+   * Returns the problems with the Kubernetes cluster, and one problem for each Service that has a
+   * fault.
+   */
   public List<Problem> problems() {
     List<Problem> all = new ArrayList<>(connection());
     if (writeFault != null && state.connected()) {
@@ -78,7 +84,7 @@ public record KubernetesReports(
                   + portsFault));
     }
     all.addAll(ProblemCode.STATE_NOT_STORED.ofEach(Subject.Kind.FILE, storeFaults));
-    for (Allocation a : plan.allocations()) {
+    for (ServiceAddressAllocation a : plan.allocations()) {
       if (!a.problems().isEmpty()) {
         String id = a.service().id();
         String facts = a.problems().stream().map(p -> p.text()).collect(Collectors.joining("; "));
@@ -105,11 +111,11 @@ public record KubernetesReports(
   }
 
   /**
-   * Adds what the cluster says to an answer of {@code why}, or answers in its place for an object
-   * that is not in the table, such as a pending Service.
+   * Adds notes from Kubernetes to a response of {@code sluice why}. For an object that is not in
+   * the service table, such as a pending Service, the notes replace the response.
    */
   public Object explain(String kind, String name, Object answer) {
-    var explanations = new Explanations(plan);
+    var explanations = new KubernetesExplainer(plan);
     if (kind.equals("real")) {
       List<String> notes = explanations.ofServer(name);
       return notes.isEmpty()

@@ -5,7 +5,10 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A list that is made once, by its first reader. */
+/**
+ * A read-only list whose elements are computed once, on first access. The core thread returns such
+ * lists so that expensive work is done by the thread that reads the report. It is thread-safe.
+ */
 final class LazyList<T> extends AbstractList<T> {
   private final Supplier<List<T>> source;
   private @Nullable List<T> made;

@@ -1,7 +1,7 @@
 package dev.sluice.report.status;
 
 import dev.sluice.api.problem.Problem;
-import dev.sluice.api.problem.Problems;
+import dev.sluice.api.problem.ProblemListSorter;
 import dev.sluice.api.status.InstanceState;
 import dev.sluice.api.status.Overview;
 import dev.sluice.api.status.PeerState;
@@ -24,16 +24,21 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cluster as one director sees it. What it says of the others comes with the connections that
- * they share.
+ * Builds the {@link Overview}: a summary of the whole cluster as this director sees it, with its
+ * directors, its problems and one row for each service. The facts about the other directors arrive
+ * through connection sync.
  *
- * @param status without services
- * @param changes how many things hold over the configuration file
+ * <p>The daemon creates this record on the core thread, and then calls {@link #overview} or {@link
+ * #since} on the thread that serves the request.
+ *
+ * @param status the status, without services
+ * @param changes the number of runtime overrides
  * @param sharesChanges whether {@code share_changes} is configured
- * @param peers null: no other director is known
- * @param cluster null: the configuration has no such block
- * @param readings read while the overview is made, on any thread but the core's
- * @param look null: nobody wants to know what has changed
+ * @param peers the state of connection sync, or null if no other director is known
+ * @param cluster the configuration's {@code cluster} block, or null
+ * @param readings the services, which are read while the overview is built, on any thread but the
+ *     core thread
+ * @param sample the input for an incremental overview, or null if the client wants all rows
  */
 public record OverviewReports(
     StatusReport status,
@@ -42,37 +47,40 @@ public record OverviewReports(
     boolean sharesChanges,
     @Nullable SyncSnapshot peers,
     @Nullable Cluster cluster,
-    ServiceSnapshots readings,
-    RowMemory.@Nullable Look look) {
-  private static final int MOST_WARNINGS = 100;
+    ServiceSnapshotPager readings,
+    OverviewRowCache.@Nullable Sample sample) {
+  private static final int MAX_WARNINGS = 100;
 
-  /** Puts it together. */
+  /** Builds the overview with all services. */
   public Overview overview() {
-    CalendarTime times = CalendarTime.now();
+    NanoTimeFormatter times = NanoTimeFormatter.now();
     return overview(readings.all(s -> service(s, times)), null, null);
   }
 
   /**
-   * The same with the services that have changed.
+   * Builds the overview with only the services that have changed.
    *
-   * @param since the edition that the reader has; 0: none
+   * @param since the edition (version number) of the overview that the client has, or 0 if it has
+   *     none
    */
   public Overview since(long since) {
-    if (look == null) {
+    if (sample == null) {
       return overview();
     }
-    CalendarTime times = CalendarTime.now();
-    RowMemory.Changes changes =
-        look.since(
+    NanoTimeFormatter times = NanoTimeFormatter.now();
+    OverviewRowCache.Changes changes =
+        sample.since(
             since,
-            keys -> readings.among(keys, s -> new RowMemory.Read(s.key(), service(s, times))));
+            keys ->
+                readings.withKeys(
+                    keys, s -> new OverviewRowCache.Read(s.key(), service(s, times))));
     return overview(changes.rows(), changes.edition(), changes.since());
   }
 
   private Overview overview(
       List<Overview.Service> services, @Nullable Long edition, @Nullable Long since) {
     List<String> warnings =
-        status.problems().stream().limit(MOST_WARNINGS + 1L).map(Problem::sentence).toList();
+        status.problems().stream().limit(MAX_WARNINGS + 1L).map(Problem::sentence).toList();
     return new Overview(
         Instant.now().truncatedTo(ChronoUnit.MILLIS).toString(),
         HostName.ofKernel(),
@@ -82,8 +90,8 @@ public record OverviewReports(
         status.startedAt(),
         status.configFile(),
         directors(),
-        warnings.subList(0, Math.min(MOST_WARNINGS, warnings.size())),
-        warnings.size() > MOST_WARNINGS,
+        warnings.subList(0, Math.min(MAX_WARNINGS, warnings.size())),
+        warnings.size() > MAX_WARNINGS,
         changes,
         status.plane(),
         services,
@@ -91,8 +99,8 @@ public record OverviewReports(
         since,
         status.site(),
         sharesChanges,
-        Problems.fold(status.problems()).stream().limit(MOST_WARNINGS).toList(),
-        readings.ratesLack());
+        ProblemListSorter.fold(status.problems()).stream().limit(MAX_WARNINGS).toList(),
+        readings.peersMissingFromRates());
   }
 
   private List<Overview.Director> directors() {
@@ -146,7 +154,7 @@ public record OverviewReports(
             ? null
             : cluster.entryOf(peer.address(), peer.name()).map(Cluster.Director::site).orElse(null);
     if (summary == null) {
-      String reason = peer.taking().reason();
+      String reason = peer.inbound().reason();
       SyncSnapshot.Absence absence = peer.absence();
       return new Overview.Director(
           absence == null ? null : absence.name(),
@@ -185,7 +193,7 @@ public record OverviewReports(
         /* master= */ null);
   }
 
-  private static Overview.Service service(ServiceSnapshot s, CalendarTime times) {
+  private static Overview.Service service(ServiceSnapshot s, NanoTimeFormatter times) {
     int up = 0;
     int draining = 0;
     long active = 0;

@@ -7,11 +7,11 @@ import dev.sluice.api.status.PeerState;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.WayState;
 import dev.sluice.director.DirectorView;
-import dev.sluice.director.plan.NameLookup;
+import dev.sluice.director.plan.ServiceNameLookup;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Diagnosis;
-import dev.sluice.lvs.connection.SharedConnection.Server;
-import dev.sluice.sync.RecordState;
+import dev.sluice.lvs.connection.SyncedConnection.Server;
+import dev.sluice.sync.SyncRecordState;
 import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.sync.SyncSnapshot.Gap;
 import java.time.Duration;
@@ -19,7 +19,11 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The status's part about directors that connections are shared with. */
+/**
+ * Builds the section of the status about the peers, which are the directors with which connections
+ * are synchronized. It also builds the problems of connection sync and of backups that could not
+ * take over. {@link StatusReports} calls it on the core thread.
+ */
 public final class PeerReports {
   private static final String PREFIX = "connection_sync: ";
 
@@ -29,36 +33,36 @@ public final class PeerReports {
     if (snapshot == null) {
       return List.of();
     }
-    var states = new PeerStates(snapshot.peers(), view);
+    var states = new PeerStateEvaluator(snapshot.peers(), view);
     return snapshot.peers().stream().map(p -> peer(p, states.of(p))).toList();
   }
 
   private static StatusReport.Peer peer(SyncSnapshot.Peer p, PeerState state) {
     return new StatusReport.Peer(
         Addresses.text(p.address()),
-        way(p.taking()),
-        way(p.giving()),
-        p.unknown(),
-        p.homeless(),
-        p.clashed(),
+        direction(p.inbound()),
+        direction(p.outbound()),
+        p.unknownServiceCount(),
+        p.tableFullCount(),
+        p.portClashCount(),
         state);
   }
 
-  private static StatusReport.Way way(SyncSnapshot.Way w) {
+  private static StatusReport.Way direction(SyncSnapshot.Direction w) {
     Duration behind = w.lag();
-    String defect = w.defect();
+    String defect = w.describeDefect();
     return new StatusReport.Way(
         defect == null ? WayState.valueOf(w.stage().name()) : WayState.BEHIND,
         defect == null ? w.reason() : "the receiver " + defect,
         w.connections(),
         behind == null ? null : behind.toNanos() / 1e6,
-        w.withoutRoom());
+        w.overflowCount());
   }
 
   /**
-   * The problems of {@code connection_sync} and of the backups.
+   * Returns the problems of {@code connection_sync} and of the backups.
    *
-   * @param missing servers that the peers have connections to, and this director lacks
+   * @param missing the servers that peers have connections to, but that this director does not have
    */
   public static List<Problem> problems(
       @Nullable SyncSnapshot snapshot, List<Server> missing, DirectorView view) {
@@ -75,55 +79,55 @@ public final class PeerReports {
               PREFIX + "no peer is configured, so connections break if this one fails",
               "add 'peer ADDRESS' to the block for each other director, and reload"));
     }
-    var states = new PeerStates(snapshot.peers(), view);
+    var states = new PeerStateEvaluator(snapshot.peers(), view);
     // Without services there are no connections that a takeover could keep.
-    boolean forwards = !view.all().isEmpty() || !view.byHand().isEmpty();
+    boolean forwards = !view.pools().isEmpty() || !view.manualServices().isEmpty();
     for (SyncSnapshot.Peer p : snapshot.peers()) {
-      Diagnosis unfit = states.unfitness(p);
-      if (unfit != null) {
+      Diagnosis blocker = states.takeoverBlocker(p);
+      if (blocker != null) {
         all.add(
             ProblemCode.BACKUP_UNFIT.of(
-                Subject.peer(p.address(), p.name()), unfit.prefixed(PREFIX)));
+                Subject.peer(p.address(), p.name()), blocker.prefixed(PREFIX)));
       }
-      if (isApart(p)) {
-        all.add(apart(p, states, snapshot.port(), forwards));
+      if (isDisconnected(p)) {
+        all.add(disconnectedProblem(p, states, snapshot.port(), forwards));
       }
       all.addAll(shortfalls(p, forwards));
       all.addAll(missingRecords(p, snapshot));
     }
-    NameLookup names = view.names();
+    ServiceNameLookup names = view.names();
     missing.forEach(server -> all.add(unknown(server, names)));
     return all;
   }
 
-  private static boolean isApart(SyncSnapshot.Peer p) {
-    return p.tried()
-        && (p.taking().stage() == SyncSnapshot.Stage.APART
-            || p.giving().stage() == SyncSnapshot.Stage.APART);
+  private static boolean isDisconnected(SyncSnapshot.Peer p) {
+    return p.connectAttempted()
+        && (p.inbound().stage() == SyncSnapshot.Stage.APART
+            || p.outbound().stage() == SyncSnapshot.Stage.APART);
   }
 
   private static List<Problem> shortfalls(SyncSnapshot.Peer p, boolean forwards) {
     List<Problem> all = new ArrayList<>();
     Subject subject = Subject.peer(p.address(), p.name());
-    if (p.giving().withoutRoom() > 0 || p.taking().withoutRoom() > 0) {
+    if (p.outbound().overflowCount() > 0 || p.inbound().overflowCount() > 0) {
       String text =
-          p.giving().withoutRoom() > 0
+          p.outbound().overflowCount() > 0
               ? "%s has had no room for some connections, which would break if this director failed"
               : "this director has had no room for some connections, which would break if %s failed";
       all.add(ProblemCode.SYNC_NO_ROOM.of(subject, PREFIX + text.formatted(p.label())));
-    } else if (p.giving().gap() == Gap.EVICTED || p.taking().gap() == Gap.EVICTED) {
+    } else if (p.outbound().gap() == Gap.EVICTED || p.inbound().gap() == Gap.EVICTED) {
       String text =
-          p.giving().gap() == Gap.EVICTED
+          p.outbound().gap() == Gap.EVICTED
               ? "%s has evicted connections from its full table, which would break if this director failed"
               : "this director has evicted connections from its full table, which would break if %s failed";
       all.add(ProblemCode.SYNC_NO_ROOM.of(subject, PREFIX + text.formatted(p.label())));
     }
-    // A peer that does not answer is not slow, and has its own problem.
-    if (!isApart(p) && (p.giving().lagging() || p.taking().lagging())) {
+    // A disconnected peer is not reported as lagging, because it has its own problem.
+    if (!isDisconnected(p) && (p.outbound().lagging() || p.inbound().lagging())) {
       String text =
           !forwards
               ? "the exchange with %s is more than %d s behind"
-              : p.giving().lagging()
+              : p.outbound().lagging()
                   ? "%s is more than %d s behind: the newest connections would break if this director failed"
                   : "the connections of %s arrive more than %d s late: the newest would break if it failed";
       all.add(
@@ -135,7 +139,8 @@ public final class PeerReports {
 
   private static List<Problem> missingRecords(SyncSnapshot.Peer p, SyncSnapshot snapshot) {
     String port = "UDP port " + snapshot.port();
-    RecordState state = snapshot.records().getOrDefault(p.address(), RecordState.FINE);
+    SyncRecordState state =
+        snapshot.syncRecordStates().getOrDefault(p.address(), SyncRecordState.FINE);
     Diagnosis why =
         switch (state) {
           case FINE -> null;
@@ -173,15 +178,16 @@ public final class PeerReports {
     }
     String cost =
         ": a takeover "
-            + (state == RecordState.NOT_SENT ? "in either direction" : "from it")
-            + (state == RecordState.LOSSY ? " would break some of the" : " would break the")
+            + (state == SyncRecordState.NOT_SENT ? "in either direction" : "from it")
+            + (state == SyncRecordState.LOSSY ? " would break some of the" : " would break the")
             + " connections of the last 0.1 s, or of about a second if only the daemon dies";
     return List.of(
         ProblemCode.SYNC_RECORDS_MISSING.of(
             Subject.peer(p.address(), p.name()), PREFIX + why.fact() + cost, why.remedy()));
   }
 
-  private static Problem apart(SyncSnapshot.Peer p, PeerStates states, int port, boolean forwards) {
+  private static Problem disconnectedProblem(
+      SyncSnapshot.Peer p, PeerStateEvaluator states, int port, boolean forwards) {
     Subject subject = Subject.peer(p.address(), p.name());
     String peer = Addresses.text(p.address());
     String firewall =
@@ -189,13 +195,13 @@ public final class PeerReports {
     if (states.isDown(p)) {
       return ProblemCode.PEER_DOWN.of(
           subject,
-          PREFIX + states.down(p) + " (" + p.taking().reason() + ")",
+          PREFIX + states.downMessage(p) + " (" + p.inbound().reason() + ")",
           "enable and start sluice on "
               + peer
               + " with 'systemctl enable --now sluice'; if it runs, "
               + firewall);
     }
-    if (p.taking().stage() != SyncSnapshot.Stage.APART) {
+    if (p.inbound().stage() != SyncSnapshot.Stage.APART) {
       return ProblemCode.PEER_NOT_IN_SYNC.of(
           subject,
           PREFIX
@@ -214,13 +220,13 @@ public final class PeerReports {
                 ? "connections of " + peer + " are not in sync here, and would break if it failed: "
                 : "the state of " + peer + " is not known here: ")
             + (!refused && states.advertises(p) ? "its VRRP adverts arrive, but " : "")
-            + p.taking().reason(),
+            + p.inbound().reason(),
         refused
             ? "give both directors the same key file and compatible versions"
             : "check that connection_sync runs there, and " + firewall);
   }
 
-  private static Problem unknown(Server server, NameLookup names) {
+  private static Problem unknown(Server server, ServiceNameLookup names) {
     return ProblemCode.PEER_SERVER_UNKNOWN.of(
         Subject.of(Subject.Kind.SERVER, server.real().toString()),
         PREFIX

@@ -3,27 +3,30 @@ package dev.sluice.report.status;
 import dev.sluice.api.OpenEnum;
 import dev.sluice.api.status.PlaneType;
 import dev.sluice.api.status.StatusReport;
-import dev.sluice.lvs.Plane;
+import dev.sluice.lvs.DataPlane;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The plane part of the status. */
+/**
+ * Builds the section of the status about the data plane: its type, its interfaces, its packet
+ * counters and the use of its connection table. {@link StatusReports} calls it.
+ */
 final class PlaneReports {
   private PlaneReports() {}
 
   /**
-   * The forwarding plane.
+   * Returns the status of the data plane.
    *
-   * @param plane null: nothing does
-   * @param note the reason, or the fault; null: none
-   * @param reason why it is of its kind
-   * @param failed whether it should forward more than it does
+   * @param plane the data plane, or null if nothing is forwarded
+   * @param note why the plane does not forward, or its fault; null if there is nothing to say
+   * @param reason why this type of plane was chosen
+   * @param failed whether the plane should forward more than it does
    */
   static StatusReport.Plane of(
-      @Nullable Plane plane,
+      @Nullable DataPlane plane,
       @Nullable String note,
       @Nullable String reason,
       boolean failed,
@@ -42,10 +45,10 @@ final class PlaneReports {
           /* reason= */ null,
           /* untold= */ null);
     }
-    Plane.Status status = plane.status();
-    Plane.TableUse use = plane.tableUse();
+    DataPlane.Status status = plane.status();
+    DataPlane.TableUse use = plane.tableUse();
     var interfaces = new ArrayList<StatusReport.Interface>();
-    for (Plane.Attachment a : status.interfaces()) {
+    for (DataPlane.Attachment a : status.interfaces()) {
       interfaces.add(new StatusReport.Interface(a.name(), a.index(), a.hook(), a.reason()));
     }
     return new StatusReport.Plane(
@@ -57,10 +60,10 @@ final class PlaneReports {
         note,
         use == null
             ? null
-            : new StatusReport.ConnectionTable(use.entries(), use.places(), use.full()),
+            : new StatusReport.ConnectionTable(use.entries(), use.capacity(), use.full()),
         failed,
         localPorts.isEmpty() ? null : localPorts,
         reason,
-        status.untold());
+        status.sanitizedPackets());
   }
 }

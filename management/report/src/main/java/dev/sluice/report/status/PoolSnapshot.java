@@ -10,9 +10,9 @@ import dev.sluice.check.CheckId;
 import dev.sluice.check.CheckSnapshot;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.catalog.BfdChecks;
-import dev.sluice.director.readiness.Hold;
+import dev.sluice.director.readiness.ReadinessHold;
 import dev.sluice.linux.Diagnosis;
-import dev.sluice.lvs.Plane;
+import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.pool.PoolStatus;
 import dev.sluice.lvs.pool.ServicePool;
@@ -24,34 +24,38 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A service of the configuration as the core thread saw it. Nothing of it changes any more, so the
- * rest is done by the thread that wants to know.
+ * The raw state of one configured service, as {@link ServiceSnapshotPager} collects it on the core
+ * thread. It is immutable, so the thread that reads the report can do the expensive part: {@link
+ * #of} joins it with the check results into a {@link ServiceSnapshot}.
  *
- * @param service the pool's own, or an entry of its group
- * @param places of the pool's servers, in their order
- * @param seen addresses of this machine that servers with full NAT see
- * @param reached whether any packet is for it
- * @param unforwarded why this director cannot forward it; null: it can
- * @param hold what keeps {@code /healthz} from counting it; null: nothing does
+ * @param service the pool's own service, or a member of its virtual server group
+ * @param servers one entry for each of the pool's servers, in their order
+ * @param seen the addresses of this host that servers with full NAT see
+ * @param reached whether any packet can reach the service
+ * @param unforwarded why this director cannot forward the service, or null if it can
+ * @param hold the reason why {@code /healthz} does not count the service as healthy, or null
  */
 record PoolSnapshot(
     ServicePool pool,
     VirtualServer.Key service,
-    Plane.@Nullable ServiceCounters counted,
-    List<Place> places,
+    DataPlane.@Nullable ServiceCounters counted,
+    List<ServerEntry> servers,
     boolean reached,
     Serving serving,
     @Nullable String unforwarded,
-    @Nullable Hold hold,
+    @Nullable ReadinessHold hold,
     List<String> seen,
     boolean synProxy,
     @Nullable ClientRates clients) {
 
   /**
-   * The address where the service's packets reach a server, and whether new clients are kept from
-   * it.
+   * One server: the address and port at which the service's packets reach it, and the reasons why
+   * it gets no new clients.
+   *
+   * @param silent whether the passive check has excluded the server
+   * @param returning whether the server sends packets back in a loop
    */
-  record Place(
+  record ServerEntry(
       RealKey key,
       boolean silent,
       boolean returning,
@@ -60,36 +64,39 @@ record PoolSnapshot(
       @Nullable String paused,
       long redispatched) {}
 
-  /** With the pool's checks, as they were written. */
+  /**
+   * Builds the service's snapshot from this state and the pool's checks, which are in the order of
+   * the configuration.
+   */
   ServiceSnapshot of(List<CheckSnapshot> checks) {
     PoolStatus status = pool.status();
     VirtualServer config = pool.config();
-    Map<RealKey, String> sessions = BfdChecks.calm(config);
-    var own = new ServerCounters(counted);
+    Map<RealKey, String> sessions = BfdChecks.notDownMessages(config);
+    var counters = new ServerCounterLookup(counted);
     var checked = new Checks(checks);
-    var reals = new ArrayList<ServiceSnapshot.Real>(places.size());
-    for (int i = 0; i < places.size(); i++) {
+    var reals = new ArrayList<ServiceSnapshot.Real>(servers.size());
+    for (int i = 0; i < servers.size(); i++) {
       PoolStatus.Real real = status.reals().get(i);
-      Place place = places.get(i);
+      ServerEntry entry = servers.get(i);
       reals.add(
           new ServiceSnapshot.Real(
-              place.key,
+              entry.key,
               ServerCondition.valueOf(real.state().name()),
-              place.silent || place.paused != null || place.returning ? 0 : real.weight(),
+              entry.silent || entry.paused != null || entry.returning ? 0 : real.weight(),
               real.configuredWeight(),
-              own.of(place.key),
+              counters.of(entry.key),
               real.sinceNanos(),
               real.unusable(),
-              sessions.isEmpty() || !Objects.equals(real.unusable(), place.bfdDown)
+              sessions.isEmpty() || !Objects.equals(real.unusable(), entry.bfdDown)
                   ? null
                   : sessions.get(real.key()),
               checked.of(real.key()),
-              place.silent,
+              entry.silent,
               real.reserve(),
               config.realServers().get(i).name(),
-              place.drain,
-              place.silent ? StatusReport.Real.SILENT : place.paused,
-              config.limits().redispatch() ? place.redispatched : null,
+              entry.drain,
+              entry.silent ? StatusReport.Real.SILENT : entry.paused,
+              config.limits().redispatch() ? entry.redispatched : null,
               real.weightSource()));
     }
     return new ServiceSnapshot(
@@ -102,7 +109,7 @@ record PoolSnapshot(
         status.sorry(),
         status.sorryActive(),
         pool.failsOpen(),
-        counted == null ? Plane.Counters.NONE : counted.counters(),
+        counted == null ? DataPlane.Counters.NONE : counted.counters(),
         counted == null ? Map.of() : counted.drops(),
         reals,
         seen,
@@ -111,12 +118,15 @@ record PoolSnapshot(
         serving,
         unforwarded,
         hold,
-        pool.desired().persistence(),
+        pool.desiredService().persistence(),
         config.name(),
         clients);
   }
 
-  /** Checks by server. They come server by server, in the order of the servers that have some. */
+  /**
+   * Finds the checks of each server. The list is normally grouped in the order of the servers, so a
+   * cursor suffices; a map is built only as a fallback.
+   */
   private static final class Checks {
     private final List<CheckSnapshot> all;
     private int next;

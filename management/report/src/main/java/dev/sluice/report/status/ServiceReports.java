@@ -7,7 +7,7 @@ import dev.sluice.check.CheckOutcome;
 import dev.sluice.check.CheckSnapshot;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Diagnosis;
-import dev.sluice.lvs.Plane;
+import dev.sluice.lvs.DataPlane;
 import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,11 +15,15 @@ import java.util.Locale;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The services part of the status: readings in words. */
+/**
+ * Converts a {@link ServiceSnapshot} into the service record of the API, with its real servers and
+ * health checks. Addresses and timestamps are formatted here. The status and {@code sluice why}
+ * create an instance for each report.
+ */
 final class ServiceReports {
-  private final CalendarTime times;
+  private final NanoTimeFormatter times;
 
-  ServiceReports(CalendarTime times) {
+  ServiceReports(NanoTimeFormatter times) {
     this.times = times;
   }
 
@@ -59,10 +63,10 @@ final class ServiceReports {
   }
 
   private StatusReport.Real real(ServiceSnapshot.Real r) {
-    Plane.Counters sum = r.counted().counters();
+    DataPlane.Counters sum = r.counted().counters();
     return new StatusReport.Real(
-        Addresses.text(r.place().address()),
-        r.place().port(),
+        Addresses.text(r.endpoint().address()),
+        r.endpoint().port(),
         r.weight(),
         r.configuredWeight(),
         r.state(),
@@ -71,7 +75,7 @@ final class ServiceReports {
         sum.connections(),
         sum.inPackets(),
         sum.inBytes(),
-        decisive(r),
+        decidingCheck(r),
         details(r.checks()),
         r.silent(),
         r.reserve(),
@@ -82,7 +86,7 @@ final class ServiceReports {
         r.weightSource());
   }
 
-  private StatusReport.@Nullable Check decisive(ServiceSnapshot.Real r) {
+  private StatusReport.@Nullable Check decidingCheck(ServiceSnapshot.Real r) {
     Diagnosis unusable = r.unusable();
     if (unusable != null) {
       return new StatusReport.Check(
@@ -105,7 +109,11 @@ final class ServiceReports {
     return nanos == null ? null : times.iso(nanos);
   }
 
-  /** The check that decides among several: one that is down, else the first. Agents come last. */
+  /**
+   * Returns the check that decides a server's state: the first one that is down, or else the first
+   * one. Agent checks are listed last, so the result is null if there are only agent checks, or no
+   * checks.
+   */
   private StatusReport.@Nullable Check check(List<CheckSnapshot> of) {
     if (of.isEmpty() || of.getFirst().last().checker().isAgent()) {
       return null;
@@ -126,7 +134,9 @@ final class ServiceReports {
         last.decided() ? times.iso(decisive.sinceNanos()) : null);
   }
 
-  /** Made when somebody reads them: most who ask want only the services. */
+  /**
+   * Returns the details of the checks as a lazy list, because most readers want only the services.
+   */
   private List<StatusReport.CheckDetail> details(List<CheckSnapshot> checks) {
     return new AbstractList<>() {
       @Override
@@ -153,7 +163,7 @@ final class ServiceReports {
     }
     return new StatusReport.CheckDetail(
         last.checker().keyword(),
-        CheckLabels.text(last.checker()),
+        CheckTargetFormatter.text(last.checker()),
         CheckState.valueOf(last.phase().name()),
         outcome != null && outcome.passed(),
         last.evidence(),

@@ -7,10 +7,10 @@ import dev.sluice.api.status.ServiceCondition;
 import dev.sluice.api.status.Serving;
 import dev.sluice.check.CheckSnapshot;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.director.readiness.Hold;
+import dev.sluice.director.readiness.ReadinessHold;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Diagnosis;
-import dev.sluice.lvs.Plane;
+import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.ServiceTable.Persistence;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import java.util.List;
@@ -19,21 +19,24 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A service at one moment, not yet in words: the metrics need none of them.
+ * The state and the counters of one service at one moment. {@link ServiceSnapshotPager} creates it.
+ * The values are not formatted yet, because the metrics need no text; {@link ServiceReports}
+ * formats them for the status.
  *
- * @param key of its packets
- * @param quorate whether it has its quorum; by a firewall mark that nothing makes here, too
- * @param sorry null: none configured
+ * @param key the address, port and protocol of the service's packets, or its firewall mark
+ * @param quorate whether the service has its quorum, even if no rule here sets its firewall mark
+ * @param sorry the sorry server, or null if none is configured
  * @param failsOpen whether {@code fail_open} sends clients to servers that are down
- * @param counted by the plane; zeros where there is none
- * @param drops packets that were dropped, by the plane's verdict
- * @param seen addresses of this machine that servers with full NAT see
- * @param synProxy whether its SYN proxy is on now
- * @param byHand made by ipvsadm, not by the configuration
- * @param unforwarded why this director cannot forward it; null: it can
- * @param hold what keeps {@code /healthz} from counting it; null: nothing does
- * @param configuredName null: it has none
- * @param clients on all directors together; null: there was no attempt in the last minute
+ * @param counted the data plane's counters, or zeros if there is no plane
+ * @param drops the dropped packets, by the plane's verdict
+ * @param seen the addresses of this host that servers with full NAT see
+ * @param synProxy whether the service's SYN proxy is currently on
+ * @param byHand whether ipvsadm created the service rather than the configuration
+ * @param unforwarded why this director cannot forward the service, or null if it can
+ * @param hold the reason why {@code /healthz} does not count the service as healthy, or null
+ * @param configuredName the service's name, or null if it has none
+ * @param clients the client rates on all directors together, or null if there was no attempt in the
+ *     last minute
  */
 public record ServiceSnapshot(
     VirtualServer.Key key,
@@ -45,7 +48,7 @@ public record ServiceSnapshot(
     @Nullable RealKey sorry,
     boolean sorryActive,
     boolean failsOpen,
-    Plane.Counters counted,
+    DataPlane.Counters counted,
     Map<String, Long> drops,
     List<Real> reals,
     List<String> seen,
@@ -53,31 +56,34 @@ public record ServiceSnapshot(
     boolean byHand,
     Serving serving,
     @Nullable String unforwarded,
-    @Nullable Hold hold,
+    @Nullable ReadinessHold hold,
     Persistence persistence,
     @Nullable String configuredName,
     @Nullable ClientRates clients) {
 
   /**
-   * A real server, also a dead one.
+   * One real server of the service, whether it is up or down.
    *
-   * @param place where packets of this service reach it
-   * @param weight in effect now
-   * @param sinceNanos of its state, on the scale of {@link System#nanoTime}; null: not known
-   * @param unusable why no packet can reach it, whatever its checks say; null: they can
-   * @param session what its {@code BFD_CHECK} says as long as it passes; null: it has none, or the
-   *     plane cannot use the server
-   * @param name null: it has none
-   * @param paused why; null: it is not
-   * @param redispatched null: the service has no redispatch
-   * @param weightSource where its weight comes from; null: from the configuration
+   * @param endpoint the address and port at which the service's packets reach the server
+   * @param weight the effective weight
+   * @param sinceNanos when the server entered its state, as a {@link System#nanoTime} value; null
+   *     if that is not known
+   * @param unusable why no packet can reach the server, whatever its checks say; null if packets
+   *     can reach it
+   * @param session the message of the server's {@code BFD_CHECK} while it passes; null if there is
+   *     no such check, or if the plane cannot use the server
+   * @param name the server's name, or null if it has none
+   * @param paused why the server is paused, or null if it is not
+   * @param redispatched the number of connections that were moved to other servers, or null if the
+   *     service has no redispatch
+   * @param weightSource where the weight comes from, or null if it comes from the configuration
    */
   public record Real(
-      RealKey place,
+      RealKey endpoint,
       ServerCondition state,
       int weight,
       int configuredWeight,
-      Plane.RealCounters counted,
+      DataPlane.RealCounters counted,
       @Nullable Long sinceNanos,
       @Nullable Diagnosis unusable,
       @Nullable String session,
@@ -90,17 +96,19 @@ public record ServiceSnapshot(
       @Nullable Long redispatched,
       @Nullable String weightSource) {}
 
-  /** The virtual address, or {@code fwmark 7}. */
+  /**
+   * Returns the virtual address, or a text such as {@code fwmark 7} for a service by firewall mark.
+   */
   public String vip() {
     return key.mark() == 0 ? Addresses.text(key.address()) : "fwmark " + key.mark();
   }
 
-  /** In lower case. */
+  /** Returns the protocol's name in lower case. */
   public String protocol() {
     return key.protocol().name().toLowerCase(Locale.ROOT);
   }
 
-  /** {@code 192.0.2.10:80/tcp}. */
+  /** Returns the service's identifier, such as {@code 192.0.2.10:80/tcp}. */
   public String name() {
     return Addresses.endpoint(vip(), key.port()) + "/" + protocol();
   }

@@ -4,25 +4,25 @@ import dev.sluice.api.override.ServiceOverride;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
-import dev.sluice.api.status.ServerTrouble;
+import dev.sluice.api.status.ServiceProblemFormatter;
 import dev.sluice.api.status.SiteReport;
 import dev.sluice.api.status.SourceReport;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.bfd.BfdSnapshot;
-import dev.sluice.diagnose.splitbrain.RivalWatch;
-import dev.sluice.diagnose.splitbrain.Trouble;
+import dev.sluice.diagnose.splitbrain.SplitBrain;
+import dev.sluice.diagnose.splitbrain.SplitBrainWatch;
 import dev.sluice.diagnose.symptom.ActiveSymptom;
-import dev.sluice.director.announce.AnnounceReports;
-import dev.sluice.director.cluster.Peers;
-import dev.sluice.director.cluster.Routers;
-import dev.sluice.director.plan.NameLookup;
+import dev.sluice.director.announce.AnnounceReporter;
+import dev.sluice.director.cluster.PeerTracker;
+import dev.sluice.director.cluster.VrrpInstanceSummarizer;
+import dev.sluice.director.plan.ServiceNameLookup;
 import dev.sluice.hooks.script.LongRunningScript;
 import dev.sluice.report.history.ProblemHistory;
-import dev.sluice.report.source.BfdSource;
-import dev.sluice.report.source.CoreTurns;
-import dev.sluice.report.source.ServiceFacts;
-import dev.sluice.report.source.SyncSource;
-import dev.sluice.report.source.VrrpSource;
+import dev.sluice.report.source.BfdStateSource;
+import dev.sluice.report.source.CoreExecutor;
+import dev.sluice.report.source.ServiceStateSources;
+import dev.sluice.report.source.SyncStateSource;
+import dev.sluice.report.source.VrrpStateSource;
 import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.vrrp.VrrpSnapshot;
 import java.time.Instant;
@@ -32,30 +32,37 @@ import java.util.Locale;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Puts the whole status together. */
+/**
+ * Builds the {@link StatusReport} behind {@code sluice status}, and the list of all current
+ * problems. It gathers the state of VRRP, BFD, connection sync, the data plane and the services,
+ * and lets the other {@code …Reports} classes convert each part.
+ *
+ * <p>The daemon creates an instance for each report, and calls it on the core thread. The services
+ * and the problems are lazy lists, which the requesting thread evaluates afterward.
+ */
 public final class StatusReports {
-  private final ServiceFacts services;
-  private final VrrpSource vrrp;
-  private final RivalWatch rivals;
-  private final BfdSource bfd;
-  private final SyncSource sync;
+  private final ServiceStateSources services;
+  private final VrrpStateSource vrrp;
+  private final SplitBrainWatch splitBrainWatch;
+  private final BfdStateSource bfd;
+  private final SyncStateSource sync;
   private final List<Problem> firewall;
-  private final CoreTurns core;
+  private final CoreExecutor core;
   private final ProblemHistory history;
 
-  /** Reports on these parts of the daemon. */
+  /** Creates a report builder that reads these parts of the daemon. */
   public StatusReports(
-      ServiceFacts services,
-      VrrpSource vrrp,
-      RivalWatch rivals,
-      BfdSource bfd,
-      SyncSource sync,
+      ServiceStateSources services,
+      VrrpStateSource vrrp,
+      SplitBrainWatch splitBrainWatch,
+      BfdStateSource bfd,
+      SyncStateSource sync,
       List<Problem> firewall,
-      CoreTurns core,
+      CoreExecutor core,
       ProblemHistory history) {
     this.services = services;
     this.vrrp = vrrp;
-    this.rivals = rivals;
+    this.splitBrainWatch = splitBrainWatch;
     this.bfd = bfd;
     this.sync = sync;
     this.firewall = firewall;
@@ -64,22 +71,22 @@ public final class StatusReports {
   }
 
   /**
-   * The daemon at this moment; to be asked on the core thread. Its services and its problems are
-   * made while they are read, which any other thread may.
+   * Builds the status of the daemon at this moment. Call it on the core thread. The report's
+   * services and problems are computed when they are read, which must happen on another thread.
    *
-   * @param name of the services to report on; empty: none; null: all
-   * @param planeNote what is to be said of the plane; null: nothing
-   * @param planeReason why it is of its kind; null: there is none
-   * @param refusal of the newest configuration file; empty: it is in force
-   * @param fileFaults what the file in force has and nobody runs
-   * @param notifying notify scripts that have not ended for a while
+   * @param name selects the services to include; empty for none, null for all
+   * @param planeNote a remark about the data plane, or null
+   * @param planeReason why this type of plane was chosen, or null
+   * @param refusal why the newest configuration file was refused; empty if that file is active
+   * @param fileFaults the problems for parts of the active file that do not run
+   * @param notifying the notify scripts that have been running for a while
    * @param others the problems of the daemon's other parts
-   * @param overrides what holds over the configuration file
-   * @param announced null: nothing is announced to routers
-   * @param sources of real servers
-   * @param site null: the director has none
-   * @param editedFiles of the configuration, since the last reload
-   * @param kubernetes null: it serves no cluster
+   * @param overrides the runtime overrides
+   * @param announced the announced routes, or null if nothing is announced to routers
+   * @param sources the sources of discovered real servers
+   * @param site the director's site, or null if it has none
+   * @param editedFiles the configuration files that were edited since the last reload
+   * @param kubernetes the Kubernetes state, or null if the director serves no cluster
    */
   public StatusReport report(
       @Nullable String name,
@@ -94,24 +101,24 @@ public final class StatusReports {
       List<LongRunningScript> notifying,
       List<Problem> others,
       List<ServiceOverride> overrides,
-      @Nullable AnnounceReports announced,
+      @Nullable AnnounceReporter announced,
       List<SourceReport> sources,
       @Nullable SiteReport site,
       List<String> editedFiles,
       @Nullable KubernetesReports kubernetes) {
     VrrpSnapshot snapshot = vrrp.snapshot();
     BfdSnapshot sessions = bfd.snapshot();
-    var readings = new ServiceSnapshots(services, core);
-    var words = new ServiceReports(CalendarTime.now());
-    List<ActiveSymptom> signs = services.watch().signs();
-    List<Trouble> troubles = rivals.troubles(snapshot);
-    NameLookup names = services.view().names();
+    var readings = new ServiceSnapshotPager(services, core);
+    var formatter = new ServiceReports(NanoTimeFormatter.now());
+    List<ActiveSymptom> symptoms = services.watch().symptoms();
+    List<SplitBrain> splitBrains = splitBrainWatch.splitBrains(snapshot);
+    ServiceNameLookup names = services.view().names();
 
     List<Problem> problems =
         problems(
             snapshot,
             sessions,
-            troubles,
+            splitBrains,
             Stream.of(refusal, fileFaults, others).flatMap(List::stream).toList(),
             kubernetes);
     return new StatusReport(
@@ -123,7 +130,9 @@ public final class StatusReports {
         VrrpReports.instances(vrrp, snapshot, bfd.withoutFailover(sessions)),
         VrrpReports.groups(snapshot),
         VrrpReports.scripts(snapshot, vrrp.longRuns(), notifying),
-        name == null ? readings.all(words::service) : readings.named(name, words::service),
+        name == null
+            ? readings.all(formatter::service)
+            : readings.matchingServiceOrServer(name, formatter::service),
         PlaneReports.of(
             services.plane(),
             planeNote,
@@ -133,7 +142,7 @@ public final class StatusReports {
         BfdReports.of(sessions),
         StatusReport.warningsOf(problems),
         VrrpReports.loop(snapshot),
-        SymptomReports.of(troubles, signs, readings, words, names),
+        SymptomReports.of(splitBrains, symptoms, readings, formatter, names),
         BfdReports.counters(sessions.unmatched()),
         PeerReports.of(sync.snapshot(), services.view()),
         refusal.isEmpty() ? null : refusal.getFirst().sentence(),
@@ -149,26 +158,30 @@ public final class StatusReports {
         problems,
         services.view().revisions().own().number(),
         services.view().overrides().blocks().size(),
-        "".equals(name) ? List.of() : readings.ratesLack());
+        "".equals(name) ? List.of() : readings.peersMissingFromRates());
   }
 
-  /** The problems of {@link #report}, without the cost of the rest; the same threads apply. */
+  /**
+   * Returns the same problems as {@link #report}, without building the rest of the status. Call it
+   * on the core thread, and read the list on another thread.
+   */
   public List<Problem> problems(List<Problem> ofDaemon, @Nullable KubernetesReports kubernetes) {
     VrrpSnapshot snapshot = vrrp.snapshot();
-    return problems(snapshot, bfd.snapshot(), rivals.troubles(snapshot), ofDaemon, kubernetes);
+    return problems(
+        snapshot, bfd.snapshot(), splitBrainWatch.splitBrains(snapshot), ofDaemon, kubernetes);
   }
 
   private List<Problem> problems(
       VrrpSnapshot snapshot,
       BfdSnapshot sessions,
-      List<Trouble> troubles,
+      List<SplitBrain> splitBrains,
       List<Problem> ofDaemon,
       @Nullable KubernetesReports kubernetes) {
     List<Problem> found =
         Stream.of(
                 services.view().problems(),
                 services.watch().problems(services.plane()),
-                SymptomReports.problems(troubles, services.watch().droppedAdverts()),
+                SymptomReports.problems(splitBrains, services.watch().droppedAdverts()),
                 VrrpProblems.of(snapshot, this::isAbandoned),
                 ProblemCode.SCRIPT_NOT_RUN.ofEach(Subject.Kind.SCRIPT, vrrp.scriptsNotRun()),
                 ProblemCode.STATE_NOT_STORED.ofEach(Subject.Kind.FILE, vrrp.memoryFault()),
@@ -178,21 +191,25 @@ public final class StatusReports {
                 ofDaemon)
             .flatMap(List::stream)
             .toList();
-    var troubled = ServiceSnapshots.ofTroubled(services, core);
+    var troubled = ServiceSnapshotPager.ofUnhealthy(services, core);
     boolean peerIsDown = found.stream().anyMatch(problem -> problem.is(ProblemCode.PEER_DOWN));
     SiteReport sites = peerIsDown ? services.view().site() : null;
-    return new LazyList<>(() -> withServices(found, troubled, new UnreachableSites(sites, found)));
+    return new LazyList<>(
+        () -> withServices(found, troubled, new UnreachableSiteProblems(sites, found)));
   }
 
-  /** Reads the services a page at a time, and keeps only their problems. Not on the core thread. */
+  /**
+   * Adds the problems of the unhealthy services, which are read a page at a time. It must not run
+   * on the core thread.
+   */
   private List<Problem> withServices(
-      List<Problem> found, ServiceSnapshots readings, UnreachableSites sites) {
-    var words = new ServiceReports(CalendarTime.now());
+      List<Problem> found, ServiceSnapshotPager readings, UnreachableSiteProblems sites) {
+    var formatter = new ServiceReports(NanoTimeFormatter.now());
     List<Problem> all = new ArrayList<>(found);
     readings
-        .troubled(snapshot -> {
-          StatusReport.Service service = words.service(snapshot);
-          List<Problem> problems = ServerTrouble.of(snapshot.key().toString(), service);
+        .unhealthy(snapshot -> {
+          StatusReport.Service service = formatter.service(snapshot);
+          List<Problem> problems = ServiceProblemFormatter.of(snapshot.key().toString(), service);
           problems.forEach(problem -> sites.consider(service, problem));
           return problems;
         })
@@ -209,19 +226,20 @@ public final class StatusReports {
             .filter(i -> i.name().equals(instance.name()))
             .anyMatch(i ->
                 VrrpProblems.isAbandoned(
-                    Routers.of(i),
+                    VrrpInstanceSummarizer.of(i),
                     instance.since(),
-                    Peers.ofElection(now.peers(), services.view().configuration().cluster())));
+                    PeerTracker.electionPeers(
+                        now.peers(), services.view().configuration().cluster())));
   }
 
-  /** Why the plane forwards less than it should; null: it does not. */
+  /** Returns why the data plane forwards less than it should, or null if it has no such fault. */
   private @Nullable String planeFault() {
     return services.plane() == null && services.view().planeFault().isEmpty()
         ? null
-        : services.view().planeNote();
+        : services.view().notForwardingReason();
   }
 
-  static String word(Enum<?> value) {
+  static String wireName(Enum<?> value) {
     return value.name().toLowerCase(Locale.ROOT);
   }
 }

@@ -3,11 +3,11 @@ package dev.sluice.report.status;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.diagnose.splitbrain.Trouble;
+import dev.sluice.diagnose.splitbrain.SplitBrain;
 import dev.sluice.diagnose.symptom.ActiveSymptom;
 import dev.sluice.diagnose.symptom.DroppedAdvert;
-import dev.sluice.director.event.Explanation;
-import dev.sluice.director.plan.NameLookup;
+import dev.sluice.director.event.SymptomExplanation;
+import dev.sluice.director.plan.ServiceNameLookup;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.symptom.Symptom;
 import dev.sluice.lvs.symptom.Symptom.Scope;
@@ -18,61 +18,66 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The signs of the status. */
+/**
+ * Converts the diagnosis into the symptom records of the status. A symptom is an observation that
+ * clients are not served, with its likely cause and a fix; a split brain is listed as a symptom,
+ * too. {@link StatusReports} and {@link WhyResponseBuilder} call this class on the core thread.
+ */
 final class SymptomReports {
   private SymptomReports() {}
 
   /**
-   * The problems with other VRRP routers. Dropped adverts stay one when they cause a split brain.
+   * Returns the problems with other VRRP routers. Dropped adverts remain a separate problem even
+   * when they cause a split brain.
    */
-  static List<Problem> problems(List<Trouble> troubles, List<DroppedAdvert> adverts) {
+  static List<Problem> problems(List<SplitBrain> splitBrains, List<DroppedAdvert> adverts) {
     return Stream.concat(
-            troubles.stream().map(Trouble::problem), DroppedAdvert.problems(adverts).stream())
+            splitBrains.stream().map(SplitBrain::problem), DroppedAdvert.problems(adverts).stream())
         .toList();
   }
 
-  /** All signs of this moment; to be asked on the core thread. */
+  /** Returns all current symptoms. Call it on the core thread. */
   static List<StatusReport.Symptom> of(
-      List<Trouble> troubles,
-      List<ActiveSymptom> signs,
-      ServiceSnapshots readings,
-      ServiceReports words,
-      NameLookup names) {
+      List<SplitBrain> splitBrains,
+      List<ActiveSymptom> symptoms,
+      ServiceSnapshotPager readings,
+      ServiceReports formatter,
+      ServiceNameLookup names) {
     return Stream.concat(
-            troubles.stream().map(SymptomReports::of),
-            of(signs, readings.of(returning(signs), words::service), names).stream())
+            splitBrains.stream().map(SymptomReports::of),
+            of(symptoms, readings.of(returning(symptoms), formatter::service), names).stream())
         .toList();
   }
 
   /**
-   * The signs of the services.
+   * Returns the symptoms of the services.
    *
-   * @param services those of {@link #returning} as they are reported: a server that is left alone
-   *     has weight 0 there
+   * @param services the reports of the services from {@link #returning}, in which an excluded
+   *     server has weight 0
    */
   static List<StatusReport.Symptom> of(
-      List<ActiveSymptom> signs, List<StatusReport.Service> services, NameLookup names) {
+      List<ActiveSymptom> symptoms, List<StatusReport.Service> services, ServiceNameLookup names) {
     Set<String> without = withoutServers(services);
-    return signs.stream().map(standing -> of(standing, without, names)).toList();
+    return symptoms.stream().map(active -> of(active, without, names)).toList();
   }
 
-  /** The services that {@link #of} has to look at. */
-  static Set<VirtualServer.Key> returning(List<ActiveSymptom> signs) {
+  /** Returns the services that have a looping server. {@link #of} needs their reports. */
+  static Set<VirtualServer.Key> returning(List<ActiveSymptom> symptoms) {
     var keys = new HashSet<VirtualServer.Key>();
-    for (ActiveSymptom standing : signs) {
-      if (standing.sign() instanceof Symptom.Returning s) {
+    for (ActiveSymptom active : symptoms) {
+      if (active.symptom() instanceof Symptom.Returning s) {
         keys.add(s.scope().service());
       }
     }
     return keys;
   }
 
-  /** Another master: every service at its addresses is concerned. */
-  static StatusReport.Symptom of(Trouble trouble) {
-    return of(Addresses.text(trouble.vip()), trouble.since(), trouble.explanation());
+  /** Converts a split brain, which concerns every service at its addresses. */
+  static StatusReport.Symptom of(SplitBrain splitBrain) {
+    return of(Addresses.text(splitBrain.vip()), splitBrain.since(), splitBrain.explanation());
   }
 
-  private static StatusReport.Symptom of(String vip, Instant since, Explanation e) {
+  private static StatusReport.Symptom of(String vip, Instant since, SymptomExplanation e) {
     return new StatusReport.Symptom(
         e.kind(),
         vip,
@@ -89,26 +94,30 @@ final class SymptomReports {
   }
 
   private static StatusReport.Symptom of(
-      ActiveSymptom standing, Set<String> without, NameLookup names) {
-    return switch (standing.sign()) {
-      case Symptom.Unanswered s -> of(standing, names, s.scope(), s.scope().all());
-      case Symptom.Unfinished s -> of(standing, names, s.scope(), s.scope().all());
-      case Symptom.Refused s -> of(standing, names, s.scope(), s.scope().all());
-      case Symptom.NoPort s -> of(standing, names, s.scope(), s.scope().all());
+      ActiveSymptom active, Set<String> without, ServiceNameLookup names) {
+    return switch (active.symptom()) {
+      case Symptom.Unanswered s -> of(active, names, s.scope(), s.scope().all());
+      case Symptom.Unfinished s -> of(active, names, s.scope(), s.scope().all());
+      case Symptom.Refused s -> of(active, names, s.scope(), s.scope().all());
+      case Symptom.NoPort s -> of(active, names, s.scope(), s.scope().all());
       case Symptom.Returning s ->
           of(
-              standing,
+              active,
               names,
               s.scope(),
               s.scope().all() || without.contains(name(s.scope().service())));
-      // No client has tried yet.
-      case Symptom.BehindRouter s -> of(standing, names, s.scope(), false);
+      // This symptom is found before any client has tried, so it does not show that nobody is
+      // served.
+      case Symptom.BehindRouter s -> of(active, names, s.scope(), false);
       case Symptom.AddressTaken s ->
-          of(Addresses.text(s.vip()), standing.since(), standing.explanation(names));
+          of(Addresses.text(s.vip()), active.since(), active.explanation(names));
     };
   }
 
-  /** Each sign is about one server: that no other takes its clients, only the service shows. */
+  /**
+   * Returns the services in which no server gets clients. A loop symptom is about one server, so
+   * only the service's report shows that no other server takes over.
+   */
   private static Set<String> withoutServers(List<StatusReport.Service> services) {
     return services.stream()
         .filter(s -> !s.sorryServerActive() && s.reals().stream().allMatch(r -> r.weight() == 0))
@@ -118,13 +127,13 @@ final class SymptomReports {
 
   private static String name(VirtualServer.Key key) {
     String vip = key.mark() == 0 ? Addresses.text(key.address()) : "fwmark " + key.mark();
-    return Addresses.endpoint(vip, key.port()) + "/" + StatusReports.word(key.protocol());
+    return Addresses.endpoint(vip, key.port()) + "/" + StatusReports.wireName(key.protocol());
   }
 
   private static StatusReport.Symptom of(
-      ActiveSymptom standing, NameLookup names, Scope scope, boolean nobody) {
+      ActiveSymptom active, ServiceNameLookup names, Scope scope, boolean nobody) {
     VirtualServer.Key key = scope.service();
-    Explanation e = standing.explanation(names);
+    SymptomExplanation e = active.explanation(names);
     return new StatusReport.Symptom(
         e.kind(),
         key.mark() == 0 ? Addresses.text(key.address()) : null,
@@ -133,7 +142,7 @@ final class SymptomReports {
             .map(r -> Addresses.endpoint(Addresses.text(r.address()), r.port()))
             .toList(),
         nobody,
-        standing.since().toString(),
+        active.since().toString(),
         e.fact(),
         e.likely(),
         e.proof(),

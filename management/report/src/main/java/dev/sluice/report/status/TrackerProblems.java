@@ -13,12 +13,17 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Reports programs that are down, and other failed trackers that put no instance into FAULT. */
+/**
+ * Builds the problems for failed VRRP trackers: tracked programs that are down, and other trackers
+ * that lower an instance's priority without putting it into FAULT. {@link VrrpProblems} calls it,
+ * and reports the instances in FAULT itself.
+ */
 final class TrackerProblems {
   private TrackerProblems() {}
 
   /**
-   * One problem for each tracker. Of its instances it names a master, as clients depend on that.
+   * Returns one problem for each failed tracker. If several instances use the tracker, the problem
+   * names one that is MASTER, because clients depend on that instance.
    */
   static List<Problem> of(List<Instance> instances) {
     Map<Subject, Problem> all = new LinkedHashMap<>();
@@ -64,7 +69,7 @@ final class TrackerProblems {
       return false;
     }
     return switch (tracker.source()) {
-      case PLANE -> false; // It has codes of its own.
+      case PLANE -> false; // The plane has its own problem codes.
       case FILE -> tracker.term() < 0;
       default -> tracker.reading().equals(TrackerReading.of(tracker.reverse()));
     };
@@ -78,7 +83,7 @@ final class TrackerProblems {
             .formatted(
                 subject.id(),
                 tracker.source() == Source.FILE ? "reads" : "is",
-                tracker.reading().words(),
+                tracker.reading().description(),
                 tracker.evidence().isEmpty() ? "" : " (" + tracker.evidence() + ")",
                 instance.name(),
                 instance.effectivePriority(),

@@ -18,17 +18,24 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The problems of VRRP instances, and of what they track and hold. */
+/**
+ * Builds the problems of the VRRP instances from a snapshot: instances in FAULT, VIPs that could
+ * not be added, adverts that a firewall filters, failed trackers and missing routes. {@link
+ * StatusReports} calls it.
+ */
 final class VrrpProblems {
-  /** Sync notices a dead link within this time. */
+  /**
+   * The time within which connection sync notices a dead link. A fault and the loss of a peer that
+   * are this close together probably have the same cause.
+   */
   private static final Duration SAME_CAUSE = Duration.ofSeconds(15);
 
   private VrrpProblems() {}
 
   /**
-   * The problems in a snapshot.
+   * Returns the problems in a VRRP snapshot.
    *
-   * @param abandoned whether no other director can hold the addresses of an instance
+   * @param abandoned tests whether no other director can take over the addresses of an instance
    */
   static List<Problem> of(VrrpSnapshot states, Predicate<VrrpSnapshot.Instance> abandoned) {
     List<Problem> all = new ArrayList<>();
@@ -47,22 +54,24 @@ final class VrrpProblems {
                       + ": "
                       + a.failure()))
           .forEach(all::add);
-      if (!i.adverts().copies().onlyFrom().isEmpty()) {
+      if (!i.adverts().copies().onlyCopiesFrom().isEmpty()) {
         all.add(filtered(i));
       }
     }
     all.addAll(TrackerProblems.of(states.instances()));
-    for (VrrpSnapshot.Missing missing : states.missing()) {
+    for (VrrpSnapshot.MissingObject missing : states.missing()) {
       all.add(
           ProblemCode.ROUTE_MISSING.of(
-              Subject.of(Subject.Kind.SETTING, missing.object()), missing.sentence()));
+              Subject.of(Subject.Kind.SETTING, missing.object()), missing.message()));
     }
     return all;
   }
 
-  /** Whether every peer of a router that is in FAULT here is in FAULT too, or gone. */
+  /**
+   * Returns whether every peer of a virtual router that is in FAULT here is also in FAULT, or gone.
+   */
   static boolean isAbandoned(
-      DirectorSummary.Router ours, Instant since, List<SyncSnapshot.Peer> peers) {
+      DirectorSummary.Router local, Instant since, List<SyncSnapshot.Peer> peers) {
     Set<Boolean> unable = new HashSet<>();
     for (SyncSnapshot.Peer peer : peers) {
       DirectorSummary summary = peer.summary();
@@ -70,14 +79,17 @@ final class VrrpProblems {
         unable.add(isGone(peer.absence(), since));
       } else {
         summary.routers().stream()
-            .filter(ours::isSame)
+            .filter(local::isSameVirtualRouter)
             .forEach(r -> unable.add(r.state() == DirectorSummary.State.FAULT));
       }
     }
     return unable.equals(Set.of(true));
   }
 
-  /** One that fell silent together with our fault is probably master behind our dead link. */
+  /**
+   * Returns whether an absent peer is really gone. A peer that fell silent at the same time as our
+   * fault began is probably MASTER behind our dead link.
+   */
   static boolean isGone(SyncSnapshot.@Nullable Absence absence, Instant fault) {
     return absence != null
         && !absence.refused()
@@ -91,7 +103,7 @@ final class VrrpProblems {
         "%s gets the adverts of %s only as copies on UDP port %d: probably a firewall or the network drops IP protocol 112 (VRRP)%s"
             .formatted(
                 i.name(),
-                String.join(", ", copies.onlyFrom().stream().map(Addresses::text).toList()),
+                String.join(", ", copies.onlyCopiesFrom().stream().map(Addresses::text).toList()),
                 copies.port(),
                 i.adverts().unicast() ? "" : " or multicast"));
   }

@@ -7,7 +7,7 @@ import dev.sluice.api.status.TrackerKind;
 import dev.sluice.api.status.VrrpReport;
 import dev.sluice.hooks.script.LongRunningScript;
 import dev.sluice.linux.Addresses;
-import dev.sluice.report.source.VrrpSource;
+import dev.sluice.report.source.VrrpStateSource;
 import dev.sluice.vrrp.VrrpCounter;
 import dev.sluice.vrrp.VrrpSnapshot;
 import dev.sluice.vrrp.VrrpState;
@@ -24,17 +24,22 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The VRRP part of the status. */
+/**
+ * Converts a VRRP snapshot into the API records of the status: the instances, the sync groups, the
+ * scripts and the timing of the VRRP thread. {@link StatusReports} and {@link WhyResponseBuilder}
+ * call it.
+ */
 final class VrrpReports {
   private VrrpReports() {}
 
   /**
-   * The instances.
+   * Converts the VRRP instances.
    *
-   * @param withoutFailover those whose {@code fast_failover} cannot work, and why
+   * @param withoutFailover the instances whose {@code fast_failover} cannot work, each with the
+   *     reason
    */
   static List<VrrpReport> instances(
-      VrrpSource service, VrrpSnapshot vrrp, Map<String, String> withoutFailover) {
+      VrrpStateSource service, VrrpSnapshot vrrp, Map<String, String> withoutFailover) {
     var result = new ArrayList<VrrpReport>();
     for (VrrpSnapshot.Instance i : vrrp.instances()) {
       result.add(
@@ -63,8 +68,8 @@ final class VrrpReports {
               trackers(i, withoutFailover.get(i.name())),
               i.election().history().stream().map(VrrpReports::transition).toList(),
               i.election().decisions().stream().map(VrrpReports::decision).toList(),
-              new VrrpReport.Lease(i.lease().seconds(), i.lease().runs()),
-              since(i.election().standsBackSince()),
+              new VrrpReport.Lease(i.lease().seconds(), i.lease().active()),
+              since(i.election().standbySince()),
               copies(i)));
     }
     return result;
@@ -76,7 +81,7 @@ final class VrrpReports {
       return null;
     }
     String unavailable =
-        switch (copies.obstacle()) {
+        switch (copies.unavailableReason()) {
           case null -> null;
           case NO_KEY -> "the sync key cannot be read";
           case NO_SOCKET -> "the instance cannot send adverts";
@@ -92,7 +97,7 @@ final class VrrpReports {
         unavailable,
         texts(copies.answering()),
         texts(copies.silent()),
-        texts(copies.onlyFrom()));
+        texts(copies.onlyCopiesFrom()));
   }
 
   private static List<String> texts(List<InetAddress> addresses) {
@@ -118,7 +123,7 @@ final class VrrpReports {
         d.otherPriority());
   }
 
-  /** How punctual the thread is. */
+  /** Returns how late the VRRP thread runs its timers. */
   static StatusReport.VrrpLoop loop(VrrpSnapshot vrrp) {
     VrrpSnapshot.Lateness late = vrrp.lateness();
     return new StatusReport.VrrpLoop(
@@ -126,7 +131,7 @@ final class VrrpReports {
         late.count(),
         TimeUnit.NANOSECONDS.toMicros(late.medianNanos()),
         TimeUnit.NANOSECONDS.toMicros(late.p99Nanos()),
-        TimeUnit.NANOSECONDS.toMicros(late.worstNanos()),
+        TimeUnit.NANOSECONDS.toMicros(late.maxNanos()),
         counters(vrrp.unmatched()));
   }
 
@@ -138,7 +143,9 @@ final class VrrpReports {
     return span == null ? null : span.toMillis();
   }
 
-  /** "base 100", "-20 script chk": the sum, a summand each. */
+  /**
+   * Returns the terms whose sum is the effective priority, such as "base 100" and "-20 script chk".
+   */
   private static List<String> terms(VrrpSnapshot.Instance i) {
     var terms = new ArrayList<>(List.of("base " + i.basePriority()));
     for (VrrpSnapshot.Tracker t : i.trackers()) {
@@ -150,8 +157,8 @@ final class VrrpReports {
   }
 
   /**
-   * Sessions of {@code fast_failover}: tracked like those of {@code track_bfd}, and reported when
-   * they cannot run.
+   * Returns the trackers of an instance. The BFD sessions of {@code fast_failover} are tracked like
+   * those of {@code track_bfd}; if they cannot run, an extra entry gives the reason.
    */
   private static List<VrrpReport.Tracker> trackers(
       VrrpSnapshot.Instance i, @Nullable String withoutFailover) {
@@ -162,7 +169,7 @@ final class VrrpReports {
               TrackerKind.valueOf(t.source().name()),
               t.name(),
               t.weight(),
-              t.reading().words(),
+              t.reading().description(),
               t.evidence(),
               t.term(),
               t.fused()));
@@ -187,7 +194,7 @@ final class VrrpReports {
 
   private static Map<String, Long> counters(Map<VrrpCounter, Long> counters) {
     var result = new TreeMap<String, Long>();
-    counters.forEach((counter, value) -> result.put(StatusReports.word(counter), value));
+    counters.forEach((counter, value) -> result.put(StatusReports.wireName(counter), value));
     return result;
   }
 
@@ -198,10 +205,10 @@ final class VrrpReports {
   }
 
   /**
-   * The tracked scripts, and notify scripts that still run.
+   * Converts the tracked scripts, and the notify scripts that are still running.
    *
-   * @param tracking tracked ones whose present run has not ended for a while
-   * @param notifying notify scripts of which that is so
+   * @param tracking the tracked scripts that have been running for a while
+   * @param notifying the notify scripts that have been running for a while
    */
   static List<StatusReport.Script> scripts(
       VrrpSnapshot vrrp, List<LongRunningScript> tracking, List<LongRunningScript> notifying) {
@@ -227,7 +234,10 @@ final class VrrpReports {
     return scripts;
   }
 
-  /** "INSTANCE web" as people write it. */
+  /**
+   * Returns the owner of a notify script as the configuration writes it: "INSTANCE web" becomes
+   * "vrrp_instance web".
+   */
   private static String subject(LongRunningScript run) {
     return String.valueOf(run.of())
         .replaceFirst("^INSTANCE ", "vrrp_instance ")

@@ -44,20 +44,21 @@ class DumpTextTest {
 
   @Test
   void stats() throws IOException {
-    assertThat(StatsText.of(input().vrrp(), new StatsBaseline())).isEqualTo(resource("stats.txt"));
+    assertThat(StatsDumpFormatter.of(input().vrrp(), new VrrpStatsBaseline()))
+        .isEqualTo(resource("stats.txt"));
   }
 
   @Test
   void clearedStatsCountFromZero() throws IOException {
-    var baseline = new StatsBaseline();
+    var baseline = new VrrpStatsBaseline();
     baseline.clear(input().vrrp());
-    assertThat(StatsText.of(input().vrrp(), baseline))
+    assertThat(StatsDumpFormatter.of(input().vrrp(), baseline))
         .isEqualTo(resource("stats.txt").replaceAll(": [0-9]+\n", ": 0\n"));
   }
 
   @Test
   void dataOfTheInstances() throws IOException {
-    String data = Dumps.data(input());
+    String data = KeepalivedDumpWriter.data(input());
     assertThat(data)
         .startsWith("------< Global definitions >------\n Network namespace = (default)");
     assertThat(between(data, "------< VRRP Topology", "------< Interfaces"))
@@ -65,13 +66,13 @@ class DumpTextTest {
   }
 
   @Test
-  void exportersFindWhatTheyLookFor() throws IOException {
+  void exportersFindTheExpectedFields() throws IOException {
     // What keepalived-exporter's parser takes from the text: heads by one blank, properties by
     // three, list items by five, keyed by the text before "=" or ":".
     Map<String, List<String>> found = new LinkedHashMap<>();
     String instance = "";
     String key = "";
-    for (String line : Dumps.data(input()).lines().toList()) {
+    for (String line : KeepalivedDumpWriter.data(input()).lines().toList()) {
       if (line.startsWith(" VRRP Instance =")) {
         instance = line.substring(line.indexOf('=') + 1).strip();
       } else if (line.startsWith("     ") && !instance.isEmpty()) {
@@ -105,7 +106,7 @@ class DumpTextTest {
   @Test
   void json() throws IOException {
     var mapper = JsonMapper.builder().build();
-    String text = JsonText.of(input(), new StatsBaseline());
+    String text = JsonDumpFormatter.of(input(), new VrrpStatsBaseline());
     assertThat(mapper.fromJson(text)).isEqualTo(mapper.fromJson(resource("keepalived.json")));
     // Exporters read these as integers.
     assertThat(text).contains("\"garp_delay\":5,").contains("\"adver_int\":1,");
@@ -160,7 +161,7 @@ class DumpTextTest {
     return ConfigLoader.load(file, ConfigEnvironment.withEveryInterface("test")).configuration();
   }
 
-  private DumpInput input() throws IOException {
+  private KeepalivedDumpSnapshot input() throws IOException {
     Configuration configuration = configuration(resource("router.conf"));
     var scripts =
         List.of(new VrrpSnapshot.Script("chk", ScriptHealth.Status.UP, "exit status 0", SINCE, 0));
@@ -173,7 +174,7 @@ class DumpTextTest {
                 VrrpState.BACKUP,
                 "10.255.2.11",
                 Duration.ofMillis(1824)));
-    return new DumpInput(
+    return new KeepalivedDumpSnapshot(
         configuration,
         new VrrpSnapshot(instances, groups, scripts, false, Map.of()),
         BfdSnapshot.empty(),

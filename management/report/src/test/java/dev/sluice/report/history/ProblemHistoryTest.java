@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
-import dev.sluice.report.log.LogText;
+import dev.sluice.report.log.JournalLogFormatter;
 import java.time.Instant;
 import java.util.List;
 import java.util.Set;
@@ -24,7 +24,7 @@ class ProblemHistoryTest {
 
   private List<String> events(int second, Problem... found) {
     return history.advance(read(second, found)).stream()
-        .map(e -> LogText.of(e).getFirst().text())
+        .map(e -> JournalLogFormatter.of(e).getFirst().text())
         .toList();
   }
 

@@ -65,10 +65,10 @@ class TrafficRecorderTest {
 
   @Test
   void anHourIsKept() {
-    steps(Series.STEPS, () -> plane.count(1, 10));
+    steps(TrafficSeries.STEPS, () -> plane.count(1, 10));
     steps(5, () -> plane.count(1, 30));
     assertThat(recorder.all().packets())
-        .hasSize(Series.STEPS)
+        .hasSize(TrafficSeries.STEPS)
         .endsWith(1.0, 3.0, 3.0, 3.0, 3.0, 3.0);
   }
 
@@ -86,7 +86,7 @@ class TrafficRecorderTest {
     for (int i = 0; i < SERVICES; i++) {
       kept += recorder.of(CountingPlane.key(i).toString()) == null ? 0 : 1;
     }
-    assertThat(kept).isEqualTo(TrafficRecorder.MOST_SERVICES);
+    assertThat(kept).isEqualTo(TrafficRecorder.MAX_SERVICES);
     assertThat(of(SERVICES - 1).packets()).endsWith(30.0);
     assertThat(recorder.of(CountingPlane.key(0).toString())).isNull();
   }

@@ -16,13 +16,13 @@ class BfdLogTextTest {
   private static final BfdEvent.Party PARTY = new BfdEvent.Party("peer", PEER, false);
 
   @Test
-  void silenceIsToldWithItsLength() {
+  void silenceIsLoggedWithItsDuration() {
     assertThat(BfdLogText.sentence(new BfdEvent.TimedOut(PARTY, Duration.ofMillis(151), 0)))
         .isEqualTo("BFD session peer is down: no packet from 192.0.2.2 for 151 ms");
   }
 
   @Test
-  void aPathThatFailsOneWayIsToldApart() {
+  void aOneWayFailureIsDistinguished() {
     assertThat(BfdLogText.sentence(new BfdEvent.PeerSaidDown(PARTY, BfdDiagnostic.TIMED_OUT)))
         .isEqualTo("BFD session peer is down: 192.0.2.2 no longer receives our packets");
   }

@@ -19,10 +19,10 @@ class IpvsMetricsTest {
 
   private List<String> told(IpvsTable.Service... services) throws IOException {
     var bytes = new ByteArrayOutputStream();
-    var text = new TextWriter(bytes);
+    var text = new BufferedUtf8Writer(bytes);
     metrics.write(
         new IpvsTable(0, IpvsChange.Timeouts.DEFAULT, List.of(services), List.of()),
-        new PrometheusText(text));
+        new PrometheusTextEncoder(text));
     text.flush();
     return bytes.toString(StandardCharsets.UTF_8).lines().toList();
   }
@@ -39,7 +39,7 @@ class IpvsMetricsTest {
   }
 
   @Test
-  void theirLabelsTellEveryKindOfService() throws Exception {
+  void labelsIdentifyEveryKindOfService() throws Exception {
     assertThat(
             told(
                 service(IpvsKey.of(IpvsKey.Kind.UDP, "2001:db8::1", 53), 1, "2001:db8::2"),

@@ -31,7 +31,8 @@ class BfdReportsTest {
     var session =
         new BfdSnapshot.Session(
             new BfdEvent.Party("other", PEER, false),
-            BfdSettings.of("other", BfdSettings.Ends.to(PEER), BfdSettings.Pace.every(INTERVAL, 3)),
+            BfdSettings.of(
+                "other", BfdSettings.Endpoints.to(PEER), BfdSettings.Timing.every(INTERVAL, 3)),
             BfdState.DOWN,
             Instant.EPOCH,
             BfdDiagnostic.TIMED_OUT,
@@ -70,7 +71,7 @@ class BfdReportsTest {
   }
 
   @Test
-  void silenceIs() {
+  void silenceIsAFailure() {
     assertThat(reason(0, null)).isEqualTo("was never up");
     assertThat(reason(1, null)).isEqualTo("control detection time expired");
   }

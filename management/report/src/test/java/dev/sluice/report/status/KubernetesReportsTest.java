@@ -6,12 +6,12 @@ import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.testing.ProblemLifecycle;
 import dev.sluice.config.model.service.Kubernetes;
-import dev.sluice.director.port.Input.Kubernetes.Origin;
-import dev.sluice.discovery.kubernetes.Cluster;
-import dev.sluice.discovery.kubernetes.ClusterPlan;
-import dev.sluice.discovery.kubernetes.ClusterSource;
+import dev.sluice.director.port.DirectorInput.Kubernetes.Origin;
 import dev.sluice.discovery.kubernetes.HostNetwork;
-import dev.sluice.discovery.kubernetes.Scope;
+import dev.sluice.discovery.kubernetes.KubernetesAddressPolicy;
+import dev.sluice.discovery.kubernetes.KubernetesPlan;
+import dev.sluice.discovery.kubernetes.KubernetesSnapshot;
+import dev.sluice.discovery.kubernetes.KubernetesWatcher;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -42,12 +42,12 @@ class KubernetesReportsTest {
             10256,
             null);
     var plan =
-        new ClusterPlan(
-            new Scope(settings, Set.of(), null, HostNetwork.UNKNOWN, null),
-            Cluster.EMPTY,
+        new KubernetesPlan(
+            new KubernetesAddressPolicy(settings, Set.of(), null, HostNetwork.UNKNOWN, null),
+            KubernetesSnapshot.EMPTY,
             Set.of(),
             null);
-    var connected = new ClusterSource.State("", true, Instant.EPOCH, null);
+    var connected = new KubernetesWatcher.State("", true, Instant.EPOCH, null);
     return new KubernetesReports(
             plan, Origin.NOWHERE, connected, true, writeFault, portsFault, Map.of())
         .problems();

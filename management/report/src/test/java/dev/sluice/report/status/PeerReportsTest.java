@@ -12,7 +12,7 @@ import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.ProblemGroup;
-import dev.sluice.api.problem.Problems;
+import dev.sluice.api.problem.ProblemListSorter;
 import dev.sluice.api.problem.Severity;
 import dev.sluice.api.problem.Subject;
 import dev.sluice.api.status.PeerState;
@@ -20,19 +20,19 @@ import dev.sluice.api.status.SyncState;
 import dev.sluice.api.status.WayState;
 import dev.sluice.api.testing.ProblemLifecycle;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
-import dev.sluice.director.override.DrainedMachines;
-import dev.sluice.director.port.Input;
-import dev.sluice.director.port.Order;
+import dev.sluice.director.override.DrainedDirectorHosts;
+import dev.sluice.director.port.DirectorInput;
+import dev.sluice.director.port.HandoverCommand;
 import dev.sluice.director.testing.Blocks;
 import dev.sluice.director.testing.TestDirector;
 import dev.sluice.director.testing.TestPair;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.ServiceTable.RealKey;
-import dev.sluice.lvs.connection.SharedConnection.Server;
+import dev.sluice.lvs.connection.SyncedConnection.Server;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.PeerReport;
-import dev.sluice.sync.RecordState;
-import dev.sluice.sync.SiteOrders;
+import dev.sluice.sync.SiteDrainCommands;
+import dev.sluice.sync.SyncRecordState;
 import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.vrrp.VrrpState;
 import java.net.InetAddress;
@@ -52,7 +52,7 @@ class PeerReportsTest {
       new TestPair(instance(150) + Blocks.named(service()), instance(100) + service());
   private @Nullable Diagnosis fault;
   private List<Server> missing = List.of();
-  private Map<InetAddress, RecordState> records = Map.of();
+  private Map<InetAddress, SyncRecordState> records = Map.of();
 
   private SyncSnapshot snapshot() {
     return new SyncSnapshot(4000, fault, pair.a.peers, records);
@@ -84,7 +84,7 @@ class PeerReportsTest {
 
   @ParameterizedTest
   @EnumSource(names = "FINE", mode = EnumSource.Mode.EXCLUDE)
-  void missingRecordsAreANoticeThatNamesTheCost(RecordState why) {
+  void missingRecordsAreANoticeThatNamesTheCost(SyncRecordState why) {
     hear();
     records = Map.of(pair.a.peers.getFirst().address(), why);
     var life = raised(ProblemCode.SYNC_RECORDS_MISSING, this::problems);
@@ -132,7 +132,9 @@ class PeerReportsTest {
   }
 
   private void drainBackup(boolean back) {
-    var _ = pair.b.order(new Order.DrainDirector(new DirectorOrder(back, true, false, false)));
+    var _ =
+        pair.b.order(
+            new HandoverCommand.DrainDirector(new DirectorOrder(back, true, false, false)));
     pair.pass(20_000);
   }
 
@@ -141,9 +143,9 @@ class PeerReportsTest {
     var floating = new TestPair(instance(150), instance(100));
     var apart = TestDirector.peer(SyncSnapshot.Stage.APART, null);
     var late =
-        new SyncSnapshot.Way(
+        new SyncSnapshot.Direction(
             SyncSnapshot.Stage.IN_STEP, "", 0, null, null, true, 0, SyncSnapshot.Gap.NONE);
-    var silent = new SyncSnapshot.Peer(apart.address(), true, apart.taking(), late, 0, 0, null);
+    var silent = new SyncSnapshot.Peer(apart.address(), true, apart.inbound(), late, 0, 0, null);
     var snapshot = new SyncSnapshot(4000, null, List.of(silent), Map.of());
     assertThat(PeerReports.problems(snapshot, List.of(), floating.a.view()))
         .map(Problem::sentence)
@@ -154,19 +156,19 @@ class PeerReportsTest {
   }
 
   @Test
-  void theRemedyForADrainedMachineNamesIt() {
+  void theRemedyForADrainedHostNamesIt() {
     String cluster = "cluster {\n key /k\n director lb1 192.0.2.1\n director lb2 192.0.2.2\n}\n";
     var server = new RealKey(Blocks.ip("192.0.2.2"), 80);
     var director = TestDirector.of(cluster + service("192.0.2.10", "", Blocks.ONE, server));
     var view = director.view();
     var peer = TestDirector.peer(SyncSnapshot.Stage.IN_STEP, null);
-    assertThat(DrainedMachines.remedy(view.configuration(), view.overrides(), peer))
+    assertThat(DrainedDirectorHosts.undrainAdvice(view.configuration(), view.overrides(), peer))
         .contains("undrain director");
     var _ = director.change(ServiceChange.of(ServiceChange.Operation.DRAIN, null, "192.0.2.2"));
     director.pass(2_000);
-    assertThat(DrainedMachines.remedy(view.configuration(), view.overrides(), peer))
+    assertThat(DrainedDirectorHosts.undrainAdvice(view.configuration(), view.overrides(), peer))
         .contains("'sluice undrain machine' on lb2", "if it is off");
-    assertThat(Objects.requireNonNull(view.drain(WEB, server)).machine())
+    assertThat(Objects.requireNonNull(view.serverDrain(WEB, server)).machine())
         .isEqualTo(new DrainedMachine("lb2", false));
   }
 
@@ -201,7 +203,7 @@ class PeerReportsTest {
             .of(pair.a.view().names().subject(WEB), "shop is down")
             .begunAt(TestDirector.START);
     all.add(outage);
-    pair.b.give(new Input.OwnProblems("2", Problems.fold(all), all.size()));
+    pair.b.give(new DirectorInput.LocalProblems("2", ProblemListSorter.fold(all), all.size()));
     hear();
 
     assertThat(state().problemGroups())
@@ -222,7 +224,7 @@ class PeerReportsTest {
                 Set.of(),
                 null,
                 null,
-                SiteOrders.NONE,
+                SiteDrainCommands.NONE,
                 null,
                 null,
                 null,
@@ -264,10 +266,10 @@ class PeerReportsTest {
   private void hearBehind(boolean lagging, long withoutRoom, SyncSnapshot.Gap gap) {
     SyncSnapshot.Peer well = TestDirector.peer(SyncSnapshot.Stage.IN_STEP, pair.b.told());
     var giving =
-        new SyncSnapshot.Way(
+        new SyncSnapshot.Direction(
             SyncSnapshot.Stage.IN_STEP, "", 0, null, null, lagging, withoutRoom, gap);
     pair.a.hear(
-        new SyncSnapshot.Peer(well.address(), true, well.taking(), giving, 0, 0, well.summary()));
+        new SyncSnapshot.Peer(well.address(), true, well.inbound(), giving, 0, 0, well.summary()));
   }
 
   private void assertBehind(ProblemLifecycle life) {
@@ -280,7 +282,7 @@ class PeerReportsTest {
   }
 
   @Test
-  void aBackupThatLagsOrHasNoRoomIsNotInSync() {
+  void aBackupThatLagsOrHasNoCapacityIsNotInSync() {
     hearBehind(true, 0, SyncSnapshot.Gap.NONE);
     assertBehind(raised(ProblemCode.SYNC_LAGGING, this::problems));
     hearBehind(false, 7, SyncSnapshot.Gap.NONE);
@@ -294,9 +296,10 @@ class PeerReportsTest {
     SyncSnapshot.Peer well = TestDirector.peer(SyncSnapshot.Stage.IN_STEP, pair.b.told());
     for (var gap : List.of(SyncSnapshot.Gap.SERVERS, SyncSnapshot.Gap.PORTS)) {
       var giving =
-          new SyncSnapshot.Way(SyncSnapshot.Stage.IN_STEP, "", 0, null, null, false, 0, gap);
+          new SyncSnapshot.Direction(SyncSnapshot.Stage.IN_STEP, "", 0, null, null, false, 0, gap);
       pair.a.hear(
-          new SyncSnapshot.Peer(well.address(), true, well.taking(), giving, 0, 0, well.summary()));
+          new SyncSnapshot.Peer(
+              well.address(), true, well.inbound(), giving, 0, 0, well.summary()));
 
       assertThat(state().text()).matches("not in sync: it .*(service or server|port clashes).*");
       assertThat(PeerReports.of(snapshot(), pair.a.view()).getFirst().giving().state())

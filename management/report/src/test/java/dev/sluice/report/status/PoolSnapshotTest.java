@@ -11,7 +11,7 @@ import dev.sluice.check.CheckSnapshot;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.lvs.Plane;
+import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.pool.PoolInput;
 import dev.sluice.lvs.pool.ServicePool;
@@ -68,17 +68,18 @@ class PoolSnapshotTest {
     return new CheckSnapshot(last, 0, 0, 0, false, CheckHistory.EMPTY);
   }
 
-  private static Plane.RealCounters counted(int server, int active) {
-    return new Plane.RealCounters(POOL.servers().get(server), active, 0, Plane.Counters.NONE);
+  private static DataPlane.RealCounters counted(int server, int active) {
+    return new DataPlane.RealCounters(
+        POOL.servers().get(server), active, 0, DataPlane.Counters.NONE);
   }
 
   private static ServiceSnapshot reading(
-      List<CheckSnapshot> checks, List<Plane.RealCounters> counted) {
-    var places = new ArrayList<PoolSnapshot.Place>();
+      List<CheckSnapshot> checks, List<DataPlane.RealCounters> counted) {
+    var places = new ArrayList<PoolSnapshot.ServerEntry>();
     for (RealKey server : POOL.servers()) {
-      places.add(new PoolSnapshot.Place(server, false, false, null, null, null, 0));
+      places.add(new PoolSnapshot.ServerEntry(server, false, false, null, null, null, 0));
     }
-    var counters = new Plane.ServiceCounters(SERVICE.key(), Plane.Counters.NONE, counted);
+    var counters = new DataPlane.ServiceCounters(SERVICE.key(), DataPlane.Counters.NONE, counted);
     return new PoolSnapshot(
             POOL,
             SERVICE.key(),

@@ -11,7 +11,7 @@ import dev.sluice.api.status.TrackerKind;
 import dev.sluice.api.status.WayState;
 import dev.sluice.bfd.BfdState;
 import dev.sluice.check.CheckPhase;
-import dev.sluice.lvs.pool.RealState;
+import dev.sluice.lvs.pool.RealServerHealthState;
 import dev.sluice.lvs.pool.ServiceState;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SyncSnapshot;
@@ -31,7 +31,7 @@ class StateNamesTest {
     assertCovers(SessionState.values(), BfdState.values());
     assertCovers(WayState.values(), SyncSnapshot.Stage.values());
     assertCovers(ServiceCondition.values(), ServiceState.values());
-    assertCovers(ServerCondition.values(), RealState.values());
+    assertCovers(ServerCondition.values(), RealServerHealthState.values());
     assertCovers(CheckState.values(), CheckPhase.values());
     // A predecessor is a term of the priority, and no tracker.
     assertCovers(

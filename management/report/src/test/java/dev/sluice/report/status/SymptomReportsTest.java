@@ -12,8 +12,8 @@ import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.diagnose.symptom.ActiveSymptom;
-import dev.sluice.diagnose.symptom.NetworkContext;
-import dev.sluice.director.plan.NameLookup;
+import dev.sluice.diagnose.symptom.SymptomNetworkContext;
+import dev.sluice.director.plan.ServiceNameLookup;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.symptom.Symptom;
 import java.net.InetAddress;
@@ -23,7 +23,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class SymptomReportsTest {
-  private static final NameLookup NO_NAMES = NameLookup.of(EmptyConfiguration.get());
+  private static final ServiceNameLookup NO_NAMES = ServiceNameLookup.of(EmptyConfiguration.get());
   private static final List<ActiveSymptom> BOTH =
       List.of(returning("10.0.0.11"), returning("10.0.0.12"));
 
@@ -32,8 +32,8 @@ class SymptomReportsTest {
     var real = new RealKey(InetAddress.ofLiteral(server), 80);
     var scope = new Symptom.Scope(key, ForwardingMethod.DR, List.of(real), false);
     return new ActiveSymptom(
-        new Symptom.Returning(scope, new Symptom.Tried(1, 32, 0, false, true)),
-        NetworkContext.UNKNOWN,
+        new Symptom.Returning(scope, new Symptom.FailedAttempts(1, 32, 0, false, true)),
+        SymptomNetworkContext.UNKNOWN,
         Instant.EPOCH);
   }
 

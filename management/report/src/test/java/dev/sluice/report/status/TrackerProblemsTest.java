@@ -60,7 +60,7 @@ class TrackerProblemsTest {
       case "down" -> new TrackerReading.Down();
       case "pending" -> new TrackerReading.Pending();
       case "unknown" -> new TrackerReading.Unknown();
-      default -> new TrackerReading.Amount(Long.parseLong(word));
+      default -> new TrackerReading.FileValue(Long.parseLong(word));
     };
   }
 

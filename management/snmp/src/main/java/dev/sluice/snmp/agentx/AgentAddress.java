@@ -9,19 +9,19 @@ import java.nio.channels.SocketChannel;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the agent listens, in the words of net-snmp: {@code /run/agentx}, {@code unix:/run/agentx},
- * {@code tcp:127.0.0.1:705}, {@code localhost:705}.
+ * The address of the SNMP agent's AgentX socket, in net-snmp's syntax: {@code /run/agentx}, {@code
+ * unix:/run/agentx}, {@code tcp:127.0.0.1:705} or {@code localhost:705}.
  */
 public record AgentAddress(String text) {
-  private static final String USUAL = "/var/agentx/master";
-  private static final int PORT = 705;
+  private static final String DEFAULT_SOCKET = "/var/agentx/master";
+  private static final int DEFAULT_PORT = 705;
 
-  /** The address that stands in the file; null or empty: that of net-snmp. */
+  /** Returns the configured address, or net-snmp's default if none is configured. */
   public static AgentAddress of(@Nullable String written) {
-    return new AgentAddress(written == null || written.isEmpty() ? USUAL : written);
+    return new AgentAddress(written == null || written.isEmpty() ? DEFAULT_SOCKET : written);
   }
 
-  /** A connection that does not wait. */
+  /** Opens a non-blocking channel, and begins to connect it. */
   SocketChannel connect() throws IOException {
     SocketAddress address = address();
     SocketChannel channel =
@@ -45,16 +45,16 @@ public record AgentAddress(String text) {
     if (text.startsWith("unix:")) {
       return UnixDomainSocketAddress.of(text.substring("unix:".length()));
     }
-    String place = text.replaceFirst("^tcp6?:", "");
-    if (place.startsWith("udp")) {
+    String hostAndPort = text.replaceFirst("^tcp6?:", "");
+    if (hostAndPort.startsWith("udp")) {
       throw new IOException("AgentX needs a stream: write unix:PATH or tcp:ADDRESS:PORT");
     }
-    int colon = place.lastIndexOf(':');
-    String port = place.substring(colon + 1);
+    int colon = hostAndPort.lastIndexOf(':');
+    String port = hostAndPort.substring(colon + 1);
     if (!port.matches("\\d{1,5}") || Integer.parseInt(port) > 0xffff) {
-      return resolved(place, PORT);
+      return resolved(hostAndPort, DEFAULT_PORT);
     }
-    String host = colon < 0 ? "localhost" : place.substring(0, colon);
+    String host = colon < 0 ? "localhost" : hostAndPort.substring(0, colon);
     return resolved(host, Integer.parseInt(port));
   }
 

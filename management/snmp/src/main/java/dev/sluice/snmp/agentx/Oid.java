@@ -5,7 +5,10 @@ import java.util.Arrays;
 import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 
-/** An object identifier, or the part of one that names a row. Its numbers are unsigned. */
+/**
+ * An immutable SNMP object identifier (OID), or the suffix of one that indexes a table row.
+ * Sub-identifiers are unsigned, and OIDs compare in the lexicographic order of an SNMP walk.
+ */
 public final class Oid implements Comparable<Oid> {
   private static final Oid EMPTY = new Oid(new int[0]);
 
@@ -15,55 +18,55 @@ public final class Oid implements Comparable<Oid> {
     this.numbers = numbers;
   }
 
-  /** The identifier with these numbers. */
+  /** Returns the OID with these sub-identifiers. */
   public static Oid of(int... numbers) {
     return numbers.length == 0 ? EMPTY : new Oid(numbers.clone());
   }
 
-  /** The identifier that is written so: {@code 1.3.6.1}. */
+  /** Parses an OID in dotted form, such as {@code 1.3.6.1}. */
   public static Oid of(String text) {
     return new Oid(
         Arrays.stream(text.split("\\.", -1)).mapToInt(Integer::parseUnsignedInt).toArray());
   }
 
-  /** This one with further numbers. */
-  public Oid then(int... more) {
+  /** Returns this OID with the given sub-identifiers appended. */
+  public Oid append(int... more) {
     int[] all = Arrays.copyOf(numbers, numbers.length + more.length);
     System.arraycopy(more, 0, all, numbers.length, more.length);
     return new Oid(all);
   }
 
-  /** This one with the numbers of another. */
-  public Oid then(Oid more) {
-    return then(more.numbers);
+  /** Returns this OID with another one appended. */
+  public Oid append(Oid more) {
+    return append(more.numbers);
   }
 
-  /** This one with an address, a number for each byte. */
-  public Oid then(InetAddress address) {
+  /** Returns this OID with one sub-identifier appended for each byte of the address. */
+  public Oid append(InetAddress address) {
     byte[] bytes = address.getAddress();
     int[] more = new int[bytes.length];
     for (int i = 0; i < more.length; i++) {
       more[i] = bytes[i] & 0xff;
     }
-    return then(more);
+    return append(more);
   }
 
-  /** So many numbers. */
+  /** Returns the number of sub-identifiers. */
   public int length() {
     return numbers.length;
   }
 
-  /** A number of it. */
-  public int at(int place) {
-    return numbers[place];
+  /** Returns the sub-identifier at an index. */
+  public int at(int index) {
+    return numbers[index];
   }
 
-  /** What follows the first numbers. */
-  public Oid from(int place) {
-    return new Oid(Arrays.copyOfRange(numbers, place, numbers.length));
+  /** Returns the suffix that begins at an index. */
+  public Oid from(int index) {
+    return new Oid(Arrays.copyOfRange(numbers, index, numbers.length));
   }
 
-  /** Whether it is {@code root}, or something below it. */
+  /** Returns whether this OID is {@code root} or lies in its subtree. */
   public boolean isIn(Oid root) {
     return numbers.length >= root.numbers.length
         && Arrays.mismatch(numbers, 0, root.numbers.length, root.numbers, 0, root.numbers.length)

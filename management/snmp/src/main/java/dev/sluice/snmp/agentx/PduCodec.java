@@ -1,15 +1,19 @@
 package dev.sluice.snmp.agentx;
 
-import dev.sluice.snmp.agentx.Pdu.Body;
+import dev.sluice.snmp.agentx.AgentxPdu.Body;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The bytes of PDUs (RFC 2741, sections 5 and 6). Ours are in network byte order. */
+/**
+ * Encodes and decodes AgentX PDUs (RFC 2741, sections 5 and 6) for {@link AgentConnection}. It
+ * reads both byte orders, and always writes network byte order. {@link PduReader} and {@link
+ * PduWriter} handle the individual fields.
+ */
 public final class PduCodec {
-  /** Bytes before the payload. */
+  /** The size of a PDU's header in bytes. */
   public static final int HEADER = 20;
 
   private static final int VERSION = 1;
@@ -32,7 +36,7 @@ public final class PduCodec {
 
   private PduCodec() {}
 
-  /** What came is not AgentX. */
+  /** Thrown when the received bytes are not a valid AgentX PDU. */
   public static final class MalformedException extends Exception {
     private static final long serialVersionUID = 1;
 
@@ -41,14 +45,17 @@ public final class PduCodec {
     }
   }
 
-  /** The size of the whole PDU of which at least {@link #HEADER} bytes are there. */
+  /**
+   * Returns the total size of the PDU at the buffer's position. At least {@link #HEADER} bytes must
+   * be available.
+   */
   public static int size(ByteBuffer header) throws MalformedException {
     int at = header.position();
     if (header.get(at) != VERSION) {
       throw new MalformedException("AgentX version " + header.get(at) + ", not 1");
     }
     int length = header.duplicate().order(order(header.get(at + 2))).getInt(at + HEADER - 4);
-    if (length < 0 || length > PduWriter.MOST || length % 4 != 0) {
+    if (length < 0 || length > PduWriter.MAX_PAYLOAD_BYTES || length % 4 != 0) {
       throw new MalformedException("a PDU of " + Integer.toUnsignedString(length) + " bytes");
     }
     return HEADER + length;
@@ -58,9 +65,9 @@ public final class PduCodec {
     return (flags & NETWORK_BYTE_ORDER) == 0 ? ByteOrder.LITTLE_ENDIAN : ByteOrder.BIG_ENDIAN;
   }
 
-  /** Reads one PDU, which is all that the buffer has. */
-  public static Pdu decode(ByteBuffer whole) throws MalformedException {
-    ByteBuffer in = whole.slice();
+  /** Decodes a buffer that contains exactly one PDU. */
+  public static AgentxPdu decode(ByteBuffer buffer) throws MalformedException {
+    ByteBuffer in = buffer.slice();
     in.get();
     int type = in.get();
     byte flags = in.get();
@@ -75,7 +82,7 @@ public final class PduCodec {
       if ((flags & OTHER_CONTEXT) != 0) {
         byte[] _ = reader.octets();
       }
-      return new Pdu(session, transaction, packet, body(type, reader));
+      return new AgentxPdu(session, transaction, packet, body(type, reader));
     } catch (BufferUnderflowException | IllegalArgumentException _) {
       throw new MalformedException("a PDU of type " + type + " that is cut off");
     }
@@ -91,7 +98,7 @@ public final class PduCodec {
         in.skip(2);
         yield new Body.Register(timeout, priority, in.oid().name());
       }
-      case GET -> new Body.Get(in.ranges().stream().map(Pdu.Range::start).toList());
+      case GET -> new Body.Get(in.ranges().stream().map(AgentxPdu.Range::start).toList());
       case GET_NEXT -> new Body.GetNext(in.ranges());
       case GET_BULK -> new Body.GetBulk(in.twoBytes(), in.twoBytes(), in.ranges());
       case TEST_SET -> new Body.TestSet(in.varBinds());
@@ -108,8 +115,8 @@ public final class PduCodec {
     };
   }
 
-  /** The bytes of a PDU, ready to be sent. */
-  public static ByteBuffer encode(Pdu pdu) {
+  /** Encodes a PDU into a buffer that is ready to be sent. */
+  public static ByteBuffer encode(AgentxPdu pdu) {
     var out = new PduWriter();
     out.bytes(VERSION, type(pdu.body()), NETWORK_BYTE_ORDER, 0);
     out.number(pdu.session());
@@ -133,8 +140,8 @@ public final class PduCodec {
             out.oid(Oid.of(), false);
           });
       case Body.GetNext(var ranges) -> out.ranges(ranges);
-      case Body.GetBulk(int single, int repetitions, var ranges) -> {
-        out.pair(single, repetitions);
+      case Body.GetBulk(int nonRepeaters, int repetitions, var ranges) -> {
+        out.pair(nonRepeaters, repetitions);
         out.ranges(ranges);
       }
       case Body.TestSet(var values) -> out.varBinds(values);
@@ -168,9 +175,12 @@ public final class PduCodec {
     };
   }
 
-  /** All PDUs that the buffer has whole; it then begins with the rest. */
-  public static List<Pdu> take(ByteBuffer in) throws MalformedException {
-    var all = new ArrayList<Pdu>();
+  /**
+   * Decodes and consumes all complete PDUs in the buffer. An incomplete PDU at the end stays in the
+   * buffer.
+   */
+  public static List<AgentxPdu> decodeAll(ByteBuffer in) throws MalformedException {
+    var all = new ArrayList<AgentxPdu>();
     while (in.remaining() >= HEADER) {
       int size = size(in);
       if (in.remaining() < size) {

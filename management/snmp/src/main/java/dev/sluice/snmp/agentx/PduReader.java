@@ -8,9 +8,13 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Reads the payload of a PDU. */
+/**
+ * Reads the fields of one AgentX payload (RFC 2741, section 5), such as OIDs, octet strings and
+ * variable bindings. {@link PduCodec} creates a reader for each PDU, after it has set the buffer's
+ * byte order.
+ */
 final class PduReader {
-  /** RFC 2741, 5.1: a prefix stands for 1.3.6.1 and itself. */
+  /** RFC 2741, 5.1: a nonzero prefix byte x abbreviates 1.3.6.1.x. */
   private static final int[] INTERNET = {1, 3, 6, 1};
 
   private final ByteBuffer in;
@@ -19,7 +23,9 @@ final class PduReader {
     this.in = in;
   }
 
-  /** A name, and whether it belongs to the range that it begins. */
+  /**
+   * An OID with its "include" flag, which says whether a range that starts at the OID contains it.
+   */
   record Bound(Oid name, boolean included) {}
 
   int oneByte() {
@@ -30,7 +36,7 @@ final class PduReader {
     return in.getShort() & 0xffff;
   }
 
-  /** A byte with three that mean nothing. */
+  /** Reads one byte, and skips three reserved bytes. */
   int paddedByte() {
     int value = oneByte();
     skip(3);
@@ -81,11 +87,11 @@ final class PduReader {
     }
   }
 
-  List<Pdu.Range> ranges() {
-    var ranges = new ArrayList<Pdu.Range>();
+  List<AgentxPdu.Range> ranges() {
+    var ranges = new ArrayList<AgentxPdu.Range>();
     while (in.hasRemaining()) {
       Bound start = oid();
-      ranges.add(new Pdu.Range(start.name(), start.included(), oid().name()));
+      ranges.add(new AgentxPdu.Range(start.name(), start.included(), oid().name()));
     }
     return ranges;
   }
@@ -101,20 +107,20 @@ final class PduReader {
     return all;
   }
 
-  private Value value(int type) throws MalformedException {
+  private SnmpValue value(int type) throws MalformedException {
     return switch (type) {
-      case PduWriter.INTEGER -> new Value.Int(in.getInt());
-      case PduWriter.OCTETS, PduWriter.OPAQUE -> Value.Octets.of(octets());
-      case PduWriter.NAME -> new Value.Name(oid().name());
-      case PduWriter.ADDRESS -> new Value.Address(address());
-      case PduWriter.COUNTER -> new Value.Counter(in.getInt() & 0xffff_ffffL);
-      case PduWriter.GAUGE -> new Value.Gauge(in.getInt() & 0xffff_ffffL);
-      case PduWriter.TICKS -> new Value.Ticks(in.getInt() & 0xffff_ffffL);
-      case PduWriter.COUNTER64 -> new Value.Counter64(in.getLong());
-      case PduWriter.NULL -> Value.None.NULL;
-      case PduWriter.NO_SUCH_OBJECT -> Value.None.NO_SUCH_OBJECT;
-      case PduWriter.NO_SUCH_INSTANCE -> Value.None.NO_SUCH_INSTANCE;
-      case PduWriter.END_OF_MIB_VIEW -> Value.None.END_OF_MIB_VIEW;
+      case PduWriter.INTEGER -> new SnmpValue.Int(in.getInt());
+      case PduWriter.OCTETS, PduWriter.OPAQUE -> SnmpValue.Octets.of(octets());
+      case PduWriter.NAME -> new SnmpValue.Name(oid().name());
+      case PduWriter.ADDRESS -> new SnmpValue.Address(address());
+      case PduWriter.COUNTER -> new SnmpValue.Counter(in.getInt() & 0xffff_ffffL);
+      case PduWriter.GAUGE -> new SnmpValue.Gauge(in.getInt() & 0xffff_ffffL);
+      case PduWriter.TICKS -> new SnmpValue.Ticks(in.getInt() & 0xffff_ffffL);
+      case PduWriter.COUNTER64 -> new SnmpValue.Counter64(in.getLong());
+      case PduWriter.NULL -> SnmpValue.None.NULL;
+      case PduWriter.NO_SUCH_OBJECT -> SnmpValue.None.NO_SUCH_OBJECT;
+      case PduWriter.NO_SUCH_INSTANCE -> SnmpValue.None.NO_SUCH_INSTANCE;
+      case PduWriter.END_OF_MIB_VIEW -> SnmpValue.None.END_OF_MIB_VIEW;
       default -> throw new MalformedException("a value of type " + type);
     };
   }

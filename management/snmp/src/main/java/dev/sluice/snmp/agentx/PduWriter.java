@@ -4,7 +4,11 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/** Writes a PDU, in network byte order. */
+/**
+ * Writes the fields of one AgentX PDU (RFC 2741, section 5) into a growing buffer, in network byte
+ * order. {@link PduCodec} creates a writer for each PDU. The first constants are the type codes of
+ * variable bindings.
+ */
 final class PduWriter {
   static final int INTEGER = 2;
   static final int OCTETS = 4;
@@ -20,15 +24,18 @@ final class PduWriter {
   static final int NO_SUCH_INSTANCE = 129;
   static final int END_OF_MIB_VIEW = 130;
 
-  /** The longest payload that makes sense: SNMP's own messages are shorter than 64 KiB. */
-  static final int MOST = 1 << 20;
+  /**
+   * The maximum accepted payload size. It is generous, because SNMP messages are shorter than 64
+   * KiB.
+   */
+  static final int MAX_PAYLOAD_BYTES = 1 << 20;
 
   private static final Oid INTERNET = Oid.of(1, 3, 6, 1);
-  private static final long LARGEST = 0xffff_ffffL;
+  private static final long MAX_UINT32 = 0xffff_ffffL;
 
   private ByteBuffer out = ByteBuffer.allocate(512);
 
-  private void room(int bytes) {
+  private void ensureCapacity(int bytes) {
     if (out.remaining() < bytes) {
       out =
           ByteBuffer.allocate(Math.max(2 * out.capacity(), out.position() + bytes)).put(out.flip());
@@ -36,27 +43,27 @@ final class PduWriter {
   }
 
   void bytes(int a, int b, int c, int d) {
-    room(4);
+    ensureCapacity(4);
     out.put((byte) a).put((byte) b).put((byte) c).put((byte) d);
   }
 
   void number(int value) {
-    room(4);
+    ensureCapacity(4);
     out.putInt(value);
   }
 
   void pair(int a, int b) {
-    room(4);
+    ensureCapacity(4);
     out.putShort((short) a).putShort((short) b);
   }
 
   void oid(Oid oid, boolean included) {
-    boolean shorter =
+    boolean abbreviated =
         oid.length() > INTERNET.length()
             && oid.isIn(INTERNET)
             && Integer.compareUnsigned(oid.at(INTERNET.length()) - 1, 255) < 0;
-    int first = shorter ? INTERNET.length() + 1 : 0;
-    bytes(oid.length() - first, shorter ? oid.at(first - 1) : 0, included ? 1 : 0, 0);
+    int first = abbreviated ? INTERNET.length() + 1 : 0;
+    bytes(oid.length() - first, abbreviated ? oid.at(first - 1) : 0, included ? 1 : 0, 0);
     for (int i = first; i < oid.length(); i++) {
       number(oid.at(i));
     }
@@ -69,12 +76,12 @@ final class PduWriter {
   private void octets(byte[] bytes) {
     number(bytes.length);
     int padding = -bytes.length & 3;
-    room(bytes.length + padding);
+    ensureCapacity(bytes.length + padding);
     out.put(bytes).put(new byte[padding]);
   }
 
-  void ranges(List<Pdu.Range> ranges) {
-    for (Pdu.Range range : ranges) {
+  void ranges(List<AgentxPdu.Range> ranges) {
+    for (AgentxPdu.Range range : ranges) {
       oid(range.start(), range.included());
       oid(range.end(), false);
     }
@@ -88,17 +95,17 @@ final class PduWriter {
     }
   }
 
-  private static int type(Value value) {
+  private static int type(SnmpValue value) {
     return switch (value) {
-      case Value.Int _ -> INTEGER;
-      case Value.Octets _ -> OCTETS;
-      case Value.Name _ -> NAME;
-      case Value.Address _ -> ADDRESS;
-      case Value.Counter _ -> COUNTER;
-      case Value.Gauge _ -> GAUGE;
-      case Value.Ticks _ -> TICKS;
-      case Value.Counter64 _ -> COUNTER64;
-      case Value.None none ->
+      case SnmpValue.Int _ -> INTEGER;
+      case SnmpValue.Octets _ -> OCTETS;
+      case SnmpValue.Name _ -> NAME;
+      case SnmpValue.Address _ -> ADDRESS;
+      case SnmpValue.Counter _ -> COUNTER;
+      case SnmpValue.Gauge _ -> GAUGE;
+      case SnmpValue.Ticks _ -> TICKS;
+      case SnmpValue.Counter64 _ -> COUNTER64;
+      case SnmpValue.None none ->
           switch (none) {
             case NULL -> NULL;
             case NO_SUCH_OBJECT -> NO_SUCH_OBJECT;
@@ -108,24 +115,24 @@ final class PduWriter {
     };
   }
 
-  private void value(Value value) {
+  private void value(SnmpValue value) {
     switch (value) {
-      case Value.Int(int number) -> number(number);
-      case Value.Octets octets -> octets(octets.toBytes());
-      case Value.Name(Oid oid) -> oid(oid, false);
-      case Value.Address(var address) -> octets(address.getAddress());
-      case Value.Counter(long number) -> number((int) number);
-      case Value.Gauge(long number) -> number((int) Math.clamp(number, 0, LARGEST));
-      case Value.Ticks(long number) -> number((int) number);
-      case Value.Counter64(long number) -> {
-        room(8);
+      case SnmpValue.Int(int number) -> number(number);
+      case SnmpValue.Octets octets -> octets(octets.toBytes());
+      case SnmpValue.Name(Oid oid) -> oid(oid, false);
+      case SnmpValue.Address(var address) -> octets(address.getAddress());
+      case SnmpValue.Counter(long number) -> number((int) number);
+      case SnmpValue.Gauge(long number) -> number((int) Math.clamp(number, 0, MAX_UINT32));
+      case SnmpValue.Ticks(long number) -> number((int) number);
+      case SnmpValue.Counter64(long number) -> {
+        ensureCapacity(8);
         out.putLong(number);
       }
-      case Value.None _ -> {}
+      case SnmpValue.None _ -> {}
     }
   }
 
-  /** The PDU, with its length in its header. */
+  /** Writes the payload length into the header, and returns the finished PDU. */
   ByteBuffer finished() {
     out.putInt(PduCodec.HEADER - 4, out.position() - PduCodec.HEADER);
     return out.flip();

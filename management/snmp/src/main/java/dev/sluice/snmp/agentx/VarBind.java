@@ -1,4 +1,4 @@
 package dev.sluice.snmp.agentx;
 
-/** An object's name with its value. */
-public record VarBind(Oid name, Value value) {}
+/** An SNMP variable binding: an object's OID together with its value. */
+public record VarBind(Oid name, SnmpValue value) {}

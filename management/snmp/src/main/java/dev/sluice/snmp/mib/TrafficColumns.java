@@ -1,13 +1,15 @@
 package dev.sluice.snmp.mib;
 
 import dev.sluice.api.ipvs.IpvsTable.Statistics;
-import dev.sluice.snmp.agentx.Value;
+import dev.sluice.snmp.agentx.SnmpValue;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
 
 /**
- * IPVS's counters and rates, which the tables of virtual and of real servers have in four forms.
+ * Adds the IPVS traffic counters and rates to {@link VirtualServerMibTable} and {@link
+ * RealServerMibTable}. KEEPALIVED-MIB has these values in several forms: in 32 bits, in 64 bits,
+ * and as two 32-bit halves.
  */
 final class TrafficColumns {
   private static final List<ToLongFunction<Statistics>> RATES =
@@ -21,21 +23,25 @@ final class TrafficColumns {
   private TrafficColumns() {}
 
   /**
-   * Counters and rates in 32 bits, bytes in 64.
+   * Adds the original columns: 32-bit connection and packet counters, 64-bit byte counters, and
+   * 32-bit rates.
    *
-   * @param first number of the connections' column
-   * @param gap from there to the next counter
+   * @param first the column number of the connection counter
+   * @param gap the distance from that column to the next counter's column
    */
-  static <R> void add(Table<R> table, int first, int gap, Function<R, Statistics> of) {
+  static <R> void add(MibTable<R> table, int first, int gap, Function<R, Statistics> statisticsOf) {
     table
-        .column(first, row -> Values.gauge(low(of.apply(row).connections())))
-        .column(first + gap, row -> new Value.Counter(of.apply(row).inPackets()))
-        .column(first + gap + 1, row -> new Value.Counter(of.apply(row).outPackets()))
-        .column(first + gap + 2, row -> new Value.Counter64(of.apply(row).inBytes()))
-        .column(first + gap + 3, row -> new Value.Counter64(of.apply(row).outBytes()));
+        .column(first, row -> MibValueConverter.gauge(low(statisticsOf.apply(row).connections())))
+        .column(first + gap, row -> new SnmpValue.Counter(statisticsOf.apply(row).inPackets()))
+        .column(first + gap + 1, row -> new SnmpValue.Counter(statisticsOf.apply(row).outPackets()))
+        .column(first + gap + 2, row -> new SnmpValue.Counter64(statisticsOf.apply(row).inBytes()))
+        .column(
+            first + gap + 3, row -> new SnmpValue.Counter64(statisticsOf.apply(row).outBytes()));
     for (int i = 0; i < RATES.size(); i++) {
       ToLongFunction<Statistics> rate = RATES.get(i);
-      table.column(first + gap + 4 + i, row -> Values.gauge(low(rate.applyAsLong(of.apply(row)))));
+      table.column(
+          first + gap + 4 + i,
+          row -> MibValueConverter.gauge(low(rate.applyAsLong(statisticsOf.apply(row)))));
     }
   }
 
@@ -43,25 +49,32 @@ final class TrafficColumns {
     return value & 0xffff_ffffL;
   }
 
-  /** Counters in 64 bits, rates as two halves. */
-  static <R> void addLarge(Table<R> table, int first, Function<R, Statistics> of) {
+  /**
+   * Adds the 64-bit connection and packet counters, and each rate as a low and a high 32-bit half.
+   */
+  static <R> void addLarge(MibTable<R> table, int first, Function<R, Statistics> statisticsOf) {
     table
-        .column(first, row -> new Value.Counter64(of.apply(row).connections()))
-        .column(first + 1, row -> new Value.Counter64(of.apply(row).inPackets()))
-        .column(first + 2, row -> new Value.Counter64(of.apply(row).outPackets()));
+        .column(first, row -> new SnmpValue.Counter64(statisticsOf.apply(row).connections()))
+        .column(first + 1, row -> new SnmpValue.Counter64(statisticsOf.apply(row).inPackets()))
+        .column(first + 2, row -> new SnmpValue.Counter64(statisticsOf.apply(row).outPackets()));
     for (int i = 0; i < RATES.size(); i++) {
       ToLongFunction<Statistics> rate = RATES.get(i);
       table
-          .column(first + 3 + 2 * i, row -> Values.gauge(low(rate.applyAsLong(of.apply(row)))))
-          .column(first + 4 + 2 * i, row -> Values.gauge(rate.applyAsLong(of.apply(row)) >>> 32));
+          .column(
+              first + 3 + 2 * i,
+              row -> MibValueConverter.gauge(low(rate.applyAsLong(statisticsOf.apply(row)))))
+          .column(
+              first + 4 + 2 * i,
+              row -> MibValueConverter.gauge(rate.applyAsLong(statisticsOf.apply(row)) >>> 32));
     }
   }
 
-  /** Rates in 64 bits. */
-  static <R> void addRates(Table<R> table, int first, Function<R, Statistics> of) {
+  /** Adds the 64-bit rate columns. */
+  static <R> void addRates(MibTable<R> table, int first, Function<R, Statistics> statisticsOf) {
     for (int i = 0; i < RATES.size(); i++) {
       ToLongFunction<Statistics> rate = RATES.get(i);
-      table.column(first + i, row -> new Value.Counter64(rate.applyAsLong(of.apply(row))));
+      table.column(
+          first + i, row -> new SnmpValue.Counter64(rate.applyAsLong(statisticsOf.apply(row))));
     }
   }
 }

@@ -3,7 +3,7 @@ package dev.sluice.snmp.agentx;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.sluice.snmp.agentx.Pdu.Body;
+import dev.sluice.snmp.agentx.AgentxPdu.Body;
 import dev.sluice.snmp.agentx.PduCodec.MalformedException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -59,7 +59,7 @@ class PduCodecTest {
   @Test
   void writesWhatItReads() throws MalformedException {
     for (Line line : recorded()) {
-      Pdu pdu = PduCodec.decode(line.bytes());
+      AgentxPdu pdu = PduCodec.decode(line.bytes());
       if (!(pdu.body() instanceof Body.Other)) {
         assertThat(PduCodec.decode(PduCodec.encode(pdu))).isEqualTo(pdu);
       }
@@ -68,58 +68,58 @@ class PduCodecTest {
 
   @Test
   void everyValueComesBack() throws MalformedException {
-    List<Value> values =
+    List<SnmpValue> values =
         List.of(
-            new Value.Int(-5),
-            Value.text("ü"),
-            Value.text(""),
-            new Value.Name(Oid.of("1.3.6.1.4.1.9586")),
-            new Value.Name(Oid.of("0.0")),
-            new Value.Address(InetAddress.ofLiteral("192.0.2.1")),
-            new Value.Counter(4_294_967_295L),
-            new Value.Gauge(7),
-            new Value.Ticks(100),
-            new Value.Counter64(1L << 40),
-            Value.None.NO_SUCH_INSTANCE);
+            new SnmpValue.Int(-5),
+            SnmpValue.text("ü"),
+            SnmpValue.text(""),
+            new SnmpValue.Name(Oid.of("1.3.6.1.4.1.9586")),
+            new SnmpValue.Name(Oid.of("0.0")),
+            new SnmpValue.Address(InetAddress.ofLiteral("192.0.2.1")),
+            new SnmpValue.Counter(4_294_967_295L),
+            new SnmpValue.Gauge(7),
+            new SnmpValue.Ticks(100),
+            new SnmpValue.Counter64(1L << 40),
+            SnmpValue.None.NO_SUCH_INSTANCE);
     List<VarBind> all = values.stream().map(v -> new VarBind(Oid.of("1.3.6.1.2.1"), v)).toList();
-    Pdu pdu = new Pdu(1, 2, 3, new Body.Response(0, 0, all));
+    AgentxPdu pdu = new AgentxPdu(1, 2, 3, new Body.Response(0, 0, all));
     assertThat(PduCodec.decode(PduCodec.encode(pdu))).isEqualTo(pdu);
   }
 
   @Test
   void aCounterGoesRoundAndAGaugeStaysAtItsEnd() throws MalformedException {
     long large = 0x1_0000_0003L;
-    Pdu pdu =
-        new Pdu(
+    AgentxPdu pdu =
+        new AgentxPdu(
             0,
             0,
             0,
             new Body.Notify(
                 List.of(
-                    new VarBind(Oid.of(1), new Value.Counter(large)),
-                    new VarBind(Oid.of(1), new Value.Gauge(large)))));
+                    new VarBind(Oid.of(1), new SnmpValue.Counter(large)),
+                    new VarBind(Oid.of(1), new SnmpValue.Gauge(large)))));
     assertThat(PduCodec.decode(PduCodec.encode(pdu)).body())
         .isEqualTo(
             new Body.Notify(
                 List.of(
-                    new VarBind(Oid.of(1), new Value.Counter(3)),
-                    new VarBind(Oid.of(1), new Value.Gauge(0xffff_ffffL)))));
+                    new VarBind(Oid.of(1), new SnmpValue.Counter(3)),
+                    new VarBind(Oid.of(1), new SnmpValue.Gauge(0xffff_ffffL)))));
   }
 
   @Test
   void takesOnlyWholePdus() throws MalformedException {
     ByteBuffer two = ByteBuffer.allocate(100);
-    two.put(PduCodec.encode(new Pdu(1, 0, 1, new Body.Ping())));
-    two.put(PduCodec.encode(new Pdu(1, 0, 2, new Body.Close(5))).limit(22));
+    two.put(PduCodec.encode(new AgentxPdu(1, 0, 1, new Body.Ping())));
+    two.put(PduCodec.encode(new AgentxPdu(1, 0, 2, new Body.Close(5))).limit(22));
     two.flip();
-    assertThat(PduCodec.take(two)).containsExactly(new Pdu(1, 0, 1, new Body.Ping()));
+    assertThat(PduCodec.decodeAll(two)).containsExactly(new AgentxPdu(1, 0, 1, new Body.Ping()));
     assertThat(two.remaining()).isEqualTo(22);
   }
 
   @Test
   void refusesWhatIsNone() {
     byte[] wrong = new byte[PduCodec.HEADER];
-    assertThatThrownBy(() -> PduCodec.take(ByteBuffer.wrap(wrong)))
+    assertThatThrownBy(() -> PduCodec.decodeAll(ByteBuffer.wrap(wrong)))
         .isInstanceOf(MalformedException.class)
         .hasMessageContaining("version 0");
     for (Line line : recorded()) {

@@ -1,8 +1,8 @@
 package dev.sluice.bench.config;
 
-import dev.sluice.bench.rig.Figures;
+import dev.sluice.bench.rig.BenchRun;
 import dev.sluice.bench.rig.ManyServices;
-import dev.sluice.bench.rig.Run;
+import dev.sluice.bench.rig.Measurements;
 import dev.sluice.bench.rig.Table;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -12,9 +12,10 @@ import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How long it takes to read and to validate 10,000 virtual servers with 100,000 real servers: warm,
- * with the daemon's own flags, once as if the text were new and once as a reload does it, and cold,
- * as a whole {@code sluice check}, with its memory.
+ * The benchmark {@code config}: the time to parse and validate a file with 10,000 virtual servers
+ * and 100,000 real servers. It measures a first read and a reload in a warm JVM with the daemon's
+ * flags ({@link WarmRead}), and then the time and peak memory of a cold {@code sluice check}
+ * command.
  */
 public final class ConfigBench {
   private static final int COLD_ROUNDS = 5;
@@ -24,7 +25,7 @@ public final class ConfigBench {
   private ConfigBench() {}
 
   /** Prints the figures. */
-  public static void run(Run run) {
+  public static void run(BenchRun run) {
     var many = new ManyServices(10_000, true);
     try {
       Path file = Files.createTempFile("sluice-bench-", ".conf");
@@ -42,15 +43,16 @@ public final class ConfigBench {
     }
   }
 
-  private static void measure(Run run, Path file, int services)
+  private static void measure(BenchRun run, Path file, int services)
       throws IOException, InterruptedException {
-    Figures figures = new Figures();
+    Measurements figures = new Measurements();
     WarmRead.inJvm(file, services, false)
         .forEach(figure -> figures.add("read and validate, warm, the daemon's flags, ms", figure));
     WarmRead.inJvm(file, services, true)
         .forEach(figure -> figures.add("the same, as a reload does it, ms", figure));
-    // One for the page cache, and for a launcher that has to build first.
-    check(run.launcher(), file, new Figures());
+    // The first run is not counted. It fills the page cache, and lets the launcher build if it has
+    // to.
+    check(run.launcher(), file, new Measurements());
     for (int i = 0; i < COLD_ROUNDS; i++) {
       check(run.launcher(), file, figures);
     }
@@ -66,7 +68,7 @@ public final class ConfigBench {
     }
   }
 
-  private static void check(Path launcher, Path file, Figures into)
+  private static void check(Path launcher, Path file, Measurements into)
       throws IOException, InterruptedException {
     long begin = System.nanoTime();
     Process process =
@@ -79,14 +81,17 @@ public final class ConfigBench {
     while (!process.waitFor(5, TimeUnit.MILLISECONDS)) {
       peak = Math.max(peak, peakMegabytes(process.pid()));
     }
-    into.add(COLD, Run.millisSince(begin));
+    into.add(COLD, BenchRun.millisSince(begin));
     into.add(PEAK, peak);
     if (process.exitValue() != 0) {
       throw new IllegalStateException("sluice check ended with " + process.exitValue());
     }
   }
 
-  /** 0 when the process is gone, or has given its memory back already. */
+  /**
+   * Returns a process's peak resident memory, or 0 if the process has ended or already released its
+   * memory.
+   */
   private static double peakMegabytes(long pid) {
     try {
       return Files.readAllLines(Path.of("/proc/" + pid + "/status")).stream()

@@ -4,15 +4,16 @@ import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigFile;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.LoadVerdict;
-import dev.sluice.lab.Command;
+import dev.sluice.lab.ExternalCommand;
 import dev.sluice.lab.Lab;
 import dev.sluice.scenarios.JavaProgram;
 import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Reads a configuration again and again, as a daemon does at reloads: the one before stays in
- * memory until the next one is there. In a JVM of its own, so that flags can be chosen.
+ * Times repeated reads of a configuration file for {@link ConfigBench}. As in a daemon's reload,
+ * the previous configuration stays in memory until the next one is complete. The reads run in a
+ * separate JVM, which gets the daemon's flags.
  */
 public final class WarmRead {
   /** The flags with which {@code ./sluice run} starts the JVM. */
@@ -30,10 +31,11 @@ public final class WarmRead {
   private WarmRead() {}
 
   /**
-   * Milliseconds of every round.
+   * Starts the measuring JVM, and returns the milliseconds of each round.
    *
    * @param services how many virtual servers the file has
-   * @param again as a reload reads, which knows the text before; else each time as if it were new
+   * @param again whether to read as a reload does, which knows the previous text; otherwise each
+   *     read starts from scratch
    */
   static List<Double> inJvm(Path file, int services, boolean again) {
     List<String> command =
@@ -41,7 +43,11 @@ public final class WarmRead {
             WarmRead.class,
             DAEMON_FLAGS,
             List.of(file.toString(), Integer.toString(services), Boolean.toString(again)));
-    return Command.run(command, "", Lab.PATIENCE).orThrow().lines().map(Double::valueOf).toList();
+    return ExternalCommand.run(command, "", Lab.AWAIT_TIMEOUT)
+        .orThrow()
+        .lines()
+        .map(Double::valueOf)
+        .toList();
   }
 
   /** The measuring JVM: as {@link #inJvm} calls it; prints a figure per line. */
@@ -54,7 +60,7 @@ public final class WarmRead {
     for (int i = 0; i < WARM_UPS + ROUNDS; i++) {
       long begin = System.nanoTime();
       LoadResult next =
-          (again ? source : new ConfigFile(file)).read(ConfigEnvironment.ofThisMachine());
+          (again ? source : new ConfigFile(file)).read(ConfigEnvironment.ofThisHost());
       double millis = (System.nanoTime() - begin) / 1e6;
       if (!next.verdict().equals(LoadVerdict.CLEAN)
           || next.configuration().virtualServers().size() != services

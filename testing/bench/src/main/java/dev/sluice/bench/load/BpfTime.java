@@ -10,13 +10,20 @@ import java.util.List;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
-/** The time that a daemon's attached BPF programs have run, by the kernel's own statistics. */
+/**
+ * Reads how much CPU time a daemon's attached BPF programs have used, from the kernel's BPF
+ * statistics in {@code /proc}. {@link SyncLoadBench} needs this time, because it is not part of the
+ * daemon's own CPU time.
+ */
 final class BpfTime {
   private static final Path ENABLED = Path.of("/proc/sys/kernel/bpf_stats_enabled");
 
   private BpfTime() {}
 
-  /** Switches the statistics on for the whole machine. The result, or the JVM's end, undoes it. */
+  /**
+   * Enables the statistics for the whole host. Running the returned task, or the end of the JVM,
+   * restores the previous setting.
+   */
   static Runnable enable() {
     List<String> before = lines(ENABLED);
     Runnable restore = () -> set(String.join("", before));

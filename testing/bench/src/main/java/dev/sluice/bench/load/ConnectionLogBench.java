@@ -1,17 +1,21 @@
 package dev.sluice.bench.load;
 
+import dev.sluice.bench.rig.BenchRun;
+import dev.sluice.bench.rig.CpuUsage;
 import dev.sluice.bench.rig.DaemonPair;
-import dev.sluice.bench.rig.Run;
 import dev.sluice.bench.rig.SyntheticClients;
 import dev.sluice.bench.rig.SyntheticClients.Kind;
 import dev.sluice.bench.rig.SyntheticClients.Load;
 import dev.sluice.bench.rig.Table;
-import dev.sluice.bench.rig.Usage;
 import dev.sluice.scenarios.DirectorPair;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/** The CPU time that a real daemon needs for a line of {@code connection_log}. */
+/**
+ * The benchmark {@code load-log}: the CPU time that a real daemon needs for each line of {@code
+ * connection_log}. Synthetic clients open 50,000 UDP flows a second, to a service with the log and
+ * to one without it.
+ */
 public final class ConnectionLogBench {
   private static final int PER_SECOND = 50_000;
   private static final int PLAIN_PORT = 80;
@@ -30,7 +34,7 @@ public final class ConnectionLogBench {
   }
 
   /** Prints the figures. */
-  public static void run(Run run) {
+  public static void run(BenchRun run) {
     try (var pair = new DaemonPair(run);
         Table table =
             run.table(
@@ -50,7 +54,7 @@ public final class ConnectionLogBench {
                   DaemonPair.LOAD_VIP, LOGGED_PORT, "UDP", "connection_log " + file));
       pair.a.start().awaitMaster("web", DirectorPair.VIP);
       pair.lab.await("the log", () -> file.toFile().exists());
-      var bench = new ConnectionLogBench(pair, table, run.number(1_500_000, 400_000));
+      var bench = new ConnectionLogBench(pair, table, run.fullOrQuick(1_500_000, 400_000));
       bench.measure("logged, cold", LOGGED_PORT);
       bench.measure("not logged", PLAIN_PORT);
       bench.measure("logged", LOGGED_PORT);
@@ -59,24 +63,24 @@ public final class ConnectionLogBench {
 
   private void measure(String name, int port) {
     String before = DaemonPair.get(pair.a, "/metrics");
-    double thread = Usage.ofThreads(pair.a.process(), "sluice-connlog").seconds();
-    Usage all = Usage.of(pair.a.process());
+    double thread = CpuUsage.ofThreads(pair.a.process(), "sluice-connlog").seconds();
+    CpuUsage all = CpuUsage.of(pair.a.process());
     long begin = System.nanoTime();
     long rate = 0;
     // One thread cannot send the three packets of so many TCP connections.
     var load = new Load(Kind.UDP, port, PER_SECOND, connections, connections);
     try (var clients = new SyntheticClients(pair, load)) {
       while (!clients.isDone()) {
-        Run.pass(Duration.ofMillis(200));
+        BenchRun.sleep(Duration.ofMillis(200));
         long opened = clients.opened();
         if (opened < connections) {
-          rate = Math.round(opened * 1e3 / Run.millisSince(begin));
+          rate = Math.round(opened * 1e3 / BenchRun.millisSince(begin));
         }
       }
     }
-    double micros = Usage.of(pair.a.process()).since(all).seconds() * 1e6 / connections;
-    thread = Usage.ofThreads(pair.a.process(), "sluice-connlog").seconds() - thread;
-    Run.pass(Duration.ofSeconds(3)); // the entries expire, and losses are collected
+    double micros = CpuUsage.of(pair.a.process()).since(all).seconds() * 1e6 / connections;
+    thread = CpuUsage.ofThreads(pair.a.process(), "sluice-connlog").seconds() - thread;
+    BenchRun.sleep(Duration.ofSeconds(3)); // the entries expire, and losses are collected
     String after = DaemonPair.get(pair.a, "/metrics");
     table.row(
         name,

@@ -3,20 +3,20 @@ package dev.sluice.bench.load;
 import static dev.sluice.bench.rig.DaemonPair.LOAD_VIP;
 import static dev.sluice.scenarios.DirectorPair.VIP;
 
+import dev.sluice.bench.rig.BenchRun;
+import dev.sluice.bench.rig.CpuUsage;
 import dev.sluice.bench.rig.DaemonPair;
 import dev.sluice.bench.rig.Footprint;
-import dev.sluice.bench.rig.Run;
 import dev.sluice.bench.rig.SyntheticClients;
 import dev.sluice.bench.rig.SyntheticClients.Kind;
 import dev.sluice.bench.rig.SyntheticClients.Load;
 import dev.sluice.bench.rig.Table;
-import dev.sluice.bench.rig.Usage;
 import dev.sluice.bench.sync.EchoServer;
 import dev.sluice.bench.sync.IdleConnections;
-import dev.sluice.lab.Command;
-import dev.sluice.lab.Director;
-import dev.sluice.lab.Json;
+import dev.sluice.lab.ExternalCommand;
+import dev.sluice.lab.LabDirector;
 import dev.sluice.lab.LabException;
+import dev.sluice.lab.LenientJson;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -26,8 +26,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Half an hour of a pair with fast failover under mixed load: a server flaps, both directors are
- * reloaded and scraped every ten seconds, and they switch over every five minutes.
+ * The benchmark {@code endurance}: a soak test of half an hour for a pair of real daemons with fast
+ * failover, under mixed load. Every ten seconds a server flaps, and both directors are reloaded and
+ * scraped. Every five minutes they switch over.
+ *
+ * <p>The run fails if a long-lived connection breaks, an unplanned failover happens, or memory,
+ * threads or file descriptors grow ({@link EnduranceResult}). The steps run on the main thread, and
+ * a second thread points the synthetic clients at the current master.
  */
 public final class EnduranceBench {
   private static final int STEP_SECONDS = 10;
@@ -42,35 +47,35 @@ public final class EnduranceBench {
   private static final String TAKEOVER = "-> MASTER";
   private static final String FLAP = DaemonPair.SECOND_SERVER + ":80 is down";
 
-  private final Run run;
+  private final BenchRun run;
   private final DaemonPair pair;
   private final IdleConnections held;
-  private final Verdict verdict = new Verdict();
-  private final Map<Director, List<Footprint>> samples = new LinkedHashMap<>();
-  private final Map<Director, Integer> pausesAtStart = new HashMap<>();
-  private final Switchovers switchovers;
+  private final EnduranceResult result = new EnduranceResult();
+  private final Map<LabDirector, List<Footprint>> samples = new LinkedHashMap<>();
+  private final Map<LabDirector, Integer> pausesAtStart = new HashMap<>();
+  private final SwitchoverSchedule switchovers;
 
-  private EnduranceBench(Run run, DaemonPair pair, IdleConnections held) {
+  private EnduranceBench(BenchRun run, DaemonPair pair, IdleConnections held) {
     this.run = run;
     this.pair = pair;
     this.held = held;
-    this.switchovers = new Switchovers(run.number(30, 4), this::switchOver);
+    this.switchovers = new SwitchoverSchedule(run.fullOrQuick(30, 4), this::switchOver);
   }
 
   /** Prints the verdict, and exits with status 1 if a condition was not met. */
-  public static void run(Run run) {
-    Verdict verdict;
-    try (var pair = new DaemonPair(run, "-XX:MaxRAM=" + Verdict.LIMIT_MB + "m");
+  public static void run(BenchRun run) {
+    EnduranceResult result;
+    try (var pair = new DaemonPair(run, "-XX:MaxRAM=" + EnduranceResult.LIMIT_MB + "m");
         var held = new IdleConnections()) {
-      verdict = new EnduranceBench(run, pair, held).measure();
-      if (!verdict.isPassed()) {
+      result = new EnduranceBench(run, pair, held).measure();
+      if (!result.isPassed()) {
         run.text("%s", pair.lab.logs(40));
       }
     } catch (Exception e) {
       throw new IllegalStateException("the endurance run broke off: " + e.getMessage(), e);
     }
-    verdict.print(run);
-    if (!verdict.isPassed()) {
+    result.print(run);
+    if (!result.isPassed()) {
       System.exit(1);
     }
   }
@@ -96,69 +101,70 @@ public final class EnduranceBench {
         + DaemonPair.service(LOAD_VIP, 443, "TCP", "persistence_timeout 30");
   }
 
-  private Verdict measure() throws Exception {
+  private EnduranceResult measure() throws Exception {
     EchoServer.start(pair.server, ECHO_PORT);
     pair.start(INSTANCE, services(1));
     pair.lab.await(
         "BFD to be up",
         () ->
-            pair.b.ask("status").get("bfd").items().stream()
+            pair.b.query("status").get("bfd").items().stream()
                 .anyMatch(session -> session.get("state").text().equals("up")));
     held.open(pair.client, new InetSocketAddress(VIP, ECHO_PORT), LONG_CONNECTIONS);
     int takeoversBefore = logged(TAKEOVER).size();
     pair.both()
         .forEach(director -> pausesAtStart.put(director, DaemonPair.pauses(director).size()));
-    int steps = run.number(180, 12);
+    int steps = run.fullOrQuick(180, 12);
     List<SyntheticClients> clients =
         LOADS.stream().map(load -> new SyntheticClients(pair, load)).toList();
     Thread router = Thread.ofPlatform().daemon().start(() -> followMaster(clients));
     try {
       runSteps(steps);
-      verdict.require("the load followed the master", router.isAlive(), "");
+      result.require("the load followed the master", router.isAlive(), "");
     } catch (LabException e) {
-      verdict.require("the run reaches its end", false, String.valueOf(e.getMessage()));
+      result.require("the run reaches its end", false, String.valueOf(e.getMessage()));
     } finally {
       router.interrupt();
       router.join();
       clients.forEach(SyntheticClients::close);
     }
     run.text("%s", String.join("\n", logged(TAKEOVER)));
-    switchovers.check(steps, logged(TAKEOVER).size() - takeoversBefore, verdict);
-    verdict.require(
-        "all long connections are alive", held.allAnswer(), LONG_CONNECTIONS + " opened");
+    switchovers.check(steps, logged(TAKEOVER).size() - takeoversBefore, result);
+    result.require(
+        "all long connections are alive", held.allRespond(), LONG_CONNECTIONS + " opened");
     if (pair.both().stream().allMatch(director -> director.process().alive())) {
       checkLoad(steps, clients.stream().mapToLong(SyntheticClients::opened).sum());
     }
-    samples.forEach((director, its) -> {
-      verdict.requireWithinLimit(director.host().name(), its);
+    samples.forEach((director, footprints) -> {
+      result.requireWithinLimit(director.host().name(), footprints);
       // A quick run ends while the JVM still warms up.
-      if (!run.quick() && its.size() == steps) {
-        verdict.requireLevel(director.host().name(), its.subList(steps / 3, steps));
+      if (!run.quick() && footprints.size() == steps) {
+        result.requireNoGrowth(director.host().name(), footprints.subList(steps / 3, steps));
       }
     });
-    return verdict;
+    return result;
   }
 
   /** A run whose load did not arrive proves nothing. */
   private void checkLoad(int steps, long sent) {
     long planned = LOADS.stream().mapToLong(Load::perSecond).sum() * steps * STEP_SECONDS;
-    List<Json> status = pair.both().stream().map(director -> director.ask("status")).toList();
+    List<LenientJson> status =
+        pair.both().stream().map(director -> director.query("status")).toList();
     long scheduled =
         status.stream()
             .flatMap(one -> one.get("services").items().stream())
             .mapToLong(service -> service.get("connections").number())
             .sum();
-    verdict.require(
+    result.require(
         "the load arrived",
         scheduled >= 0.95 * planned,
         "%,d connections planned, %,d sent, %,d counted".formatted(planned, sent, scheduled));
     List<Long> generations = status.stream().map(one -> one.get("generation").number()).toList();
-    verdict.require(
+    result.require(
         "the reloads were applied",
         generations.stream().allMatch(n -> n >= 0.9 * steps),
         "generations " + generations);
     int flaps = logged(FLAP).size();
-    verdict.require("the server flapped", flaps >= steps / 2, flaps + " times down on both");
+    result.require("the server flapped", flaps >= steps / 2, flaps + " times down on both");
   }
 
   private void runSteps(int steps) {
@@ -181,24 +187,24 @@ public final class EnduranceBench {
         pair.server.ip(
             "addr", step % 2 == 0 ? "add" : "del", DaemonPair.SECOND_SERVER + "/24", "dev", "eth0");
         pair.configure(INSTANCE, services(1 + step % 3));
-        pair.both().forEach(Director::reload);
-        if (!held.allAnswer()) {
+        pair.both().forEach(LabDirector::reload);
+        if (!held.allRespond()) {
           throw new LabException("a long connection broke after " + step * STEP_SECONDS + " s");
         }
-        Run.pass(
+        BenchRun.sleep(
             Duration.ofSeconds((long) step * STEP_SECONDS).minusNanos(System.nanoTime() - begin));
-        for (Director director : pair.both()) {
+        for (LabDirector director : pair.both()) {
           sample(director, step, table);
         }
       }
     }
   }
 
-  private void sample(Director director, int step, Table table) {
+  private void sample(LabDirector director, int step, Table table) {
     String scrape = DaemonPair.get(director, "/metrics");
     Footprint now = Footprint.of(director.process());
     samples.computeIfAbsent(director, _ -> new ArrayList<>()).add(now);
-    if (step % run.number(6, 2) == 0) {
+    if (step % run.fullOrQuick(6, 2) == 0) {
       table.row(
           step * STEP_SECONDS,
           director.host().name(),
@@ -209,24 +215,28 @@ public final class EnduranceBench {
           now.maps(),
           now.threads(),
           now.descriptors(),
-          Usage.of(director.process()).seconds(),
+          CpuUsage.of(director.process()).seconds(),
           DaemonPair.pauses(director).stream()
               .skip(pausesAtStart.getOrDefault(director, 0))
               .reduce(0.0, Math::max));
     }
   }
 
-  private Command.Result switchOver(boolean back) {
-    return back ? pair.a.verb("switchover", "web", "--back") : pair.a.verb("switchover", "web");
+  private ExternalCommand.Result switchOver(boolean back) {
+    return back
+        ? pair.a.runCommand("switchover", "web", "--back")
+        : pair.a.runCommand("switchover", "web");
   }
 
-  /** Synthetic clients do not hear gratuitous ARP. */
+  /**
+   * Keeps the synthetic clients pointed at the master, because they do not process gratuitous ARP.
+   */
   private void followMaster(List<SyntheticClients> clients) {
     try {
       while (!Thread.currentThread().isInterrupted()) {
-        Director master = pair.b.holds(VIP) ? pair.b : pair.a;
+        LabDirector master = pair.b.holds(VIP) ? pair.b : pair.a;
         clients.forEach(each -> each.sendTo(master));
-        Run.pass(Duration.ofMillis(100));
+        BenchRun.sleep(Duration.ofMillis(100));
       }
     } catch (LabException _) {
       // Interrupted at the end of the run.

@@ -2,29 +2,33 @@ package dev.sluice.bench.load;
 
 import static dev.sluice.bench.rig.DaemonPair.LOAD_VIP;
 
+import dev.sluice.bench.rig.BenchRun;
+import dev.sluice.bench.rig.CpuUsage;
 import dev.sluice.bench.rig.DaemonPair;
 import dev.sluice.bench.rig.Footprint;
-import dev.sluice.bench.rig.Run;
 import dev.sluice.bench.rig.SyntheticClients;
 import dev.sluice.bench.rig.SyntheticClients.Kind;
 import dev.sluice.bench.rig.SyntheticClients.Load;
-import dev.sluice.bench.rig.Usage;
 import dev.sluice.bench.sync.EchoServer;
-import dev.sluice.lab.Director;
+import dev.sluice.lab.LabDirector;
 import org.jspecify.annotations.Nullable;
 
-/** A pair with the README's file that gets short connections at a constant rate. */
+/**
+ * A pair of real daemons with the README's configuration, to which synthetic clients open short TCP
+ * connections at a constant rate. {@link SyncLoadBench} creates one for each rate and build, and
+ * samples its counters on the main thread.
+ */
 final class LoadedPair implements AutoCloseable {
   private static final int PORT = 80;
   private static final int CLIENT_ADDRESSES = 65_536;
 
-  private final Run run;
+  private final BenchRun run;
   private final int rate;
   private final DaemonPair pair;
   private @Nullable SyntheticClients clients;
   private int backupLogAtStart;
 
-  LoadedPair(Run run, int rate) {
+  LoadedPair(BenchRun run, int rate) {
     this.run = run;
     this.rate = rate;
     this.pair = new DaemonPair(run);
@@ -48,11 +52,11 @@ final class LoadedPair implements AutoCloseable {
     pair.server.ip("rule", "del", "pref", "0");
     var _ = EchoServer.start(pair.server, PORT);
     pair.configureAsInReadme(LOAD_VIP);
-    pair.both().forEach(Director::start);
+    pair.both().forEach(LabDirector::start);
   }
 
   void awaitReady() {
-    pair.both().forEach(Director::awaitInStep);
+    pair.both().forEach(LabDirector::awaitInSync);
     pair.a.awaitMaster("web", LOAD_VIP);
     pair.lab.await("the backup to release the address", () -> !pair.b.holds(LOAD_VIP));
   }
@@ -66,12 +70,12 @@ final class LoadedPair implements AutoCloseable {
     }
   }
 
-  Reading read() {
-    return new Reading(
+  CounterSample read() {
+    return new CounterSample(
         System.nanoTime() / 1e9,
         clients == null ? 0 : clients.opened(),
-        Usage.of(pair.a.process()).seconds(),
-        Usage.of(pair.b.process()).seconds(),
+        CpuUsage.of(pair.a.process()).seconds(),
+        CpuUsage.of(pair.b.process()).seconds(),
         BpfTime.seconds(pair.a.process()) + BpfTime.seconds(pair.b.process()),
         Footprint.of(pair.a.process()).resident(),
         Footprint.of(pair.b.process()).resident());

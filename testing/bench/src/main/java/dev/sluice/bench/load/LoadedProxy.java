@@ -1,13 +1,13 @@
 package dev.sluice.bench.load;
 
+import dev.sluice.bench.rig.BenchRun;
+import dev.sluice.bench.rig.CpuUsage;
 import dev.sluice.bench.rig.Footprint;
-import dev.sluice.bench.rig.Run;
-import dev.sluice.bench.rig.Usage;
 import dev.sluice.bench.sync.EchoServer;
-import dev.sluice.lab.Host;
 import dev.sluice.lab.Lab;
+import dev.sluice.lab.LabHost;
 import dev.sluice.lab.LabProcess;
-import dev.sluice.lab.Segment;
+import dev.sluice.lab.VirtualSwitch;
 import dev.sluice.linux.NetworkNamespace;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -23,7 +23,11 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** HAProxy in TCP mode, whose clients connect at a constant rate and exchange one byte. */
+/**
+ * HAProxy in TCP mode under constant load, as the reference for {@link SyncLoadBench}. A background
+ * thread opens real connections at a fixed rate, and exchanges one byte on each with an echo
+ * server.
+ */
 final class LoadedProxy implements AutoCloseable {
   private static final String PROXY = "10.98.0.1";
   private static final String SERVER = "10.98.0.11";
@@ -40,10 +44,10 @@ final class LoadedProxy implements AutoCloseable {
 
   /** Starts the server, HAProxy and the clients. */
   void start(int rate) {
-    Segment lan = lab.segment("lan");
-    Host client = lan.join(lab.host("client"), "10.98.0.9/24");
-    Host proxy = lan.join(lab.host("proxy"), PROXY + "/24");
-    for (Host host : List.of(client, proxy)) {
+    VirtualSwitch lan = lab.segment("lan");
+    LabHost client = lan.join(lab.host("client"), "10.98.0.9/24");
+    LabHost proxy = lan.join(lab.host("proxy"), PROXY + "/24");
+    for (LabHost host : List.of(client, proxy)) {
       host.sysctl("net.ipv4.ip_local_port_range", "1024 65000");
       host.sysctl("net.ipv4.tcp_tw_reuse", "1");
       // With a large share of the ports in TIME_WAIT, each connect() would search for a free one.
@@ -51,7 +55,7 @@ final class LoadedProxy implements AutoCloseable {
     }
     var _ = EchoServer.start(lan.join(lab.host("server"), SERVER + "/24"), PORT);
     haproxy = proxy.start("haproxy", List.of("haproxy", "-db", "-f", configure().toString()));
-    lab.await("HAProxy to listen", () -> proxy.accepts(PROXY, PORT));
+    lab.await("HAProxy to listen", () -> proxy.isListening(PROXY, PORT));
     var _ = Thread.ofPlatform().name("proxy-clients").daemon().start(() -> runIn(client, rate));
   }
 
@@ -77,7 +81,7 @@ final class LoadedProxy implements AutoCloseable {
     }
   }
 
-  private void runIn(Host client, int rate) {
+  private void runIn(LabHost client, int rate) {
     try {
       long _ = NetworkNamespace.in(client.namespaceFile(), () -> connectUntilClosed(rate));
     } catch (Exception e) {
@@ -90,7 +94,7 @@ final class LoadedProxy implements AutoCloseable {
     for (long batch = 1; !closed; batch++) {
       exchange(rate / BATCHES_PER_SECOND);
       Duration due = Duration.ofSeconds(batch).dividedBy(BATCHES_PER_SECOND);
-      Run.pass(due.minusNanos(System.nanoTime() - begin));
+      BenchRun.sleep(due.minusNanos(System.nanoTime() - begin));
     }
     return answered.get();
   }
@@ -115,15 +119,15 @@ final class LoadedProxy implements AutoCloseable {
     }
   }
 
-  Reading read() {
+  CounterSample read() {
     if (failure != null) {
       throw new IllegalStateException("a client of HAProxy has failed", failure);
     }
     LabProcess process = Objects.requireNonNull(haproxy);
-    return new Reading(
+    return new CounterSample(
         System.nanoTime() / 1e9,
         answered.get(),
-        Usage.of(process).seconds(),
+        CpuUsage.of(process).seconds(),
         0,
         0,
         Footprint.of(process).resident(),

@@ -1,17 +1,17 @@
 package dev.sluice.bench.load;
 
+import dev.sluice.bench.rig.BenchRun;
+import dev.sluice.bench.rig.CpuUsage;
 import dev.sluice.bench.rig.DaemonPair;
-import dev.sluice.bench.rig.Figures;
 import dev.sluice.bench.rig.Footprint;
-import dev.sluice.bench.rig.Run;
+import dev.sluice.bench.rig.Measurements;
 import dev.sluice.bench.rig.SyntheticClients;
 import dev.sluice.bench.rig.SyntheticClients.Kind;
 import dev.sluice.bench.rig.SyntheticClients.Load;
 import dev.sluice.bench.rig.Table;
-import dev.sluice.bench.rig.Usage;
 import dev.sluice.bench.sync.EchoServer;
-import dev.sluice.lab.Director;
-import dev.sluice.lab.Host;
+import dev.sluice.lab.LabDirector;
+import dev.sluice.lab.LabHost;
 import dev.sluice.lab.LabProcess;
 import dev.sluice.linux.NetworkNamespace;
 import java.io.IOException;
@@ -20,8 +20,9 @@ import java.net.Socket;
 import java.util.List;
 
 /**
- * The start and the CPU time of an idle pair, and the memory and pauses of one with many persistent
- * clients.
+ * Two benchmarks of a pair of real daemons. {@code load-idle} measures the time from the start to
+ * the first served client, and the CPU time and memory without traffic. {@code load-persistent}
+ * measures memory and garbage collection pauses with a million persistent clients.
  */
 public final class PairBench {
   private static final int CONNECT_MILLIS = 50;
@@ -29,10 +30,10 @@ public final class PairBench {
   private PairBench() {}
 
   /** The README's file: a start on a fresh machine, and the master without clients. */
-  public static void idle(Run run) {
+  public static void idle(BenchRun run) {
     try (Table table = run.figures("master with the README's file")) {
-      var starts = new Figures();
-      for (int round = 0; run.includes("start") && round < run.number(7, 3); round++) {
+      var starts = new Measurements();
+      for (int round = 0; run.includes("start") && round < run.fullOrQuick(7, 3); round++) {
         try (var pair = new DaemonPair(run)) {
           starts.add("start until the VIP answers, ms", startFirst(pair));
         }
@@ -42,7 +43,7 @@ public final class PairBench {
         try (var pair = new DaemonPair(run)) {
           double _ = startFirst(pair);
           pair.b.start();
-          pair.both().forEach(Director::awaitInStep);
+          pair.both().forEach(LabDirector::awaitInSync);
           measureIdle(run, List.of(pair.a)).rows(table);
         }
       }
@@ -53,13 +54,13 @@ public final class PairBench {
   private static double startFirst(DaemonPair pair) {
     pair.configureAsInReadme(DaemonPair.VIP);
     var _ = EchoServer.start(pair.server, 80);
-    return Run.millis(() -> {
+    return BenchRun.millis(() -> {
       pair.a.start();
       pair.lab.await("the VIP to answer", () -> connects(pair.client));
     });
   }
 
-  private static boolean connects(Host client) {
+  private static boolean connects(LabHost client) {
     try (Socket socket = NetworkNamespace.in(client.namespaceFile(), PairBench::socket)) {
       socket.connect(new InetSocketAddress(DaemonPair.VIP, 80), CONNECT_MILLIS);
       return true;
@@ -70,7 +71,10 @@ public final class PairBench {
     }
   }
 
-  /** Binding creates its descriptor, in the namespace of this thread. */
+  /**
+   * Returns a bound socket. Binding creates the file descriptor, which ties the socket to this
+   * thread's network namespace.
+   */
   private static Socket socket() throws IOException {
     var socket = new Socket();
     socket.bind(null);
@@ -78,21 +82,21 @@ public final class PairBench {
   }
 
   /** The cost of daemons that nobody talks to. */
-  static Figures measureIdle(Run run, List<Director> directors) {
-    var figures = new Figures();
-    Run.pass(run.seconds(60, 15));
-    for (int round = 0; round < run.number(3, 1); round++) {
-      List<Usage> usage = directors.stream().map(d -> Usage.of(d.process())).toList();
+  static Measurements measureIdle(BenchRun run, List<LabDirector> directors) {
+    var figures = new Measurements();
+    BenchRun.sleep(run.seconds(60, 15));
+    for (int round = 0; round < run.fullOrQuick(3, 1); round++) {
+      List<CpuUsage> usage = directors.stream().map(d -> CpuUsage.of(d.process())).toList();
       List<Footprint> before = directors.stream().map(d -> Footprint.of(d.process())).toList();
       long begin = System.nanoTime();
-      Run.pass(run.seconds(30, 15));
-      double seconds = Run.millisSince(begin) / 1e3;
+      BenchRun.sleep(run.seconds(30, 15));
+      double seconds = BenchRun.millisSince(begin) / 1e3;
       for (int i = 0; i < directors.size(); i++) {
         LabProcess process = directors.get(i).process();
         Footprint now = Footprint.of(process);
         figures.add(
             "idle, CPU ms a second",
-            1e3 * Usage.of(process).since(usage.get(i)).seconds() / seconds);
+            1e3 * CpuUsage.of(process).since(usage.get(i)).seconds() / seconds);
         figures.add("wake-ups a second", now.wakeUpsSince(before.get(i)) / seconds);
         figures.add("resident, MB", now.resident());
         figures.add("BPF maps, MB", now.maps());
@@ -102,8 +106,8 @@ public final class PairBench {
   }
 
   /** Clients that stay connected for longer than their persistence timeout. */
-  public static void persistent(Run run) {
-    int count = run.number(1_000_000, 100_000);
+  public static void persistent(BenchRun run) {
+    int count = run.fullOrQuick(1_000_000, 100_000);
     try (var pair = new DaemonPair(run);
         Table table =
             run.table(
@@ -121,9 +125,9 @@ public final class PairBench {
           new SyntheticClients(pair, new Load(Kind.OPEN_TCP, 80, 20_000, count, count))) {
         pair.lab.await("all clients to connect", clients::isDone);
       }
-      Run.pass(run.seconds(60, 15));
+      BenchRun.sleep(run.seconds(60, 15));
       for (int i = 0; i < atStart.size(); i++) {
-        Director director = pair.both().get(i);
+        LabDirector director = pair.both().get(i);
         Footprint footprint = Footprint.of(director.process());
         table.row(
             i == 0 ? "master" : "backup",

@@ -1,22 +1,24 @@
 package dev.sluice.bench.load;
 
+import dev.sluice.bench.rig.BenchRun;
+import dev.sluice.bench.rig.CpuUsage;
 import dev.sluice.bench.rig.DaemonPair;
-import dev.sluice.bench.rig.Run;
 import dev.sluice.bench.rig.SyntheticClients;
 import dev.sluice.bench.rig.SyntheticClients.Kind;
 import dev.sluice.bench.rig.SyntheticClients.Load;
 import dev.sluice.bench.rig.Table;
-import dev.sluice.bench.rig.Usage;
-import dev.sluice.lab.Director;
-import dev.sluice.lab.Json;
+import dev.sluice.lab.LabDirector;
+import dev.sluice.lab.LenientJson;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalDouble;
 
 /**
- * The CPU time per connection and the lag of {@code connection_sync} between two real daemons: with
- * a small table, while it grows tenfold, and with the large one.
+ * The benchmark {@code load-growth}: the CPU time per connection and the lag of {@code
+ * connection_sync} between two real daemons. It measures with a small connection table, while the
+ * table grows tenfold, and with the large table, to show whether the cost depends on the table's
+ * size.
  */
 public final class SyncGrowthBench {
   private static final int PER_SECOND = 50_000;
@@ -33,17 +35,17 @@ public final class SyncGrowthBench {
 
   /** CPU time in microseconds. The core thread enters the connections that a director receives. */
   private record Cpu(double sync, double core, double all) {
-    static Cpu of(Director director) {
+    static Cpu of(LabDirector director) {
       return new Cpu(
-          Usage.ofThreads(director.process(), "sluice-sync").seconds() * 1e6,
-          Usage.ofThreads(director.process(), "sluice-core").seconds() * 1e6,
-          Usage.of(director.process()).seconds() * 1e6);
+          CpuUsage.ofThreads(director.process(), "sluice-sync").seconds() * 1e6,
+          CpuUsage.ofThreads(director.process(), "sluice-core").seconds() * 1e6,
+          CpuUsage.of(director.process()).seconds() * 1e6);
     }
   }
 
   /** Prints the figures. */
-  public static void run(Run run) {
-    int entries = run.number(2_000_000, 200_000);
+  public static void run(BenchRun run) {
+    int entries = run.fullOrQuick(2_000_000, 200_000);
     var brief = new Load(Kind.SHORT_TCP, SHORT_PORT, PER_SECOND, entries / 8, entries);
     try (var pair = new DaemonPair(run);
         Table table =
@@ -85,25 +87,25 @@ public final class SyncGrowthBench {
     long rate = 0;
     try (var clients = new SyntheticClients(pair, load)) {
       do {
-        Run.pass(Duration.ofMillis(500));
+        BenchRun.sleep(Duration.ofMillis(500));
         long opened = clients.opened();
         if (opened < load.connections() || rate == 0) {
-          rate = Math.round(opened * 1e3 / Run.millisSince(begin));
+          rate = Math.round(opened * 1e3 / BenchRun.millisSince(begin));
         }
-        lags.add(lagMillis().orElse(Run.millisSince(begin)));
+        lags.add(lagMillis().orElse(BenchRun.millisSince(begin)));
       } while (!clients.isDone());
     }
     long end = System.nanoTime();
     pair.lab.await(
         "the backup to catch up",
         () -> {
-          Run.pass(Duration.ofMillis(500));
-          double waited = Run.millisSince(end);
+          BenchRun.sleep(Duration.ofMillis(500));
+          double waited = BenchRun.millisSince(end);
           return lagMillis().orElse(waited) < waited;
         });
     List<Cpu> after = pair.both().stream().map(Cpu::of).toList();
     lags.sort(null);
-    Run.pass(Duration.ofSeconds(FIN_SECONDS + 1));
+    BenchRun.sleep(Duration.ofSeconds(FIN_SECONDS + 1));
     for (int i = 0; i < after.size(); i++) {
       table.row(
           name + (i == 0 ? ": master" : ": backup"),
@@ -117,10 +119,10 @@ public final class SyncGrowthBench {
     }
   }
 
-  /** Empty: the link has broken. */
+  /** Returns how far the backup is behind, or empty if the sync link is broken. */
   private OptionalDouble lagMillis() {
-    Json behind =
-        Json.parse(DaemonPair.get(pair.a, "/api/v1/status"))
+    LenientJson behind =
+        LenientJson.parse(DaemonPair.get(pair.a, "/api/v1/status"))
             .get("peers")
             .items()
             .getFirst()

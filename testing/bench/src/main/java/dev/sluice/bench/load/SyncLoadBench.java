@@ -1,6 +1,6 @@
 package dev.sluice.bench.load;
 
-import dev.sluice.bench.rig.Run;
+import dev.sluice.bench.rig.BenchRun;
 import dev.sluice.bench.rig.Table;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -11,9 +11,11 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The CPU time and memory of whole pairs with the README's file: without clients, and under short
- * connections. Each rate and build has its own pair. All run at the same time, and beside HAProxy,
- * so that the machine's changes of speed affect them alike.
+ * The benchmark {@code load-sync}: the total CPU time and memory of a pair of daemons with the
+ * README's configuration, without clients and at fixed rates of short connections.
+ *
+ * <p>Each rate and build has its own {@link LoadedPair}. All pairs and HAProxy ({@link
+ * LoadedProxy}) run at the same time, so that changes in the host's speed affect them alike.
  */
 public final class SyncLoadBench implements AutoCloseable {
   private static final List<Integer> RATES = List.of(0, 1_000, 10_000);
@@ -23,34 +25,34 @@ public final class SyncLoadBench implements AutoCloseable {
 
   private static final double RATE_TOLERANCE = 0.05;
 
-  private static final List<Integer> USUAL_AFTER = List.of(60, 600);
+  private static final List<Integer> DEFAULT_AFTER = List.of(60, 600);
   private static final List<Integer> QUICK_AFTER = List.of(15);
 
-  private final Run run;
+  private final BenchRun run;
   private final List<LoadedPair> pairs = new ArrayList<>();
   private final List<LoadedProxy> proxies = new ArrayList<>();
   private final Deque<Runnable> cleanUp = new ArrayDeque<>();
 
-  private SyncLoadBench(Run run) {
+  private SyncLoadBench(BenchRun run) {
     this.run = run;
   }
 
   /** Prints the figures. */
-  public static void run(Run run) {
+  public static void run(BenchRun run) {
     List<Integer> rates = RATES.stream().filter(rate -> run.includes(rate.toString())).toList();
     if (rates.isEmpty()) {
       run.text("--only names none of the rates of load-sync, which are %s.", RATES);
       return;
     }
-    List<Integer> byDefault = run.quick() ? QUICK_AFTER : USUAL_AFTER;
+    List<Integer> byDefault = run.quick() ? QUICK_AFTER : DEFAULT_AFTER;
     List<Integer> after = run.after().isEmpty() ? byDefault : run.after();
     Duration period = Duration.ofSeconds(after.getFirst());
     try (var bench = new SyncLoadBench(run)) {
       bench.start(rates);
       long begin = System.nanoTime();
       for (int seconds : after) {
-        Run.pass(Duration.ofSeconds(seconds).minusNanos(System.nanoTime() - begin));
-        bench.measure(Math.round(Run.millisSince(begin) / 1e3), period);
+        BenchRun.sleep(Duration.ofSeconds(seconds).minusNanos(System.nanoTime() - begin));
+        bench.measure(Math.round(BenchRun.millisSince(begin) / 1e3), period);
       }
     }
   }
@@ -77,10 +79,10 @@ public final class SyncLoadBench implements AutoCloseable {
   }
 
   private void measure(long after, Duration period) {
-    List<Reading> pairsBefore = pairs.stream().map(LoadedPair::read).toList();
-    List<Reading> proxiesBefore = proxies.stream().map(LoadedProxy::read).toList();
-    Run.pass(period);
-    List<Reading> used = new ArrayList<>();
+    List<CounterSample> pairsBefore = pairs.stream().map(LoadedPair::read).toList();
+    List<CounterSample> proxiesBefore = proxies.stream().map(LoadedProxy::read).toList();
+    BenchRun.sleep(period);
+    List<CounterSample> used = new ArrayList<>();
     for (int i = 0; i < pairs.size(); i++) {
       used.add(pairs.get(i).read().since(pairsBefore.get(i)));
     }
@@ -101,7 +103,7 @@ public final class SyncLoadBench implements AutoCloseable {
         LoadedPair pair = pairs.get(i);
         // The pair of the other build precedes that of this build.
         boolean isCompared = run.beside() != null && i % 2 == 1;
-        Reading now = used.get(i);
+        CounterSample now = used.get(i);
         table.row(
             pair.name(),
             now.perSecond(),
@@ -116,7 +118,7 @@ public final class SyncLoadBench implements AutoCloseable {
             isCompared ? now.largerMegabytes() / used.get(i - 1).largerMegabytes() : "");
       }
       for (int i = 0; i < proxies.size(); i++) {
-        Reading now = proxies.get(i).read().since(proxiesBefore.get(i));
+        CounterSample now = proxies.get(i).read().since(proxiesBefore.get(i));
         table.row(
             "HAProxy",
             now.perSecond(),

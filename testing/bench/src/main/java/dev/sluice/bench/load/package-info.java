@@ -1,4 +1,8 @@
-/** What real daemons cost when they are idle, and under lasting load. */
+/**
+ * Measures the CPU time and memory of real daemons, when they are idle and under sustained load.
+ * The benchmarks cover connection sync, the connection log and persistence, and include a soak test
+ * of half an hour.
+ */
 @NullMarked
 package dev.sluice.bench.load;
 

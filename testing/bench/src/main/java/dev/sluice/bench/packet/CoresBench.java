@@ -1,8 +1,8 @@
 package dev.sluice.bench.packet;
 
-import dev.sluice.bench.packet.Rounds.Candidate;
-import dev.sluice.bench.rig.Figures;
-import dev.sluice.bench.rig.Run;
+import dev.sluice.bench.packet.PacketTimer.Candidate;
+import dev.sluice.bench.rig.BenchRun;
+import dev.sluice.bench.rig.Measurements;
 import dev.sluice.bench.rig.Spread;
 import dev.sluice.bench.rig.Table;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
@@ -20,9 +20,10 @@ import java.util.Map;
 import java.util.function.DoubleSupplier;
 
 /**
- * The same packets on one core and on all at once, IPv4 at XDP. In the control each core has a
- * plane of its own, so it shows what the machine allows. The last line is the factor for the SYNs
- * of {@code wrr}. Root.
+ * The benchmark {@code plane-cores}: how the cost per packet changes from one core to all cores at
+ * once, for IPv4 at XDP. In the control measurement each core has its own data plane, which shows
+ * how well the host scales when nothing is shared. The last output line is the scaling factor for
+ * SYNs with {@code wrr}. Needs root.
  */
 public final class CoresBench {
   /** Established connections of each core. */
@@ -39,16 +40,16 @@ public final class CoresBench {
     }
   }
 
-  private final Run run;
+  private final BenchRun run;
   private final int processors = Runtime.getRuntime().availableProcessors();
   private final Map<String, Double> factors = new HashMap<>();
 
-  private CoresBench(Run run) {
+  private CoresBench(BenchRun run) {
     this.run = run;
   }
 
   /** Prints the figures. */
-  public static void run(Run run) {
+  public static void run(BenchRun run) {
     new CoresBench(run).print();
   }
 
@@ -94,19 +95,19 @@ public final class CoresBench {
         many;
         PacketSender toFew = PacketSender.open(few.plane(), Hook.XDP, 1, 1);
         PacketSender toMany = PacketSender.open(many.plane(), Hook.XDP, 1, 1)) {
-      Figures net =
-          Figures.inTurn(
+      Measurements net =
+          Measurements.interleaved(
               2,
-              run.number(31, 9),
+              run.fullOrQuick(31, 9),
               Map.of("few", flooded(few, toFew), "many", flooded(many, toMany)));
       run.text(
           "A SYN of wlc on one core: 4 servers %s ns, 100 servers %s ns, ratio %s",
-          net.inner("few"), net.inner("many"), net.ratio("many", "few"));
+          net.percentileSpread("few"), net.percentileSpread("many"), net.ratio("many", "few"));
     }
   }
 
   private static DoubleSupplier flooded(DetachedPlane plane, PacketSender sender) {
-    Rounds rounds = new Rounds(plane, sender, 0);
+    PacketTimer rounds = new PacketTimer(plane, sender, 0);
     Candidate syns = new Candidate("wlc", plane.xdp(), Frames.request(ForwardingMethod.DR, false));
     rounds.fill(List.of(syns), 1 << 19);
     return () -> rounds.blockOfNew(syns);
@@ -114,49 +115,50 @@ public final class CoresBench {
 
   private void measure(Table table, Row row) {
     List<DetachedPlane> planes = new ArrayList<>();
-    List<Core> sharing = new ArrayList<>();
-    List<Core> apart = new ArrayList<>();
+    List<SenderCore> sharing = new ArrayList<>();
+    List<SenderCore> apart = new ArrayList<>();
     try {
       for (int i = 0; i < processors; i++) {
         planes.add(plane(row.service));
       }
       for (int i = 0; i < processors; i++) {
-        sharing.add(new Core(i, planes.getFirst()));
-        apart.add(new Core(i, planes.get(i)));
+        sharing.add(new SenderCore(i, planes.getFirst()));
+        apart.add(new SenderCore(i, planes.get(i)));
         fill(apart.get(i), row);
         aim(sharing.get(i), i, row);
         aim(apart.get(i), processors + i, row);
       }
       Map<String, DoubleSupplier> blocks = new LinkedHashMap<>();
-      blocks.put(ONE, () -> Core.together(sharing.subList(0, 1)));
-      blocks.put(ALL, () -> Core.together(sharing));
-      blocks.put(CONTROL, () -> Core.together(apart));
-      Figures net = Figures.shuffled(0, run.number(31, 11), blocks);
+      blocks.put(ONE, () -> SenderCore.together(sharing.subList(0, 1)));
+      blocks.put(ALL, () -> SenderCore.together(sharing));
+      blocks.put(CONTROL, () -> SenderCore.together(apart));
+      Measurements net = Measurements.shuffled(0, run.fullOrQuick(31, 11), blocks);
       Spread factor = factor(net, ALL);
       factors.put(row.name, factor.median());
       table.row(
           row.name,
           row.syns ? "SYNs" : "data",
-          net.inner(ONE),
-          net.inner(ALL),
+          net.percentileSpread(ONE),
+          net.percentileSpread(ALL),
           factor.asRatio(),
           factor(net, CONTROL).asRatio(),
-          Spread.inner(net.ratios(CONTROL, ALL)).asRatio());
+          Spread.ofPercentiles(net.ratios(CONTROL, ALL)).asRatio());
     } finally {
-      sharing.forEach(Core::close);
-      apart.forEach(Core::close);
+      sharing.forEach(SenderCore::close);
+      apart.forEach(SenderCore::close);
       planes.forEach(DetachedPlane::close);
     }
   }
 
   /** Packets per second of all cores, divided by those of one. */
-  private Spread factor(Figures net, String name) {
-    return Spread.inner(net.ratios(ONE, name).stream().map(ratio -> ratio * processors).toList());
+  private Spread factor(Measurements net, String name) {
+    return Spread.ofPercentiles(
+        net.ratios(ONE, name).stream().map(ratio -> ratio * processors).toList());
   }
 
   /** Fills the plane's table. Each plane gets the connections of all cores, so all are alike. */
-  private void fill(Core core, Row row) {
-    Rounds rounds = new Rounds(core.plane, core.sender, 0);
+  private void fill(SenderCore core, Row row) {
+    PacketTimer rounds = new PacketTimer(core.plane, core.sender, 0);
     Candidate packets =
         new Candidate(row.name, core.plane.xdp(), Frames.request(row.method(), false));
     if (row.syns) {
@@ -164,24 +166,25 @@ public final class CoresBench {
       return;
     }
     int clients = ESTABLISHED * Integer.highestOneBit(2 * processors - 1);
-    // At random, or the first core's connections would have the best places.
+    // Open the connections in random order, or the first core's connections would get the best
+    // slots.
     for (int flags : new int[] {Frames.SYN, Frames.ACK}) {
       packets.prepare(core.sender, flags);
-      core.sender.clients(clients, false);
+      core.sender.setClients(clients, false);
       double _ = core.sender.send(packets.program(), 4 * clients);
     }
     rounds.establish(List.of(packets), clients);
   }
 
   /** Gives the core clients of its own. */
-  private void aim(Core core, int number, Row row) {
+  private void aim(SenderCore core, int number, Row row) {
     byte[] frame = Frames.request(row.method(), false);
     if (row.syns) {
-      core.sender.requests(Frames.syn(frame));
-      core.sender.clients(1 << 30, true, (4 + number) << 22);
+      core.sender.useRequests(Frames.syn(frame));
+      core.sender.setClients(1 << 30, true, (4 + number) << 22);
     } else {
-      core.sender.requests(frame);
-      core.sender.clients(ESTABLISHED, false, number % processors * ESTABLISHED);
+      core.sender.useRequests(frame);
+      core.sender.setClients(ESTABLISHED, false, number % processors * ESTABLISHED);
     }
   }
 }

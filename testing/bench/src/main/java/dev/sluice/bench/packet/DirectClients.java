@@ -9,12 +9,18 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Clients of a service as a {@code cluster} block makes it: direct routing, {@code wlc}, {@code
- * redispatch}, and changes flagged for connection sync. The plane has a clock of its own, so that
- * nobody has to wait for a silence. Times are nanoseconds per packet, without the sender's own.
+ * Simulates clients for {@link ConnectionCostBench}, and times their packets in the data plane. The
+ * service has the defaults of a {@code cluster} block: direct routing, {@code wlc}, {@code
+ * redispatch}, and changes flagged for connection sync.
+ *
+ * <p>The data plane has a settable clock, so that idle periods take no real time. Results are
+ * nanoseconds without the sender's overhead. Everything runs on the caller's thread.
  */
 final class DirectClients implements AutoCloseable {
-  /** Of the client of an HTTP request: {@link PacketSender#shortConnections}. */
+  /**
+   * The packets that a client sends for one HTTP request; see {@link
+   * PacketSender#useShortConnections}.
+   */
   private static final int PACKETS = 6;
 
   /** Closed connections stay for two minutes, and so for six blocks. */
@@ -25,7 +31,7 @@ final class DirectClients implements AutoCloseable {
   /** Connections that send in one block. */
   private static final int BLOCK = 1 << 15;
 
-  private final DetachedPlane plane = DetachedPlane.withClock(Frames.PLANE);
+  private final DetachedPlane plane = DetachedPlane.withTestClock(Frames.PLANE);
   private final PacketSender atTc = PacketSender.open(plane.plane(), Hook.TC, 64, 64);
   private final PacketSender atXdp = PacketSender.open(plane.plane(), Hook.XDP, 64, 64);
   private final byte[] frame;
@@ -36,10 +42,11 @@ final class DirectClients implements AutoCloseable {
   DirectClients(boolean ipv6) {
     ServiceTable.Service plain = Frames.service(ForwardingMethod.DR, ipv6);
     var service = new ServiceTable.Service(plain.key(), "wlc", plain.reals());
-    plane.apply(new ServiceTable(List.of(service.with(service.features().withRedispatch(true)))));
+    plane.apply(
+        new ServiceTable(List.of(service.withFeatures(service.features().withRedispatch(true)))));
     plane.setClock(seconds);
-    plane.flagChanges(true);
-    frame = Frames.stamped(Frames.request(ForwardingMethod.DR, ipv6));
+    plane.setChangeFlagging(true);
+    frame = Frames.withTimestamps(Frames.request(ForwardingMethod.DR, ipv6));
   }
 
   /** Fills the table with so many established connections. */
@@ -48,16 +55,16 @@ final class DirectClients implements AutoCloseable {
       double _ = send(Hook.TC, Frames.SYN, clients, BLOCK);
       double _ = send(Hook.TC, Frames.ACK, clients, BLOCK);
     }
-    pass(1);
+    advanceClock(1);
     double _ = send(Hook.TC, Frames.ACK, 0, clients);
-    plane.settle();
+    plane.sweepUntilStable();
   }
 
   /** Sends short connections until as many entries expire as are made. */
   void beginShortConnections() {
     // The first block also has the later packets of connections that nobody has begun.
-    atTc.requests(frame);
-    atTc.shortConnections(clients);
+    atTc.useRequests(frame);
+    atTc.useShortConnections(clients);
     double _ = atTc.send(plane.tc(), PACKETS * BLOCK);
     clients += BLOCK;
     for (int i = 0; i < BLOCKS_KEPT; i++) {
@@ -67,9 +74,9 @@ final class DirectClients implements AutoCloseable {
 
   /** The next block of short connections; the time for all packets of one. */
   double shortConnections(Hook hook) {
-    pass(SECONDS_A_BLOCK);
-    plane.settle();
-    plane.takeChanges();
+    advanceClock(SECONDS_A_BLOCK);
+    plane.sweepUntilStable();
+    plane.drainChangeFlags();
     int first = clients;
     clients += BLOCK;
     return PACKETS
@@ -77,29 +84,32 @@ final class DirectClients implements AutoCloseable {
             hook,
             PACKETS * BLOCK,
             sender -> {
-              sender.requests(frame);
-              sender.shortConnections(first);
+              sender.useRequests(frame);
+              sender.useShortConnections(first);
             });
   }
 
   /**
-   * The next established clients end a silence of a second for each block of them.
+   * Times the first packet after an idle period, for the next block of established clients. Each
+   * block advances the clock by a second, so the clients were idle for one second per block in the
+   * table.
    *
-   * @param sync false: their packets are treated like those of busy connections
+   * @param sync whether changes are flagged for sync; if not, the packets are treated like those of
+   *     busy connections
    */
   double afterSilence(Hook hook, boolean sync) {
-    pass(1);
-    plane.flagChanges(sync);
+    advanceClock(1);
+    plane.setChangeFlagging(sync);
     nextBlock = (nextBlock + BLOCK) % clients;
     double time = send(hook, Frames.ACK, nextBlock, BLOCK);
-    if (sync && plane.takeChanges() < BLOCK / 2) {
+    if (sync && plane.drainChangeFlags() < BLOCK / 2) {
       throw new IllegalStateException("connection sync would not learn of the end of a silence");
     }
     return time;
   }
 
   /** Lets time pass for the plane. */
-  void pass(double more) {
+  void advanceClock(double more) {
     seconds += more;
     plane.setClock(seconds);
   }
@@ -109,21 +119,21 @@ final class DirectClients implements AutoCloseable {
         hook,
         count,
         sender -> {
-          sender.requests(flags == Frames.SYN ? Frames.syn(frame) : frame);
-          sender.flags(flags);
-          sender.clients(1 << 30, true, first);
+          sender.useRequests(flags == Frames.SYN ? Frames.syn(frame) : frame);
+          sender.setTcpFlags(flags);
+          sender.setClients(1 << 30, true, first);
         });
   }
 
   private double time(Hook hook, int packets, Consumer<PacketSender> plan) {
     PacketSender sender = hook == Hook.TC ? atTc : atXdp;
     plan.accept(sender);
-    double own = sender.send(sender.reference("r0_nothing"), packets);
-    Verdicts verdicts = new Verdicts(plane);
+    double overhead = sender.send(sender.referenceProgram("r0_nothing"), packets);
+    VerdictCheck verdicts = new VerdictCheck(plane);
     plan.accept(sender);
     double all = sender.send(hook == Hook.TC ? plane.tc() : plane.xdp(), packets);
     verdicts.requireForwarded("direct routing", packets);
-    return all - own;
+    return all - overhead;
   }
 
   @Override

@@ -7,10 +7,10 @@ import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.forwarding.Tunnel;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServiceTable;
-import dev.sluice.lvs.ServiceTable.Lost;
+import dev.sluice.lvs.ServiceTable.Exclusion;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
-import dev.sluice.plane.xdp.options.Options;
+import dev.sluice.plane.xdp.options.PlaneOptions;
 import dev.sluice.plane.xdp.options.XdpMode;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -21,7 +21,10 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** The services that are measured, one a method and family, and the packets for them. */
+/**
+ * Builds the test data of the packet benchmarks: a service for each forwarding method and address
+ * family, and the Ethernet frames of TCP segments for these services.
+ */
 public final class Frames {
   public static final int FIN = 0x01;
   public static final int SYN = 0x02;
@@ -29,13 +32,15 @@ public final class Frames {
   public static final int ACK = 0x10;
 
   /** A plane that is attached to nothing. */
-  public static final Options PLANE = Options.of(Path.of("/bench"), XdpMode.AUTO, List.of());
+  public static final PlaneOptions PLANE =
+      PlaneOptions.of(Path.of("/bench"), XdpMode.AUTO, List.of());
 
   /** MSS, SACK permitted, timestamps, window scale. */
   private static final byte[] SYN_OPTIONS =
       HexFormat.of().parseHex("020405b40402080a000010000000000001030307");
 
-  private static final byte[] STAMPS = HexFormat.of().parseHex("0101080a0000100100002000");
+  private static final byte[] TIMESTAMP_OPTIONS =
+      HexFormat.of().parseHex("0101080a0000100100002000");
 
   private static final int SERVERS_PORT = 8080;
   private static final int MIXED_PORT = 81;
@@ -93,14 +98,16 @@ public final class Frames {
   }
 
   /**
-   * A service with four servers of different weights; of NAT one, so that its answers are known.
+   * Returns a service with four servers of different weights. With NAT or full NAT it has only one
+   * server, so that the source of the replies is known.
    */
   public static ServiceTable.Service service(ForwardingMethod method, boolean ipv6) {
     List<Real> reals = new ArrayList<>();
     boolean nat = method.translates();
     for (int i = 1; i <= (nat ? 1 : 4); i++) {
       RealKey key = new RealKey(server(method, ipv6, i), nat ? SERVERS_PORT : 80);
-      reals.add(new Real(key, i, method, 0, 0, Tunnel.ipip(), LOCAL.get(ipv6 ? 1 : 0), Lost.NO));
+      reals.add(
+          new Real(key, i, method, 0, 0, Tunnel.ipip(), LOCAL.get(ipv6 ? 1 : 0), Exclusion.NONE));
     }
     var key = new VirtualServer.Key(virtual(method, ipv6), 80, Protocol.TCP);
     return new ServiceTable.Service(key, "wrr", reals);
@@ -112,9 +119,9 @@ public final class Frames {
   }
 
   /** The same with full NAT, from so many local addresses. */
-  static ServiceTable.Service fullNat(int servers, int addresses, ClientAddress told) {
+  static ServiceTable.Service fullNat(int servers, int addresses, ClientAddress clientAddress) {
     var local = IntStream.range(0, addresses).mapToObj(i -> address("10.200.1." + i)).toList();
-    return service(ForwardingMethod.FULLNAT, "wrr", servers, new FullNat(local, told));
+    return service(ForwardingMethod.FULLNAT, "wrr", servers, new FullNat(local, clientAddress));
   }
 
   private static ServiceTable.Service service(
@@ -122,7 +129,7 @@ public final class Frames {
     List<Real> reals = new ArrayList<>();
     for (int i = 0; i < servers; i++) {
       RealKey key = new RealKey(address("10.200.0." + (1 + i)), 80);
-      reals.add(new Real(key, 1 + i % 4, method, 0, 0, Tunnel.ipip(), local, Lost.NO));
+      reals.add(new Real(key, 1 + i % 4, method, 0, 0, Tunnel.ipip(), local, Exclusion.NONE));
     }
     var key = new VirtualServer.Key(virtual(method, false), 80, Protocol.TCP);
     return new ServiceTable.Service(key, scheduler, reals);
@@ -134,8 +141,8 @@ public final class Frames {
   }
 
   /** This frame with timestamps, as Linux sends its segments. */
-  static byte[] stamped(byte[] frame) {
-    return withOptions(frame, ACK, STAMPS);
+  static byte[] withTimestamps(byte[] frame) {
+    return withOptions(frame, ACK, TIMESTAMP_OPTIONS);
   }
 
   /** This frame of IPv4 with other numbers. */
@@ -153,14 +160,15 @@ public final class Frames {
   }
 
   /**
-   * Direct routing's service at another port, with a server more: one with full NAT, of weight 0.
+   * Returns a direct routing service on another port, which has an extra server with full NAT and
+   * weight 0.
    */
   static ServiceTable.Service mixed() {
     List<Real> reals = new ArrayList<>();
     for (int i = 0; i <= 4; i++) {
       ForwardingMethod method = i == 0 ? ForwardingMethod.FULLNAT : ForwardingMethod.DR;
       RealKey key = new RealKey(server(method, false, i), MIXED_PORT);
-      reals.add(new Real(key, i, method, 0, 0, Tunnel.ipip(), LOCAL.getFirst(), Lost.NO));
+      reals.add(new Real(key, i, method, 0, 0, Tunnel.ipip(), LOCAL.getFirst(), Exclusion.NONE));
     }
     var key = new VirtualServer.Key(virtual(ForwardingMethod.DR, false), MIXED_PORT, Protocol.TCP);
     return new ServiceTable.Service(key, "wrr", reals);
@@ -177,12 +185,12 @@ public final class Frames {
   }
 
   /** A packet for an address that no service has. */
-  static byte[] stranger(boolean ipv6) {
+  static byte[] toUnknownAddress(boolean ipv6) {
     return frame(client(ipv6), 40000, address(ipv6 ? "2001:db8:1::99" : "192.0.2.99"), 80);
   }
 
   /** An answer of NAT's server to the first client. */
-  static byte[] answer(boolean ipv6) {
+  static byte[] reply(boolean ipv6) {
     return frame(server(ForwardingMethod.NAT, ipv6, 1), SERVERS_PORT, client(ipv6), 40000);
   }
 

@@ -1,8 +1,8 @@
 package dev.sluice.bench.packet;
 
-import dev.sluice.bench.packet.Rounds.Candidate;
-import dev.sluice.bench.packet.Rounds.Kind;
-import dev.sluice.bench.rig.Run;
+import dev.sluice.bench.packet.PacketTimer.Candidate;
+import dev.sluice.bench.packet.PacketTimer.Kind;
+import dev.sluice.bench.rig.BenchRun;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.FullNat.ClientAddress;
 import dev.sluice.lvs.ServiceTable;
@@ -11,9 +11,13 @@ import dev.sluice.plane.xdp.PacketSender;
 import java.time.Duration;
 import java.util.List;
 
-/** Connections with complete handshakes and TCP timestamps, IPv4 at XDP, for {@link WholeBench}. */
+/**
+ * The full NAT fixture of {@link ConnectionCostBench}. A {@link Variant} establishes IPv4
+ * connections at XDP, with complete handshakes and TCP timestamps, and then times their requests
+ * and replies on the caller's thread.
+ */
 final class FullNatBench {
-  private static final int ROOM = 1 << 20;
+  private static final int CAPACITY = 1 << 20;
   private static final int MANY_ADDRESSES = 250;
 
   /** The clients' first sequence number. */
@@ -30,23 +34,28 @@ final class FullNatBench {
     private final boolean translates;
     private final DetachedPlane plane;
     private final PacketSender sender;
-    private final Rounds rounds;
+    private final PacketTimer rounds;
     private final Candidate request;
     private final Candidate reply;
     private int clients;
 
-    /** With tables for so many connections, half of which it can establish. */
-    Variant(ServiceTable.Service service, int room) {
+    /**
+     * Creates a data plane with the given table capacity. Up to half of it can be filled with
+     * established connections.
+     */
+    Variant(ServiceTable.Service service, int capacity) {
       ForwardingMethod method = service.reals().getFirst().method();
       translates = method.translates();
       boolean fullNat = method == ForwardingMethod.FULLNAT;
-      plane = DetachedPlane.open(Frames.PLANE.withTables(room, ROOM / 4).withFullNat(fullNat));
+      plane =
+          DetachedPlane.open(Frames.PLANE.withTables(capacity, CAPACITY / 4).withFullNat(fullNat));
       plane.apply(new ServiceTable(List.of(service)));
-      sender = PacketSender.recording(plane.plane(), room / 2);
-      rounds = new Rounds(plane, sender, 0);
-      byte[] frame = Frames.stamped(Frames.request(method, false));
+      sender = PacketSender.openRecording(plane.plane(), capacity / 2);
+      rounds = new PacketTimer(plane, sender, 0);
+      byte[] frame = Frames.withTimestamps(Frames.request(method, false));
       request = new Candidate("request", plane.xdp(), Frames.numbered(frame, FIRST + 1, 5001));
-      // It acknowledges a request, and so any header in front of that.
+      // The reply acknowledges a request, and so also any client address header in front of the
+      // request.
       reply = new Candidate("reply", plane.xdp(), Kind.REPLIES, Frames.numbered(frame, 5001, 500));
     }
 
@@ -59,13 +68,14 @@ final class FullNatBench {
     }
 
     /**
-     * Opens connections until there are so many.
+     * Opens connections until there are {@code all} of them.
      *
-     * @param reused each follows another one on its local port, so that its numbers are shifted
+     * @param reused whether each connection follows an earlier one on the same local port, so that
+     *     its sequence numbers are shifted
      */
     void establish(int all, boolean reused) {
-      for (int first = clients; first < all; first += Rounds.AT_ONCE) {
-        int count = Math.min(Rounds.AT_ONCE, all - first);
+      for (int first = clients; first < all; first += PacketTimer.AT_ONCE) {
+        int count = Math.min(PacketTimer.AT_ONCE, all - first);
         handshake(first, count);
         if (reused) {
           send(request, Frames.FIN | Frames.ACK, first, count);
@@ -77,16 +87,16 @@ final class FullNatBench {
         }
       }
       clients = all;
-      Run.pass(Duration.ofMillis(600));
+      BenchRun.sleep(Duration.ofMillis(600));
       send(request, Frames.ACK, 0, all);
-      plane.settle();
+      plane.sweepUntilStable();
     }
 
     private void handshake(int first, int count) {
       byte[] syn = Frames.syn(Frames.numbered(request.frame(), FIRST, 0));
-      sender.requests(syn);
-      sender.clients(1 << 30, true, first);
-      sender.record(plane.xdp(), count);
+      sender.useRequests(syn);
+      sender.setClients(1 << 30, true, first);
+      sender.recordRequests(plane.xdp(), count);
       if (translates) {
         send(
             new Candidate("SYN-ACK", plane.xdp(), Kind.REPLIES, Frames.numbered(syn, 5000, 1)),
@@ -95,7 +105,7 @@ final class FullNatBench {
             count);
       }
       send(
-          new Candidate("ACK", plane.xdp(), Kind.WRAPPED, request.frame()),
+          new Candidate("ACK", plane.xdp(), Kind.ENCAPSULATED, request.frame()),
           Frames.ACK,
           first,
           count);
@@ -105,9 +115,9 @@ final class FullNatBench {
     }
 
     private void send(Candidate packets, int flags, int first, int count) {
-      Verdicts verdicts = new Verdicts(plane);
+      VerdictCheck verdicts = new VerdictCheck(plane);
       packets.prepare(sender, flags);
-      sender.clients(1 << 30, true, first);
+      sender.setClients(1 << 30, true, first);
       double _ = sender.send(plane.xdp(), count);
       verdicts.requireForwarded(packets.name(), count);
     }

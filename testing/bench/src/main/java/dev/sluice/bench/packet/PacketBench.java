@@ -1,9 +1,9 @@
 package dev.sluice.bench.packet;
 
-import dev.sluice.bench.packet.Rounds.Candidate;
-import dev.sluice.bench.packet.Rounds.Kind;
-import dev.sluice.bench.rig.Figures;
-import dev.sluice.bench.rig.Run;
+import dev.sluice.bench.packet.PacketTimer.Candidate;
+import dev.sluice.bench.packet.PacketTimer.Kind;
+import dev.sluice.bench.rig.BenchRun;
+import dev.sluice.bench.rig.Measurements;
 import dev.sluice.bench.rig.Spread;
 import dev.sluice.bench.rig.Table;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
@@ -16,30 +16,34 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Nanoseconds per packet by the kernel's test-run, compared with reference programs of the same
- * run: nothing (R0, taken off from all others), a bare redirect (R1), a director with the kernel's
- * LRU hash as connection table (R2). Root.
+ * The benchmarks {@code packet}, {@code plane-packet} and {@code plane-methods}: the nanoseconds
+ * per packet of the eBPF data plane, measured with the kernel's {@code BPF_PROG_TEST_RUN}. Needs
+ * root.
+ *
+ * <p>Three reference programs run in the same rounds. R0 does nothing, and its time is subtracted
+ * from all others. R1 is a bare redirect. R2 is a simple load balancer that uses the kernel's LRU
+ * hash as its connection table.
  */
 public final class PacketBench {
   private static final int CONNECTIONS = 1 << 20;
   private static final double GOAL = 0.45;
   private static final double GOAL_NEW = 0.35;
 
-  private final Run run;
+  private final BenchRun run;
 
-  private PacketBench(Run run) {
+  private PacketBench(BenchRun run) {
     this.run = run;
   }
 
   /** Prints direct routing of IPv4 at XDP, which takes a minute. */
-  public static void brief(Run run) {
+  public static void brief(BenchRun run) {
     TestRunNetwork.around(() ->
         new PacketBench(run)
             .direct(Hook.XDP, false, CONNECTIONS, List.of(1, 1 << 14, 1 << 17, 1 << 19)));
   }
 
   /** Prints every method, family and hook. */
-  public static void run(Run run) {
+  public static void run(BenchRun run) {
     PacketBench bench = new PacketBench(run);
     TestRunNetwork.around(() -> {
       for (Hook hook : Hook.values()) {
@@ -56,7 +60,7 @@ public final class PacketBench {
   }
 
   /** Prints the forwarding methods, a part of {@link #run}. */
-  public static void methods(Run run) {
+  public static void methods(BenchRun run) {
     TestRunNetwork.around(new PacketBench(run)::methods);
   }
 
@@ -81,45 +85,46 @@ public final class PacketBench {
    * Direct routing and the references. The plane's table is as large as its connections need, so
    * each table of figures has a plane of its own.
    */
-  private void direct(Hook hook, boolean ipv6, int room, List<Integer> clients) {
+  private void direct(Hook hook, boolean ipv6, int capacity, List<Integer> clients) {
     title(
         "Direct routing",
         hook,
         ipv6,
-        String.format(Locale.ROOT, ", tables for %,d connections", room));
-    try (DetachedPlane plane = plane(room, ForwardingMethod.DR);
+        String.format(Locale.ROOT, ", tables for %,d connections", capacity));
+    try (DetachedPlane plane = plane(capacity, ForwardingMethod.DR);
         Table table =
             run.table(
                 "connections", "hits", "R1, ns", "R2, ns", "sluice, ns", "/ R1", "/ R2", "goal")) {
-      try (PacketSender sender = sender(plane, hook, ipv6, room)) {
+      try (PacketSender sender = sender(plane, hook, ipv6, capacity)) {
         List<Candidate> candidates = candidates(plane, sender, hook, ipv6);
-        Rounds measured = new Rounds(plane, sender, rounds());
-        row(table, "every packet a SYN", "0 %", measured.allNew(candidates, room), GOAL_NEW);
+        PacketTimer measured = new PacketTimer(plane, sender, rounds());
+        row(table, "every packet a SYN", "0 %", measured.allNew(candidates, capacity), GOAL_NEW);
       }
       // The reference's table is empty again.
-      try (PacketSender sender = sender(plane, hook, ipv6, room)) {
+      try (PacketSender sender = sender(plane, hook, ipv6, capacity)) {
         List<Candidate> candidates = candidates(plane, sender, hook, ipv6);
-        Rounds measured = new Rounds(plane, sender, rounds());
+        PacketTimer measured = new PacketTimer(plane, sender, rounds());
         for (int count : clients) {
           measured.establish(candidates, count);
           String hits = hits(plane, sender, candidates.getLast());
           row(table, count, hits, measured.atRandom(candidates, count), GOAL);
         }
-        row(table, "the same, beside them", "0 %", measured.allNew(candidates, room), GOAL_NEW);
+        row(table, "the same, beside them", "0 %", measured.allNew(candidates, capacity), GOAL_NEW);
         Candidate miss =
-            new Candidate("miss", program(plane, hook), Kind.FOREIGN, Frames.stranger(ipv6));
-        Spread net = measured.atRandom(List.of(miss), 1).inner("miss");
+            new Candidate(
+                "miss", program(plane, hook), Kind.FOREIGN, Frames.toUnknownAddress(ipv6));
+        Spread net = measured.atRandom(List.of(miss), 1).percentileSpread("miss");
         table.row("no service's packet", "", "", "", net, "", "", "");
       }
     }
   }
 
   private int rounds() {
-    return run.number(31, 5);
+    return run.fullOrQuick(31, 5);
   }
 
-  private static PacketSender sender(DetachedPlane plane, Hook hook, boolean ipv6, int room) {
-    return PacketSender.open(plane.plane(), hook, ipv6 ? 64 : room, ipv6 ? room : 64);
+  private static PacketSender sender(DetachedPlane plane, Hook hook, boolean ipv6, int capacity) {
+    return PacketSender.open(plane.plane(), hook, ipv6 ? 64 : capacity, ipv6 ? capacity : 64);
   }
 
   /** The references, and the plane behind them. */
@@ -127,28 +132,35 @@ public final class PacketBench {
       DetachedPlane plane, PacketSender sender, Hook hook, boolean ipv6) {
     byte[] request = Frames.request(ForwardingMethod.DR, ipv6);
     return List.of(
-        new Candidate("R1", sender.reference("r1_swap"), request),
-        new Candidate("R2", sender.reference("r2_lru"), request),
+        new Candidate("R1", sender.referenceProgram("r1_swap"), request),
+        new Candidate("R2", sender.referenceProgram("r2_lru"), request),
         new Candidate("sluice", program(plane, hook), request));
   }
 
   /** The share of random clients' packets that belong to a connection that the plane knows. */
-  private static String hits(DetachedPlane plane, PacketSender sender, Candidate ours) {
+  private static String hits(DetachedPlane plane, PacketSender sender, Candidate sluice) {
     int packets = 100_000;
-    long before = plane.opened();
-    long forwarded = plane.forwarded();
-    ours.prepare(sender, Frames.ACK);
-    double _ = sender.send(ours.program(), packets);
-    long hits = plane.forwarded() - forwarded - (plane.opened() - before);
+    long before = plane.openedConnections();
+    long forwarded = plane.forwardedPackets();
+    sluice.prepare(sender, Frames.ACK);
+    double _ = sender.send(sluice.program(), packets);
+    long hits = plane.forwardedPackets() - forwarded - (plane.openedConnections() - before);
     return String.format(Locale.ROOT, "%.1f %%", 100.0 * hits / packets);
   }
 
-  private static void row(Table table, Object what, String hits, Figures net, double goal) {
-    Spread r1 = net.inner("R1");
-    Spread r2 = net.inner("R2");
-    Spread ours = net.inner("sluice");
+  private static void row(Table table, Object what, String hits, Measurements net, double goal) {
+    Spread r1 = net.percentileSpread("R1");
+    Spread r2 = net.percentileSpread("R2");
+    Spread sluice = net.percentileSpread("sluice");
     table.row(
-        what, hits, r1, r2, ours, ours.median() / r1.median(), ours.median() / r2.median(), goal);
+        what,
+        hits,
+        r1,
+        r2,
+        sluice,
+        sluice.median() / r1.median(),
+        sluice.median() / r2.median(),
+        goal);
   }
 
   private void methods() {
@@ -176,12 +188,12 @@ public final class PacketBench {
           List.of(
               new Candidate("DR", program, Frames.request(ForwardingMethod.DR, false)),
               new Candidate("mixed", program, Frames.mixedRequest()));
-      Rounds measured = new Rounds(plane, sender, rounds());
+      PacketTimer measured = new PacketTimer(plane, sender, rounds());
       for (int clients : new int[] {1, 1 << 17}) {
         measured.establish(candidates, clients);
-        Figures net = measured.atRandom(candidates, clients);
-        Spread plain = net.inner("DR");
-        Spread mixed = net.inner("mixed");
+        Measurements net = measured.atRandom(candidates, clients);
+        Spread plain = net.percentileSpread("DR");
+        Spread mixed = net.percentileSpread("mixed");
         table.row(clients, plain, mixed, mixed.median() - plain.median());
       }
     }
@@ -194,12 +206,12 @@ public final class PacketBench {
         List.of(
             new Candidate("DR", program, Frames.request(ForwardingMethod.DR, ipv6)),
             new Candidate("NAT", program, Frames.request(ForwardingMethod.NAT, ipv6)),
-            new Candidate("answer", program, Kind.ANSWERS, Frames.answer(ipv6)),
+            new Candidate("answer", program, Kind.NAT_REPLIES, Frames.reply(ipv6)),
             new Candidate("FNAT", program, Frames.request(ForwardingMethod.FULLNAT, ipv6)),
-            new Candidate("TUN", program, Kind.WRAPPED, tunnelled));
+            new Candidate("TUN", program, Kind.ENCAPSULATED, tunnelled));
     title("Methods", hook, ipv6, "");
     try (PacketSender sender = PacketSender.open(plane.plane(), hook, 64, 64)) {
-      Rounds measured = new Rounds(plane, sender, rounds());
+      PacketTimer measured = new PacketTimer(plane, sender, rounds());
       try (Table table =
           run.table(
               "connections",
@@ -213,58 +225,63 @@ public final class PacketBench {
               "TUN - DR, goal 15")) {
         for (int clients : new int[] {1, 1 << 17}) {
           measured.establish(candidates, clients);
-          Figures net = measured.atRandom(candidates, clients);
-          double direct = net.inner("DR").median();
+          Measurements net = measured.atRandom(candidates, clients);
+          double direct = net.percentileSpread("DR").median();
           table.row(
               clients,
-              net.inner("DR"),
-              net.inner("NAT"),
-              net.inner("answer"),
-              net.inner("FNAT"),
-              net.inner("TUN"),
-              net.inner("NAT").median() - direct,
-              net.inner("FNAT").median() - net.inner("NAT").median(),
-              net.inner("TUN").median() - direct);
+              net.percentileSpread("DR"),
+              net.percentileSpread("NAT"),
+              net.percentileSpread("answer"),
+              net.percentileSpread("FNAT"),
+              net.percentileSpread("TUN"),
+              net.percentileSpread("NAT").median() - direct,
+              net.percentileSpread("FNAT").median() - net.percentileSpread("NAT").median(),
+              net.percentileSpread("TUN").median() - direct);
         }
       }
       if (hook == Hook.TC) {
-        room(measured, sender, tunnelled, candidates.getLast());
+        measureHeadroom(measured, sender, tunnelled, candidates.getLast());
         measured.establish(candidates, 1);
         apart(measured, candidates);
       }
     }
   }
 
-  /** At tc only the kernel can make room for a tunnel's header: how much of TUN that is. */
-  private void room(Rounds measured, PacketSender sender, byte[] request, Candidate tunnel) {
+  /**
+   * Measures how much of the cost of TUN is the headroom for the tunnel header, which only the
+   * kernel can add at tc.
+   */
+  private void measureHeadroom(
+      PacketTimer measured, PacketSender sender, byte[] request, Candidate tunnel) {
     List<Candidate> candidates =
         List.of(
-            new Candidate("R1", sender.reference("r1_swap"), request),
-            new Candidate("room", sender.reference("r1_room"), Kind.WRAPPED, request),
+            new Candidate("R1", sender.referenceProgram("r1_swap"), request),
+            new Candidate("room", sender.referenceProgram("r1_room"), Kind.ENCAPSULATED, request),
             tunnel);
     measured.establish(candidates, 1);
-    Figures net = measured.atRandom(candidates, 1);
+    Measurements net = measured.atRandom(candidates, 1);
     run.text(
         "R1: %s ns; with room for a header: %s; TUN: %s",
-        net.inner("R1"), net.inner("room"), net.inner("TUN"));
+        net.percentileSpread("R1"), net.percentileSpread("room"), net.percentileSpread("TUN"));
   }
 
   /**
-   * The methods at tc where each packet has a run of its own. In a row a wrapped one has to be
-   * unwrapped, and a program that gives the kernel the tunnel's header cannot wrap it again.
+   * Measures the methods at tc with a separate test run for each packet. In a repeated run, an
+   * encapsulated packet has to be decapsulated again, and a program that passes the tunnel header
+   * to the kernel cannot encapsulate it a second time.
    */
-  private void apart(Rounds measured, List<Candidate> candidates) {
+  private void apart(PacketTimer measured, List<Candidate> candidates) {
     try (Table table =
         run.table("each packet in a run of its own", "DR, ns", "other, ns", "other - DR")) {
       for (String method : List.of("NAT", "TUN")) {
-        Figures net =
+        Measurements net =
             measured.apart(
                 candidates.stream()
                     .filter(c -> c.name().equals("DR") || c.name().equals(method))
                     .map(c -> new Candidate(c.name(), c.program(), c.frame()))
                     .toList());
-        Spread direct = net.inner("DR");
-        Spread other = net.inner(method);
+        Spread direct = net.percentileSpread("DR");
+        Spread other = net.percentileSpread(method);
         table.row(method, direct, other, other.median() - direct.median());
       }
     }

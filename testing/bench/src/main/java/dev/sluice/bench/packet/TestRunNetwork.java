@@ -1,14 +1,15 @@
 package dev.sluice.bench.packet;
 
-import dev.sluice.lab.Host;
 import dev.sluice.lab.Lab;
+import dev.sluice.lab.LabHost;
 import dev.sluice.linux.NetworkNamespace;
-import dev.sluice.linux.process.RealTime;
+import dev.sluice.linux.process.ThreadScheduling;
 import java.util.List;
 
 /**
- * A network namespace for measurements by test-run: the programs ask its routing table, where the
- * clients are behind the default route, whose gateway needs no asking for.
+ * Runs a packet benchmark inside a temporary network namespace, pinned to one processor. The BPF
+ * programs look up routes even under {@code BPF_PROG_TEST_RUN}, so the namespace has a default
+ * route to the clients, and a static neighbor entry for its gateway.
  */
 final class TestRunNetwork {
   private static final String GATEWAY = "192.0.2.254";
@@ -19,7 +20,7 @@ final class TestRunNetwork {
   /** Runs the measurement in there, on one processor. */
   static void around(Runnable measurement) {
     try (Lab lab = Lab.open()) {
-      Host host = lab.segment("outside").join(lab.host("bench"), "192.0.2.1/24");
+      LabHost host = lab.segment("outside").join(lab.host("bench"), "192.0.2.1/24");
       host.sysctl("net.ipv4.ip_forward", "1");
       host.sysctl("net.ipv6.conf.all.forwarding", "1");
       host.ip("addr", "add", "2001:db8::1/64", "dev", "eth0", "nodad");
@@ -32,7 +33,7 @@ final class TestRunNetwork {
           NetworkNamespace.in(
               host.namespaceFile(),
               () -> {
-                RealTime.affinity(List.of(Runtime.getRuntime().availableProcessors() - 1));
+                ThreadScheduling.affinity(List.of(Runtime.getRuntime().availableProcessors() - 1));
                 measurement.run();
                 return "";
               });

@@ -1,8 +1,8 @@
 package dev.sluice.bench.redispatch;
 
-import dev.sluice.bench.redispatch.Farm.Death;
-import dev.sluice.bench.rig.Figures;
-import dev.sluice.bench.rig.Run;
+import dev.sluice.bench.redispatch.RedispatchTestbed.Death;
+import dev.sluice.bench.rig.BenchRun;
+import dev.sluice.bench.rig.Measurements;
 import dev.sluice.bench.rig.Table;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -13,8 +13,10 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 /**
- * Connections that fail or wait, with {@code redispatch} and without. The rows are {@code DR},
- * {@code NAT}, {@code FNAT}, {@code syn_proxy} and {@code haproxy}. Root.
+ * The benchmark {@code redispatch-deaths}: how many new connections fail or have to wait when a
+ * real server dies. It compares sluice with and without {@code redispatch}, which retries a failed
+ * handshake on another server, and HAProxy. The rows are {@code DR}, {@code NAT}, {@code FNAT},
+ * {@code syn_proxy} and {@code haproxy}. Needs root.
  */
 public final class RedispatchBench {
   private static final List<String> KINDS = List.of("DR", "NAT", "FNAT", "syn_proxy");
@@ -29,46 +31,47 @@ public final class RedispatchBench {
    * One of three servers dies under 50 connections a second. The clients mostly wait, so all rows
    * run at once, each in a network of its own.
    */
-  public static void deaths(Run run) {
-    Map<String, Farm> farms = new LinkedHashMap<>();
+  public static void deaths(BenchRun run) {
+    Map<String, RedispatchTestbed> farms = new LinkedHashMap<>();
     try (Table table = run.table("balancer", "death", "failed of 700", "waited a second");
         ExecutorService threads = Executors.newCachedThreadPool()) {
       start(run, farms);
-      Map<String, CompletableFuture<Figures>> rows = new LinkedHashMap<>();
+      Map<String, CompletableFuture<Measurements>> rows = new LinkedHashMap<>();
       farms.forEach((name, farm) ->
           rows.put(name, CompletableFuture.supplyAsync(() -> measure(run, farm), threads)));
       rows.forEach((name, row) -> {
         for (Death death : Death.values()) {
-          Figures figures = row.join();
+          Measurements figures = row.join();
           table.row(
               name, death.text, figures.spread(FAILED + death), figures.spread(WAITED + death));
         }
       });
     } finally {
-      farms.values().forEach(Farm::close);
+      farms.values().forEach(RedispatchTestbed::close);
     }
   }
 
   /** One after the other, so that no start delays a measurement. */
-  private static void start(Run run, Map<String, Farm> farms) {
+  private static void start(BenchRun run, Map<String, RedispatchTestbed> farms) {
     if (run.includes("haproxy")) {
-      farms.computeIfAbsent("HAProxy", _ -> new Farm()).startHaproxy();
+      farms.computeIfAbsent("HAProxy", _ -> new RedispatchTestbed()).startHaproxy();
     }
     for (String kind : KINDS.stream().filter(run::includes).toList()) {
       for (boolean redispatch : List.of(true, false)) {
-        Farm farm = farms.computeIfAbsent(name(kind, redispatch), _ -> new Farm());
+        RedispatchTestbed farm =
+            farms.computeIfAbsent(name(kind, redispatch), _ -> new RedispatchTestbed());
         farm.startSluice(run.launcher(), kind, redispatch);
         farm.awaitAllServers();
       }
     }
   }
 
-  private static Figures measure(Run run, Farm farm) {
-    var figures = new Figures();
-    for (int round = 0; round < run.number(5, 1); round++) {
+  private static Measurements measure(BenchRun run, RedispatchTestbed farm) {
+    var figures = new Measurements();
+    for (int round = 0; round < run.fullOrQuick(5, 1); round++) {
       for (Death death : Death.values()) {
         farm.awaitAllServers();
-        Farm.Tally tally =
+        RedispatchTestbed.Tally tally =
             farm.connect(
                 CONNECTIONS,
                 Duration.ofSeconds(5),

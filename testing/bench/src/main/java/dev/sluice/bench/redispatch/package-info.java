@@ -1,4 +1,7 @@
-/** What clients notice when a real server dies. */
+/**
+ * Measures how many new connections fail or wait when a real server dies, with and without {@code
+ * redispatch}. HAProxy is the reference.
+ */
 @NullMarked
 package dev.sluice.bench.redispatch;
 

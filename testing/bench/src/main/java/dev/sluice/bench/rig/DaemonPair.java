@@ -1,8 +1,8 @@
 package dev.sluice.bench.rig;
 
-import dev.sluice.lab.Director;
-import dev.sluice.lab.Host;
 import dev.sluice.lab.Lab;
+import dev.sluice.lab.LabDirector;
+import dev.sluice.lab.LabHost;
 import dev.sluice.scenarios.DirectorPair;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -13,8 +13,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Two daemons of a checkout, with their shipped JVM options, VRRP and {@code connection_sync}; a
- * real server and a client. It uses only what every release has, so it measures older builds too.
+ * A benchmark fixture with its own lab: two real sluice daemons with VRRP and {@code
+ * connection_sync}, a real server and a client. The daemons have their shipped JVM options and
+ * write a garbage collection log. The fixture uses only features that every release has, so it can
+ * measure older builds too. Its methods block the calling thread.
  */
 public final class DaemonPair extends DirectorPair implements AutoCloseable {
   /** For {@link SyntheticClients}: the server drops their packets, which costs it nothing. */
@@ -23,18 +25,19 @@ public final class DaemonPair extends DirectorPair implements AutoCloseable {
   private static final int API_PORT = 9180;
 
   /** It has the addresses of both servers. */
-  public final Host server = server("server", FIRST_SERVER).address("eth0", SECOND_SERVER + "/24");
+  public final LabHost server =
+      server("server", FIRST_SERVER).address("eth0", SECOND_SERVER + "/24");
 
   /**
    * A pair that is not started yet.
    *
    * @param javaOptions added to the shipped ones
    */
-  public DaemonPair(Run run, String... javaOptions) {
-    super(Lab.open(), new Director.Program.Sluice(run.launcher()));
-    lab.shareMachine();
+  public DaemonPair(BenchRun run, String... javaOptions) {
+    super(Lab.open(), new LabDirector.Program.Sluice(run.launcher()));
+    lab.enableFairShare();
     a.host().exec(run.launcher().toString(), "sync-key", key.toString());
-    for (Director director : both()) {
+    for (LabDirector director : both()) {
       director.environment(
           "SLUICE_JAVA_OPTS",
           String.join(
@@ -126,19 +129,19 @@ public final class DaemonPair extends DirectorPair implements AutoCloseable {
   /** Configures and starts both, and waits until a is the master and they are in sync. */
   public void start(String instanceLines, String blocks) {
     configure(instanceLines, blocks);
-    both().forEach(Director::start);
+    both().forEach(LabDirector::start);
     awaitInSync();
   }
 
   /** The answer of the HTTP API for a path. */
-  public static String get(Director director, String path) {
+  public static String get(LabDirector director, String path) {
     return director
         .host()
         .exec("curl", "-sSf", "--noproxy", "*", "http://127.0.0.1:" + API_PORT + path);
   }
 
   /** The sum of the samples of a metric, scraped by HTTP: {@code sluice_plane_connections}. */
-  public static double metric(Director director, String name) {
+  public static double metric(LabDirector director, String name) {
     return metric(get(director, "/metrics"), name);
   }
 
@@ -152,7 +155,7 @@ public final class DaemonPair extends DirectorPair implements AutoCloseable {
   }
 
   /** The garbage collector's pauses since a daemon started, in milliseconds. */
-  public static List<Double> pauses(Director director) {
+  public static List<Double> pauses(LabDirector director) {
     try (Stream<String> lines = Files.lines(gcLog(director))) {
       return lines
           .filter(line -> line.contains("Pause") && line.endsWith("ms"))
@@ -163,7 +166,7 @@ public final class DaemonPair extends DirectorPair implements AutoCloseable {
     }
   }
 
-  private static Path gcLog(Director director) {
+  private static Path gcLog(LabDirector director) {
     return director.configurationFile().resolveSibling("gc.log");
   }
 

@@ -12,11 +12,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What a daemon holds, by proc(5); sizes are in MB.
+ * A sample of a daemon's memory, threads and file descriptors, read from proc(5). Sizes are in MB.
  *
- * @param resident without the BPF maps, which the kernel does not count there
- * @param peak the most that was ever resident
- * @param wakeUps how often each thread has gone to sleep
+ * @param resident the resident memory, in which the kernel does not count BPF maps
+ * @param peak the maximum resident memory so far
+ * @param maps the memory of the daemon's BPF maps
+ * @param wakeUps the voluntary context switches of each thread
  */
 public record Footprint(
     double resident,
@@ -28,11 +29,11 @@ public record Footprint(
   /** That of a running process. */
   public static Footprint of(LabProcess process) {
     Path proc = Path.of("/proc/" + process.pid());
-    List<String> status = Usage.lines(proc.resolve("status"));
+    List<String> status = CpuUsage.lines(proc.resolve("status"));
     List<Path> descriptors = list(proc.resolve("fdinfo"));
     Map<Long, Long> mapBytes = new HashMap<>();
     for (Path descriptor : descriptors) {
-      List<String> info = Usage.lines(descriptor);
+      List<String> info = CpuUsage.lines(descriptor);
       if (field(info, "map_id") != 0) {
         mapBytes.put(field(info, "map_id"), field(info, "memlock"));
       }
@@ -48,7 +49,7 @@ public record Footprint(
                 Collectors.toMap(
                     task -> task,
                     task ->
-                        field(Usage.lines(task.resolve("status")), "voluntary_ctxt_switches"))));
+                        field(CpuUsage.lines(task.resolve("status")), "voluntary_ctxt_switches"))));
   }
 
   /** The wake-ups since then, without those of threads that have ended. */

@@ -1,16 +1,20 @@
 package dev.sluice.bench.rig;
 
-import dev.sluice.lab.Host;
 import dev.sluice.lab.Lab;
-import dev.sluice.lab.Segment;
+import dev.sluice.lab.LabHost;
+import dev.sluice.lab.VirtualSwitch;
 import dev.sluice.scenarios.Capture;
 import dev.sluice.scenarios.CapturedFrame;
 import java.util.List;
 
-/** A lab with one network, 10.99.0.0/16, whose hosts have numbers; adverts on it are recorded. */
+/**
+ * A benchmark fixture with its own lab and a single network, 10.99.0.0/16. Hosts are identified by
+ * the last byte of their address. A background thread captures the VRRP adverts on the network, so
+ * that benchmarks can time them.
+ */
 public final class Lan implements AutoCloseable {
   public final Lab lab = Lab.open();
-  private final Segment segment = lab.segment("lan");
+  private final VirtualSwitch segment = lab.segment("lan");
   private final Capture wire = Capture.on(lab, segment);
 
   /** It has no hosts yet. */
@@ -22,7 +26,7 @@ public final class Lan implements AutoCloseable {
   }
 
   /** A new host, joined by eth0. */
-  public Host host(String name, int host) {
+  public LabHost host(String name, int host) {
     return segment.join(lab.host(name), address(host) + "/16");
   }
 
@@ -32,13 +36,13 @@ public final class Lan implements AutoCloseable {
   }
 
   /** The longest time between two adverts of a host since a time, in milliseconds. */
-  public double longestGap(int host, long since) {
+  public double maxAdvertGapMillis(int host, long since) {
     List<Long> times = adverts(host, since).stream().map(CapturedFrame.Advert::nanos).toList();
-    long longest = 0;
+    long max = 0;
     for (int i = 1; i < times.size(); i++) {
-      longest = Math.max(longest, times.get(i) - times.get(i - 1));
+      max = Math.max(max, times.get(i) - times.get(i - 1));
     }
-    return longest / 1e6;
+    return max / 1e6;
   }
 
   /** Removes the whole lab. */

@@ -1,10 +1,11 @@
 package dev.sluice.bench.rig;
 
 /**
- * A configuration of many virtual servers, each with ten real servers: by turns behind NAT and by
- * direct routing. The last one, of direct routing, is where a client asks.
+ * Generates a large configuration for benchmarks: many virtual servers with ten real servers each,
+ * alternately with NAT and with direct routing. The last virtual server uses direct routing, and is
+ * the one to which a benchmark's client connects.
  *
- * @param checked a TCP_CHECK for each real server
+ * @param checked whether each real server has a TCP_CHECK
  */
 public record ManyServices(int services, boolean checked) {
   /** The real servers of each. */
@@ -29,9 +30,10 @@ public record ManyServices(int services, boolean checked) {
   }
 
   /**
-   * The blocks of the services.
+   * Returns the {@code virtual_server} blocks.
    *
-   * @param lastWeight the weight of the one real server of the last service that has one
+   * @param lastWeight the weight of the last service's first real server; the service's other
+   *     servers have weight 0
    */
   public String text(int lastWeight) {
     var text = new StringBuilder();
@@ -41,10 +43,10 @@ public record ManyServices(int services, boolean checked) {
       text.append("virtual_server ").append(vip(i)).append(" 80 {\n  lb_algo rr\n  lb_kind ");
       text.append(direct ? "DR" : "NAT").append("\n  protocol TCP\n");
       for (int j = 0; j < REALS; j++) {
-        int place = i * REALS + j;
-        int network = direct ? 0 : 128 + place / 250 % 128;
+        int index = i * REALS + j;
+        int network = direct ? 0 : 128 + index / 250 % 128;
         text.append(
-            "  real_server 10.96.%d.%d 80 {\n    weight ".formatted(network, 1 + place % 250));
+            "  real_server 10.96.%d.%d 80 {\n    weight ".formatted(network, 1 + index % 250));
         text.append(last ? (j == 0 ? lastWeight : 0) : 1).append('\n');
         text.append(checked ? "    TCP_CHECK {\n      connect_timeout 3\n    }\n" : "");
         text.append("  }\n");

@@ -5,11 +5,12 @@ import java.util.Collection;
 import java.util.Locale;
 
 /**
- * The median of some figures, and how far they strayed.
+ * The median and the range of a series of measurements, printed as {@code 123 (100 .. 150)}.
  *
- * @param low the least, or the tenth percentile
- * @param high the most, or the ninetieth percentile
- * @param dots what is printed between them: blanks mark the least and the most
+ * @param low the minimum, or the 10th percentile
+ * @param high the maximum, or the 90th percentile
+ * @param dots the separator between the two; it has spaces for minimum and maximum, and none for
+ *     percentiles
  */
 public record Spread(double low, double median, double high, String dots) {
   /** The spread from the least to the most of these figures; at least one. */
@@ -19,7 +20,7 @@ public record Spread(double low, double median, double high, String dots) {
   }
 
   /** The spread without the tenth at either end, where there are many figures. */
-  public static Spread inner(Collection<Double> figures) {
+  public static Spread ofPercentiles(Collection<Double> figures) {
     double[] sorted = sorted(figures);
     int tenth = sorted.length / 10;
     return new Spread(sorted[tenth], median(sorted), sorted[sorted.length - 1 - tenth], "..");

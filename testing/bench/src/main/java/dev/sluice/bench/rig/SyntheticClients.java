@@ -1,9 +1,9 @@
 package dev.sluice.bench.rig;
 
 import dev.sluice.lab.Await;
-import dev.sluice.lab.Director;
-import dev.sluice.lab.Json;
 import dev.sluice.lab.Lab;
+import dev.sluice.lab.LabDirector;
+import dev.sluice.lab.LenientJson;
 import dev.sluice.linux.NetworkNamespace;
 import dev.sluice.linux.socket.PacketSocket;
 import java.lang.foreign.Arena;
@@ -15,8 +15,9 @@ import java.util.Objects;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Connections of clients that do not exist, to {@link DaemonPair#LOAD_VIP}. Their frames are
- * written straight into a director's switch port, so they cost little beyond the director's work.
+ * A load generator that fakes TCP connections or UDP flows to {@link DaemonPair#LOAD_VIP} at a
+ * constant rate. A thread of its own writes raw frames straight into a director's switch port, and
+ * ignores replies. The load therefore costs little beyond the director's own work.
  */
 public final class SyntheticClients implements AutoCloseable {
   /** The addresses of the clients. */
@@ -48,13 +49,15 @@ public final class SyntheticClients implements AutoCloseable {
   /**
    * The traffic to one port.
    *
-   * @param addresses how many client addresses take turns; each turn has a new source port
+   * @param addresses the number of client addresses that are used in rotation; each rotation uses a
+   *     new source port
    */
   public record Load(Kind kind, int port, int perSecond, long connections, int addresses) {}
 
   private record SwitchPort(int ifindex, long mac) {
-    static SwitchPort of(Director director) {
-      Json link = Json.parse(director.host().ip("-j", "link", "show", "eth0")).items().getFirst();
+    static SwitchPort of(LabDirector director) {
+      LenientJson link =
+          LenientJson.parse(director.host().ip("-j", "link", "show", "eth0")).items().getFirst();
       return new SwitchPort(
           (int) link.get("link_index").number(),
           Long.parseLong(link.get("address").text().replace(":", ""), 16));
@@ -63,7 +66,7 @@ public final class SyntheticClients implements AutoCloseable {
 
   private final Load load;
   private final PacketSocket socket;
-  private final Map<Director, SwitchPort> ports;
+  private final Map<LabDirector, SwitchPort> ports;
   private final MemorySegment memory = Arena.ofAuto().allocate(LENGTH);
   private final ByteBuffer frame = memory.asByteBuffer();
   private final Thread thread = Thread.ofPlatform().name("clients").daemon().unstarted(this::run);
@@ -84,7 +87,7 @@ public final class SyntheticClients implements AutoCloseable {
   }
 
   /** Sends to this director from now on. */
-  public void sendTo(Director director) {
+  public void sendTo(LabDirector director) {
     target = Objects.requireNonNull(ports.get(director));
   }
 
@@ -102,7 +105,7 @@ public final class SyntheticClients implements AutoCloseable {
     long lifetime = load.kind() == Kind.SHORT_TCP ? load.perSecond() : 0;
     long begin = System.nanoTime();
     for (long n = 0; n - lifetime < load.connections() && !thread.isInterrupted(); n++) {
-      while (Run.millisSince(begin) * load.perSecond() < n * 1e3) {
+      while (BenchRun.millisSince(begin) * load.perSecond() < n * 1e3) {
         LockSupport.parkNanos(BATCH_NANOS);
       }
       if (n < load.connections()) {
@@ -153,7 +156,7 @@ public final class SyntheticClients implements AutoCloseable {
   @Override
   public void close() {
     thread.interrupt();
-    Await.until("the clients to stop", Lab.PATIENCE, this::isDone);
+    Await.until("the clients to stop", Lab.AWAIT_TIMEOUT, this::isDone);
     socket.close();
   }
 }

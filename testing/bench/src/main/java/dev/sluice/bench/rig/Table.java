@@ -6,7 +6,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/** A table in Markdown, as docs/reference/performance.md holds them, printed row by row. */
+/**
+ * Prints a benchmark's results as a Markdown table, in the form of docs/reference/performance.md.
+ * Each row is flushed at once, so that a long benchmark shows its progress. {@link BenchRun#table}
+ * creates a table.
+ */
 public final class Table implements AutoCloseable {
   private final PrintStream out;
 

@@ -1,4 +1,7 @@
-/** Thousands of virtual servers: what starting, changing and asking cost. */
+/**
+ * Measures a daemon with thousands of virtual servers: the time of a start, of a reload and of the
+ * listing commands, and their effect on VRRP adverts.
+ */
 @NullMarked
 package dev.sluice.bench.scale;
 

@@ -1,6 +1,6 @@
 package dev.sluice.bench.sync;
 
-import dev.sluice.lab.Host;
+import dev.sluice.lab.LabHost;
 import dev.sluice.lab.LabProcess;
 import dev.sluice.scenarios.JavaProgram;
 import java.io.IOException;
@@ -14,8 +14,9 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Sends back what it gets, on thousands of connections: {@code EchoServer PORT}. A process of its
- * own, as both ends of 10,000 connections are more files than one may have.
+ * A single-threaded TCP echo server, which benchmarks use as a real server: {@code EchoServer
+ * PORT}. It runs as a separate process, because both ends of 10,000 connections would exceed one
+ * process's limit of open files.
  */
 public final class EchoServer {
   private static final int BACKLOG = 4096;
@@ -24,7 +25,7 @@ public final class EchoServer {
   private EchoServer() {}
 
   /** Starts one. */
-  public static LabProcess start(Host host, int port) {
+  public static LabProcess start(LabHost host, int port) {
     LabProcess process =
         host.start(
             "echo",
@@ -44,13 +45,13 @@ public final class EchoServer {
     Selector selector = Selector.open();
     server.register(selector, SelectionKey.OP_ACCEPT);
     System.out.println(READY);
-    ByteBuffer room = ByteBuffer.allocateDirect(1024);
+    ByteBuffer buffer = ByteBuffer.allocateDirect(1024);
     while (selector.isOpen()) {
-      int _ = selector.select(key -> serve(server, key, room));
+      int _ = selector.select(key -> serve(server, key, buffer));
     }
   }
 
-  private static void serve(ServerSocketChannel server, SelectionKey key, ByteBuffer room) {
+  private static void serve(ServerSocketChannel server, SelectionKey key, ByteBuffer buffer) {
     try {
       if (key.isAcceptable()) {
         SocketChannel accepted = server.accept();
@@ -59,7 +60,7 @@ public final class EchoServer {
           accepted.register(key.selector(), SelectionKey.OP_READ);
         }
       } else {
-        echo((SocketChannel) key.channel(), room);
+        echo((SocketChannel) key.channel(), buffer);
       }
     } catch (IOException e) {
       drop(key);
@@ -75,15 +76,15 @@ public final class EchoServer {
     }
   }
 
-  private static void echo(SocketChannel channel, ByteBuffer room) throws IOException {
-    room.clear();
-    if (channel.read(room) < 0) {
+  private static void echo(SocketChannel channel, ByteBuffer buffer) throws IOException {
+    buffer.clear();
+    if (channel.read(buffer) < 0) {
       channel.close();
       return;
     }
-    room.flip();
-    while (room.hasRemaining()) {
-      int _ = channel.write(room);
+    buffer.flip();
+    while (buffer.hasRemaining()) {
+      int _ = channel.write(buffer);
     }
   }
 }

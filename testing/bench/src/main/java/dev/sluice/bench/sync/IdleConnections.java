@@ -1,6 +1,6 @@
 package dev.sluice.bench.sync;
 
-import dev.sluice.lab.Host;
+import dev.sluice.lab.LabHost;
 import dev.sluice.linux.NetworkNamespace;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -9,17 +9,21 @@ import java.nio.channels.SocketChannel;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Thousands of connections to an {@link EchoServer}, which send only when they are tested. */
+/**
+ * Holds thousands of idle TCP connections to an {@link EchoServer}, so that a benchmark can test
+ * whether they survive a failover. A connection sends one byte when it is opened and when it is
+ * tested. The methods block the caller, and the class is not thread-safe.
+ */
 public final class IdleConnections implements AutoCloseable {
-  private static final int PATIENCE_MILLIS = 10_000;
+  private static final int TIMEOUT_MILLIS = 10_000;
 
   private final List<SocketChannel> connections = new ArrayList<>();
 
   /** Holds none yet. */
   public IdleConnections() {}
 
-  /** Opens so many, each with a word to and fro. */
-  public void open(Host from, InetSocketAddress to, int count) throws Exception {
+  /** Opens the given number of connections, and exchanges one byte on each. */
+  public void open(LabHost from, InetSocketAddress to, int count) throws Exception {
     boolean _ =
         NetworkNamespace.in(
             from.namespaceFile(),
@@ -27,9 +31,9 @@ public final class IdleConnections implements AutoCloseable {
               for (int i = 0; i < count; i++) {
                 SocketChannel channel = SocketChannel.open();
                 channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
-                channel.socket().connect(to, PATIENCE_MILLIS);
+                channel.socket().connect(to, TIMEOUT_MILLIS);
                 connections.add(channel);
-                if (!answers(channel)) {
+                if (!responds(channel)) {
                   throw new IOException("connection " + i + " is not answered");
                 }
               }
@@ -41,18 +45,18 @@ public final class IdleConnections implements AutoCloseable {
   int lost() {
     int lost = 0;
     for (SocketChannel channel : connections) {
-      lost += answers(channel) ? 0 : 1;
+      lost += responds(channel) ? 0 : 1;
     }
     return lost;
   }
 
-  /** Whether none is lost; it does not wait for more than one that is. */
-  public boolean allAnswer() {
+  /** Returns whether all connections still respond. Stops at the first connection that does not. */
+  public boolean allRespond() {
     return connections.stream().allMatch(IdleConnections::send)
         && connections.stream().allMatch(IdleConnections::receive);
   }
 
-  private static boolean answers(SocketChannel channel) {
+  private static boolean responds(SocketChannel channel) {
     return send(channel) && receive(channel);
   }
 
@@ -67,7 +71,7 @@ public final class IdleConnections implements AutoCloseable {
 
   private static boolean receive(SocketChannel channel) {
     try {
-      channel.socket().setSoTimeout(PATIENCE_MILLIS);
+      channel.socket().setSoTimeout(TIMEOUT_MILLIS);
       return channel.socket().getInputStream().read() == '?';
     } catch (IOException e) {
       return false;

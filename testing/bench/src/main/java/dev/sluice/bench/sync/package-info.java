@@ -1,4 +1,7 @@
-/** The cost and the use of sharing connections. */
+/**
+ * Measures whether connection sync keeps established connections alive through a failover. Other
+ * benchmarks also use this package's echo server and idle connections.
+ */
 @NullMarked
 package dev.sluice.bench.sync;
 

@@ -17,12 +17,17 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client's end of a connection. It counts as one request, except that each answer in a session
- * does. Every way to close it ends the current request as answered or as failed.
+ * The client's end of one TCP connection or UDP flow in the takeover and pairwise benchmarks. It
+ * sends requests, validates each response and the server that sent it, and counts the result in a
+ * {@link Tally}.
+ *
+ * <p>A short connection counts as one request, whereas each exchange of a long-lived session counts
+ * separately. However the connection ends, the current request is counted as answered or as failed.
+ * A {@link Load} creates the clients, and they run on the thread of the {@link TrafficLoop}.
  */
 abstract sealed class Client permits TcpClient, UdpClient {
-  /** A request takes up to so long, besides its round trips. */
-  static final int LONGEST_MILLIS = 300;
+  /** The maximum time that a request deliberately takes, apart from its round trips. */
+  static final int MAX_REQUEST_MILLIS = 300;
 
   /** Work that can fail as a socket does. */
   interface Step {
@@ -30,12 +35,13 @@ abstract sealed class Client permits TcpClient, UdpClient {
   }
 
   /**
-   * A server has answered; the times are those of {@link System#nanoTime}.
+   * A response of a server. The times are those of {@link System#nanoTime}.
    *
-   * @param firstNanos when the client first came, with persistence; else when it connected
+   * @param firstNanos when the client connected, or with persistence, when it connected for the
+   *     first time
    * @param begunNanos when the request began
    */
-  record Answered(int server, long firstNanos, long begunNanos) {}
+  record Response(int server, long firstNanos, long begunNanos) {}
 
   final Connection connection;
   final Load load;
@@ -43,10 +49,10 @@ abstract sealed class Client permits TcpClient, UdpClient {
   private final NetworkChannel channel;
 
   /** The last answer on this connection, or on the FTP session that it belongs to. */
-  @Nullable Answered lastAnswer;
+  @Nullable Response lastResponse;
 
   byte[] request = new byte[Messages.REQUEST_BYTES];
-  int answers;
+  int responses;
   boolean failed;
   private Tally.Cell cell;
   private long begunNanos;
@@ -77,14 +83,14 @@ abstract sealed class Client permits TcpClient, UdpClient {
   abstract void start();
 
   /** Sends a request; after the answer to the last one, the connection ends. */
-  abstract void ask(boolean last) throws IOException;
+  abstract void sendRequest(boolean last) throws IOException;
 
   /** Fails the current request if it has taken too long. */
   abstract void expire(long nowNanos);
 
   /** Sends the next request of a session after a pause, unless the connection has ended by then. */
-  void askLater(int millis, boolean last) {
-    later(millis, () -> ask(last));
+  void sendRequestLater(int millis, boolean last) {
+    later(millis, () -> sendRequest(last));
   }
 
   /** Begins a request unless one is under way. */
@@ -99,7 +105,7 @@ abstract sealed class Client permits TcpClient, UdpClient {
 
   void completeRequest() {
     waiting = false;
-    cell.onAnswer(System.nanoTime() - begunNanos);
+    cell.onResponse(System.nanoTime() - begunNanos);
   }
 
   /** Whether a request that began before this time still has no answer. */
@@ -108,29 +114,29 @@ abstract sealed class Client permits TcpClient, UdpClient {
   }
 
   /** Checks every byte of an answer, and the server that it came from. */
-  Optional<Failure> check(byte[] answer) {
+  Optional<Failure> check(byte[] response) {
     Target target = connection.target();
-    if (!waiting || !Messages.isAnswerTo(answer, request)) {
+    if (!waiting || !Messages.isResponseTo(response, request)) {
       return Optional.of(failure(Outcome.WRONG_ANSWER, "not the answer to this request"));
     }
-    if (Messages.proxyVersionOf(answer) != target.proxyVersion()) {
-      String why = "the server got PROXY version " + Messages.proxyVersionOf(answer);
+    if (Messages.proxyVersionOf(response) != target.proxyVersion()) {
+      String why = "the server got PROXY version " + Messages.proxyVersionOf(response);
       return Optional.of(failure(Outcome.WRONG_ANSWER, why));
     }
     if (target.showsClient()
-        && !Arrays.equals(Messages.clientOf(answer), Messages.client(connection.from()))) {
+        && !Arrays.equals(Messages.clientOf(response), Messages.client(connection.from()))) {
       return Optional.of(failure(Outcome.WRONG_ANSWER, "the server saw another client"));
     }
     boolean remembered =
-        answers == 0 && target.isPersistent() && connection.origin() != Origin.FTP_DATA;
-    Answered before = remembered ? load.lastAnswerTo(connection) : lastAnswer;
+        responses == 0 && target.isPersistent() && connection.origin() != Origin.FTP_DATA;
+    Response before = remembered ? load.lastResponseTo(connection) : lastResponse;
     long first = before == null ? openedNanos : Math.min(before.firstNanos(), openedNanos);
-    var now = new Answered(Messages.serverOf(answer), first, begunNanos);
+    var now = new Response(Messages.serverOf(response), first, begunNanos);
     if (remembered) {
       load.remember(connection, now);
     }
-    answers++;
-    lastAnswer = now;
+    responses++;
+    lastResponse = now;
     if (before == null || before.server() == now.server()) {
       return Optional.empty();
     }
@@ -144,9 +150,9 @@ abstract sealed class Client permits TcpClient, UdpClient {
   Failure failure(Outcome outcome, String why) {
     return new Failure(
         outcome,
-        "%s, after %d answers".formatted(why, answers),
+        "%s, after %d answers".formatted(why, responses),
         connection,
-        lastAnswer == null ? 0 : lastAnswer.server(),
+        lastResponse == null ? 0 : lastResponse.server(),
         openedNanos,
         begunNanos);
   }
@@ -165,7 +171,7 @@ abstract sealed class Client permits TcpClient, UdpClient {
   }
 
   void later(int millis, Step step) {
-    load.loop.after(millis * Loop.MILLISECOND, () -> attempt(Outcome.RESET, step));
+    load.loop.after(millis * TrafficLoop.MILLISECOND, () -> attempt(Outcome.RESET, step));
   }
 
   void attempt(Outcome ifItFails, Step step) {

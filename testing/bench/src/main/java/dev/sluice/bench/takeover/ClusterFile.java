@@ -10,7 +10,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 
-/** The one file of both directors in the pairwise test. It keeps the defaults of a cluster. */
+/**
+ * Generates the configuration file that both directors share in the pairwise test. Each {@link
+ * Service} becomes a {@code virtual_server} with the keywords for its {@link Features}. Everything
+ * else keeps the defaults of a {@code cluster} block.
+ */
 final class ClusterFile {
   /** Well above the clients' usual rates, so that a limit may delay a burst but never fail it. */
   private static final int MAX_NEW_CONNECTIONS = 500;
@@ -48,9 +52,9 @@ final class ClusterFile {
     List<String> lines = new ArrayList<>();
     lines.add("name " + service.name());
     lines.add("lb_kind " + features.method().keyword);
-    lines.add("lb_algo " + word(features.scheduler()));
+    lines.add("lb_algo " + keyword(features.scheduler()));
     if (features.scheduler() == Scheduler.SH || features.scheduler() == Scheduler.MH) {
-      lines.add(word(features.scheduler()) + "-fallback");
+      lines.add(keyword(features.scheduler()) + "-fallback");
     }
     if (service.isPersistent()) {
       lines.add("persistence_timeout 600");
@@ -74,7 +78,7 @@ final class ClusterFile {
       for (int port : service.ports()) {
         lines.add(
             "match destination %s protocol %s port %d"
-                .formatted(service.vip(), word(features.protocol()), port));
+                .formatted(service.vip(), keyword(features.protocol()), port));
       }
     }
     lines.add(realServer(service, 1, weight));
@@ -108,7 +112,7 @@ final class ClusterFile {
     return head + " {\n" + body.indent(2) + "}\n";
   }
 
-  private static String word(Enum<?> value) {
+  private static String keyword(Enum<?> value) {
     return value.name().toLowerCase(Locale.ROOT);
   }
 }

@@ -10,7 +10,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.IntFunction;
 
-/** The clients of a {@link Matrix}: TCP connections from ports that the kernel chooses. */
+/**
+ * The client load of the takeover benchmark ({@link TakeoverMatrix}). For each {@link MatrixColumn}
+ * it opens short TCP connections at a fixed rate, and keeps a few long-lived ones busy. The kernel
+ * chooses the source ports. It runs on the thread of the {@link TrafficLoop}.
+ */
 final class ColumnLoad extends Load {
   /** New connections a second for each column, shared between the families. */
   static final int RATE = 300;
@@ -24,12 +28,13 @@ final class ColumnLoad extends Load {
   private static final int ACTIVE_CLIENTS = 100;
 
   /** A column in one family, with the addresses of its clients by their numbers. */
-  record Service(Column column, InetSocketAddress address, IntFunction<InetAddress> clients) {}
+  record Service(
+      MatrixColumn column, InetSocketAddress address, IntFunction<InetAddress> clients) {}
 
   private List<Service> services = List.of();
   private int rounds;
 
-  ColumnLoad(Loop loop, Duration timeout) {
+  ColumnLoad(TrafficLoop loop, Duration timeout) {
     super(loop, timeout);
   }
 
@@ -65,9 +70,9 @@ final class ColumnLoad extends Load {
   @Override
   void onClosed(Client client) {
     if (client.connection.kind() == Kind.KEEP_ALIVE) {
-      // Not at once: a refused connection would be replaced without end.
+      // Reconnect after a delay, or a refused connection would be replaced in an endless loop.
       laterUnlessStopped(
-          Client.LONGEST_MILLIS,
+          Client.MAX_REQUEST_MILLIS,
           () ->
               services.stream()
                   .filter(service -> service.address().equals(client.connection.to()))

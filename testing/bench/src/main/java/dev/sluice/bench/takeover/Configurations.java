@@ -3,7 +3,10 @@ package dev.sluice.bench.takeover;
 import java.nio.file.Path;
 import java.util.List;
 
-/** The files of the directors in a {@link Network}. */
+/**
+ * Generates the configuration files of the directors in a {@link Network}: for sluice, and for
+ * keepalived with HAProxy as the reference. {@link ClusterFile} reuses some of the blocks.
+ */
 final class Configurations {
   private Configurations() {}
 
@@ -11,11 +14,11 @@ final class Configurations {
    * The README's file, with an instance for each family and a service for each column. The
    * directors know each other by the first family.
    */
-  static String sluice(List<Family> families, List<Column> columns, Path key, int weight) {
+  static String sluice(List<Family> families, List<MatrixColumn> columns, Path key, int weight) {
     var text = new StringBuilder(cluster(families.getFirst(), key));
     for (Family family : families) {
       text.append(instance(family, "", List.of(family.vip())));
-      for (Column column : columns) {
+      for (MatrixColumn column : columns) {
         text.append(
             """
             virtual_server %1$s %2$d {
@@ -73,13 +76,16 @@ final class Configurations {
     }
     """
         .formatted(
-            family.word(),
+            family.optionName(),
             lines,
             String.join("\n    ", vips.stream().map(family::withLength).toList()),
             family.withLength(family.gateway()));
   }
 
-  /** It connects from the address with this number: the servers take the VIP for their own. */
+  /**
+   * Returns HAProxy's configuration. HAProxy connects from the director's address with this number,
+   * because the servers treat the VIP as their own address.
+   */
   static String haproxy(List<Family> families, int number) {
     var text =
         new StringBuilder(
@@ -104,11 +110,11 @@ final class Configurations {
             server web2 %5$s:%3$d check
           """
               .formatted(
-                  family.word(),
+                  family.optionName(),
                   family.vip(),
-                  Column.HAPROXY.port(),
-                  Column.HAPROXY.server(family, 1),
-                  Column.HAPROXY.server(family, 2),
+                  MatrixColumn.HAPROXY.port(),
+                  MatrixColumn.HAPROXY.server(family, 1),
+                  MatrixColumn.HAPROXY.server(family, 2),
                   family.front + number));
     }
     return text.toString();

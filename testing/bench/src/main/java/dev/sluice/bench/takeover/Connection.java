@@ -5,11 +5,18 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Locale;
 
-/** A TCP connection or UDP flow that a client opens. Port 0 in {@code from} is any free port. */
+/**
+ * Describes a TCP connection or UDP flow that a {@link Client} opens: its service, its traffic
+ * pattern, its relation to earlier connections, and its addresses. Port 0 in {@code from} means any
+ * free port.
+ */
 record Connection(
     Target target, Kind kind, Origin origin, InetSocketAddress from, InetSocketAddress to) {
 
-  /** Who is silent during a request; that decides who meets a new master first. */
+  /**
+   * The traffic pattern, defined by which side is silent during a request. That decides whose
+   * packet reaches a new master first.
+   */
   enum Kind {
     /** The server, before its answer. */
     WAIT,

@@ -2,7 +2,7 @@ package dev.sluice.bench.takeover;
 
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 
-import dev.sluice.lab.Host;
+import dev.sluice.lab.LabHost;
 import dev.sluice.linux.MacAddress;
 import dev.sluice.linux.socket.PacketSocket;
 import java.lang.foreign.Arena;
@@ -10,9 +10,12 @@ import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 
 /**
- * Connects the clients to the router, and delays what they send: not every kernel has netem. Their
- * gateway has a MAC address that nobody owns. The line reads the frames for it as they leave, and
- * sends them again to the router's.
+ * Connects the clients' host to the router, and delays its frames by 20 ms to give the lab a
+ * realistic round-trip time. It replaces netem, which not every kernel has.
+ *
+ * <p>The clients' gateway has a MAC address that no interface owns. The delay line reads the frames
+ * for that address from a packet socket as they leave, and later sends them again to the router's
+ * MAC address. It runs on the thread of the {@link TrafficLoop}.
  */
 final class DelayLine implements AutoCloseable {
   static final int ROUND_TRIP_MILLIS = 20;
@@ -22,12 +25,12 @@ final class DelayLine implements AutoCloseable {
   private final byte[] nobody = MacAddress.parse(NOBODY).bytes();
   private final byte[] router = MacAddress.parse(ROUTER).bytes();
   private final MemorySegment buffer = Arena.ofAuto().allocate(2048);
-  private final Loop loop;
+  private final TrafficLoop loop;
   private final int ifindex;
   private final PacketSocket socket;
 
   /** The loop runs in the namespace of {@code clients}. */
-  DelayLine(Network network, Host clients, Loop loop) {
+  DelayLine(Network network, LabHost clients, TrafficLoop loop) {
     this.loop = loop;
     Network.ip(
         network.router,
@@ -44,7 +47,7 @@ final class DelayLine implements AutoCloseable {
     loop.execute(() -> loop.always(this::receive));
   }
 
-  private static void route(Host router, Host clients, Family family) {
+  private static void route(LabHost router, LabHost clients, Family family) {
     Network.ip(
         router,
         family,
@@ -71,7 +74,7 @@ final class DelayLine implements AutoCloseable {
       byte[] frame = buffer.asSlice(0, bytes).toArray(JAVA_BYTE);
       if (Arrays.equals(frame, 0, nobody.length, nobody, 0, nobody.length)) {
         System.arraycopy(router, 0, frame, 0, router.length);
-        loop.after(ROUND_TRIP_MILLIS * Loop.MILLISECOND, () -> send(frame));
+        loop.after(ROUND_TRIP_MILLIS * TrafficLoop.MILLISECOND, () -> send(frame));
       }
     }
   }

@@ -3,12 +3,15 @@ package dev.sluice.bench.takeover;
 import java.net.InetAddress;
 import java.util.Locale;
 
-/** An address family, with its addresses in the {@link Network}. */
+/** IPv4 or IPv6, with the addresses that the benchmark's {@link Network} uses in that family. */
 enum Family {
   IPV4("192.0.2.", "198.51.100.", "203.0.113.", "198.18.0.0/16", 24),
   IPV6("2001:db8::", "2001:db8:b::", "2001:db8:a::", "2001:db8:c::/112", 64);
 
-  /** The beginnings of the addresses: the VIP's network, NAT's servers, the clients' uplink. */
+  /**
+   * The address prefix of the VIP's network. {@code back} is the prefix of the servers behind NAT,
+   * and {@code uplink} that of the link between the clients and the router.
+   */
   final String front;
 
   final String back;
@@ -26,7 +29,7 @@ enum Family {
   }
 
   /** Its name for {@code --only}, and that of its VRRP instance. */
-  String word() {
+  String optionName() {
     return name().toLowerCase(Locale.ROOT);
   }
 

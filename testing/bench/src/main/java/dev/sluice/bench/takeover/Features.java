@@ -10,7 +10,11 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** One value of each feature that the pairwise test combines in a service. */
+/**
+ * The feature combination of one service in the pairwise test, with one value for each feature.
+ * Testing all combinations would take too long, so {@link #coveringAllPairs} picks a small set in
+ * which every supported pair of values occurs at least once.
+ */
 record Features(
     Method method,
     Family family,
@@ -211,7 +215,7 @@ record Features(
   @Override
   public String toString() {
     return values().stream()
-        .map(Selection::word)
+        .map(Selection::optionName)
         .filter(name -> Stream.of("no-", "not-").noneMatch(name::startsWith))
         .collect(Collectors.joining(" "));
   }

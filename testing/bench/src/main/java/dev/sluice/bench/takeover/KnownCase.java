@@ -6,13 +6,14 @@ import dev.sluice.bench.takeover.Tally.Failure;
 import dev.sluice.bench.takeover.Tally.Outcome;
 import dev.sluice.bench.takeover.Timeline.Condition;
 import dev.sluice.bench.takeover.Timeline.Period;
-import dev.sluice.lab.Json;
+import dev.sluice.lab.LenientJson;
 import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * What the pairwise test accepts because the documentation says so. Each case has a row with its
- * source in docs/development/pairwise.md#documented-cases.
+ * A failure that the pairwise test accepts, because the manual documents it as a limit. The static
+ * methods match a failure against the {@link Timeline} of injected events. Each case has a row with
+ * its source in docs/development/pairwise.md#documented-cases.
  */
 enum KnownCase {
   CONNECTION_OF_A_DEAD_SERVER,
@@ -30,12 +31,12 @@ enum KnownCase {
   SECOND_CONNECTIONS_DROPPED;
 
   /** How long a packet may be under way, on a busy machine. */
-  private static final long TRANSIT_NANOS = 200 * Loop.MILLISECOND;
+  private static final long TRANSIT_NANOS = 200 * TrafficLoop.MILLISECOND;
 
   /** A flow is sent to the peer after half a second, with its next datagram. */
-  private static final long YOUNG_NANOS = 2000 * Loop.MILLISECOND;
+  private static final long YOUNG_NANOS = 2000 * TrafficLoop.MILLISECOND;
 
-  /** The case that explains a failed request; empty: it is a fault. */
+  /** Returns the case that explains a failed request, or empty if the failure is a finding. */
   static Optional<KnownCase> of(Failure failure, Timeline timeline) {
     var service = (Service) failure.connection().target();
     if (failure.outcome() == Outcome.WRONG_ANSWER) {
@@ -110,7 +111,7 @@ enum KnownCase {
   }
 
   /** The case that explains a problem in {@code status} after the traffic has ended. */
-  static Optional<KnownCase> ofProblem(Json problem) {
+  static Optional<KnownCase> ofProblem(LenientJson problem) {
     String code = problem.get("code").text();
     if (code.equals("packets_dropped") && problem.get("summary").text().contains("(collision)")) {
       return Optional.of(SECOND_CONNECTIONS_DROPPED);

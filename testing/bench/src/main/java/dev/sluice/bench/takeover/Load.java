@@ -11,8 +11,10 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All clients. They open connections by the clock, whatever has become of the earlier ones; a
- * subclass decides which. Used on the thread of the {@link Loop}.
+ * The base class of the load generators that create and own the {@link Client}s. The load is
+ * open-loop: connections are opened at a fixed rate, whatever has happened to earlier ones, and a
+ * subclass decides which. The class also times out requests, and remembers the server of each
+ * persistent client. It is used on the thread of the {@link TrafficLoop}.
  */
 abstract sealed class Load permits ColumnLoad, MixedLoad {
   private static final Duration MAX_EXPIRY_INTERVAL = Duration.ofMillis(400);
@@ -23,20 +25,20 @@ abstract sealed class Load permits ColumnLoad, MixedLoad {
     }
   }
 
-  final Loop loop;
+  final TrafficLoop loop;
   final Duration timeout;
   final SplittableRandom random = new SplittableRandom(1);
 
-  private final Map<PersistentClient, Client.Answered> lastServers = new HashMap<>();
+  private final Map<PersistentClient, Client.Response> lastServers = new HashMap<>();
   private final Set<Client> open = new HashSet<>();
   private Tally tally = new Tally();
   private boolean stopped = true;
   private long intervalNanos;
   private long nextNanos;
-  private long lastTurnNanos;
+  private long lastIterationNanos;
 
-  /** Clients that give a request over TCP up after {@code timeout}; none asks yet. */
-  Load(Loop loop, Duration timeout) {
+  /** Creates a stopped load, whose TCP requests fail after {@code timeout}. */
+  Load(TrafficLoop loop, Duration timeout) {
     this.loop = loop;
     this.timeout = timeout;
     loop.execute(() -> {
@@ -51,9 +53,13 @@ abstract sealed class Load permits ColumnLoad, MixedLoad {
   /** A client is about to send its first request. */
   void onConnected(Client client) {}
 
-  /** A session has its answer. By default it asks again after a pause, a last time once stopped. */
+  /**
+   * Handles a session that has received its response. By default, the client sends another request
+   * after a random delay, which is its last one if the load has been stopped.
+   */
   void onIdle(Client client) {
-    client.later(random.nextInt(3 * Client.LONGEST_MILLIS), () -> client.ask(isStopped()));
+    client.later(
+        random.nextInt(3 * Client.MAX_REQUEST_MILLIS), () -> client.sendRequest(isStopped()));
   }
 
   /** A connection has ended, for whatever reason. */
@@ -64,7 +70,7 @@ abstract sealed class Load permits ColumnLoad, MixedLoad {
     stopped = false;
     intervalNanos = nanos;
     nextNanos = System.nanoTime();
-    lastTurnNanos = nextNanos;
+    lastIterationNanos = nextNanos;
     return nextTally();
   }
 
@@ -109,7 +115,7 @@ abstract sealed class Load permits ColumnLoad, MixedLoad {
   /** Runs a task after a pause, unless the clients have been stopped by then. */
   void laterUnlessStopped(int millis, Runnable task) {
     loop.after(
-        millis * Loop.MILLISECOND,
+        millis * TrafficLoop.MILLISECOND,
         () -> {
           if (!stopped) {
             task.run();
@@ -118,11 +124,11 @@ abstract sealed class Load permits ColumnLoad, MixedLoad {
   }
 
   /** The last answer to a persistent client's first request on a connection; null: none yet. */
-  Client.@Nullable Answered lastAnswerTo(Connection connection) {
+  Client.@Nullable Response lastResponseTo(Connection connection) {
     return lastServers.get(PersistentClient.of(connection));
   }
 
-  void remember(Connection connection, Client.Answered answered) {
+  void remember(Connection connection, Client.Response answered) {
     lastServers.put(PersistentClient.of(connection), answered);
   }
 
@@ -131,8 +137,8 @@ abstract sealed class Load permits ColumnLoad, MixedLoad {
       return;
     }
     long now = System.nanoTime();
-    tally.longestPauseNanos = Math.max(tally.longestPauseNanos, now - lastTurnNanos);
-    lastTurnNanos = now;
+    tally.maxPauseNanos = Math.max(tally.maxPauseNanos, now - lastIterationNanos);
+    lastIterationNanos = now;
     for (; nextNanos <= now; nextNanos += intervalNanos) {
       openNext();
     }

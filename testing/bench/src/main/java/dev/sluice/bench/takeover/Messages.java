@@ -5,13 +5,16 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * What clients and servers exchange. A request has the server's waiting time and a random number;
- * its answer has the server's number, the version of the PROXY header, the client as the server saw
- * it, and the request itself. So a client knows every byte that it must get.
+ * Encodes and decodes the fixed-size messages between the benchmark's clients and servers.
+ *
+ * <p>A request has the time for which the server is to wait, a flag for the last request, and a
+ * random number. The response has the server's number, the version of the PROXY header, the
+ * client's address as the server saw it, and a copy of the request. A client can therefore validate
+ * every byte that it receives.
  */
 final class Messages {
   static final int REQUEST_BYTES = 200;
-  static final int ANSWER_BYTES = 1000;
+  static final int RESPONSE_BYTES = 1000;
 
   /** The port, and an address that begins at the same place in both families. */
   private static final int CLIENT_BYTES = 18;
@@ -48,8 +51,8 @@ final class Messages {
     return client(address.getPort(), address.getAddress().getAddress());
   }
 
-  static byte[] answer(int server, ProxyHeader header, byte[] request) {
-    return ByteBuffer.allocate(ANSWER_BYTES)
+  static byte[] response(int server, ProxyHeader header, byte[] request) {
+    return ByteBuffer.allocate(RESPONSE_BYTES)
         .put((byte) server)
         .put((byte) header.version())
         .put(header.client())
@@ -58,12 +61,12 @@ final class Messages {
   }
 
   /** Whether these bytes are a whole answer to the request, by any server for any client. */
-  static boolean isAnswerTo(byte[] answer, byte[] request) {
-    if (answer.length != ANSWER_BYTES) {
+  static boolean isResponseTo(byte[] response, byte[] request) {
+    if (response.length != RESPONSE_BYTES) {
       return false;
     }
-    var header = new ProxyHeader(proxyVersionOf(answer), clientOf(answer));
-    return Arrays.equals(answer, answer(serverOf(answer), header, request));
+    var header = new ProxyHeader(proxyVersionOf(response), clientOf(response));
+    return Arrays.equals(response, response(serverOf(response), header, request));
   }
 
   /** Takes the first bytes out of a buffer that is being filled. */
@@ -73,15 +76,15 @@ final class Messages {
     return taken;
   }
 
-  static int proxyVersionOf(byte[] answer) {
-    return answer[1];
+  static int proxyVersionOf(byte[] response) {
+    return response[1];
   }
 
-  static int serverOf(byte[] answer) {
-    return answer[0];
+  static int serverOf(byte[] response) {
+    return response[0];
   }
 
-  static byte[] clientOf(byte[] answer) {
-    return Arrays.copyOfRange(answer, CLIENT_AT, REQUEST_AT);
+  static byte[] clientOf(byte[] response) {
+    return Arrays.copyOfRange(response, CLIENT_AT, REQUEST_AT);
   }
 }

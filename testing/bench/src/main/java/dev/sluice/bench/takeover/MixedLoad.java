@@ -15,8 +15,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * The clients of the pairwise test: TCP, UDP and FTP. They choose their source ports themselves, so
- * a port is used twice only on purpose, and a report can say how.
+ * The client load of the pairwise test: TCP, UDP and FTP-like sessions to all services. The clients
+ * choose their source ports themselves, so a port is reused or shared only on purpose, and a report
+ * can say how. The load keeps a history of ended connections as evidence. It runs on the thread of
+ * the {@link TrafficLoop}.
  */
 final class MixedLoad extends Load {
   /** Connections a second from new ports, for all services together. */
@@ -52,10 +54,10 @@ final class MixedLoad extends Load {
   /** Open connections whose source port a second connection has taken. */
   private final Set<Client> sharing = new HashSet<>();
 
-  private int turns;
+  private int iterations;
   private int ports;
 
-  MixedLoad(Loop loop, List<Service> services) {
+  MixedLoad(TrafficLoop loop, List<Service> services) {
     this.services = services;
     super(loop, TIMEOUT);
   }
@@ -76,12 +78,13 @@ final class MixedLoad extends Load {
 
   @Override
   void openNext() {
-    Service service = services.get(turns++ % services.size());
+    Service service = services.get(iterations++ % services.size());
     openFromNewPort(service, service.isFtp() ? Kind.FTP_LOGIN : any(Kind.SHORT));
   }
 
   private void openFromNewPort(Service service, Kind kind) {
-    int client = turns / services.size() / CONNECTIONS_PER_CLIENT + random.nextInt(ACTIVE_CLIENTS);
+    int client =
+        iterations / services.size() / CONNECTIONS_PER_CLIENT + random.nextInt(ACTIVE_CLIENTS);
     var from = new InetSocketAddress(service.features().family().client(client), nextPort());
     add(create(service, kind, Origin.NEW_PORT, from, any(service.entryPorts())));
   }
@@ -104,7 +107,9 @@ final class MixedLoad extends Load {
   @Override
   void onConnected(Client client) {
     Connection first = client.connection;
-    if (first.kind().isSession() || first.origin() == Origin.SHARED_PORT || !by(SHARED_PERCENT)) {
+    if (first.kind().isSession()
+        || first.origin() == Origin.SHARED_PORT
+        || !chance(SHARED_PERCENT)) {
       return;
     }
     var own = (Service) first.target();
@@ -114,7 +119,7 @@ final class MixedLoad extends Load {
             .filter(other -> !other.equals(own) && !other.isFtp())
             .filter(other -> !own.hasAmbiguousRepliesWith(other))
             .toList();
-    boolean sameService = own.ports().size() > 1 && (others.isEmpty() || by(70));
+    boolean sameService = own.ports().size() > 1 && (others.isEmpty() || chance(70));
     if (!sameService && others.isEmpty()) {
       return;
     }
@@ -137,7 +142,7 @@ final class MixedLoad extends Load {
     }
     var from = new InetSocketAddress(client.connection.from().getAddress(), nextPort());
     Client data = create(service, any(Kind.SHORT), Origin.FTP_DATA, from, any(service.ports()));
-    data.lastAnswer = client.lastAnswer;
+    data.lastResponse = client.lastResponse;
     sessions.put(data, client);
     add(data);
   }
@@ -146,7 +151,7 @@ final class MixedLoad extends Load {
   void onClosed(Client client) {
     Connection connection = client.connection;
     var service = (Service) connection.target();
-    int server = client.lastAnswer == null ? 0 : client.lastAnswer.server();
+    int server = client.lastResponse == null ? 0 : client.lastResponse.server();
     history
         .computeIfAbsent(connection.from(), _ -> new CopyOnWriteArrayList<>())
         .add(new Ended(connection, server, client.failed, client.openedNanos, System.nanoTime()));
@@ -154,13 +159,14 @@ final class MixedLoad extends Load {
     Client session = sessions.remove(client);
     if (session != null && (session.connection.kind() == Kind.FTP_LOGIN || client.failed)) {
       // After a failed transfer the client logs in again: its session's server may be gone.
-      session.askLater(0, true);
+      session.sendRequestLater(0, true);
     } else if (session != null) {
       super.onIdle(session);
     } else if (connection.kind() == Kind.KEEP_ALIVE) {
-      // Not at once: a refused connection would be replaced without end.
-      laterUnlessStopped(Client.LONGEST_MILLIS, () -> openFromNewPort(service, Kind.KEEP_ALIVE));
-    } else if (!shared && !client.failed && by(REUSED_PERCENT)) {
+      // Reconnect after a delay, or a refused connection would be replaced in an endless loop.
+      laterUnlessStopped(
+          Client.MAX_REQUEST_MILLIS, () -> openFromNewPort(service, Kind.KEEP_ALIVE));
+    } else if (!shared && !client.failed && chance(REUSED_PERCENT)) {
       reuseLater(service, connection);
     }
   }
@@ -174,7 +180,7 @@ final class MixedLoad extends Load {
         () -> add(create(service, ended.kind(), Origin.REUSED_PORT, ended.from(), port)));
   }
 
-  private boolean by(int percent) {
+  private boolean chance(int percent) {
     return random.nextInt(100) < percent;
   }
 

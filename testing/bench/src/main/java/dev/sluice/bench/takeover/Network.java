@@ -1,11 +1,11 @@
 package dev.sluice.bench.takeover;
 
-import dev.sluice.lab.Command;
-import dev.sluice.lab.Host;
+import dev.sluice.lab.ExternalCommand;
 import dev.sluice.lab.Lab;
-import dev.sluice.lab.Segment;
+import dev.sluice.lab.LabHost;
+import dev.sluice.lab.VirtualSwitch;
 import dev.sluice.linux.NetworkNamespace;
-import dev.sluice.linux.process.RealTime;
+import dev.sluice.linux.process.ThreadScheduling;
 import java.net.InetSocketAddress;
 import java.nio.channels.DatagramChannel;
 import java.nio.channels.NetworkChannel;
@@ -15,12 +15,14 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * Two directors and two servers on two segments, and a router. NAT's servers answer through a
- * gateway on the back segment, which moves with the VIP.
+ * The lab network of the takeover and pairwise benchmarks: a router, two directors and two servers,
+ * in network namespaces on two segments. The clients are behind the router. With NAT, the servers
+ * reply through a gateway address on the back segment, which moves with the VIP. The benchmark's
+ * thread builds the network and cuts its links.
  *
  * <pre>
  * router (.1) -- front: lb1 (.11), lb2 (.12), web1 (.21), web2 (.22), VIP (.10)
- *                back:  the same four machines, gateway (.1)
+ *                back:  the same four hosts, gateway (.1)
  * </pre>
  */
 final class Network {
@@ -28,16 +30,16 @@ final class Network {
 
   final Lab lab;
   final List<Family> families;
-  final Segment front;
-  final Segment back;
-  final Host router;
-  final List<Host> directors;
-  final List<Host> servers;
+  final VirtualSwitch front;
+  final VirtualSwitch back;
+  final LabHost router;
+  final List<LabHost> directors;
+  final List<LabHost> servers;
 
   Network(Lab lab, List<Family> families) {
     this.lab = lab;
     this.families = families;
-    lab.shareMachine();
+    lab.enableFairShare();
     front = lab.segment("front");
     back = lab.segment("back");
     router = forwarding(host("router"));
@@ -50,20 +52,20 @@ final class Network {
   }
 
   /** A host whose IPv6 addresses can be used at once. */
-  Host host(String name) {
-    Host host = lab.host(name);
+  LabHost host(String name) {
+    LabHost host = lab.host(name);
     host.sysctl("net.ipv6.conf.default.accept_dad", "0");
     return host;
   }
 
-  private static Host forwarding(Host host) {
+  private static LabHost forwarding(LabHost host) {
     host.sysctl("net.ipv4.ip_forward", "1");
     host.sysctl("net.ipv6.conf.all.forwarding", "1");
     return host;
   }
 
-  private Host joined(String name, int number) {
-    Host host = host(name);
+  private LabHost joined(String name, int number) {
+    LabHost host = host(name);
     front.join(host, "eth0", Family.IPV4.withLength(Family.IPV4.front + number));
     back.join(host, "eth1", Family.IPV4.withLength(Family.IPV4.back + number));
     for (Family family : families) {
@@ -83,8 +85,8 @@ final class Network {
     return host;
   }
 
-  private Host server(int number) {
-    Host host = joined("web" + number, 20 + number);
+  private LabHost server(int number) {
+    LabHost host = joined("web" + number, 20 + number);
     for (Family family : families) {
       ip(
           host,
@@ -101,7 +103,7 @@ final class Network {
 
   /** Puts a VIP on the loopback of both servers, as direct routing and tunnels need. */
   void hideOnServers(Family family, String vip) {
-    for (Host server : servers) {
+    for (LabHost server : servers) {
       if (family == Family.IPV4) {
         server.hideVip(vip);
       } else {
@@ -111,27 +113,30 @@ final class Network {
   }
 
   /** Adds the clients' machine behind the router, and starts the thread of clients and servers. */
-  Loop connectClients() {
-    Host clients = host("clients");
-    var loop = new Loop(() -> enter(clients));
+  TrafficLoop connectClients() {
+    LabHost clients = host("clients");
+    var loop = new TrafficLoop(() -> enter(clients));
     var line = new DelayLine(this, clients, loop);
     lab.onClose("the delay line", line::close);
     lab.onClose("the clients and servers", loop::close);
     return loop;
   }
 
-  /** Clients are other machines, so a daemon that starts must not hold them up. */
-  private static void enter(Host clients) {
+  /**
+   * Moves this thread into the clients' namespace, and raises its priority. Real clients run on
+   * other hosts, so a starting daemon must not delay them.
+   */
+  private static void enter(LabHost clients) {
     NetworkNamespace.enter(clients.namespaceFile());
     boolean _ =
-        RealTime.isSafe()
-            ? RealTime.roundRobin(1) && RealTime.hastenPauses(1)
-            : RealTime.lowestNice();
+        ThreadScheduling.isSafe()
+            ? ThreadScheduling.roundRobin(1) && ThreadScheduling.prioritizeJvmThreads(1)
+            : ThreadScheduling.lowestNice();
   }
 
   /** Opens a host's TCP listeners on all its addresses, and its UDP sockets. */
   static List<NetworkChannel> bind(
-      Host host, Collection<Integer> tcpPorts, Collection<InetSocketAddress> udpAddresses) {
+      LabHost host, Collection<Integer> tcpPorts, Collection<InetSocketAddress> udpAddresses) {
     try {
       return NetworkNamespace.in(
           host.namespaceFile(),
@@ -151,29 +156,29 @@ final class Network {
   }
 
   /** Runs lines of ip(8). */
-  static void ip(Host host, Family family, String lines) {
+  static void ip(LabHost host, Family family, String lines) {
     List<String> command = List.of("ip", "-n", host.namespace(), family.option(), "-batch", "-");
-    String _ = Command.run(command, lines, Lab.PATIENCE).orThrow();
+    String _ = ExternalCommand.run(command, lines, Lab.AWAIT_TIMEOUT).orThrow();
   }
 
   /** Drops a director's frames, while it keeps its carrier. */
-  void isolate(Host director) {
+  void isolate(LabHost director) {
     front.isolate(director, "eth0");
     back.isolate(director, "eth1");
   }
 
-  void readmit(Host director) {
+  void readmit(LabHost director) {
     back.readmit(director, "eth1");
     front.readmit(director, "eth0");
   }
 
-  void pullCables(Host director) {
+  void pullCables(LabHost director) {
     front.cut(director, "eth0");
     back.cut(director, "eth1");
   }
 
-  void plugCables(Host director) {
-    back.mend(director, "eth1");
-    front.mend(director, "eth0");
+  void plugCables(LabHost director) {
+    back.reconnect(director, "eth1");
+    front.reconnect(director, "eth0");
   }
 }

@@ -1,8 +1,8 @@
 package dev.sluice.bench.takeover;
 
-import dev.sluice.bench.rig.Run;
+import dev.sluice.bench.rig.BenchRun;
 import dev.sluice.bench.rig.Table;
-import dev.sluice.bench.takeover.Judge.Finding;
+import dev.sluice.bench.takeover.FailureClassifier.Finding;
 import dev.sluice.lab.Lab;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -11,32 +11,39 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** Features in combination, under seeded events: docs/development/pairwise.md. */
+/**
+ * The pairwise test, {@code ./dev bench pairwise}, which finds bugs in the interaction of two
+ * features. A pair of real daemons serves generated services that cover all supported pairs of
+ * {@link Features}, while a seeded sequence of failures and operations is applied under traffic.
+ *
+ * <p>This class runs each {@link Series} with a {@link SeriesRun}, and prints the totals. See
+ * docs/development/pairwise.md.
+ */
 public final class PairwiseBench {
   private static final int MAX_GROUPS_SHOWN = 30;
 
-  private final Run run;
+  private final BenchRun run;
   private final Map<KnownCase, Integer> knownCases = new EnumMap<>(KnownCase.class);
   private final List<Finding> findings = new ArrayList<>();
   private int events;
   private int requests;
 
-  private PairwiseBench(Run run) {
+  private PairwiseBench(BenchRun run) {
     this.run = run;
   }
 
   /** Prints the tables, and exits with status 1 after a finding. */
-  public static void run(Run run) {
-    TakeoverBench.demandKnown(run, Selection.knownWords());
+  public static void run(BenchRun run) {
+    TakeoverBench.demandKnown(run, Selection.knownNames());
     if (!play(run).isEmpty()) {
       System.exit(1);
     }
   }
 
   /** Plays the run's piece, prints what happened, and returns the findings. */
-  static List<Finding> play(Run run) {
+  static List<Finding> play(BenchRun run) {
     var bench = new PairwiseBench(run);
-    Series.of(run.piece()).forEach(bench::play);
+    Series.of(run.eventRange()).forEach(bench::play);
     if (bench.events == 0 && bench.findings.isEmpty()) {
       TakeoverBench.refuse("--only leaves no service or no event of this piece");
     }
@@ -58,7 +65,7 @@ public final class PairwiseBench {
           services.size(),
           series.alone() == null
               ? "of all kinds"
-              : "only of the kind " + Selection.word(series.alone()));
+              : "only of the kind " + Selection.optionName(series.alone()));
       try (Table table =
           run.table(
               "event",
@@ -72,10 +79,10 @@ public final class PairwiseBench {
       }
       events += played.events;
       requests += played.requests();
-      played.judge.knownCases.forEach((known, n) -> knownCases.merge(known, n, Integer::sum));
-      findings.addAll(played.judge.findings);
-      if (!played.judge.findings.isEmpty()) {
-        print(played.judge.findings);
+      played.classifier.knownCases.forEach((known, n) -> knownCases.merge(known, n, Integer::sum));
+      findings.addAll(played.classifier.findings);
+      if (!played.classifier.findings.isEmpty()) {
+        print(played.classifier.findings);
         run.text(
             "All findings, the configuration and the daemons' logs are in %s", played.evidence);
       }
@@ -100,11 +107,11 @@ public final class PairwiseBench {
   private void printTotals() {
     try (Table table = run.table("documented case", "count")) {
       for (KnownCase known : KnownCase.values()) {
-        table.row("`" + Selection.word(known) + "`", knownCases.getOrDefault(known, 0));
+        table.row("`" + Selection.optionName(known) + "`", knownCases.getOrDefault(known, 0));
       }
     }
     run.text(
         "Seed %d: %d events, %d requests, %d findings.",
-        run.piece().seed(), events, requests, findings.size());
+        run.eventRange().seed(), events, requests, findings.size());
   }
 }

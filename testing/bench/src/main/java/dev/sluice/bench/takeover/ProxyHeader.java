@@ -9,11 +9,12 @@ import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The header of the PROXY protocol that a server has received, or the lack of one. A request begins
- * with a zero byte, so a server need not be told whether to expect a header.
+ * The PROXY protocol header, version 1 or 2, that a benchmark's {@link Server} has received, with
+ * its parser. A request begins with a zero byte, so the server can detect a header without being
+ * configured for it.
  *
- * @param version 0: there was no header
- * @param client as {@link Messages#client} encodes it
+ * @param version the header's version, or 0 if there was no header
+ * @param client the client's address and port, as {@link Messages#client} encodes them
  */
 @SuppressWarnings("ArrayRecordComponent") // it is never compared
 record ProxyHeader(int version, byte[] client) {
@@ -25,7 +26,9 @@ record ProxyHeader(int version, byte[] client) {
   private static final int V1_FIELDS = 6;
   private static final byte[] NOBODY = Messages.client(0, new byte[0]);
 
-  /** Takes the header out of a buffer that is being filled; null: more bytes are needed. */
+  /**
+   * Removes the header from a buffer that is being filled. Returns null if more bytes are needed.
+   */
   static @Nullable ProxyHeader take(ByteBuffer received, InetSocketAddress peer) {
     if (received.position() < V2_FIXED_BYTES) {
       return null;

@@ -1,6 +1,6 @@
 package dev.sluice.bench.takeover;
 
-import dev.sluice.bench.rig.Piece;
+import dev.sluice.bench.rig.EventRange;
 import dev.sluice.bench.takeover.Features.ServiceKind;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -10,13 +10,13 @@ import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The events that one pair of directors goes through in the pairwise test, from its cold start. A
- * seed stands for an endless sequence of series: one with all services and all events, then a short
- * one with one kind of service alone, and so on.
+ * The events that one pair of directors goes through in the pairwise test, beginning with a cold
+ * start. A seed generates an endless sequence of series, which alternates between a long series
+ * with all services and all events, and a short one with a single kind of service.
  *
- * @param seed of its services
+ * @param seed the seed that chooses the series' services
  * @param directors the family of the addresses by which the directors know each other
- * @param alone the only kind of service in its file; null: it has all kinds
+ * @param alone the only kind of service in the configuration, or null if it has all kinds
  */
 record Series(long seed, Family directors, @Nullable ServiceKind alone, List<Step> steps) {
   private static final int DISTURBANCES_WHEN_ALONE = 2;
@@ -37,7 +37,7 @@ record Series(long seed, Family directors, @Nullable ServiceKind alone, List<Ste
     UNDRAIN,
     SERVER_RESTART;
 
-    /** The action that must follow this one; null: the pair ends as it began. */
+    /** Returns the action that must follow to undo this one, or null if none is needed. */
     @Nullable Action reversal() {
       return switch (this) {
         case COLD_START, POWER_CUT, KILL, STOP -> RETURN;
@@ -99,10 +99,10 @@ record Series(long seed, Family directors, @Nullable ServiceKind alone, List<Ste
   }
 
   /**
-   * The series of a piece, cut to its events. An event and its reversal are never separated, so a
-   * piece can begin one event earlier and end one later.
+   * Returns the series that overlap a range of events, cut to that range. An event and its reversal
+   * are never separated, so the result can begin one event earlier and end one event later.
    */
-  static List<Series> of(Piece piece) {
+  static List<Series> of(EventRange piece) {
     var random = new Random(piece.seed());
     List<Series> pieces = new ArrayList<>();
     int last = piece.first() + piece.count() - 1;

@@ -1,8 +1,8 @@
 package dev.sluice.bench.takeover;
 
-import dev.sluice.bench.rig.Run;
+import dev.sluice.bench.rig.BenchRun;
 import dev.sluice.bench.rig.Table;
-import dev.sluice.bench.takeover.Judge.Finding;
+import dev.sluice.bench.takeover.FailureClassifier.Finding;
 import dev.sluice.bench.takeover.Series.Action;
 import dev.sluice.bench.takeover.Series.Step;
 import dev.sluice.bench.takeover.Tally.Failure;
@@ -21,7 +21,15 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
-/** Plays one {@link Series} in a lab. The clients go on from its first event to its last. */
+/**
+ * Runs one {@link Series} of the pairwise test in its own lab. It builds the network, the servers
+ * and the directors, and keeps the clients running from the first event to the last. After each
+ * event, {@link FailureClassifier} classifies the failed requests. If there are findings, the logs
+ * are saved.
+ *
+ * <p>{@link PairwiseBench} calls the class on the main thread, while the traffic runs on the {@link
+ * TrafficLoop}.
+ */
 final class SeriesRun {
   /** After each event the clients make so many requests, which takes a little over a second. */
   private static final int REQUESTS_AFTER_EVENT = 1200;
@@ -32,7 +40,7 @@ final class SeriesRun {
   private static final Duration SYNC_DEADLINE = Duration.ofSeconds(3);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
-  final Judge judge;
+  final FailureClassifier classifier;
 
   /** The folder that gets the logs after a finding. */
   final Path evidence;
@@ -44,13 +52,13 @@ final class SeriesRun {
   private final List<Service> services;
   private final Timeline timeline = new Timeline();
   private final List<Tally> tallies = new ArrayList<>();
-  private final Loop loop;
+  private final TrafficLoop loop;
   private final MixedLoad load;
-  private final Pair pair;
-  private final Events applier;
+  private final PairController pair;
+  private final EventInjector applier;
 
   /** Builds everything in a lab, which also removes it. */
-  SeriesRun(Run run, Lab lab, Series series, List<Service> services) {
+  SeriesRun(BenchRun run, Lab lab, Series series, List<Service> services) {
     this.lab = lab;
     this.series = series;
     evidence = run.root().resolve(".build/pairwise").resolve(lab.prefix());
@@ -60,15 +68,15 @@ final class SeriesRun {
     load = new MixedLoad(loop, services);
     var servers = new ServerFarm(network, loop, services, run.root());
     pair =
-        Pair.ofSluice(
+        PairController.ofSluice(
             network,
             run.launcher(),
             (key, weight) -> ClusterFile.text(series.directors(), services, key, weight));
-    // The daemons end before the optimizing compiler pays, and it would take a processor.
+    // The daemons end before the optimizing JIT compiler pays off, and it would occupy a processor.
     Stream.of(pair.master, pair.backup)
         .forEach(director -> director.environment("SLUICE_JAVA_OPTS", "-XX:TieredStopAtLevel=1"));
-    applier = new Events(network, pair, servers, timeline);
-    judge = new Judge(pair, load, timeline);
+    applier = new EventInjector(network, pair, servers, timeline);
+    classifier = new FailureClassifier(pair, load, timeline);
   }
 
   int requests() {
@@ -86,9 +94,10 @@ final class SeriesRun {
       series.steps().forEach(step -> play(step, table));
       finish();
     } catch (LabException e) {
-      judge.findings.add(new Finding("the series could not go on", String.valueOf(e.getMessage())));
-      judge.judgeRequests(takeFailures());
-      judge.judgeTrouble();
+      classifier.findings.add(
+          new Finding("the series could not go on", String.valueOf(e.getMessage())));
+      classifier.classifyRequests(takeFailures());
+      classifier.classifyProblems();
     }
     keepEvidence();
   }
@@ -113,14 +122,14 @@ final class SeriesRun {
       applier.endLoss();
     }
     // The next event must not rescue a request that hangs. A run that has failed need not wait.
-    if (judge.findings.isEmpty()) {
+    if (classifier.findings.isEmpty()) {
       awaitOutcomes(applied);
     }
     events++;
     List<Failure> failures = takeFailures();
-    int before = judge.findings.size();
-    judge.judgeRequests(failures);
-    int faults = judge.findings.size() - before;
+    int before = classifier.findings.size();
+    classifier.classifyRequests(failures);
+    int faults = classifier.findings.size() - before;
     keepEvidence(); // already now, as the run may be interrupted
     Tally tally = tallies.getLast();
     table.row(
@@ -130,7 +139,7 @@ final class SeriesRun {
         loop.call(tally::requests),
         failures.size() - faults,
         faults,
-        loop.call(() -> tally.longestPauseNanos / Loop.MILLISECOND));
+        loop.call(() -> tally.maxPauseNanos / TrafficLoop.MILLISECOND));
   }
 
   private void awaitRequests() {
@@ -165,33 +174,34 @@ final class SeriesRun {
   private void finish() {
     loop.execute(load::stop);
     await("the connections to end", () -> loop.call(load::isIdle));
-    judge.judgeRequests(takeFailures());
+    classifier.classifyRequests(takeFailures());
     for (Service service : services) {
       if (loop.call(() -> tallies.stream().allMatch(tally -> tally.cell(service).answered == 0))) {
-        judge.findings.add(new Finding("no request was answered, " + service, ""));
+        classifier.findings.add(new Finding("no request was answered, " + service, ""));
       }
     }
     // Traffic has ended, but the last FINs and their copies may be under way.
-    pollWhile(judge::seesStaleEntries, SYNC_DEADLINE);
-    judge.judgeEntries();
-    pollWhile(judge::seesTrouble, judge.findings.isEmpty() ? TROUBLE_DEADLINE : Duration.ZERO);
-    judge.judgeTrouble();
+    pollWhile(classifier::seesStaleEntries, SYNC_DEADLINE);
+    classifier.classifyEntries();
+    pollWhile(
+        classifier::seesTrouble, classifier.findings.isEmpty() ? TROUBLE_DEADLINE : Duration.ZERO);
+    classifier.classifyProblems();
   }
 
   private static void pollWhile(BooleanSupplier condition, Duration deadline) {
     long end = System.nanoTime() + deadline.toNanos();
     while (System.nanoTime() - end < 0 && condition.getAsBoolean()) {
-      Run.pass(POLL_INTERVAL);
+      BenchRun.sleep(POLL_INTERVAL);
     }
   }
 
   private static void await(String what, BooleanSupplier condition) {
-    Duration _ = Await.until(what, Lab.PATIENCE, condition);
+    Duration _ = Await.until(what, Lab.AWAIT_TIMEOUT, condition);
   }
 
   /** Copies the findings, the file and the daemons' logs out of the lab, if there are findings. */
   private void keepEvidence() {
-    if (judge.findings.isEmpty()) {
+    if (classifier.findings.isEmpty()) {
       return;
     }
     try (Stream<Path> logs = Files.list(lab.folder("logs"))) {
@@ -200,7 +210,7 @@ final class SeriesRun {
         Files.copy(file, evidence.resolve(file.getFileName()), StandardCopyOption.REPLACE_EXISTING);
       }
       List<String> all =
-          judge.findings.stream().map(each -> each.summary() + "\n" + each.details()).toList();
+          classifier.findings.stream().map(each -> each.summary() + "\n" + each.details()).toList();
       Files.writeString(evidence.resolve("findings.txt"), String.join("\n\n", all) + "\n");
     } catch (IOException e) {
       throw new UncheckedIOException("cannot keep the logs in " + evidence, e);

@@ -15,17 +15,21 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The program of a real server. It judges nothing: whatever goes wrong, the client counts. */
+/**
+ * A real server of the takeover and pairwise benchmarks, which responds to {@link Messages} over
+ * TCP and UDP on the thread of the {@link TrafficLoop}. It validates nothing, because the client
+ * detects and counts every failure.
+ */
 final class Server {
   private static final int BUFFER_BYTES = 2 * Messages.REQUEST_BYTES;
 
-  private final Loop loop;
+  private final TrafficLoop loop;
   private final int number;
   private final Set<NetworkChannel> sockets = new HashSet<>();
   private final ByteBuffer datagram = ByteBuffer.allocate(BUFFER_BYTES);
 
   /** A server that puts this number into its answers; it has no sockets yet. */
-  Server(Loop loop, int number) {
+  Server(TrafficLoop loop, int number) {
     this.loop = loop;
     this.number = number;
   }
@@ -77,11 +81,12 @@ final class Server {
     try {
       if (socket.receive(datagram.clear()) instanceof InetSocketAddress peer) {
         ProxyHeader header = ProxyHeader.take(datagram, peer);
-        byte[] answer =
+        byte[] response =
             header == null || datagram.position() != Messages.REQUEST_BYTES
                 ? new byte[1]
-                : Messages.answer(number, header, Messages.take(datagram, Messages.REQUEST_BYTES));
-        int _ = socket.send(ByteBuffer.wrap(answer), peer);
+                : Messages.response(
+                    number, header, Messages.take(datagram, Messages.REQUEST_BYTES));
+        int _ = socket.send(ByteBuffer.wrap(response), peer);
       }
     } catch (IOException _) {
       // The answer cannot be sent, as from an address that the machine has just lost.
@@ -126,16 +131,16 @@ final class Server {
       }
       if (header != null && received.position() >= Messages.REQUEST_BYTES) {
         byte[] request = Messages.take(received, Messages.REQUEST_BYTES);
-        byte[] answer = Messages.answer(number, header, request);
+        byte[] response = Messages.response(number, header, request);
         loop.after(
-            Messages.waitMillis(request) * Loop.MILLISECOND,
-            () -> send(answer, Messages.isLast(request)));
+            Messages.waitMillis(request) * TrafficLoop.MILLISECOND,
+            () -> send(response, Messages.isLast(request)));
       }
     }
 
-    private void send(byte[] answer, boolean last) {
+    private void send(byte[] response, boolean last) {
       try {
-        if (channel.write(ByteBuffer.wrap(answer)) < answer.length || last) {
+        if (channel.write(ByteBuffer.wrap(response)) < response.length || last) {
           close(channel, false);
         }
       } catch (IOException _) {

@@ -2,7 +2,7 @@ package dev.sluice.bench.takeover;
 
 import dev.sluice.bench.rig.TunnelEnd;
 import dev.sluice.bench.takeover.Features.Method;
-import dev.sluice.lab.Host;
+import dev.sluice.lab.LabHost;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -12,14 +12,18 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/** The four servers of the pairwise test: web1 and web2, and one on each director. */
+/**
+ * Sets up, starts and kills the four {@link Server}s of the pairwise test. The ids 1 and 2 are the
+ * hosts web1 and web2. The ids 3 and 4 run on the directors, for services whose directors are also
+ * real servers. The test's thread calls the class.
+ */
 final class ServerFarm {
   private final List<Service> services;
-  private final List<Host> hosts;
+  private final List<LabHost> hosts;
   private final List<Server> programs = new ArrayList<>();
 
   /** Prepares the machines as the manual says, and starts all servers. */
-  ServerFarm(Network network, Loop loop, List<Service> services, Path checkout) {
+  ServerFarm(Network network, TrafficLoop loop, List<Service> services, Path checkout) {
     this.services = services;
     hosts = Stream.concat(network.servers.stream(), network.directors.stream()).toList();
     List<Service> direct =
@@ -32,7 +36,7 @@ final class ServerFarm {
     if (direct.stream().anyMatch(service -> service.features().method() == Method.TUNNEL)) {
       network.servers.forEach(server -> TunnelEnd.at(server, checkout));
     }
-    for (Host director : network.directors) {
+    for (LabHost director : network.directors) {
       // Its UDP server starts before the daemon has put the VIP on the loopback.
       director.sysctl("net.ipv4.ip_nonlocal_bind", "1");
       director.sysctl("net.ipv6.ip_nonlocal_bind", "1");

@@ -11,13 +11,16 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A service of the pairwise test. Its number decides its ports, so no two services share a port of
- * a server, except port 21 of FTP.
+ * A virtual server of the pairwise test, with one combination of {@link Features}. Its number
+ * determines its ports, so no two services share a port on a server, except FTP's port 21.
  */
 record Service(int number, Features features, String vip) implements Target {
   static final int FTP_PORT = 21;
 
-  /** Numbers the services. Those of different kinds share a VIP, which has at most one of each. */
+  /**
+   * Numbers the services and assigns their VIPs. A VIP is shared by services of different kinds,
+   * with at most one service of each kind.
+   */
   static List<Service> of(List<Features> combinations) {
     List<Service> services = new ArrayList<>();
     for (Features features : combinations) {

@@ -6,11 +6,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The requests that began during one event. It is complete when each of them has been answered or
- * has failed; until then only the {@link Loop} may touch it.
+ * Counts the requests that began during one event, with their failures and latencies, for each
+ * {@link Target}. A tally is complete when each request has been answered or has failed. Until
+ * then, only the thread of the {@link TrafficLoop} may access it.
  */
 final class Tally {
-  private static final long SLOW_NANOS = 1000 * Loop.MILLISECOND;
+  private static final long SLOW_NANOS = 1000 * TrafficLoop.MILLISECOND;
 
   /** How a request fails. */
   enum Outcome {
@@ -23,11 +24,13 @@ final class Tally {
   }
 
   /**
-   * A failed request; the times are those of {@link System#nanoTime}.
+   * A failed request. The times are those of {@link System#nanoTime}.
    *
-   * @param server the one that had answered this client before; 0: none had
-   * @param openedNanos when it connected; after a change of server, when the client first came
-   * @param sinceNanos when the request began; after a change of server, the request before it
+   * @param server the server that had responded to this client before, or 0 if none had
+   * @param openedNanos when the client connected; for a change of server, when it connected for the
+   *     first time
+   * @param sinceNanos when the request began; for a change of server, when the previous request
+   *     began
    */
   record Failure(
       Outcome outcome,
@@ -55,12 +58,12 @@ final class Tally {
     int begun;
     int answered;
     int slow;
-    long longestNanos;
+    long maxLatencyNanos;
 
-    void onAnswer(long tookNanos) {
+    void onResponse(long tookNanos) {
       answered++;
       slow += tookNanos > SLOW_NANOS ? 1 : 0;
-      longestNanos = Math.max(longestNanos, tookNanos);
+      maxLatencyNanos = Math.max(maxLatencyNanos, tookNanos);
     }
 
     /** The failed requests, and in parentheses the slow ones. */
@@ -73,7 +76,7 @@ final class Tally {
   private final Map<Target, Cell> cells = new HashMap<>();
 
   /** The longest time for which the clients themselves stood still. */
-  long longestPauseNanos;
+  long maxPauseNanos;
 
   Cell cell(Target target) {
     return cells.computeIfAbsent(target, _ -> new Cell());
@@ -94,7 +97,7 @@ final class Tally {
     return cells.values().stream().mapToInt(cell -> cell.begun).sum();
   }
 
-  long longestNanos() {
-    return cells.values().stream().mapToLong(cell -> cell.longestNanos).max().orElse(0);
+  long maxLatencyNanos() {
+    return cells.values().stream().mapToLong(cell -> cell.maxLatencyNanos).max().orElse(0);
   }
 }

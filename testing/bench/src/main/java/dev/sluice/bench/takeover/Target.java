@@ -1,6 +1,9 @@
 package dev.sluice.bench.takeover;
 
-/** What clients expect of a service. A {@link Tally} counts the requests of each one. */
+/**
+ * A service as the benchmark's clients see it: the properties that a {@link Client} validates in
+ * each response. A {@link Tally} counts the requests of each target.
+ */
 interface Target {
   /** Whether a server learns the client's address and port. */
   boolean showsClient();

@@ -12,12 +12,16 @@ import java.nio.channels.SelectionKey;
 import java.nio.channels.SocketChannel;
 import java.util.Optional;
 
-/** A client over TCP. It repeats nothing: only its kernel does. */
+/**
+ * A {@link Client} that uses a non-blocking TCP connection, on the thread of the {@link
+ * TrafficLoop}. It never retries a request; only its kernel retransmits. The connection's kind
+ * decides which side pauses during a request.
+ */
 final class TcpClient extends Client {
   private static final int DIALOG_EXCHANGES = 3;
 
   private final SocketChannel channel;
-  private final ByteBuffer answer = ByteBuffer.allocate(Messages.ANSWER_BYTES);
+  private final ByteBuffer response = ByteBuffer.allocate(Messages.RESPONSE_BYTES);
 
   /** Opens and binds the socket. */
   TcpClient(Load load, Connection connection) throws IOException {
@@ -37,7 +41,8 @@ final class TcpClient extends Client {
     try {
       connected = channel.connect(connection.to());
     } catch (BindException _) {
-      // The client's own kernel is still closing the last connection from this port: no SYN left.
+      // The client's kernel is still closing the previous connection from this port, so no SYN was
+      // sent.
       failed = true;
       close();
       return;
@@ -55,19 +60,19 @@ final class TcpClient extends Client {
     if (channel.finishConnect()) {
       load.loop.watch(channel, SelectionKey.OP_READ, () -> attempt(Outcome.RESET, this::read));
       load.onConnected(this);
-      attempt(Outcome.RESET, () -> ask(endsAfterNextAnswer()));
+      attempt(Outcome.RESET, () -> sendRequest(endsAfterNextResponse()));
     }
   }
 
-  private boolean endsAfterNextAnswer() {
+  private boolean endsAfterNextResponse() {
     Kind kind = connection.kind();
-    return kind == Kind.DIALOG ? answers == DIALOG_EXCHANGES - 1 : !kind.isSession();
+    return kind == Kind.DIALOG ? responses == DIALOG_EXCHANGES - 1 : !kind.isSession();
   }
 
   @Override
-  void ask(boolean last) throws IOException {
+  void sendRequest(boolean last) throws IOException {
     beginRequest();
-    int millis = load.random.nextInt(LONGEST_MILLIS + 1);
+    int millis = load.random.nextInt(MAX_REQUEST_MILLIS + 1);
     int serverMillis =
         switch (connection.kind()) {
           case WAIT -> millis;
@@ -90,13 +95,13 @@ final class TcpClient extends Client {
   }
 
   private void read() throws IOException {
-    if (channel.read(answer) < 0) {
+    if (channel.read(response) < 0) {
       throw new EOFException("closed by the server");
     }
-    if (answer.hasRemaining()) {
+    if (response.hasRemaining()) {
       return;
     }
-    Optional<Failure> failure = check(answer.clear().array());
+    Optional<Failure> failure = check(response.clear().array());
     if (failure.isPresent()) {
       fail(failure.get());
     } else if (Messages.isLast(request)) {
@@ -106,7 +111,7 @@ final class TcpClient extends Client {
       completeRequest();
       load.onIdle(this);
     } else {
-      ask(endsAfterNextAnswer());
+      sendRequest(endsAfterNextResponse());
     }
   }
 

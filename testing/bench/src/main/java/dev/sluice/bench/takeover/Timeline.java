@@ -13,7 +13,12 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** What the pairwise test has done to a pair, and when; times are of {@link System#nanoTime}. */
+/**
+ * Records the events that the pairwise test has applied to a pair, and the periods in which a
+ * condition such as packet loss held. {@link EventInjector} writes the periods and {@link
+ * KnownCase} reads them to explain failures, both on the test's thread. Times are those of {@link
+ * System#nanoTime}.
+ */
 final class Timeline {
   /** A condition under which the manual accepts some failures. */
   enum Condition {

@@ -11,14 +11,15 @@ import java.time.Duration;
 import java.util.Arrays;
 
 /**
- * A client over UDP. It sends each request once, so every lost datagram counts. A session goes on
- * after a failure, from the same port.
+ * A {@link Client} that uses UDP, on the thread of the {@link TrafficLoop}. It sends each request
+ * only once, so every lost datagram counts as a failure. After a failure, a session continues from
+ * the same port.
  */
 final class UdpClient extends Client {
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
   private final DatagramChannel channel;
-  private final ByteBuffer answer = ByteBuffer.allocate(Messages.ANSWER_BYTES + 1);
+  private final ByteBuffer response = ByteBuffer.allocate(Messages.RESPONSE_BYTES + 1);
 
   /** Opens and binds the socket. */
   UdpClient(Load load, Connection connection) throws IOException {
@@ -36,12 +37,12 @@ final class UdpClient extends Client {
           channel.connect(connection.to());
           load.loop.watch(channel, SelectionKey.OP_READ, () -> attempt(Outcome.RESET, this::read));
           load.onConnected(this);
-          ask(!connection.kind().isSession());
+          sendRequest(!connection.kind().isSession());
         });
   }
 
   @Override
-  void ask(boolean last) throws IOException {
+  void sendRequest(boolean last) throws IOException {
     beginRequest();
     request = Messages.request(0, last, load.random.nextLong());
     int _ = channel.write(ByteBuffer.wrap(request));
@@ -49,8 +50,8 @@ final class UdpClient extends Client {
 
   private void read() throws IOException {
     try {
-      if (channel.read(answer.clear()) > 0 && isWaitingSince(System.nanoTime())) {
-        check(Arrays.copyOf(answer.array(), answer.position()))
+      if (channel.read(response.clear()) > 0 && isWaitingSince(System.nanoTime())) {
+        check(Arrays.copyOf(response.array(), response.position()))
             .ifPresentOrElse(this::count, this::completeRequest);
         proceed();
       }

@@ -3,12 +3,12 @@ package dev.sluice.bench.traffic;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.lab.Host;
+import dev.sluice.lab.LabHost;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.plane.xdp.XdpPlane;
-import dev.sluice.plane.xdp.options.Options;
+import dev.sluice.plane.xdp.options.PlaneOptions;
 import dev.sluice.plane.xdp.options.XdpMode;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -17,30 +17,31 @@ import java.util.List;
 import java.util.concurrent.Executors;
 
 /**
- * The plane on a triangle's director, with services for HTTP, iperf3, and UDP. It lives in this
- * process; what it does once a second is done by {@link #tick}.
+ * Runs sluice's eBPF data plane without a daemon on the director of a {@link TriangleTopology},
+ * with services for HTTP, iperf3 and UDP. The benchmark's process owns the data plane, and calls
+ * {@link #tick} for the work that a daemon would do once a second.
  */
 final class Balancer implements AutoCloseable {
-  private final Host director;
+  private final LabHost director;
   private final XdpPlane plane;
 
-  private Balancer(Host director, XdpPlane plane) {
+  private Balancer(LabHost director, XdpPlane plane) {
     this.director = director;
     this.plane = plane;
   }
 
   /** With direct routing. */
-  static Balancer on(Host director, XdpMode mode) {
+  static Balancer on(LabHost director, XdpMode mode) {
     return on(director, mode, ForwardingMethod.DR);
   }
 
-  static Balancer on(Host director, XdpMode mode, ForwardingMethod method) {
+  static Balancer on(LabHost director, XdpMode mode, ForwardingMethod method) {
     return Forwarders.in(
         director,
         () -> {
           XdpPlane plane =
               XdpPlane.open(
-                  Options.of(Path.of("/bench"), mode, List.of())
+                  PlaneOptions.of(Path.of("/bench"), mode, List.of())
                       .withFullNat(method == ForwardingMethod.FULLNAT));
           try {
             plane.apply(table(method));
@@ -53,8 +54,8 @@ final class Balancer implements AutoCloseable {
   }
 
   private static ServiceTable table(ForwardingMethod method) throws java.net.UnknownHostException {
-    InetAddress vip = InetAddress.getByName(Triangle.VIP);
-    InetAddress server = InetAddress.getByName(Triangle.SERVER);
+    InetAddress vip = InetAddress.getByName(TriangleTopology.VIP);
+    InetAddress server = InetAddress.getByName(TriangleTopology.SERVER);
     List<ServiceTable.Service> services = new ArrayList<>();
     for (int port : new int[] {TrafficBench.HTTP, TrafficBench.IPERF, TrafficBench.UDP}) {
       Protocol protocol = port == TrafficBench.UDP ? Protocol.UDP : Protocol.TCP;

@@ -1,15 +1,15 @@
 package dev.sluice.bench.traffic;
 
-import dev.sluice.bench.rig.Figures;
-import dev.sluice.bench.rig.Run;
+import dev.sluice.bench.rig.BenchRun;
+import dev.sluice.bench.rig.Measurements;
 import dev.sluice.bench.rig.Spread;
 import dev.sluice.bench.rig.Table;
 import dev.sluice.bench.rig.Wrk;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.lab.Await;
-import dev.sluice.lab.Director;
-import dev.sluice.lab.Host;
 import dev.sluice.lab.Lab;
+import dev.sluice.lab.LabDirector;
+import dev.sluice.lab.LabHost;
 import dev.sluice.lab.LabProcess;
 import dev.sluice.plane.xdp.options.XdpMode;
 import java.io.IOException;
@@ -25,13 +25,17 @@ import java.util.function.DoubleSupplier;
 import java.util.stream.Stream;
 
 /**
- * HTTP with a connection for each request, through one director after another. With {@link
- * Servers#IDLE idle} servers the machine's processors are the limit, and every hop takes from them;
- * with {@link Servers#BUSY busy} ones the servers are, as in most sites.
+ * The benchmark {@code plane-connections}: HTTP requests per second with a new connection for each
+ * request. It compares sluice with no director, plain routing, nftables, HAProxy and nginx, each in
+ * its own {@link TriangleTopology}.
+ *
+ * <p>With {@link Servers#IDLE idle} servers the host's processors are the limit, so the cost of
+ * every hop shows. With {@link Servers#BUSY busy} servers the servers are the limit, as in most
+ * sites.
  */
 final class ConnectionRates {
   private static final int HTTP = TrafficBench.HTTP;
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration START_TIMEOUT = Duration.ofSeconds(30);
 
   /** Until the daemons' JVMs have compiled connection sync. */
   private static final int WARM_UP_SECONDS = 20;
@@ -51,9 +55,9 @@ final class ConnectionRates {
   }
 
   /** Prints the figures: a second for each in every round. */
-  static void run(Run run, int rounds) {
+  static void run(BenchRun run, int rounds) {
     for (Servers servers : Servers.values()) {
-      Figures rates = new ConnectionRates(servers).measure(run, rounds);
+      Measurements rates = new ConnectionRates(servers).measure(run, rounds);
       String head =
           "short HTTP connections, %s servers".formatted(servers.name().toLowerCase(Locale.ROOT));
       try (Table table = run.table(head, "a second", "/ no director")) {
@@ -65,80 +69,86 @@ final class ConnectionRates {
     }
   }
 
-  private Figures measure(Run run, int rounds) {
+  private Measurements measure(BenchRun run, int rounds) {
     try (Lab lab = Lab.open()) {
-      Triangle straight = served(lab, "no");
-      Triangle routed = served(lab, "ro");
+      TriangleTopology straight = served(lab, "no");
+      TriangleTopology routed = served(lab, "ro");
       routed.route();
-      Triangle haproxy = served(lab, "ha");
+      TriangleTopology haproxy = served(lab, "ha");
       haproxy(haproxy.director);
-      Triangle nginx = served(lab, "ng");
+      TriangleTopology nginx = served(lab, "ng");
       stream(nginx.director);
-      Triangle masked = served(lab, "ma");
+      TriangleTopology masked = served(lab, "ma");
       masked.route();
       masquerade(masked.director);
-      Triangle net = served(lab, "sl");
-      Triangle pair = served(lab, "pa");
-      for (Director daemon : pair.startPair(run.launcher())) {
+      TriangleTopology net = served(lab, "sl");
+      TriangleTopology pair = served(lab, "pa");
+      for (LabDirector daemon : pair.startPair(run.launcher())) {
         if (servers == Servers.BUSY) {
           daemon.host().exec("taskset", "-apc", "0", "" + daemon.process().pid());
         }
       }
-      for (int second = 0; second < run.number(WARM_UP_SECONDS, 1); second++) {
-        double _ = rate(pair, Triangle.VIP);
+      for (int second = 0; second < run.fullOrQuick(WARM_UP_SECONDS, 1); second++) {
+        double _ = rate(pair, TriangleTopology.VIP);
       }
-      Triangle full = served(lab, "fn");
+      TriangleTopology full = served(lab, "fn");
       full.route();
-      // The kernel's: what is above and below it is for full NAT.
+      // This is the kernel's default range. Full NAT uses the ports above and below it.
       full.director.sysctl("net.ipv4.ip_local_port_range", "32768 60999");
       try (Balancer balancer = Balancer.on(net.director, XdpMode.AUTO);
           Balancer fullNat = Balancer.on(full.director, XdpMode.AUTO, ForwardingMethod.FULLNAT)) {
         Map<String, DoubleSupplier> rates = new LinkedHashMap<>();
-        rates.put("no director", () -> rate(straight, Triangle.STRAIGHT));
-        rates.put("sluice, a pair with the README's file", () -> rate(pair, Triangle.VIP));
+        rates.put("no director", () -> rate(straight, TriangleTopology.STRAIGHT));
+        rates.put("sluice, a pair with the README's file", () -> rate(pair, TriangleTopology.VIP));
         rates.put(
             "sluice",
             () -> {
               balancer.tick();
-              return rate(net, Triangle.VIP);
+              return rate(net, TriangleTopology.VIP);
             });
         rates.put(
             "sluice, full NAT",
             () -> {
               fullNat.tick();
-              return rate(full, Triangle.VIP);
+              return rate(full, TriangleTopology.VIP);
             });
-        rates.put("nftables, DNAT and masquerade", () -> rate(masked, Triangle.VIP));
-        rates.put("ip_forward", () -> rate(routed, Triangle.VIP));
-        rates.put("HAProxy, TCP", () -> rate(haproxy, Triangle.VIP));
-        rates.put("nginx, stream", () -> rate(nginx, Triangle.VIP));
-        return Figures.shuffled(1, rounds, rates);
+        rates.put("nftables, DNAT and masquerade", () -> rate(masked, TriangleTopology.VIP));
+        rates.put("ip_forward", () -> rate(routed, TriangleTopology.VIP));
+        rates.put("HAProxy, TCP", () -> rate(haproxy, TriangleTopology.VIP));
+        rates.put("nginx, stream", () -> rate(nginx, TriangleTopology.VIP));
+        return Measurements.shuffled(1, rounds, rates);
       }
     }
   }
 
-  private static void masquerade(Host director) {
+  private static void masquerade(LabHost director) {
     for (String command :
         List.of(
             "add table ip bench",
             "add chain ip bench in { type nat hook prerouting priority -100; }",
-            "add rule ip bench in ip daddr " + Triangle.VIP + " dnat to " + Triangle.SERVER,
+            "add rule ip bench in ip daddr "
+                + TriangleTopology.VIP
+                + " dnat to "
+                + TriangleTopology.SERVER,
             "add chain ip bench out { type nat hook postrouting priority 100; }",
-            "add rule ip bench out ip daddr " + Triangle.SERVER + " masquerade")) {
+            "add rule ip bench out ip daddr " + TriangleTopology.SERVER + " masquerade")) {
       director.exec("nft", command);
     }
   }
 
-  /** The command on its processor, where the servers have one of their own. */
-  private List<String> placed(int processor, String... command) {
+  /**
+   * Returns a command that is pinned to a processor if the server has a processor of its own, and
+   * otherwise unchanged.
+   */
+  private List<String> pinned(int processor, String... command) {
     return servers == Servers.IDLE
         ? List.of(command)
         : Stream.concat(Stream.of("taskset", "-c", "" + processor), Stream.of(command)).toList();
   }
 
-  private double rate(Triangle net, String address) {
+  private double rate(TriangleTopology net, String address) {
     List<String> wrk =
-        placed(
+        pinned(
             0,
             "wrk",
             "-t1",
@@ -152,8 +162,8 @@ final class ConnectionRates {
     return Wrk.requestsPerSecond(net.client, wrk);
   }
 
-  private Triangle served(Lab lab, String name) {
-    Triangle net = new Triangle(lab, name);
+  private TriangleTopology served(Lab lab, String name) {
+    TriangleTopology net = new TriangleTopology(lab, name);
     Path folder = lab.folder(net.server.name());
     write(folder.resolve("index.html"), page());
     String answer =
@@ -187,8 +197,8 @@ final class ConnectionRates {
     return page.toString();
   }
 
-  private void stream(Host director) {
-    director.ip("addr", "add", Triangle.VIP + "/32", "dev", "lo");
+  private void stream(LabHost director) {
+    director.ip("addr", "add", TriangleTopology.VIP + "/32", "dev", "lo");
     nginx(
         director,
         0,
@@ -201,10 +211,10 @@ final class ConnectionRates {
           }
         }
         """
-            .formatted(Triangle.VIP, HTTP, Triangle.SERVER));
+            .formatted(TriangleTopology.VIP, HTTP, TriangleTopology.SERVER));
   }
 
-  private void nginx(Host host, int processor, String first, String rest) {
+  private void nginx(LabHost host, int processor, String first, String rest) {
     Path folder = host.lab().folder(host.name());
     String text =
         """
@@ -218,12 +228,16 @@ final class ConnectionRates {
         """
             .formatted(folder, first, servers == Servers.IDLE ? 2 : 1);
     Path file = write(folder.resolve("nginx.conf"), text + rest);
-    LabProcess nginx = host.start("nginx", placed(processor, "nginx", "-c", file.toString()));
-    Await.until("nginx listens", PATIENCE, () -> host.accepts(Triangle.VIP, HTTP), nginx::log);
+    LabProcess nginx = host.start("nginx", pinned(processor, "nginx", "-c", file.toString()));
+    Await.until(
+        "nginx listens",
+        START_TIMEOUT,
+        () -> host.isListening(TriangleTopology.VIP, HTTP),
+        nginx::log);
   }
 
-  private void haproxy(Host director) {
-    director.ip("addr", "add", Triangle.VIP + "/32", "dev", "lo");
+  private void haproxy(LabHost director) {
+    director.ip("addr", "add", TriangleTopology.VIP + "/32", "dev", "lo");
     Path file =
         write(
             director.lab().folder(director.name()).resolve("haproxy.cfg"),
@@ -239,11 +253,14 @@ final class ConnectionRates {
               bind %1$s:%2$d
               server web01 %3$s:%2$d
             """
-                .formatted(Triangle.VIP, HTTP, Triangle.SERVER));
+                .formatted(TriangleTopology.VIP, HTTP, TriangleTopology.SERVER));
     LabProcess haproxy =
-        director.start("haproxy", placed(0, "haproxy", "-db", "-f", file.toString()));
+        director.start("haproxy", pinned(0, "haproxy", "-db", "-f", file.toString()));
     Await.until(
-        "HAProxy listens", PATIENCE, () -> director.accepts(Triangle.VIP, HTTP), haproxy::log);
+        "HAProxy listens",
+        START_TIMEOUT,
+        () -> director.isListening(TriangleTopology.VIP, HTTP),
+        haproxy::log);
   }
 
   private static Path write(Path file, String text) {

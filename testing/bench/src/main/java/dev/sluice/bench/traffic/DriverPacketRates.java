@@ -1,13 +1,13 @@
 package dev.sluice.bench.traffic;
 
-import dev.sluice.bench.rig.Figures;
-import dev.sluice.bench.rig.Run;
+import dev.sluice.bench.rig.BenchRun;
+import dev.sluice.bench.rig.Measurements;
 import dev.sluice.lab.Await;
-import dev.sluice.lab.Host;
 import dev.sluice.lab.Lab;
+import dev.sluice.lab.LabHost;
 import dev.sluice.linux.MacAddress;
 import dev.sluice.linux.bpf.BpfLink;
-import dev.sluice.linux.process.RealTime;
+import dev.sluice.linux.process.ThreadScheduling;
 import dev.sluice.plane.xdp.PacketSender;
 import dev.sluice.plane.xdp.PacketSender.Hook;
 import java.io.IOException;
@@ -22,13 +22,16 @@ import java.util.function.DoubleSupplier;
 import java.util.stream.IntStream;
 
 /**
- * UDP packets of 64 bytes that go round and round: the director sends them to the server, whose
- * driver hands them to the client's, which sends them to the director as if they were new. So they
- * come to the director as from a network card's driver, without a socket's buffer, and nobody has
- * to make them. One processor does all of it.
+ * Measures how many 64-byte UDP packets per second each of the {@link Forwarders} handles, for
+ * {@link TrafficBench}.
+ *
+ * <p>The packets circulate. The director forwards them to the server, where an XDP program
+ * redirects them to the client, where another one sends them to the director as if they were new.
+ * They therefore arrive as from a network card's driver, without a socket buffer, and no generator
+ * has to produce them. One processor does all of the work.
  */
 final class DriverPacketRates {
-  private static final Duration PATIENCE = Duration.ofSeconds(10);
+  private static final Duration START_TIMEOUT = Duration.ofSeconds(10);
 
   /** The number of packets that a veth device queues. */
   private static final int PACKETS = 256;
@@ -41,55 +44,59 @@ final class DriverPacketRates {
   private static final double USER_HZ = 100;
 
   /**
-   * A director and the packets that pass it.
+   * A director and the packets that circulate through it.
    *
-   * @param start of a circle: the client's device towards the director
+   * @param start the program that sends packets out of the client's device towards the director
    */
-  private record Circle(Forwarders.Way way, PacketSender start, int ifindex, List<byte[]> frames) {}
+  private record Circle(
+      Forwarders.Forwarder forwarder, PacketSender start, int ifindex, List<byte[]> frames) {}
 
   private DriverPacketRates() {}
 
   /** Prints the figures: a second for each in every round. */
-  static void run(Run run, int rounds) {
+  static void run(BenchRun run, int rounds) {
     try (Lab lab = Lab.open();
-        Forwarders ways = new Forwarders(lab)) {
+        Forwarders forwarders = new Forwarders(lab)) {
       Map<String, DoubleSupplier> circles = new LinkedHashMap<>();
-      ways.all()
-          .forEach((name, way) -> {
-            Circle circle = circle(ways, way);
+      forwarders
+          .all()
+          .forEach((name, forwarder) -> {
+            Circle circle = circle(forwarders, forwarder);
             circles.put(name, () -> rate(name, circle) / 1000);
           });
-      Forwarders.print(run, "64-byte packets from a driver", Figures.inTurn(1, rounds, circles));
+      Forwarders.print(
+          run, "64-byte packets from a driver", Measurements.interleaved(1, rounds, circles));
     }
   }
 
-  private static Circle circle(Forwarders ways, Forwarders.Way way) {
-    Triangle net = way.net();
+  private static Circle circle(Forwarders forwarders, Forwarders.Forwarder forwarder) {
+    TriangleTopology net = forwarder.net();
     // A device takes frames from a driver when it has a program or GRO.
     net.director.exec("ethtool", "-K", "eth0", "gro", "on");
-    PacketSender back = ways.keep(PacketSender.alone(Hook.XDP));
-    back.device(net.server.ifindex("eth1"));
-    attach(ways, net.server, "eth0", back, "r1_swap");
-    PacketSender start = ways.keep(PacketSender.alone(Hook.XDP));
+    PacketSender back = forwarders.keep(PacketSender.openStandalone(Hook.XDP));
+    back.setRedirectDevice(net.server.ifindex("eth1"));
+    attach(forwarders, net.server, "eth0", back, "r1_swap");
+    PacketSender start = forwarders.keep(PacketSender.openStandalone(Hook.XDP));
     int ifindex = net.client.ifindex("eth0");
-    start.device(ifindex);
-    attach(ways, net.client, "eth1", start, "again");
+    start.setRedirectDevice(ifindex);
+    attach(forwarders, net.client, "eth1", start, "again");
     MacAddress from = Forwarders.mac(net.client, "eth0");
     MacAddress to = Forwarders.mac(net.director, "eth0");
     List<byte[]> frames =
         IntStream.range(0, PACKETS).mapToObj(client -> Forwarders.frame(from, to, client)).toList();
-    return new Circle(way, start, ifindex, frames);
+    return new Circle(forwarder, start, ifindex, frames);
   }
 
   private static void attach(
-      Forwarders ways, Host host, String device, PacketSender programs, String name) {
+      Forwarders forwarders, LabHost host, String device, PacketSender programs, String name) {
     int ifindex = host.ifindex(device);
     BpfLink _ =
         Forwarders.in(
             host,
             () ->
-                ways.keep(
-                    BpfLink.attachXdp(programs.reference(name), ifindex, BpfLink.Mode.NATIVE)));
+                forwarders.keep(
+                    BpfLink.attachXdp(
+                        programs.referenceProgram(name), ifindex, BpfLink.Mode.NATIVE)));
   }
 
   /**
@@ -97,25 +104,26 @@ final class DriverPacketRates {
    * processes with which ksoftirqd shares its processor.
    */
   private static double rate(String name, Circle circle) {
-    circle.way.tick().run();
-    circle.start.circling(circle.frames.getFirst());
+    circle.forwarder.tick().run();
+    circle.start.setRecirculation(circle.frames.getFirst());
     try {
       // The first ones may have to wait for a neighbour's address.
       Await.until(
           "packets to come round: " + name,
-          PATIENCE,
+          START_TIMEOUT,
           () -> {
-            int before = circle.start.turns();
+            int before = circle.start.recirculatedPackets();
             int _ = send(circle);
-            circle.way.tick().run();
-            return circle.start.turns() - before > 100 * PACKETS;
+            circle.forwarder.tick().run();
+            return circle.start.recirculatedPackets() - before > 100 * PACKETS;
           });
-      int before = circle.start.turns();
+      int before = circle.start.recirculatedPackets();
       double start = softirqSeconds();
-      Run.pass(Duration.ofSeconds(1));
-      return Integer.toUnsignedLong(circle.start.turns() - before) / (softirqSeconds() - start);
+      BenchRun.sleep(Duration.ofSeconds(1));
+      return Integer.toUnsignedLong(circle.start.recirculatedPackets() - before)
+          / (softirqSeconds() - start);
     } finally {
-      circle.start.circling(null);
+      circle.start.setRecirculation(null);
     }
   }
 
@@ -131,9 +139,9 @@ final class DriverPacketRates {
   /** Sends the packets; they go on where they are sent. */
   private static int send(Circle circle) {
     return Forwarders.in(
-        circle.way.net().client,
+        circle.forwarder.net().client,
         () -> {
-          RealTime.affinity(List.of(CPU));
+          ThreadScheduling.affinity(List.of(CPU));
           try (PacketRing ring = PacketRing.open(circle.ifindex, circle.frames)) {
             ring.send();
           }

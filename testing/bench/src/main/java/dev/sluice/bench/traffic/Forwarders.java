@@ -1,12 +1,12 @@
 package dev.sluice.bench.traffic;
 
-import dev.sluice.bench.rig.Figures;
-import dev.sluice.bench.rig.Run;
+import dev.sluice.bench.rig.BenchRun;
+import dev.sluice.bench.rig.Measurements;
 import dev.sluice.bench.rig.Spread;
 import dev.sluice.bench.rig.Table;
-import dev.sluice.lab.Host;
-import dev.sluice.lab.Json;
 import dev.sluice.lab.Lab;
+import dev.sluice.lab.LabHost;
+import dev.sluice.lab.LenientJson;
 import dev.sluice.linux.MacAddress;
 import dev.sluice.linux.NetworkNamespace;
 import dev.sluice.linux.bpf.BpfLink;
@@ -23,59 +23,64 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 
 /**
- * Programs that forward small packets, each on a network of its own: a bare redirect, sluice, plain
- * routing, nftables.
+ * Sets up the forwarders that {@link DriverPacketRates} compares, each in its own {@link
+ * TriangleTopology}: a bare redirect and sluice at both XDP and tc, plain routing, and nftables
+ * DNAT. The class also has the traffic benchmarks' helpers for building frames and entering a
+ * namespace. It is used on the benchmark's thread.
  */
 final class Forwarders implements AutoCloseable {
   static final int FRAME_BYTES = 64;
 
   private final List<AutoCloseable> parts = new ArrayList<>();
-  private final Map<String, Way> ways = new LinkedHashMap<>();
+  private final Map<String, Forwarder> forwarders = new LinkedHashMap<>();
 
   /**
    * A forwarder.
    *
    * @param tick the work that the daemon does once a second
    */
-  record Way(Triangle net, Runnable tick) {}
+  record Forwarder(TriangleTopology net, Runnable tick) {}
 
   Forwarders(Lab lab) {
     for (Hook hook : Hook.values()) {
       boolean xdp = hook == Hook.XDP;
       String where = xdp ? ", native XDP" : ", tc";
-      Triangle bare = triangle(lab, xdp ? "bx" : "bt", xdp);
-      ways.put("bare redirect (R1)" + where, new Way(bare, () -> {}));
+      TriangleTopology bare = triangle(lab, xdp ? "bx" : "bt", xdp);
+      forwarders.put("bare redirect (R1)" + where, new Forwarder(bare, () -> {}));
       redirect(bare.director, hook);
-      Triangle net = triangle(lab, xdp ? "sx" : "st", xdp);
+      TriangleTopology net = triangle(lab, xdp ? "sx" : "st", xdp);
       Balancer balancer = keep(Balancer.on(net.director, xdp ? XdpMode.NATIVE : XdpMode.AUTO));
-      ways.put("sluice" + where, new Way(net, balancer::tick));
+      forwarders.put("sluice" + where, new Forwarder(net, balancer::tick));
     }
-    Triangle routed = new Triangle(lab, "ro");
+    TriangleTopology routed = new TriangleTopology(lab, "ro");
     routed.route();
-    ways.put("ip_forward", new Way(routed, () -> {}));
-    Triangle translated = new Triangle(lab, "nf");
+    forwarders.put("ip_forward", new Forwarder(routed, () -> {}));
+    TriangleTopology translated = new TriangleTopology(lab, "nf");
     translated.route();
     for (String command :
         List.of(
             "add table ip bench",
             "add chain ip bench in { type nat hook prerouting priority -100; }",
-            "add rule ip bench in ip daddr " + Triangle.VIP + " dnat to " + Triangle.SERVER)) {
+            "add rule ip bench in ip daddr "
+                + TriangleTopology.VIP
+                + " dnat to "
+                + TriangleTopology.SERVER)) {
       translated.director.exec("nft", command);
     }
-    ways.put("nftables DNAT", new Way(translated, () -> {}));
+    forwarders.put("nftables DNAT", new Forwarder(translated, () -> {}));
   }
 
   /** Frames that a driver's XDP sends are taken by a device that has GRO or a program. */
-  private static Triangle triangle(Lab lab, String name, boolean driver) {
-    Triangle net = new Triangle(lab, name);
+  private static TriangleTopology triangle(Lab lab, String name, boolean driver) {
+    TriangleTopology net = new TriangleTopology(lab, name);
     if (driver) {
       net.server.exec("ethtool", "-K", "eth0", "gro", "on");
     }
     return net;
   }
 
-  Map<String, Way> all() {
-    return ways;
+  Map<String, Forwarder> all() {
+    return forwarders;
   }
 
   <T extends AutoCloseable> T keep(T part) {
@@ -83,16 +88,16 @@ final class Forwarders implements AutoCloseable {
     return part;
   }
 
-  private void redirect(Host director, Hook hook) {
+  private void redirect(LabHost director, Hook hook) {
     int from = director.ifindex("eth0");
     int to = director.ifindex("eth1");
     BpfLink _ =
         in(
             director,
             () -> {
-              PacketSender r1 = keep(PacketSender.alone(hook));
-              r1.device(to);
-              var program = r1.reference("r1_swap");
+              PacketSender r1 = keep(PacketSender.openStandalone(hook));
+              r1.setRedirectDevice(to);
+              var program = r1.referenceProgram("r1_swap");
               return keep(
                   hook == Hook.XDP
                       ? BpfLink.attachXdp(program, from, BpfLink.Mode.NATIVE)
@@ -100,8 +105,9 @@ final class Forwarders implements AutoCloseable {
             });
   }
 
-  static MacAddress mac(Host host, String device) {
-    Json link = Json.parse(host.ip("-j", "link", "show", "dev", device)).items().getFirst();
+  static MacAddress mac(LabHost host, String device) {
+    LenientJson link =
+        LenientJson.parse(host.ip("-j", "link", "show", "dev", device)).items().getFirst();
     return MacAddress.parse(link.get("address").text());
   }
 
@@ -110,7 +116,7 @@ final class Forwarders implements AutoCloseable {
     ByteBuffer f = ByteBuffer.allocate(FRAME_BYTES);
     f.put(to.bytes()).put(from.bytes()).putShort((short) 0x0800);
     f.putShort((short) 0x4500).putShort((short) 50).putInt(0x4000).put((byte) 64).put((byte) 17);
-    f.putShort((short) 0).putInt(10 << 24 | 98 << 16 | client).put(address(Triangle.VIP));
+    f.putShort((short) 0).putInt(10 << 24 | 98 << 16 | client).put(address(TriangleTopology.VIP));
     f.putShort((short) 40000).putShort((short) TrafficBench.UDP).putShort((short) 30);
     return f.putShort(24, checksum(f, 14, 34)).array();
   }
@@ -133,7 +139,7 @@ final class Forwarders implements AutoCloseable {
   }
 
   /** Prints the figures, with their ratio to the bare redirect of the same hook and to routing. */
-  static void print(Run run, String what, Figures figures) {
+  static void print(BenchRun run, String what, Measurements figures) {
     try (Table table = run.table(what, "thousands a second", "/ R1 of its hook", "/ ip_forward")) {
       for (String name : figures.names()) {
         Spread rate = figures.spread(name);
@@ -147,7 +153,7 @@ final class Forwarders implements AutoCloseable {
     }
   }
 
-  static <T> T in(Host host, Callable<T> task) {
+  static <T> T in(LabHost host, Callable<T> task) {
     try {
       return NetworkNamespace.in(host.namespaceFile(), task);
     } catch (RuntimeException e) {

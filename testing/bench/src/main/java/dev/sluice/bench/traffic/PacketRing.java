@@ -10,15 +10,15 @@ import dev.sluice.linux.MemoryMapping;
 import dev.sluice.linux.Sockaddr;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.ThreadBuffers;
-import dev.sluice.linux.socket.Sockets;
+import dev.sluice.linux.socket.SocketSyscalls;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
 
 /**
- * Frames that are sent again and again, all of them in one system call: a packet socket's ring in
- * memory that the kernel reads (packet_mmap). For load, where a call a frame would take longer than
- * the frame's way. Needs CAP_NET_RAW. Used from one thread at a time.
+ * Sends a fixed set of frames with a single system call, through a packet socket's memory-mapped
+ * transmit ring (packet_mmap). It is meant for load generation, where one call per frame would cost
+ * more than forwarding the frame. Needs CAP_NET_RAW, and is used by one thread at a time.
  */
 final class PacketRing implements AutoCloseable {
   private static final int SOL_PACKET = 263;
@@ -57,12 +57,12 @@ final class PacketRing implements AutoCloseable {
     set(PACKET_VERSION, TPACKET_V2);
     set(PACKET_VNET_HDR, 1);
     set(PACKET_QDISC_BYPASS, 1);
-    MemorySegment request = ThreadBuffers.mine().option;
+    MemorySegment request = ThreadBuffers.current().option;
     request.set(JAVA_INT, 0, BLOCK_BYTES);
     request.set(JAVA_INT, 4, blocks);
     request.set(JAVA_INT, 8, SLOT_BYTES);
     request.set(JAVA_INT, 12, blocks * (BLOCK_BYTES / SLOT_BYTES));
-    int result = Sockets.option(fd, SOL_PACKET, PACKET_TX_RING, 16);
+    int result = SocketSyscalls.option(fd, SOL_PACKET, PACKET_TX_RING, 16);
     if (result < 0) {
       throw new SyscallException("setsockopt", -result, "make a ring for frames to send");
     }
@@ -77,8 +77,8 @@ final class PacketRing implements AutoCloseable {
   }
 
   private void set(int option, int value) {
-    int result = Sockets.intOption(fd, SOL_PACKET, option, value);
-    Sockets.check(result, "setsockopt", "set up a ring for frames to send");
+    int result = SocketSyscalls.intOption(fd, SOL_PACKET, option, value);
+    SocketSyscalls.check(result, "setsockopt", "set up a ring for frames to send");
   }
 
   /**
@@ -92,8 +92,11 @@ final class PacketRing implements AutoCloseable {
       throw new IllegalArgumentException("the ring takes frames by 256, not " + frames.size());
     }
     int fd =
-        Sockets.open(
-            Sockaddr.AF_PACKET, Sockets.SOCK_RAW, 0, "open a packet socket (needs CAP_NET_RAW)");
+        SocketSyscalls.open(
+            Sockaddr.AF_PACKET,
+            SocketSyscalls.SOCK_RAW,
+            0,
+            "open a packet socket (needs CAP_NET_RAW)");
     try {
       return new PacketRing(fd, ifindex, frames);
     } catch (RuntimeException e) {
@@ -107,8 +110,8 @@ final class PacketRing implements AutoCloseable {
     for (int i = 0; i < frames; i++) {
       ring.set(JAVA_INT, (long) i * SLOT_BYTES + STATUS, SEND_REQUEST);
     }
-    int addressLength = Sockaddr.packet(ThreadBuffers.mine().address, ifindex, 0);
-    int result = Sockets.sendTo(fd, MemorySegment.NULL, 0, addressLength);
+    int addressLength = Sockaddr.packet(ThreadBuffers.current().address, ifindex, 0);
+    int result = SocketSyscalls.sendTo(fd, MemorySegment.NULL, 0, addressLength);
     if (result < 0 && result != -Errno.ENOBUFS && result != -Errno.EAGAIN) {
       throw new SyscallException("sendto", -result, "send frames out of interface " + ifindex);
     }

@@ -1,13 +1,13 @@
 package dev.sluice.bench.traffic;
 
-import dev.sluice.bench.rig.Figures;
-import dev.sluice.bench.rig.Run;
+import dev.sluice.bench.rig.BenchRun;
+import dev.sluice.bench.rig.Measurements;
 import dev.sluice.bench.rig.Spread;
 import dev.sluice.bench.rig.Table;
 import dev.sluice.lab.Await;
-import dev.sluice.lab.Host;
 import dev.sluice.lab.Lab;
 import dev.sluice.lab.LabException;
+import dev.sluice.lab.LabHost;
 import dev.sluice.lab.LabProcess;
 import dev.sluice.plane.xdp.options.XdpMode;
 import java.time.Duration;
@@ -19,22 +19,24 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Traffic through a director: small packets, bulk TCP and short connections, compared with plain
- * routing and other balancers, in interleaved rounds on networks of their own. Root.
+ * The benchmarks {@code plane-traffic} and {@code plane-connections}, which send real traffic
+ * through a director: small packets ({@link DriverPacketRates}), bulk TCP with iperf3, and short
+ * connections ({@link ConnectionRates}). sluice is compared with plain routing and with other load
+ * balancers, in interleaved rounds and each in its own network. Needs root.
  */
 public final class TrafficBench {
   static final int HTTP = 80;
   static final int IPERF = 5201;
   static final int UDP = 9000;
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration START_TIMEOUT = Duration.ofSeconds(30);
   private static final Pattern RECEIVED =
       Pattern.compile("\"sum_received\":[^}]*\"bits_per_second\":\\s*([0-9.e+]+)");
 
   private TrafficBench() {}
 
   /** Prints the figures; the rows are {@code driver} and {@code bulk}. */
-  public static void run(Run run) {
-    int rounds = run.number(5, 1);
+  public static void run(BenchRun run) {
+    int rounds = run.fullOrQuick(5, 1);
     if (run.includes("driver")) {
       DriverPacketRates.run(run, rounds);
     }
@@ -45,25 +47,25 @@ public final class TrafficBench {
   }
 
   /** Prints how many short connections a second go through each kind of director. */
-  public static void connections(Run run) {
-    ConnectionRates.run(run, run.number(15, 3));
+  public static void connections(BenchRun run) {
+    ConnectionRates.run(run, run.fullOrQuick(15, 3));
   }
 
-  private static void bulk(Run run, int rounds) {
+  private static void bulk(BenchRun run, int rounds) {
     try (Lab lab = Lab.open()) {
-      Triangle routed = new Triangle(lab, "ro");
+      TriangleTopology routed = new TriangleTopology(lab, "ro");
       routed.route();
-      Triangle net = new Triangle(lab, "sl");
-      for (Triangle each : List.of(routed, net)) {
+      TriangleTopology net = new TriangleTopology(lab, "sl");
+      for (TriangleTopology each : List.of(routed, net)) {
         LabProcess server = each.server.start("iperf3", List.of("iperf3", "-s"));
         Await.until(
             "iperf3 listens",
-            PATIENCE,
-            () -> each.server.accepts(Triangle.VIP, IPERF),
+            START_TIMEOUT,
+            () -> each.server.isListening(TriangleTopology.VIP, IPERF),
             server::log);
       }
-      String seconds = Integer.toString(run.number(3, 1));
-      Figures figures;
+      String seconds = Integer.toString(run.fullOrQuick(3, 1));
+      Measurements figures;
       try (Balancer balancer = Balancer.on(net.director, XdpMode.AUTO)) {
         Map<String, DoubleSupplier> streams = new LinkedHashMap<>();
         for (String count : List.of("1", "4")) {
@@ -75,21 +77,22 @@ public final class TrafficBench {
                 return megabits(net.client, count, seconds);
               });
         }
-        figures = Figures.inTurn(0, rounds, streams);
+        figures = Measurements.interleaved(0, rounds, streams);
       }
       try (Table table =
           run.table("streams", "ip_forward, Mbit/s", "sluice, Mbit/s", "ratio", "goal")) {
         for (String count : List.of("1", "4")) {
-          Spread theirs = figures.spread("ip_forward, " + count);
-          Spread ours = figures.spread("sluice, " + count);
-          table.row(count, theirs, ours, ours.median() / theirs.median(), 0.9);
+          Spread routedRate = figures.spread("ip_forward, " + count);
+          Spread sluiceRate = figures.spread("sluice, " + count);
+          table.row(count, routedRate, sluiceRate, sluiceRate.median() / routedRate.median(), 0.9);
         }
       }
     }
   }
 
-  private static double megabits(Host client, String streams, String seconds) {
-    String text = client.exec("iperf3", "-J", "-c", Triangle.VIP, "-t", seconds, "-P", streams);
+  private static double megabits(LabHost client, String streams, String seconds) {
+    String text =
+        client.exec("iperf3", "-J", "-c", TriangleTopology.VIP, "-t", seconds, "-P", streams);
     // With several streams its JSON has a key twice, which a parser may refuse.
     Matcher received = RECEIVED.matcher(text);
     if (!received.find()) {

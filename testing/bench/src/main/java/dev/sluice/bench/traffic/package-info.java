@@ -1,4 +1,7 @@
-/** Packets and connections from end to end, through a director in a network of namespaces. */
+/**
+ * Measures end-to-end packet rates, throughput and connection rates through a director in network
+ * namespaces. sluice is compared with plain routing, nftables, HAProxy and nginx.
+ */
 @NullMarked
 package dev.sluice.bench.traffic;
 

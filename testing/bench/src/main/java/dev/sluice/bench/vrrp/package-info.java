@@ -1,4 +1,4 @@
-/** VRRP, compared with keepalived: outages, the cost of many instances, punctuality. */
+/** Measures the outage that clients see in a VRRP failover, for sluice and for keepalived. */
 @NullMarked
 package dev.sluice.bench.vrrp;
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.bench.rig.Footprint;
-import dev.sluice.lab.Command;
+import dev.sluice.lab.ExternalCommand;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -67,24 +67,24 @@ class EnduranceVerdictTest {
 
   private boolean switchesOver(int steps, int takeovers, int... firstStatuses) {
     var switchovers =
-        new Switchovers(
+        new SwitchoverSchedule(
             30,
             back -> {
               int status = backs.size() < firstStatuses.length ? firstStatuses[backs.size()] : 0;
               backs.add(back);
-              return new Command.Result(List.of("switchover"), status, "", "the reason");
+              return new ExternalCommand.Result(List.of("switchover"), status, "", "the reason");
             });
     IntStream.rangeClosed(1, steps).forEach(switchovers::atStep);
-    var verdict = new Verdict();
+    var verdict = new EnduranceResult();
     switchovers.check(steps, takeovers, verdict);
     return verdict.isPassed();
   }
 
   private static boolean passes(IntFunction<Footprint> atStep) {
     List<Footprint> samples = IntStream.range(0, 120).mapToObj(atStep).toList();
-    var verdict = new Verdict();
+    var verdict = new EnduranceResult();
     verdict.requireWithinLimit("a", samples);
-    verdict.requireLevel("a", samples);
+    verdict.requireNoGrowth("a", samples);
     return verdict.isPassed();
   }
 

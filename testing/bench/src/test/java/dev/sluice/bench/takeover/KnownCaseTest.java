@@ -30,7 +30,8 @@ class KnownCaseTest {
     Path page = Path.of(System.getProperty("sluice.root"), "docs/development/pairwise.md");
     String section = Files.readString(page).split("## Documented cases\n", -1)[1];
     assertThat(Pattern.compile("(?m)^\\| `(.*?)`").matcher(section).results().map(r -> r.group(1)))
-        .containsExactlyElementsOf(Stream.of(KnownCase.values()).map(Selection::word).toList());
+        .containsExactlyElementsOf(
+            Stream.of(KnownCase.values()).map(Selection::optionName).toList());
   }
 
   @Test
@@ -110,6 +111,6 @@ class KnownCaseTest {
   }
 
   private static long nanos(int seconds) {
-    return seconds * 1000L * Loop.MILLISECOND;
+    return seconds * 1000L * TrafficLoop.MILLISECOND;
   }
 }

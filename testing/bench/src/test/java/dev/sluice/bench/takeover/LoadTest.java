@@ -22,7 +22,7 @@ class LoadTest {
   private static final InetSocketAddress ANY_PORT = new InetSocketAddress(LOOPBACK, 0);
   private static final int REQUESTS = 60;
 
-  private final Loop loop = new Loop(() -> {});
+  private final TrafficLoop loop = new TrafficLoop(() -> {});
 
   @AfterEach
   void close() {
@@ -31,7 +31,7 @@ class LoadTest {
 
   @Test
   void aWorkingServerFailsNothing() throws IOException {
-    Tally.Cell cell = ask(Column.PERSISTENCE, serve(1), Lab.PATIENCE);
+    Tally.Cell cell = ask(MatrixColumn.PERSISTENCE, serve(1), Lab.AWAIT_TIMEOUT);
     assertThat(cell.failures).isEmpty();
     assertThat(cell.answered).isGreaterThanOrEqualTo(REQUESTS);
   }
@@ -40,7 +40,7 @@ class LoadTest {
   void aClosedPortRefuses() throws IOException {
     try (SocketChannel reserved = SocketChannel.open().bind(ANY_PORT)) {
       var address = (InetSocketAddress) reserved.getLocalAddress();
-      assertAllFail(ask(Column.DR, address, Lab.PATIENCE), Outcome.REFUSED);
+      assertAllFail(ask(MatrixColumn.DR, address, Lab.AWAIT_TIMEOUT), Outcome.REFUSED);
     }
   }
 
@@ -48,7 +48,7 @@ class LoadTest {
   void aSilentServerTimesOut() throws IOException {
     try (ServerSocketChannel silent = listener()) {
       var address = (InetSocketAddress) silent.getLocalAddress();
-      assertAllFail(ask(Column.DR, address, Duration.ofMillis(100)), Outcome.TIMED_OUT);
+      assertAllFail(ask(MatrixColumn.DR, address, Duration.ofMillis(100)), Outcome.TIMED_OUT);
     }
   }
 
@@ -66,34 +66,35 @@ class LoadTest {
             }
           });
       var address = (InetSocketAddress) rude.getLocalAddress();
-      assertAllFail(ask(Column.DR, address, Lab.PATIENCE), Outcome.RESET);
+      assertAllFail(ask(MatrixColumn.DR, address, Lab.AWAIT_TIMEOUT), Outcome.RESET);
     }
   }
 
   @Test
   void aMissingProxyHeaderIsAWrongAnswer() throws IOException {
-    assertAllFail(ask(Column.PROXY, serve(1), Lab.PATIENCE), Outcome.WRONG_ANSWER);
+    assertAllFail(ask(MatrixColumn.PROXY, serve(1), Lab.AWAIT_TIMEOUT), Outcome.WRONG_ANSWER);
   }
 
   @Test
   void aPersistentClientAtAnotherServerFails() throws IOException {
-    var load = new ColumnLoad(loop, Lab.PATIENCE);
-    assertThat(ask(load, Column.PERSISTENCE, serve(1)).failures).isEmpty();
-    assertThat(ask(load, Column.PERSISTENCE, serve(2)).failures)
+    var load = new ColumnLoad(loop, Lab.AWAIT_TIMEOUT);
+    assertThat(ask(load, MatrixColumn.PERSISTENCE, serve(1)).failures).isEmpty();
+    assertThat(ask(load, MatrixColumn.PERSISTENCE, serve(2)).failures)
         .extracting(Tally.Failure::outcome)
         .containsExactly(Outcome.OTHER_SERVER);
   }
 
   @Test
   void aFaultOfTheClientsThemselvesEndsTheRun() {
-    var broken = new Loop(() -> {});
+    var broken = new TrafficLoop(() -> {});
     broken.execute(() ->
         broken.after(
             0,
             () -> {
               throw new IllegalStateException("no more descriptors");
             }));
-    assertThatThrownBy(() -> Await.until("the end", Lab.PATIENCE, () -> broken.call(() -> false)))
+    assertThatThrownBy(
+            () -> Await.until("the end", Lab.AWAIT_TIMEOUT, () -> broken.call(() -> false)))
         .hasRootCauseMessage("no more descriptors");
   }
 
@@ -114,16 +115,16 @@ class LoadTest {
     return (InetSocketAddress) listener.getLocalAddress();
   }
 
-  private Tally.Cell ask(Column column, InetSocketAddress server, Duration patience) {
+  private Tally.Cell ask(MatrixColumn column, InetSocketAddress server, Duration patience) {
     return ask(new ColumnLoad(loop, patience), column, server);
   }
 
-  private Tally.Cell ask(ColumnLoad load, Column column, InetSocketAddress server) {
+  private Tally.Cell ask(ColumnLoad load, MatrixColumn column, InetSocketAddress server) {
     var service = new ColumnLoad.Service(column, server, _ -> LOOPBACK);
     Tally tally = loop.call(() -> load.start(List.of(service)));
-    Await.until("requests", Lab.PATIENCE, () -> loop.call(tally::requests) >= REQUESTS);
+    Await.until("requests", Lab.AWAIT_TIMEOUT, () -> loop.call(tally::requests) >= REQUESTS);
     loop.execute(load::stop);
-    Await.until("their end", Lab.PATIENCE, () -> loop.call(load::isIdle));
+    Await.until("their end", Lab.AWAIT_TIMEOUT, () -> loop.call(load::isIdle));
     assertThat(tally.isComplete()).isTrue();
     return tally.cell(column);
   }

@@ -3,9 +3,9 @@ package dev.sluice.bench.takeover;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.sluice.bench.rig.Piece;
-import dev.sluice.bench.rig.Run;
-import dev.sluice.lab.Command;
+import dev.sluice.bench.rig.BenchRun;
+import dev.sluice.bench.rig.EventRange;
+import dev.sluice.lab.ExternalCommand;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 @Tag("rest")
 class PairwiseTest {
   /** The first series, which has all services and every event. */
-  static final Piece SLICE = new Piece(1, 1, 19);
+  static final EventRange SLICE = new EventRange(1, 1, 19);
 
   private static final Path ROOT = Path.of(System.getProperty("sluice.root"));
 
@@ -26,12 +26,13 @@ class PairwiseTest {
   void onlyDocumentedCasesFail() {
     assumeTrue(ProcessHandle.current().info().user().orElse("").equals("root"), "needs root");
     for (String program : List.of("ip", "nsenter", "nft", "ethtool", "clang")) {
-      assumeTrue(Command.find(program).isPresent(), "needs " + program + ": ./dev setup");
+      assumeTrue(ExternalCommand.find(program).isPresent(), "needs " + program + ": ./dev setup");
     }
     assumeTrue(Files.exists(ROOT.resolve(".build/stamp")), "needs a build: ./dev build");
     var run =
-        new Run(ROOT, ROOT.resolve("sluice"), false, System.out, SLICE, List.of(), null, List.of());
-    List<Judge.Finding> findings = PairwiseBench.play(run);
+        new BenchRun(
+            ROOT, ROOT.resolve("sluice"), false, System.out, SLICE, List.of(), null, List.of());
+    List<FailureClassifier.Finding> findings = PairwiseBench.play(run);
     assertThat(findings.stream().limit(10))
         .as("the first of %d findings; .build/pairwise has all, and the logs", findings.size())
         .isEmpty();

@@ -2,7 +2,7 @@ package dev.sluice.bench.takeover;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.bench.rig.Piece;
+import dev.sluice.bench.rig.EventRange;
 import dev.sluice.bench.takeover.Features.Method;
 import dev.sluice.bench.takeover.Features.ServiceKind;
 import dev.sluice.bench.takeover.Series.Action;
@@ -26,20 +26,23 @@ class SeriesTest {
 
   @Test
   void piecesTogetherAreTheWholeRun() {
-    List<Step> whole = steps(new Piece(7, 1, 200));
+    List<Step> whole = steps(new EventRange(7, 1, 200));
     for (int first = 1; first < 190; first += 9) {
-      List<Step> piece = steps(new Piece(7, first, 9));
+      List<Step> piece = steps(new EventRange(7, first, 9));
       assertThat(whole).containsSequence(piece);
       assertThat(piece).extracting(Step::number).contains(first, first + 8);
       assertThat(piece.getFirst().action().isReversal()).isFalse();
       assertThat(piece.getLast().action().reversal()).isNull();
     }
-    assertThat(steps(new Piece(8, 1, 200))).isNotEqualTo(whole);
+    assertThat(steps(new EventRange(8, 1, 200))).isNotEqualTo(whole);
   }
 
   @Test
   void aWholeRunHasEachKindOfServiceAlone() {
-    assertThat(Series.of(new Piece(1, 1, 200)).stream().map(Series::alone).filter(Objects::nonNull))
+    assertThat(
+            Series.of(new EventRange(1, 1, 200)).stream()
+                .map(Series::alone)
+                .filter(Objects::nonNull))
         .contains(ServiceKind.values());
   }
 
@@ -61,10 +64,10 @@ class SeriesTest {
   }
 
   private static Series first(long seed) {
-    return Series.of(new Piece(seed, 1, 200)).getFirst();
+    return Series.of(new EventRange(seed, 1, 200)).getFirst();
   }
 
-  private static List<Step> steps(Piece piece) {
+  private static List<Step> steps(EventRange piece) {
     return Series.of(piece).stream().flatMap(series -> series.steps().stream()).toList();
   }
 

@@ -1,16 +1,16 @@
 package dev.sluice.sim.invariant;
 
 import dev.sluice.lvs.ServiceTable.RealKey;
-import dev.sluice.sim.cluster.Machine;
-import dev.sluice.sim.story.Fault;
-import dev.sluice.sim.story.Fault.Kind;
-import dev.sluice.sim.story.Layout.Option;
-import dev.sluice.sim.story.Time;
-import dev.sluice.sim.world.Connection;
-import dev.sluice.sim.world.Loss;
-import dev.sluice.sim.world.Loss.Cause;
-import dev.sluice.sim.world.Watcher;
-import dev.sluice.sim.world.World;
+import dev.sluice.sim.cluster.SimulatedHost;
+import dev.sluice.sim.scenario.ClusterLayout.Option;
+import dev.sluice.sim.scenario.Fault;
+import dev.sluice.sim.scenario.Fault.Kind;
+import dev.sluice.sim.scenario.SimulationTime;
+import dev.sluice.sim.world.ClientPacketLoss;
+import dev.sluice.sim.world.ClientPacketLoss.Cause;
+import dev.sluice.sim.world.SimulatedClientConnection;
+import dev.sluice.sim.world.SimulatedWorld;
+import dev.sluice.sim.world.SimulationWatcher;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -20,81 +20,98 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Wants an {@link Excuse} for each failed or stalled client: a fault that explains its losses. */
-final class ClientInvariant extends Witness implements Watcher {
+/**
+ * Checks {@link Invariant#CLIENTS}: every client that fails, or stalls for more than 2 s, needs an
+ * {@link Excuse}, which is an injected fault that made the loss unavoidable. A loss without an
+ * excuse is a {@link Violation}.
+ *
+ * <p>The simulated world reports each lost packet with its cause. Depending on the cause, this
+ * class consults {@link PlacementExcuses} (the client reached no director, or the wrong one),
+ * {@link ServerExcuses} (the server was dead or missing) or {@link ConnectionOwnerTracker} (the
+ * director did not know the connection). {@link InvariantChecker} creates one instance per run,
+ * which is used only on the simulation's thread.
+ */
+final class ClientInvariant extends AbstractChecker implements SimulationWatcher {
   /** With NAT, a plane that holds resets back does not follow an older half-open entry. */
-  private static final long STALE_HANDSHAKE = 500 * Time.MILLI;
+  private static final long STALE_HANDSHAKE = 500 * SimulationTime.MILLI;
 
   /** A client that gets no answer for longer needs an excuse, even if it goes on. */
-  private static final long STALL = 2 * Time.SECOND;
+  private static final long STALL = 2 * SimulationTime.SECOND;
 
-  private final Handicaps handicaps;
-  private final Placement placement;
-  private final Records records;
-  private final Custodies custodies;
+  private final HandicapOracle handicaps;
+  private final PlacementExcuses placement;
+  private final SyncRecordTracker records;
+  private final ConnectionOwnerTracker owners;
   private final ServerExcuses servers;
-  private final Abilities abilities;
-  private final Findings findings;
-  private final BiConsumer<Loss, Excuse> excused;
+  private final CapabilityOracle abilities;
+  private final RunCoverage coverage;
+  private final BiConsumer<ClientPacketLoss, Excuse> excused;
 
-  private final Map<Connection, Stall> stalls = new HashMap<>();
+  private final Map<SimulatedClientConnection, Stall> stalls = new HashMap<>();
 
   /**
-   * Those whose lost packet has replaced their entry by a closed one or one of another server, with
-   * an excuse.
+   * The connections whose entry was replaced, because of a lost packet, by a closed entry or by one
+   * with another server. The value is the excuse for that loss.
    */
-  private final Map<Connection, Excuse> rescheduled = new HashMap<>();
+  private final Map<SimulatedClientConnection, Excuse> rescheduled = new HashMap<>();
 
   /** The entries that unanswered SYNs have left on masters, and when. */
   private final Map<Attempt, Long> abandoned = new HashMap<>();
 
   /**
-   * A client that retransmits.
+   * A client that is retransmitting.
    *
-   * @param excuse the first of a lost packet: the client would not give up without that loss
-   * @param unexcusedSince from then on none of its lost packets had one
+   * @param excuse the first excuse of any lost packet; it also excuses a later timeout, because the
+   *     client would not give up without that loss
+   * @param unexcusedSince the time since which none of the client's lost packets has had an excuse
    */
   private record Stall(
-      long since, Loss last, long lastAt, @Nullable Excuse excuse, long unexcusedSince) {}
+      long since,
+      ClientPacketLoss last,
+      long lastAt,
+      @Nullable Excuse excuse,
+      long unexcusedSince) {}
 
-  private record Attempt(Connection client, Machine at, @Nullable RealKey server) {}
+  private record Attempt(
+      SimulatedClientConnection client, SimulatedHost at, @Nullable RealKey server) {}
 
   ClientInvariant(
-      World world,
-      Handicaps handicaps,
-      Abilities abilities,
-      Orders orders,
-      Placement placement,
-      ServerOrders serverOrders,
-      Findings findings,
-      BiConsumer<Loss, Excuse> excused) {
+      SimulatedWorld world,
+      HandicapOracle handicaps,
+      CapabilityOracle abilities,
+      HandoverCommandLog commands,
+      PlacementExcuses placement,
+      ServerCommandLog serverCommands,
+      RunCoverage coverage,
+      BiConsumer<ClientPacketLoss, Excuse> excused) {
     super(world);
-    this.findings = findings;
+    this.coverage = coverage;
     this.abilities = abilities;
     this.excused = excused;
     this.handicaps = handicaps;
-    this.records = new Records(world);
+    this.records = new SyncRecordTracker(world);
     this.placement = placement;
-    this.custodies =
-        new Custodies(world, handicaps, abilities, orders, placement, records, findings);
-    this.servers = new ServerExcuses(world, handicaps, serverOrders, placement);
-    List.of(placement, placement.masters, records, custodies).forEach(world::watch);
+    this.owners =
+        new ConnectionOwnerTracker(
+            world, handicaps, abilities, commands, placement, records, coverage);
+    this.servers = new ServerExcuses(world, handicaps, serverCommands, placement);
+    List.of(placement, placement.masters, records, owners).forEach(world::watch);
   }
 
   @Override
-  public void forwarded(Connection connection, Machine by) {
+  public void forwarded(SimulatedClientConnection connection, SimulatedHost by) {
     Stall stall = stalls.remove(connection);
     if (stall != null && world.now() - stall.since > STALL) {
-      findings.stall(
+      coverage.recordExcusedStall(
           require(either(stall.excuse, () -> ofHold(stall.last, stall.lastAt)), stall.last));
     }
   }
 
   @Override
-  public void lost(Loss loss) {
+  public void lost(ClientPacketLoss loss) {
     if (!loss.fatal()) {
-      Connection client = loss.connection();
-      Machine at = loss.at();
+      SimulatedClientConnection client = loss.connection();
+      SimulatedHost at = loss.at();
       if (at != null
           && loss.cause() == Cause.NOT_ROUTED
           && (!Objects.equals(loss.server(), client.server())
@@ -110,15 +127,15 @@ final class ClientInvariant extends Witness implements Watcher {
     Stall stall = stalls.remove(loss.connection());
     Excuse earlier = stall != null && isTimeout(loss) ? stall.excuse : null;
     Excuse excuse = require(either(earlier, () -> excuse(loss)), loss);
-    findings.excuse(excuse);
+    coverage.recordExcusedFailure(excuse);
     excused.accept(loss, excuse);
   }
 
-  private void prolongStall(Loss loss) {
+  private void prolongStall(ClientPacketLoss loss) {
     long now = world.now();
     Excuse excuse = excuse(loss);
     Stall before = stalls.getOrDefault(loss.connection(), new Stall(now, loss, now, null, now));
-    long unexcused = excuse == null ? Math.min(before.unexcusedSince, now) : Time.NEVER;
+    long unexcused = excuse == null ? Math.min(before.unexcusedSince, now) : SimulationTime.NEVER;
     if (unexcused < now - STALL) {
       require(ofHold(loss, now), loss);
     }
@@ -127,10 +144,14 @@ final class ClientInvariant extends Witness implements Watcher {
         new Stall(before.since, loss, now, either(before.excuse, () -> excuse), unexcused));
   }
 
-  /** The reset hold after a split, or for suspended checks. It excuses only a stall. */
-  private @Nullable Excuse ofHold(Loss loss, long lostAt) {
-    Machine at = loss.at();
-    Connection client = loss.connection();
+  /**
+   * Returns the excuse for a packet that a director dropped instead of resetting it, as it does
+   * after a split brain or while its checks are suspended, or null if there is none. This excuses
+   * only a stall, never a failure.
+   */
+  private @Nullable Excuse ofHold(ClientPacketLoss loss, long lostAt) {
+    SimulatedHost at = loss.at();
+    SimulatedClientConnection client = loss.connection();
     if (at == null || loss.cause() != Cause.DROPPED) {
       return null;
     }
@@ -141,10 +162,14 @@ final class ClientInvariant extends Witness implements Watcher {
     return layout.has(Option.HA_SUSPEND) && !checked ? Excuse.FIRST_CHECK : null;
   }
 
-  /** In a slow world, servers still reply to the last master, which may be unable to pass it on. */
-  private @Nullable Excuse ofLateReply(Loss loss) {
-    Connection client = loss.connection();
-    Machine back = client.back();
+  /**
+   * Returns the excuse for a reply that a server sent through the previous master, or null if there
+   * is none. In a scenario where gateways follow a move slowly, that director may be unable to pass
+   * the reply on.
+   */
+  private @Nullable Excuse ofLateReply(ClientPacketLoss loss) {
+    SimulatedClientConnection client = loss.connection();
+    SimulatedHost back = client.replyDirector();
     long since = world.now() - windows.follow;
     if (windows.follow == 0
         || back == null
@@ -155,24 +180,25 @@ final class ClientInvariant extends Witness implements Watcher {
     if (!layout.has(Option.CONNECTION_SYNC)) {
       return Excuse.NO_SYNC;
     }
-    boolean forwards = world.forwards(back, client.service()) && back.routes();
-    boolean reaches = world.network().server(back, Objects.requireNonNull(loss.server()).address());
+    boolean forwards = world.forwards(back, client.service()) && back.ipForwarding();
+    boolean reaches =
+        world.network().reachesServer(back, Objects.requireNonNull(loss.server()).address());
     return forwards && reaches ? null : Excuse.GIVING_WAY;
   }
 
-  private Excuse require(@Nullable Excuse excuse, Loss loss) {
-    findings.apply(Invariant.CLIENTS);
+  private Excuse require(@Nullable Excuse excuse, ClientPacketLoss loss) {
+    coverage.recordApplied(Invariant.CLIENTS);
     if (excuse == null) {
       String stall = loss.fatal() ? "" : ", for more than 2 s";
       throw new Violation(
           Invariant.CLIENTS,
           loss.cause().text() + stall,
-          loss + stall + custodies.history(loss.connection()));
+          loss + stall + owners.history(loss.connection()));
     }
     return excuse;
   }
 
-  private static boolean isTimeout(Loss loss) {
+  private static boolean isTimeout(ClientPacketLoss loss) {
     return switch (loss.cause()) {
       case SERVER_UNREACHABLE -> loss.connection().isRepeatingSyn();
       case NO_DIRECTOR, DIRECTOR_UNREACHABLE, DROPPED, REPLY_LOST -> true;
@@ -180,9 +206,9 @@ final class ClientInvariant extends Witness implements Watcher {
     };
   }
 
-  private @Nullable Excuse excuse(Loss loss) {
-    Connection client = loss.connection();
-    Machine at = loss.at();
+  private @Nullable Excuse excuse(ClientPacketLoss loss) {
+    SimulatedClientConnection client = loss.connection();
+    SimulatedHost at = loss.at();
     if (loss.cause() == Cause.SERVER_STOPPED) {
       return Excuse.SERVER_DOWN;
     }
@@ -211,7 +237,7 @@ final class ClientInvariant extends Witness implements Watcher {
    * Whether two masters gave a repeated SYN two servers, and sync could not settle that yet. The
    * record in question is the other master's, which would have replaced this one's own entry.
    */
-  private boolean wasScheduledTwice(Connection client, Machine at) {
+  private boolean wasScheduledTwice(SimulatedClientConnection client, SimulatedHost at) {
     Long sent = abandoned.get(new Attempt(client, at, client.entry()));
     boolean translates = layout.has(Option.NAT) || layout.has(Option.FULL_NAT);
     return sent != null
@@ -219,19 +245,20 @@ final class ClientInvariant extends Witness implements Watcher {
         && placement.mayBeSplit(
             client,
             at,
-            world.now() + windows.failover - Contact.RECONNECT,
+            world.now() + windows.failover - ConnectivityOracle.RECONNECT,
             records.isMissing(client, at));
   }
 
-  private @Nullable Excuse ofUnreached(Connection client, @Nullable Machine at) {
+  private @Nullable Excuse ofUnreached(
+      SimulatedClientConnection client, @Nullable SimulatedHost at) {
     Excuse excuse = placement.ofUnreached(client, at);
     if (excuse != null || layout.usesVrrp() || at != null) {
       return excuse;
     }
     // A director without servers withdraws its route.
-    for (Machine machine : world.machines()) {
-      if (abilities.forwards(machine, layout.serviceAt(client.address()), world.now())) {
-        excuse = servers.ofShortage(client, machine, windows.join);
+    for (SimulatedHost host : world.hosts()) {
+      if (abilities.forwards(host, layout.serviceAt(client.address()), world.now())) {
+        excuse = servers.ofShortage(client, host, windows.join);
         if (excuse == null) {
           return null;
         }
@@ -240,7 +267,7 @@ final class ClientInvariant extends Witness implements Watcher {
     return excuse;
   }
 
-  private @Nullable Excuse ofBroken(Connection client, Machine at) {
+  private @Nullable Excuse ofBroken(SimulatedClientConnection client, SimulatedHost at) {
     if (!world.forwards(at, client.service())) {
       return ofUnforwarded(client, at);
     }
@@ -251,13 +278,13 @@ final class ClientInvariant extends Witness implements Watcher {
       return Excuse.GIVEN_UP;
     }
     return either(
-        servers.ofDropped(client, at, custodies.mustRecheck(client, at)),
-        () -> custodies.excuse(client, at));
+        servers.ofDropped(client, at, owners.mustRecheck(client, at)),
+        () -> owners.excuse(client, at));
   }
 
-  private @Nullable Excuse ofUnforwarded(Connection client, Machine at) {
+  private @Nullable Excuse ofUnforwarded(SimulatedClientConnection client, SimulatedHost at) {
     if (lacksService(client, at.index(), world.now())) {
-      long changed = story.lastChange(world.now(), fault -> fault.kind() == Kind.SERVICE_ADDED);
+      long changed = scenario.lastChange(world.now(), fault -> fault.kind() == Kind.SERVICE_ADDED);
       return placement.tookKnowingly(client, at, changed + windows.rise, false, _ -> true)
           ? null
           : Excuse.GIVEN_UP;
@@ -272,15 +299,16 @@ final class ClientInvariant extends Witness implements Watcher {
   }
 
   /** Whether a director's file has lacked a client's service at some time since then. */
-  private boolean lacksService(Connection client, int director, long since) {
+  private boolean lacksService(SimulatedClientConnection client, int director, long since) {
     return client.service().equals(layout.addedService())
-        && !story.throughout(
+        && !scenario.throughout(
             Math.min(since, handicaps.tableSince(director, windows.margin)),
             world.now(),
             fault -> fault.is(Kind.SERVICE_ADDED, director));
   }
 
-  private @Nullable Excuse ofUnable(Connection client, Machine at, Predicate<Fault> explains) {
+  private @Nullable Excuse ofUnable(
+      SimulatedClientConnection client, SimulatedHost at, Predicate<Fault> explains) {
     for (Fault fault : handicaps.of(at.index(), handicaps.tableSince(at.index(), 0), explains)) {
       if (!placement.tookKnowingly(client, at, fault.from() + windows.notice, true, _ -> true)) {
         // Without sync, only a master that forwards nothing gives way.
@@ -289,7 +317,7 @@ final class ClientInvariant extends Witness implements Watcher {
         Excuse excuse =
             stays
                 ? Excuse.NO_FAILOVER_CONFIGURED
-                : placement.ofUnfit(client, at, fault.from(), windows.giveWay);
+                : placement.ofIncapableDirector(client, at, fault.from(), windows.stepDown);
         if (excuse != null) {
           return excuse;
         }

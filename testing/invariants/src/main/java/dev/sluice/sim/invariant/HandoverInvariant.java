@@ -1,17 +1,17 @@
 package dev.sluice.sim.invariant;
 
 import dev.sluice.announce.RouteClass;
-import dev.sluice.director.port.Order;
-import dev.sluice.sim.cluster.Machine;
-import dev.sluice.sim.story.Fault;
-import dev.sluice.sim.story.Fault.Kind;
-import dev.sluice.sim.story.Layout;
-import dev.sluice.sim.story.Time;
-import dev.sluice.sim.world.Connection;
-import dev.sluice.sim.world.Watcher;
-import dev.sluice.sim.world.World;
-import dev.sluice.vrrp.machine.Action;
+import dev.sluice.director.port.HandoverCommand;
+import dev.sluice.sim.cluster.SimulatedHost;
+import dev.sluice.sim.scenario.ClusterLayout;
+import dev.sluice.sim.scenario.Fault;
+import dev.sluice.sim.scenario.Fault.Kind;
+import dev.sluice.sim.scenario.SimulationTime;
+import dev.sluice.sim.world.SimulatedClientConnection;
+import dev.sluice.sim.world.SimulatedWorld;
+import dev.sluice.sim.world.SimulationWatcher;
 import dev.sluice.vrrp.machine.InstanceState;
+import dev.sluice.vrrp.machine.VrrpAction;
 import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.Map;
@@ -20,63 +20,71 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Judges each connection that an order moves. Its new director must not have had a handicap of its
- * own for so long that both could know of it.
+ * Checks {@link Invariant#HANDOVER} for each connection that a switchover or a drain without {@code
+ * --force} moves. The new director must be able to forward and must have the connection's server,
+ * unless its fault is too recent for both directors to know of it. The class also checks that a
+ * drained director gets no new clients. {@link InvariantChecker} creates one instance per run,
+ * which is used only on the simulation's thread.
  */
-final class HandoverInvariant extends Witness implements Watcher {
+final class HandoverInvariant extends AbstractChecker implements SimulationWatcher {
   /** A plane counts its connections once a second. */
-  private static final long COUNTED = 1_500 * Time.MILLI;
+  private static final long COUNTED = 1_500 * SimulationTime.MILLI;
 
-  private final Findings findings;
-  private final Orders orders;
-  private final Placement placement;
+  private final RunCoverage coverage;
+  private final HandoverCommandLog commands;
+  private final PlacementExcuses placement;
   private final long[] routeChanged;
-  private long firstServed = Time.NEVER;
+  private long firstServed = SimulationTime.NEVER;
 
-  /** When each director last offered each address to its backups. */
-  private final Map<Offer, Long> offered = new HashMap<>();
+  /** When each director last resigned each VIP, by an advert with priority 0. */
+  private final Map<Resignation, Long> resignedAt = new HashMap<>();
 
-  private record Offer(int director, InetAddress address) {}
+  private record Resignation(int director, InetAddress address) {}
 
-  HandoverInvariant(World world, Orders orders, Placement placement, Findings findings) {
+  HandoverInvariant(
+      SimulatedWorld world,
+      HandoverCommandLog commands,
+      PlacementExcuses placement,
+      RunCoverage coverage) {
     super(world);
-    this.findings = findings;
-    this.orders = orders;
+    this.coverage = coverage;
+    this.commands = commands;
     this.placement = placement;
-    this.routeChanged = new long[world.machines().size()];
+    this.routeChanged = new long[world.hosts().size()];
   }
 
   @Override
-  public void vrrp(Machine machine, String instance, Action action) {
-    if (action instanceof Action.SendAdvert(int priority) && priority == 0) {
-      for (InetAddress address : machine.addresses(instance)) {
-        offered.put(new Offer(machine.index(), address), world.now());
+  public void onVrrpAction(SimulatedHost host, String instance, VrrpAction action) {
+    if (action instanceof VrrpAction.SendAdvert(int priority) && priority == 0) {
+      for (InetAddress address : host.addresses(instance)) {
+        resignedAt.put(new Resignation(host.index(), address), world.now());
       }
     }
   }
 
   @Override
-  public void routesChanged(Machine machine) {
-    routeChanged[machine.index()] = world.now();
+  public void routesChanged(SimulatedHost host) {
+    routeChanged[host.index()] = world.now();
   }
 
   /** The operator is about to switch a drained director off. */
   @Override
-  public void forwarded(Connection connection, Machine by) {
+  public void forwarded(SimulatedClientConnection connection, SimulatedHost by) {
     firstServed = Math.min(firstServed, world.now());
-    Orders.Given drain = connection.openedAt() == world.now() ? orders.drainOf(by) : null;
+    HandoverCommandLog.IssuedCommand drain =
+        connection.openedAt() == world.now() ? commands.drainOf(by) : null;
     // A drain never blocks the takeover of an address that nobody serves.
     if (drain != null
         && drain.at > firstServed
         && !placement.wasForcedOn(by, connection.address())
-        && !story.any(0, world.now() + Fault.HANDOVER_NANOS, Fault::isUpgrade)
-        && !story.any(
+        && !scenario.any(0, world.now() + Fault.HANDOVER_NANOS, Fault::isUpgrade)
+        && !scenario.any(
             0,
             world.now(),
             fault ->
-                !(fault.kind().isOrder()
+                !(fault.kind().isHandover()
                     || fault.kind() == Kind.RELOAD
-                    || (fault.from() > drain.answeredAt
+                    || (fault.from() > drain.respondedAt
                         && (fault.is(Kind.KILL, by.index())
                             || fault.is(Kind.STOP, by.index())))))) {
       throw new Violation(Invariant.HANDOVER, by + " is drained, and gets " + connection);
@@ -84,40 +92,41 @@ final class HandoverInvariant extends Witness implements Watcher {
   }
 
   @Override
-  public void moved(Connection connection, @Nullable Machine from) {
-    Machine to = connection.via();
-    Orders.Given order = from == null || to == null ? null : orders.planned();
+  public void moved(SimulatedClientConnection connection, @Nullable SimulatedHost from) {
+    SimulatedHost to = connection.via();
+    HandoverCommandLog.IssuedCommand order = from == null || to == null ? null : commands.planned();
     if (from == null || to == null || order == null || !sendsAway(order, from, to)) {
       return;
     }
-    long known = order.at - story.checksNanos();
+    long known = order.at - scenario.checksNanos();
     int successor = to.index();
     InetAddress address = Objects.requireNonNull(connection.server()).address();
     int server = layout.servers().indexOf(address);
     // Addresses may also move for other reasons meanwhile.
     if (connection.establishedAt() > order.at - COUNTED
         || connection.isHalfOpenAt(from)
-        || routeChanged[successor] > order.at - Contact.SCAN
+        || routeChanged[successor] > order.at - ConnectivityOracle.SCAN
         || !connection.isKnownAt(from)
         || !hasLeft(from, connection.service().address(), order)
         || isSurprise(order, successor)
-        || story.any(
+        || scenario.any(
             known, world.now(), fault -> isOther(fault, from.index(), successor, server))) {
       return;
     }
-    findings.apply(Invariant.HANDOVER);
-    if (story.throughout(known, world.now(), fault -> fault.is(Kind.HOOKS_REFUSED, successor))) {
+    coverage.recordApplied(Invariant.HANDOVER);
+    if (scenario.throughout(known, world.now(), fault -> fault.is(Kind.HOOKS_REFUSED, successor))) {
       throw violation(from, to, connection, "cannot forward");
     }
     // Another site gives a UDP flow to a server of its own.
     if (connection.isUdp() && !layout.siteOf(from.index()).equals(layout.siteOf(successor))) {
       return;
     }
-    if (story.throughout(
+    if (scenario.throughout(
         known,
         world.now(),
         fault ->
-            (fault.hides(server, successor) && !layout.has(Layout.Option.HA_SUSPEND))
+            (fault.makesUnreachable(server, successor)
+                    && !layout.has(ClusterLayout.Option.HA_SUSPEND))
                 || (fault.is(Kind.SERVER_REMOVED, successor)
                     && fault.detail() == server
                     && !isConfigured(to, address)))) {
@@ -126,39 +135,45 @@ final class HandoverInvariant extends Witness implements Watcher {
   }
 
   /** Of two reloads that take a server away, the later one gives the first server back. */
-  private static boolean isConfigured(Machine machine, InetAddress server) {
-    return machine.setup().configuration().virtualServers().getFirst().realServers().stream()
+  private static boolean isConfigured(SimulatedHost host, InetAddress server) {
+    return host.setup().configuration().virtualServers().getFirst().realServers().stream()
         .anyMatch(real -> real.address().equals(server));
   }
 
   /**
-   * Whether the election may have changed after the peers had answered: nothing keeps a director
-   * from taking an order of its own, or from becoming able to forward, meanwhile.
+   * Returns whether the election may have changed after the peers had sent their reports. In the
+   * meantime, a director can accept a command of its own, or become able to forward.
    */
-  private boolean isSurprise(Orders.Given order, int successor) {
+  private boolean isSurprise(HandoverCommandLog.IssuedCommand order, int successor) {
     long now = world.now();
     Predicate<Fault> recovers =
         fault -> fault.is(Kind.HOOKS_REFUSED, successor) && fault.until() <= now;
-    return orders.crossesAnother(order, now)
-        || (layout.directors() > 2 && story.any(order.at - COUNTED, now, recovers));
+    return commands.crossesAnother(order, now)
+        || (layout.directors() > 2 && scenario.any(order.at - COUNTED, now, recovers));
   }
 
-  /** Not if a backup preempted while the order was waiting. */
-  private boolean hasLeft(Machine machine, InetAddress address, Orders.Given order) {
-    InstanceState state = machine.vrrp(address);
+  /**
+   * Returns whether a director has given up a VIP because of this command. That is not the case if
+   * a backup preempted while the command was waiting.
+   */
+  private boolean hasLeft(
+      SimulatedHost host, InetAddress address, HandoverCommandLog.IssuedCommand order) {
+    InstanceState state = host.vrrp(address);
     return state == null
-        ? machine.announced().get(address) == RouteClass.DRAIN
-        : state.standsBack()
-            && offered.getOrDefault(new Offer(machine.index(), address), 0L) >= order.at;
+        ? host.announced().get(address) == RouteClass.DRAIN
+        : state.isStandby()
+            && resignedAt.getOrDefault(new Resignation(host.index(), address), 0L) >= order.at;
   }
 
-  private static boolean sendsAway(Orders.Given order, Machine from, Machine to) {
+  private static boolean sendsAway(
+      HandoverCommandLog.IssuedCommand order, SimulatedHost from, SimulatedHost to) {
     if (order.isBack()) {
       return false;
     }
-    return order.order instanceof Order.DrainSite(String site, var _)
-        ? Layout.site(from.index()).equals(site) && !Layout.site(to.index()).equals(site)
-        : order.machine == from;
+    return order.command instanceof HandoverCommand.DrainSite(String site, var _)
+        ? ClusterLayout.site(from.index()).equals(site)
+            && !ClusterLayout.site(to.index()).equals(site)
+        : order.host == from;
   }
 
   private static boolean isOther(Fault fault, int leaving, int successor, int server) {
@@ -173,7 +188,8 @@ final class HandoverInvariant extends Witness implements Watcher {
     };
   }
 
-  private static Violation violation(Machine from, Machine to, Connection connection, String why) {
+  private static Violation violation(
+      SimulatedHost from, SimulatedHost to, SimulatedClientConnection connection, String why) {
     return new Violation(
         Invariant.HANDOVER, from + " hands " + connection + " over to " + to + ", which " + why);
   }

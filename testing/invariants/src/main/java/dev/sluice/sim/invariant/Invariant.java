@@ -1,6 +1,12 @@
 package dev.sluice.sim.invariant;
 
-/** The promises. All but {@link #RECOVERY} are about safety: one moment breaks them. */
+/**
+ * The properties that a cluster must have in every simulator run;
+ * docs/development/simulator.md#invariants has the details. {@link #RECOVERY} is a liveness
+ * property. The others are safety properties, which a single moment can violate, except that {@link
+ * #JUDGE} stands for an exception in the simulator itself. The constants' names appear in the
+ * simulator's output.
+ */
 public enum Invariant {
   CLIENTS("no client fails or stalls, except in the window of a fault that makes it unavoidable"),
   SERVERS(
@@ -35,7 +41,7 @@ public enum Invariant {
     this.promise = promise;
   }
 
-  /** The kind of promise and its words. */
+  /** Returns the kind of the property and its description, for a failure report. */
   public String text() {
     return (this == JUDGE ? "simulator" : this == RECOVERY ? "liveness" : "safety")
         + ": "

@@ -1,13 +1,13 @@
 package dev.sluice.sim.invariant;
 
-import dev.sluice.announce.provider.ProviderAnswer;
-import dev.sluice.announce.provider.ProviderCall;
-import dev.sluice.director.port.Effect;
-import dev.sluice.director.port.Input;
-import dev.sluice.sim.cluster.Machine;
-import dev.sluice.sim.story.Time;
-import dev.sluice.sim.world.Watcher;
-import dev.sluice.sim.world.World;
+import dev.sluice.announce.provider.FloatingIpOperation;
+import dev.sluice.announce.provider.FloatingIpResponse;
+import dev.sluice.director.port.DirectorEffect;
+import dev.sluice.director.port.DirectorInput;
+import dev.sluice.sim.cluster.SimulatedHost;
+import dev.sluice.sim.scenario.SimulationTime;
+import dev.sluice.sim.world.SimulatedWorld;
+import dev.sluice.sim.world.SimulationWatcher;
 import dev.sluice.vrrp.VrrpState;
 import dev.sluice.vrrp.VrrpStatus;
 import java.net.InetAddress;
@@ -15,54 +15,59 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.function.Consumer;
 
-/** Judges each call to the provider of a floating address. */
-final class ProviderInvariant extends Witness implements Watcher {
+/**
+ * Checks {@link Invariant#PROVIDER} for each call to the cloud provider of a floating IP. Only a
+ * master takes the address, and a daemon makes one call at a time, respects the provider's retry
+ * delay, and stays within the rate limit. {@link InvariantChecker} creates one instance per run,
+ * which is used only on the simulation's thread.
+ */
+final class ProviderInvariant extends AbstractChecker implements SimulationWatcher {
   /** More calls than this in ten seconds would soon use up a rate limit. */
-  private static final int MOST_CALLS = 60;
+  private static final int MAX_CALLS_PER_WINDOW = 60;
 
-  private static final long WINDOW_NANOS = 10 * Time.SECOND;
+  private static final long WINDOW_NANOS = 10 * SimulationTime.SECOND;
 
-  private final Findings findings;
+  private final RunCoverage coverage;
   private final Caller[] callers;
 
   /** One daemon. */
   private static final class Caller {
     final Queue<Long> calls = new ArrayDeque<>();
     boolean calling;
-    boolean toldMaster;
+    boolean knowsItIsMaster;
     long pausedUntil;
   }
 
-  ProviderInvariant(World world, Findings findings) {
+  ProviderInvariant(SimulatedWorld world, RunCoverage coverage) {
     super(world);
-    this.findings = findings;
-    this.callers = world.machines().stream().map(_ -> new Caller()).toArray(Caller[]::new);
+    this.coverage = coverage;
+    this.callers = world.hosts().stream().map(_ -> new Caller()).toArray(Caller[]::new);
     world
         .provider()
         .onMove(to -> {
-          if (!world.isMaster(to, followed())) {
-            findings.reach(Findings.Landmark.FLOATING_ADDRESS_TAKEN_LATE);
+          if (!world.isMaster(to, floatingVip())) {
+            coverage.recordReached(RunCoverage.CoveragePoint.FLOATING_ADDRESS_TAKEN_LATE);
           }
         });
   }
 
-  private InetAddress followed() {
+  private InetAddress floatingVip() {
     return layout.virtualAddresses().getFirst();
   }
 
   @Override
-  public void input(Machine machine, Input input) {
-    Caller caller = callers[machine.index()];
+  public void input(SimulatedHost host, DirectorInput input) {
+    Caller caller = callers[host.index()];
     switch (input) {
-      case Input.Restored _ -> callers[machine.index()] = new Caller();
-      case Input.Vrrp(VrrpStatus status) ->
-          caller.toldMaster =
+      case DirectorInput.Restored _ -> callers[host.index()] = new Caller();
+      case DirectorInput.Vrrp(VrrpStatus status) ->
+          caller.knowsItIsMaster =
               status.instances().stream()
                   .anyMatch(one ->
-                      one.state() == VrrpState.MASTER && one.addresses().contains(followed()));
-      case Input.ProviderAnswered(long _, ProviderAnswer answer) -> {
+                      one.state() == VrrpState.MASTER && one.addresses().contains(floatingVip()));
+      case DirectorInput.ProviderResponded(long _, FloatingIpResponse answer) -> {
         caller.calling = false;
-        if (answer instanceof ProviderAnswer.Refused refused) {
+        if (answer instanceof FloatingIpResponse.Refused refused) {
           // Less the skew of the machine's clock.
           caller.pausedUntil = world.now() + refused.retryAfter().toNanos() * 99 / 100;
         }
@@ -72,24 +77,25 @@ final class ProviderInvariant extends Witness implements Watcher {
   }
 
   @Override
-  public void called(Machine machine, Effect.CallProvider call, Consumer<ProviderAnswer> answer) {
-    Caller caller = callers[machine.index()];
-    findings.apply(Invariant.PROVIDER);
+  public void providerCalled(
+      SimulatedHost host, DirectorEffect.CallProvider call, Consumer<FloatingIpResponse> answer) {
+    Caller caller = callers[host.index()];
+    coverage.recordApplied(Invariant.PROVIDER);
     caller.calls.add(world.now());
     caller.calls.removeIf(at -> at < world.now() - WINDOW_NANOS);
-    demand(!caller.calling, machine, "begins a call while another one runs");
+    demand(!caller.calling, host, "begins a call while another one runs");
     demand(
-        caller.toldMaster || call.call() != ProviderCall.TAKE,
-        machine,
+        caller.knowsItIsMaster || call.call() != FloatingIpOperation.TAKE,
+        host,
         "takes the address as a backup");
-    demand(world.now() >= caller.pausedUntil, machine, "calls before the provider's pause is over");
-    demand(caller.calls.size() <= MOST_CALLS, machine, "calls the provider too often");
+    demand(world.now() >= caller.pausedUntil, host, "calls before the provider's pause is over");
+    demand(caller.calls.size() <= MAX_CALLS_PER_WINDOW, host, "calls the provider too often");
     caller.calling = true;
   }
 
-  private static void demand(boolean holds, Machine machine, String otherwise) {
+  private static void demand(boolean holds, SimulatedHost host, String otherwise) {
     if (!holds) {
-      throw new Violation(Invariant.PROVIDER, machine + " " + otherwise);
+      throw new Violation(Invariant.PROVIDER, host + " " + otherwise);
     }
   }
 }

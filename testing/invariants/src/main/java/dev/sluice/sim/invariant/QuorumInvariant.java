@@ -1,119 +1,125 @@
 package dev.sluice.sim.invariant;
 
-import dev.sluice.director.election.QuorumTracking;
+import dev.sluice.director.election.QuorumTracker;
 import dev.sluice.director.handover.Handover;
-import dev.sluice.director.port.Effect;
-import dev.sluice.director.port.Input;
-import dev.sluice.sim.cluster.Machine;
-import dev.sluice.sim.story.Fault;
-import dev.sluice.sim.story.Fault.Kind;
-import dev.sluice.sim.story.Layout;
-import dev.sluice.sim.story.Story;
-import dev.sluice.sim.story.Time;
-import dev.sluice.sim.world.Watcher;
-import dev.sluice.sim.world.World;
+import dev.sluice.director.port.DirectorEffect;
+import dev.sluice.director.port.DirectorInput;
+import dev.sluice.sim.cluster.SimulatedHost;
+import dev.sluice.sim.scenario.ClusterLayout;
+import dev.sluice.sim.scenario.Fault;
+import dev.sluice.sim.scenario.Fault.Kind;
+import dev.sluice.sim.scenario.FaultScenario;
+import dev.sluice.sim.scenario.SimulationTime;
+import dev.sluice.sim.world.SimulatedWorld;
+import dev.sluice.sim.world.SimulationWatcher;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * Judges the moves of {@code track_quorum}. That a master without servers does give way is a part
- * of {@link Invariant#RECOVERY}.
+ * Checks {@link Invariant#QUORUM}: with {@code track_quorum}, a master steps down only if it may
+ * reach fewer servers than its peers, and does not take the VIP back too early or while it reaches
+ * no server. {@link Invariant#RECOVERY} checks that a master without servers does step down. {@link
+ * InvariantChecker} creates one instance per run, which is used only on the simulation's thread.
  */
-final class QuorumInvariant extends Witness implements Watcher {
+final class QuorumInvariant extends AbstractChecker implements SimulationWatcher {
   /** Longer than any check, round of checks and report take together. */
-  private static final long MEMORY = 20 * Time.SECOND;
+  private static final long MEMORY = 20 * SimulationTime.SECOND;
 
-  private final Findings findings;
+  private final RunCoverage coverage;
   private final DeliveryInvariant delivery;
 
-  /** When each daemon last gave way for a quorum. */
-  private final Map<Integer, Long> gaveWay = new HashMap<>();
+  /** When each daemon last stepped down because it had lost its quorum. */
+  private final Map<Integer, Long> steppedDownAt = new HashMap<>();
 
-  QuorumInvariant(World world, Findings findings, DeliveryInvariant delivery) {
+  QuorumInvariant(SimulatedWorld world, RunCoverage coverage, DeliveryInvariant delivery) {
     super(world);
     this.delivery = delivery;
-    this.findings = findings;
+    this.coverage = coverage;
   }
 
   @Override
-  public void input(Machine machine, Input input) {
-    if (input instanceof Input.Restored) {
-      gaveWay.remove(machine.index());
+  public void input(SimulatedHost host, DirectorInput input) {
+    if (input instanceof DirectorInput.Restored) {
+      steppedDownAt.remove(host.index());
     }
   }
 
   @Override
-  public void effect(Machine machine, Effect effect) {
-    if (!(effect instanceof Effect.MoveInstances it)
-        || it.move() != Effect.MoveInstances.Move.GIVE_WAY
-        || delivery.mayGiveWay(machine)
-        || lately(fault -> fault.director() == machine.index() && breaksPlane(fault))
-        || wonSplitWithOlderFile(machine)
-        || hasMissedRollout(machine)) {
+  public void effect(SimulatedHost host, DirectorEffect effect) {
+    if (!(effect instanceof DirectorEffect.MoveInstances it)
+        || it.move() != DirectorEffect.MoveInstances.Move.STEP_DOWN
+        || delivery.mayStepDown(host)
+        || lately(fault -> fault.director() == host.index() && breaksPlane(fault))
+        || wonSplitWithOlderFile(host)
+        || hasMissedRollout(host)) {
       return;
     }
-    findings.reach(Findings.Landmark.GAVE_WAY_FOR_QUORUM);
-    findings.apply(Invariant.QUORUM);
-    gaveWay.put(machine.index(), world.now());
-    if (!layout.has(Layout.Option.TRACK_QUORUM)
-        || !lately(fault -> stalls(fault) || seesLess(fault, machine))) {
-      throw new Violation(Invariant.QUORUM, machine + " gives way, and sees what its peers see");
+    coverage.recordReached(RunCoverage.CoveragePoint.GAVE_WAY_FOR_QUORUM);
+    coverage.recordApplied(Invariant.QUORUM);
+    steppedDownAt.put(host.index(), world.now());
+    if (!layout.has(ClusterLayout.Option.TRACK_QUORUM)
+        || !lately(fault -> stalls(fault) || seesLess(fault, host))) {
+      throw new Violation(Invariant.QUORUM, host + " gives way, and sees what its peers see");
     }
   }
 
-  /** A director takes an address from a living master. */
-  void preempts(Machine machine, Machine master) {
-    if (!layout.has(Layout.Option.TRACK_QUORUM) || lately(QuorumInvariant::stalls)) {
+  /** Checks a director that takes a VIP from a live master. */
+  void onPreemption(SimulatedHost host, SimulatedHost master) {
+    if (!layout.has(ClusterLayout.Option.TRACK_QUORUM) || lately(QuorumInvariant::stalls)) {
       return;
     }
     long now = world.now();
-    findings.apply(Invariant.QUORUM);
-    Long left = gaveWay.get(machine.index());
-    if (left != null && now - left < QuorumTracking.HOLD_NANOS - story.checksNanos()) {
+    coverage.recordApplied(Invariant.QUORUM);
+    Long left = steppedDownAt.get(host.index());
+    if (left != null && now - left < QuorumTracker.RECOVERY_HOLD_NANOS - scenario.checksNanos()) {
       throw new Violation(
-          Invariant.QUORUM, machine + " preempts, although it gave way at " + Time.text(left));
+          Invariant.QUORUM,
+          host + " preempts, although it gave way at " + SimulationTime.text(left));
     }
     boolean blind =
-        story.throughout(
-            story.uncheckedSince(machine.index(), now) - Time.SECOND,
+        scenario.throughout(
+            scenario.uncheckedSince(host.index(), now) - SimulationTime.SECOND,
             now,
-            fault -> fault.is(Kind.BLIND, machine.index()) && fault.detail() == Fault.ALL_SERVERS);
+            fault -> fault.is(Kind.BLIND, host.index()) && fault.detail() == Fault.ALL_SERVERS);
     Predicate<Fault> doubt =
         fault ->
             fault.kind() == Kind.SERVER_DIES
                 || seesLess(fault, master)
                 || (fault.kind().restarts() && fault.director() == master.index());
-    if (blind && now > story.checksNanos() + Story.STARTED && !lately(doubt)) {
+    if (blind
+        && now > scenario.checksNanos() + FaultScenario.STARTUP_WINDOW_NANOS
+        && !lately(doubt)) {
       throw new Violation(
-          Invariant.QUORUM, machine + " preempts " + master + ", and reaches none of its servers");
+          Invariant.QUORUM, host + " preempts " + master + ", and reaches none of its servers");
     }
   }
 
   /** It may have caught up while it prepared to give way. */
-  private boolean hasMissedRollout(Machine machine) {
-    return story.any(
-        world.now() - Handover.PEER_NANOS,
+  private boolean hasMissedRollout(SimulatedHost host) {
+    return scenario.any(
+        world.now() - Handover.PEER_TIMEOUT_NANOS,
         world.now(),
-        fault -> fault.is(Kind.LEFT_OUT, machine.index()));
+        fault -> fault.is(Kind.LEFT_OUT, host.index()));
   }
 
-  private boolean wonSplitWithOlderFile(Machine machine) {
-    int director = machine.index();
-    return !story.throughout(
+  private boolean wonSplitWithOlderFile(SimulatedHost host) {
+    int director = host.index();
+    return !scenario.throughout(
             world.now() - MEMORY, world.now(), fault -> fault.is(Kind.SERVICE_ADDED, director))
         && lately(added ->
             added.kind() == Kind.SERVICE_ADDED
                 && added.director() != director
-                && lately(fault -> Contact.separates(fault, director, added.director())));
+                && lately(
+                    fault -> ConnectivityOracle.separates(fault, director, added.director())));
   }
 
   private boolean lately(Predicate<Fault> which) {
-    return story.any(world.now() - MEMORY, world.now(), which);
+    return scenario.any(world.now() - MEMORY, world.now(), which);
   }
 
-  private static boolean seesLess(Fault fault, Machine machine) {
-    return fault.director() == machine.index()
+  private static boolean seesLess(Fault fault, SimulatedHost host) {
+    return fault.director() == host.index()
         && (fault.kind() == Kind.BLIND
             || fault.kind() == Kind.SERVER_REMOVED
             || fault.kind().cutsOff());

@@ -1,22 +1,22 @@
 package dev.sluice.sim.invariant;
 
 import dev.sluice.announce.RouteClass;
-import dev.sluice.director.port.Effect;
+import dev.sluice.director.port.DirectorEffect;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.ServiceTable;
-import dev.sluice.sim.cluster.Machine;
+import dev.sluice.sim.cluster.SimulatedHost;
 import dev.sluice.sim.plane.MemoryPlane;
-import dev.sluice.sim.story.Configurations;
-import dev.sluice.sim.story.Fault;
-import dev.sluice.sim.story.Fault.Kind;
-import dev.sluice.sim.story.Layout;
-import dev.sluice.sim.story.Story;
-import dev.sluice.sim.story.Time;
-import dev.sluice.sim.world.Watcher;
-import dev.sluice.sim.world.World;
+import dev.sluice.sim.scenario.ClusterLayout;
+import dev.sluice.sim.scenario.Fault;
+import dev.sluice.sim.scenario.Fault.Kind;
+import dev.sluice.sim.scenario.FaultScenario;
+import dev.sluice.sim.scenario.ScenarioConfigGenerator;
+import dev.sluice.sim.scenario.SimulationTime;
+import dev.sluice.sim.world.SimulatedWorld;
+import dev.sluice.sim.world.SimulationWatcher;
 import dev.sluice.vrrp.VrrpState;
-import dev.sluice.vrrp.machine.Action;
 import dev.sluice.vrrp.machine.InstanceState;
+import dev.sluice.vrrp.machine.VrrpAction;
 import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -26,92 +26,104 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.stream.IntStream;
 
-/** Judges each director that takes clients from others of its own accord. */
-final class ReadinessInvariant extends Witness implements Watcher {
+/**
+ * Checks {@link Invariant#READINESS}: a director that preempts a live master, or begins to announce
+ * a route, must be able to forward and must know which servers are up.
+ *
+ * <p>The class recognizes a preemption from the adverts that the new master received just before
+ * its transition. It passes each preemption on to the invariants for quorum, Kubernetes, revisions
+ * and shared changes. {@link InvariantChecker} creates one instance per run, which is used only on
+ * the simulation's thread.
+ */
+final class ReadinessInvariant extends AbstractChecker implements SimulationWatcher {
   /** A director reads its plane's state once a second, and then tells VRRP. */
-  private static final long NOTICE = 1_500 * Time.MILLI;
+  private static final long NOTICE = 1_500 * SimulationTime.MILLI;
 
-  private final Orders orders;
+  private final HandoverCommandLog commands;
   private final QuorumInvariant quorums;
   private final ChangeInvariant changes;
   private final KubernetesInvariant kubernetes;
   private final RevisionInvariant revisions;
-  private final Findings findings;
-  private final Map<Listener, Heard> heard = new HashMap<>();
+  private final RunCoverage coverage;
+  private final Map<Listener, ReceivedAdverts> advertReceived = new HashMap<>();
   private final Set<Integer> announcing = new HashSet<>();
 
   private record Listener(int director, InetAddress address) {}
 
-  /** {@code first}: from then on it has heard this master without a break. */
-  private record Heard(Machine master, long first, long last) {}
+  /**
+   * A series of adverts that a director has received without a break, from the time {@code first}
+   * to the time {@code last}.
+   */
+  private record ReceivedAdverts(SimulatedHost master, long first, long last) {}
 
   ReadinessInvariant(
-      World world,
-      Orders orders,
+      SimulatedWorld world,
+      HandoverCommandLog commands,
       QuorumInvariant quorums,
       ChangeInvariant changes,
       KubernetesInvariant kubernetes,
       RevisionInvariant revisions,
-      Findings findings) {
+      RunCoverage coverage) {
     super(world);
     this.changes = changes;
-    this.orders = orders;
+    this.commands = commands;
     this.quorums = quorums;
     this.kubernetes = kubernetes;
     this.revisions = revisions;
-    this.findings = findings;
+    this.coverage = coverage;
   }
 
   @Override
-  public void heard(Machine to, String instance, Machine from, int priority) {
+  public void advertReceived(SimulatedHost to, String instance, SimulatedHost from, int priority) {
     var listener = new Listener(to.index(), to.addresses(instance).getFirst());
-    Heard before = heard.get(listener);
+    ReceivedAdverts before = advertReceived.get(listener);
     long now = world.now();
     if (priority == 0) {
-      heard.remove(listener);
+      advertReceived.remove(listener);
     } else {
       boolean goesOn = before != null && isRecent(before);
-      heard.put(listener, new Heard(from, before != null && goesOn ? before.first : now, now));
+      advertReceived.put(
+          listener, new ReceivedAdverts(from, before != null && goesOn ? before.first : now, now));
     }
   }
 
-  private boolean isRecent(Heard advert) {
+  private boolean isRecent(ReceivedAdverts advert) {
     return world.now() - advert.last < layout.advertNanos() * 3 / 2;
   }
 
   @Override
-  public void effect(Machine machine, Effect effect) {
-    if (effect instanceof Effect.MoveInstances order
-        && order.move() == Effect.MoveInstances.Move.GIVE_WAY) {
-      findings.reach(Findings.Landmark.GAVE_WAY);
+  public void effect(SimulatedHost host, DirectorEffect effect) {
+    if (effect instanceof DirectorEffect.MoveInstances order
+        && order.move() == DirectorEffect.MoveInstances.Move.STEP_DOWN) {
+      coverage.recordReached(RunCoverage.CoveragePoint.GAVE_WAY);
     }
   }
 
   @Override
-  public void vrrp(Machine machine, String instance, Action action) {
-    if (action instanceof Action.Resumed) {
-      findings.reach(Findings.Landmark.RESUMED_AFTER_KILL);
+  public void onVrrpAction(SimulatedHost host, String instance, VrrpAction action) {
+    if (action instanceof VrrpAction.Resumed) {
+      coverage.recordReached(RunCoverage.CoveragePoint.RESUMED_AFTER_KILL);
     }
-    if (action instanceof Action.StateChanged change && change.to() == VrrpState.MASTER) {
-      InetAddress address = machine.addresses(instance).getFirst();
-      Heard last = heard.get(new Listener(machine.index(), address));
-      if (last != null && isRecent(last) && lives(last, machine, address)) {
-        findings.reach(Findings.Landmark.PREEMPTION);
-        quorums.preempts(machine, last.master);
-        kubernetes.preempts(machine, last.master);
-        revisions.takesClients(machine, last.master);
-        judgePreemption(machine, address, last);
+    if (action instanceof VrrpAction.StateChanged change && change.to() == VrrpState.MASTER) {
+      InetAddress address = host.addresses(instance).getFirst();
+      ReceivedAdverts last = advertReceived.get(new Listener(host.index(), address));
+      if (last != null && isRecent(last) && lives(last, host, address)) {
+        coverage.recordReached(RunCoverage.CoveragePoint.PREEMPTION);
+        quorums.onPreemption(host, last.master);
+        kubernetes.onPreemption(host, last.master);
+        revisions.onTakingClients(host, last.master);
+        validatePreemption(host, address, last);
       }
     }
   }
 
-  private boolean lives(Heard last, Machine to, InetAddress address) {
+  private boolean lives(ReceivedAdverts last, SimulatedHost to, InetAddress address) {
     InstanceState state = last.master.vrrp(address);
     int master = last.master.index();
     return state != null
         && state.kind() == VrrpState.MASTER
-        && !state.offering()
-        && !story.any(
+        && !state.isResigning()
+        && !scenario.any(
             world.now() - 2 * layout.advertNanos(),
             world.now(),
             fault ->
@@ -121,32 +133,32 @@ final class ReadinessInvariant extends Witness implements Watcher {
                     || (fault.kind().restarts() && fault.director() == master));
   }
 
-  private void judgePreemption(Machine machine, InetAddress address, Heard last) {
-    String deed = machine + " takes " + Addresses.text(address) + " from " + last.master;
-    requireForwarding(machine, address, deed);
-    boolean waited = world.now() - last.first >= Configurations.SYNC_WAIT - Time.SECOND;
-    if (!layout.has(Layout.Option.CONNECTION_SYNC) || waited || isStalled(machine)) {
+  private void validatePreemption(SimulatedHost host, InetAddress address, ReceivedAdverts last) {
+    String description = host + " takes " + Addresses.text(address) + " from " + last.master;
+    requireForwarding(host, address, description);
+    boolean waited =
+        world.now() - last.first >= ScenarioConfigGenerator.SYNC_WAIT - SimulationTime.SECOND;
+    if (!layout.has(ClusterLayout.Option.CONNECTION_SYNC) || waited || isStalled(host)) {
       return;
     }
-    // An order is judged by the connections that it moves.
-    if (orders.planned() != null || orders.isForcing()) {
+    // HandoverInvariant checks a command by the connections that it moves.
+    if (commands.planned() != null || commands.isForcing()) {
       return;
     }
-    changes.requireCaughtUp(machine, last.master, deed);
-    if (layout.has(Layout.Option.HA_SUSPEND)) {
+    changes.requireCaughtUp(host, last.master, description);
+    if (layout.has(ClusterLayout.Option.HA_SUSPEND)) {
       return; // the checks begin with the takeover
     }
-    MemoryPlane plane = machine.plane();
+    MemoryPlane plane = host.plane();
     ServiceTable.Service service = plane == null ? null : plane.service(layout.serviceAt(address));
     List<InetAddress> servers = layout.servers();
-    // Until its own check has ended, it goes by the master's verdict.
+    // Until its own check has ended, the director uses the master's result.
     List<InetAddress> due =
         IntStream.range(0, servers.size())
-            .filter(
-                i -> !mayBeDown(i, machine) && !mayBeDown(i, last.master) && !isDrained(i, machine))
+            .filter(i -> !mayBeDown(i, host) && !mayBeDown(i, last.master) && !isDrained(i, host))
             .mapToObj(servers::get)
             .toList();
-    if (service == null || (due.size() < 2 && layout.has(Layout.Option.QUORUM_OF_TWO))) {
+    if (service == null || (due.size() < 2 && layout.has(ClusterLayout.Option.QUORUM_OF_TWO))) {
       return;
     }
     for (InetAddress server : due) {
@@ -154,18 +166,21 @@ final class ReadinessInvariant extends Witness implements Watcher {
           .noneMatch(real -> real.weight() > 0 && real.key().address().equals(server))) {
         throw new Violation(
             Invariant.READINESS,
-            deed + ", and still takes " + Addresses.text(server) + " for dead, which answers");
+            description
+                + ", and still takes "
+                + Addresses.text(server)
+                + " for dead, which answers");
       }
     }
   }
 
-  private boolean mayBeDown(int server, Machine machine) {
-    int director = machine.index();
-    return story.any(
-        story.uncheckedSince(director, world.now()),
+  private boolean mayBeDown(int server, SimulatedHost host) {
+    int director = host.index();
+    return scenario.any(
+        scenario.uncheckedSince(director, world.now()),
         world.now(),
         fault ->
-            fault.hides(server, director)
+            fault.makesUnreachable(server, director)
                 || (fault.kind() == Kind.SERVER_SHUTS_DOWN && fault.detail() == server)
                 || fault.is(Kind.SERVER_REMOVED, director)
                 || fault.is(Kind.TABLES_REFUSED, director)
@@ -174,57 +189,58 @@ final class ReadinessInvariant extends Witness implements Watcher {
   }
 
   /** VRRP acts on what the director told it last, which may be long ago. */
-  private boolean isStalled(Machine machine) {
-    return story.any(
+  private boolean isStalled(SimulatedHost host) {
+    return scenario.any(
         world.now() - NOTICE,
         world.now(),
-        fault ->
-            fault.is(Kind.SLOW_DIRECTOR, machine.index())
-                || fault.is(Kind.FREEZE, machine.index()));
+        fault -> fault.is(Kind.SLOW_DIRECTOR, host.index()) || fault.is(Kind.FREEZE, host.index()));
   }
 
-  private void requireForwarding(Machine machine, InetAddress address, String deed) {
+  private void requireForwarding(SimulatedHost host, InetAddress address, String description) {
     long now = world.now();
-    int director = machine.index();
-    findings.apply(Invariant.READINESS);
+    int director = host.index();
+    coverage.recordApplied(Invariant.READINESS);
     boolean justNow =
-        story.any(
+        scenario.any(
             now,
             now,
             fault -> fault.is(Kind.HOOKS_REFUSED, director) && fault.from() > now - NOTICE);
-    if (!world.forwards(machine, layout.serviceAt(address)) && !justNow && !isStalled(machine)) {
-      throw new Violation(Invariant.READINESS, deed + ", although it cannot forward");
+    if (!world.forwards(host, layout.serviceAt(address)) && !justNow && !isStalled(host)) {
+      throw new Violation(Invariant.READINESS, description + ", although it cannot forward");
     }
   }
 
   @Override
-  public void routesChanged(Machine machine) {
+  public void routesChanged(SimulatedHost host) {
     InetAddress address = layout.virtualAddresses().getFirst();
-    RouteClass route = machine.announced().get(address);
+    RouteClass route = host.announced().get(address);
     if (route == null) {
-      announcing.remove(machine.index());
-    } else if (announcing.add(machine.index()) && route.wantsClients() && !isStalled(machine)) {
-      String deed = machine + " begins to announce " + Addresses.text(address);
-      requireForwarding(machine, address, deed);
-      requireServer(machine, deed);
+      announcing.remove(host.index());
+    } else if (announcing.add(host.index()) && route.wantsClients() && !isStalled(host)) {
+      String description = host + " begins to announce " + Addresses.text(address);
+      requireForwarding(host, address, description);
+      requireServer(host, description);
     }
   }
 
   /** A server must have answered this daemon, and not longer ago than the checks take. */
-  private void requireServer(Machine machine, String deed) {
+  private void requireServer(SimulatedHost host, String description) {
     long now = world.now();
-    int director = machine.index();
+    int director = host.index();
     long started =
-        story.lastChange(now, fault -> fault.kind().restarts() && fault.director() == director);
+        scenario.lastChange(now, fault -> fault.kind().restarts() && fault.director() == director);
     long begin =
-        Math.max(started == Story.STARTED ? 0 : started, story.uncheckedSince(director, now));
-    if (story.throughout(
+        Math.max(
+            started == FaultScenario.STARTUP_WINDOW_NANOS ? 0 : started,
+            scenario.uncheckedSince(director, now));
+    if (scenario.throughout(
         begin,
         now,
         fault ->
             (fault.is(Kind.BLIND, director) && fault.detail() == Fault.ALL_SERVERS)
                 || (fault.kind().cutsOff() && fault.director() == director))) {
-      throw new Violation(Invariant.READINESS, deed + ", although none of its servers answers");
+      throw new Violation(
+          Invariant.READINESS, description + ", although none of its servers answers");
     }
   }
 
@@ -232,12 +248,14 @@ final class ReadinessInvariant extends Witness implements Watcher {
    * An undrain waits for a check, which may be repeated, and reaches a director late if that was
    * away.
    */
-  private boolean isDrained(int server, Machine machine) {
+  private boolean isDrained(int server, SimulatedHost host) {
     long since =
-        Objects.requireNonNull(machine.view()).overrides().isEmpty()
-            ? world.now() - Time.SECOND - 2 * story.answerNanos()
+        Objects.requireNonNull(host.view()).overrides().isEmpty()
+            ? world.now() - SimulationTime.SECOND - 2 * scenario.responseNanos()
             : 0;
-    return story.any(
-        since, world.now(), fault -> ServerOrders.isOne(fault) && fault.detail() == server);
+    return scenario.any(
+        since,
+        world.now(),
+        fault -> ServerCommandLog.isServerCommand(fault) && fault.detail() == server);
   }
 }

@@ -3,34 +3,38 @@ package dev.sluice.sim.invariant;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.ServiceTable;
-import dev.sluice.sim.cluster.Machine;
+import dev.sluice.sim.cluster.SimulatedHost;
 import dev.sluice.sim.plane.MemoryPlane;
-import dev.sluice.sim.story.Fault;
-import dev.sluice.sim.story.Fault.Kind;
-import dev.sluice.sim.story.Layout.Option;
-import dev.sluice.sim.world.Watcher;
-import dev.sluice.sim.world.World;
+import dev.sluice.sim.scenario.ClusterLayout.Option;
+import dev.sluice.sim.scenario.Fault;
+import dev.sluice.sim.scenario.Fault.Kind;
+import dev.sluice.sim.world.SimulatedWorld;
+import dev.sluice.sim.world.SimulationWatcher;
 import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Judges how soon a VRRP director that was cut off has its servers back. They all looked dead
- * meanwhile, and the director may get every client at once. {@link ServerInvariant} allows a whole
- * round of checks, which is too long when the director can tell that it is back: its carrier
- * returns, or it is master and hears another master.
+ * Checks {@link Invariant#RECHECK}: a VRRP director that was cut off from the network uses its real
+ * servers again promptly. All servers seemed dead during the outage, and the director may get every
+ * client at once when it returns.
+ *
+ * <p>{@link ServerInvariant} allows a whole round of health checks. That is too long when the
+ * director can detect its return: its carrier comes back, or it is master and receives another
+ * master's advert. {@link InvariantChecker} creates one instance per run, which is used only on the
+ * simulation's thread.
  */
-final class RecheckInvariant extends Witness implements Watcher {
-  private final ServerOrders orders;
-  private final Findings findings;
+final class RecheckInvariant extends AbstractChecker implements SimulationWatcher {
+  private final ServerCommandLog serverCommands;
+  private final RunCoverage coverage;
 
-  /** By director, the isolation that has ended without a sign of that yet. */
+  /** For each director, an isolation that has ended although the director cannot know that yet. */
   private final Map<Integer, Fault> unnoticed = new HashMap<>();
 
-  RecheckInvariant(World world, ServerOrders orders, Findings findings) {
+  RecheckInvariant(SimulatedWorld world, ServerCommandLog serverCommands, RunCoverage coverage) {
     super(world);
-    this.orders = orders;
-    this.findings = findings;
+    this.serverCommands = serverCommands;
+    this.coverage = coverage;
   }
 
   @Override
@@ -43,7 +47,7 @@ final class RecheckInvariant extends Witness implements Watcher {
   }
 
   @Override
-  public void heard(Machine to, String instance, Machine from, int priority) {
+  public void advertReceived(SimulatedHost to, String instance, SimulatedHost from, int priority) {
     if (unnoticed.containsKey(to.index())
         && world.isMaster(to, to.addresses(instance).getFirst())) {
       onReturn(unnoticed.remove(to.index()));
@@ -52,33 +56,33 @@ final class RecheckInvariant extends Witness implements Watcher {
 
   /** The try may start over once, when the director meets its peers again. */
   private void onReturn(Fault outage) {
-    world.after(2 * story.answerNanos() + windows.margin, () -> requireServers(outage));
+    world.after(2 * scenario.responseNanos() + windows.margin, () -> requireServers(outage));
   }
 
   private void requireServers(Fault outage) {
-    Machine machine = world.machines().get(outage.director());
-    MemoryPlane plane = machine.plane();
+    SimulatedHost host = world.hosts().get(outage.director());
+    MemoryPlane plane = host.plane();
     long since = outage.until() - 2 * windows.fall;
     if (plane == null
         || layout.has(Option.HA_SUSPEND)
-        || story.any(since, world.now(), fault -> interferes(fault, outage))) {
+        || scenario.any(since, world.now(), fault -> interferes(fault, outage))) {
       return;
     }
     VirtualServer.Key key = layout.serviceAt(layout.virtualAddresses().getFirst());
     ServiceTable.Service service = plane.service(key);
     if (service == null
         || layout.servers().stream()
-            .anyMatch(
-                one -> !orders.of(machine.index(), key, one, since, world.now()).out().isEmpty())) {
+            .anyMatch(one ->
+                !serverCommands.of(host.index(), key, one, since, world.now()).out().isEmpty())) {
       return;
     }
-    findings.apply(Invariant.RECHECK);
+    coverage.recordApplied(Invariant.RECHECK);
     for (InetAddress server : layout.servers()) {
       if (service.reals().stream()
           .noneMatch(real -> real.key().address().equals(server) && real.weight() > 0)) {
         throw new Violation(
             Invariant.RECHECK,
-            machine + " was cut off and is back, but does not use " + Addresses.text(server));
+            host + " was cut off and is back, but does not use " + Addresses.text(server));
       }
     }
   }
@@ -89,7 +93,7 @@ final class RecheckInvariant extends Witness implements Watcher {
       case CABLE, ISOLATION ->
           fault.director() != outage.director() || fault.until() > outage.until();
       case CLOCK_STEP, DISK_FULL, CLIENTS_LEAVE, SHARING_OFF, SYNC_FILTERED -> false;
-      default -> !fault.kind().isOrder() && !fault.kind().isChange();
+      default -> !fault.kind().isHandover() && !fault.kind().isChange();
     };
   }
 }

@@ -4,19 +4,19 @@ import dev.sluice.announce.RouteClass;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
-import dev.sluice.sim.cluster.Machine;
+import dev.sluice.sim.cluster.SimulatedHost;
 import dev.sluice.sim.plane.MemoryPlane;
-import dev.sluice.sim.story.Fault;
-import dev.sluice.sim.story.Fault.Kind;
-import dev.sluice.sim.story.Layout;
-import dev.sluice.sim.story.Layout.Option;
-import dev.sluice.sim.story.Story;
-import dev.sluice.sim.story.Time;
-import dev.sluice.sim.world.Watcher;
-import dev.sluice.sim.world.World;
+import dev.sluice.sim.scenario.ClusterLayout;
+import dev.sluice.sim.scenario.ClusterLayout.Option;
+import dev.sluice.sim.scenario.Fault;
+import dev.sluice.sim.scenario.Fault.Kind;
+import dev.sluice.sim.scenario.FaultScenario;
+import dev.sluice.sim.scenario.SimulationTime;
+import dev.sluice.sim.world.SimulatedWorld;
+import dev.sluice.sim.world.SimulationWatcher;
 import dev.sluice.sync.SyncSnapshot;
-import dev.sluice.vrrp.machine.Action;
 import dev.sluice.vrrp.machine.InstanceState;
+import dev.sluice.vrrp.machine.VrrpAction;
 import java.net.InetAddress;
 import java.util.HashSet;
 import java.util.List;
@@ -24,50 +24,57 @@ import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Says whether a cluster has come to rest after its last fault, with all addresses served. */
-final class RecoveryInvariant extends Witness implements Watcher {
-  private final Orders orders;
+/**
+ * Checks {@link Invariant#RECOVERY}, the liveness property: after the last fault, all commands
+ * complete, the directors are in sync, no VIP moves any more, and each VIP has one master or its
+ * announcers and serves new clients.
+ *
+ * <p>{@link InvariantChecker} polls this class on the simulation's thread until no problem is left,
+ * and reports a violation if that takes too long.
+ */
+final class RecoveryInvariant extends AbstractChecker implements SimulationWatcher {
+  private final HandoverCommandLog commands;
   private long lastMove;
 
-  RecoveryInvariant(World world, Orders orders) {
+  RecoveryInvariant(SimulatedWorld world, HandoverCommandLog commands) {
     super(world);
-    this.orders = orders;
+    this.commands = commands;
   }
 
   @Override
-  public void vrrp(Machine machine, String instance, Action action) {
-    if (action instanceof Action.StateChanged
-        || action instanceof Action.Resumed
-        || (action instanceof Action.SendAdvert(int priority) && priority == 0)) {
+  public void onVrrpAction(SimulatedHost host, String instance, VrrpAction action) {
+    if (action instanceof VrrpAction.StateChanged
+        || action instanceof VrrpAction.Resumed
+        || (action instanceof VrrpAction.SendAdvert(int priority) && priority == 0)) {
       lastMove = world.now();
     }
   }
 
   @Override
-  public void routesChanged(Machine machine) {
+  public void routesChanged(SimulatedHost host) {
     lastMove = world.now();
   }
 
   /** For how long no instance has changed its state, and no route its class. */
-  long calmNanos() {
+  long nanosSinceLastMove() {
     return world.now() - lastMove;
   }
 
-  /** What is still wrong, in a sentence; null: nothing. */
-  @Nullable String unrest() {
-    Orders.Given open = orders.unanswered();
+  /** Describes what has not recovered yet, or returns null if the cluster has recovered. */
+  @Nullable String findProblem() {
+    HandoverCommandLog.IssuedCommand open = commands.firstPending();
     if (open != null) {
-      return open.machine + " has not answered the order of " + Time.text(open.at);
+      return open.host + " has not answered the order of " + SimulationTime.text(open.at);
     }
-    if (calmNanos() < 2 * Time.SECOND) {
+    if (nanosSinceLastMove() < 2 * SimulationTime.SECOND) {
       return "addresses still move";
     }
-    List<Machine> living =
-        world.machines().stream().filter(one -> one.runs() && !world.has(Kind.CABLE, one)).toList();
-    for (Machine machine : living) {
-      String busy = unrest(machine, living);
+    List<SimulatedHost> living =
+        world.hosts().stream().filter(one -> one.runs() && !world.has(Kind.CABLE, one)).toList();
+    for (SimulatedHost host : living) {
+      String busy = findProblem(host, living);
       if (busy != null) {
-        return machine + " " + busy;
+        return host + " " + busy;
       }
     }
     if (living.stream().noneMatch(this::canServe)) {
@@ -85,22 +92,22 @@ final class RecoveryInvariant extends Witness implements Watcher {
     return null;
   }
 
-  private @Nullable String unrest(Machine machine, List<Machine> living) {
-    MemoryPlane plane = machine.plane();
+  private @Nullable String findProblem(SimulatedHost host, List<SimulatedHost> living) {
+    MemoryPlane plane = host.plane();
     if (plane == null) {
       return "has no plane";
     }
     if (plane.awaitsConnections()) {
       return "still holds resets back";
     }
-    if (Objects.requireNonNull(machine.view()).isHandingOver()) {
+    if (Objects.requireNonNull(host.view()).isHandingOver()) {
       return "still hands addresses over";
     }
-    long inStep =
-        machine.peers().stream()
-            .filter(peer -> peer.taking().stage() == SyncSnapshot.Stage.IN_STEP)
+    long inSync =
+        host.peers().stream()
+            .filter(peer -> peer.inbound().stage() == SyncSnapshot.Stage.IN_STEP)
             .count();
-    return layout.has(Layout.Option.CONNECTION_SYNC) && inStep < living.size() - 1
+    return layout.has(ClusterLayout.Option.CONNECTION_SYNC) && inSync < living.size() - 1
         ? "is not in sync with all peers"
         : null;
   }
@@ -110,14 +117,14 @@ final class RecoveryInvariant extends Witness implements Watcher {
    * that missed the successor's announcement in a split, or asked while its port was blocked, stays
    * with it, and no director can tell.
    */
-  private boolean areServed(InetAddress address, List<Machine> living) {
+  private boolean areServed(InetAddress address, List<SimulatedHost> living) {
     boolean stranded =
         layout.usesVrrp()
-            && story.any(
+            && scenario.any(
                 0,
                 world.now(),
                 fault -> fault.kind() == Kind.SPLIT || fault.kind() == Kind.ISOLATION)
-            && world.machines().stream().anyMatch(one -> !one.runs() && one.holds(address));
+            && world.hosts().stream().anyMatch(one -> !one.runs() && one.holds(address));
     return stranded
         ? living.stream()
             .anyMatch(
@@ -125,50 +132,54 @@ final class RecoveryInvariant extends Witness implements Watcher {
         : world.clients().areServed(address);
   }
 
-  private boolean canServe(Machine machine) {
-    return machine.runs()
-        && !world.has(Kind.HOOKS_REFUSED, machine)
-        && machine.routes()
-        && !world.has(Kind.TRACKED_LINK, machine)
-        && machine.setup().configuration().virtualServers().getFirst().realServers().stream()
-            .anyMatch(server -> world.network().server(machine, server.address()));
+  private boolean canServe(SimulatedHost host) {
+    return host.runs()
+        && !world.has(Kind.HOOKS_REFUSED, host)
+        && host.ipForwarding()
+        && !world.has(Kind.TRACKED_LINK, host)
+        && host.setup().configuration().virtualServers().getFirst().realServers().stream()
+            .anyMatch(server -> world.network().reachesServer(host, server.address()));
   }
 
   /** The drain of an upgrade ends by itself, unless a fault that stays has the return refused. */
   private boolean mayBeDrained() {
-    return story.faults().stream()
+    return scenario.faults().stream()
         .anyMatch(fault ->
-            fault.kind().isOrder() || fault.until() == Time.NEVER || renamesDuringUpgrade(fault));
+            fault.kind().isHandover()
+                || fault.until() == SimulationTime.NEVER
+                || renamesDuringUpgrade(fault));
   }
 
   /** The next daemon finds the instances that are to return by their names. */
   private boolean renamesDuringUpgrade(Fault upgrade) {
     return upgrade.isUpgrade()
-        && story.lastChange(
+        && scenario.lastChange(
                 upgrade.until() + Fault.HANDOVER_NANOS,
                 fault -> fault.is(Kind.RENAME, upgrade.director()))
-            > Math.max(Story.STARTED, upgrade.from() - Fault.HANDOVER_NANOS - Time.SECOND);
+            > Math.max(
+                FaultScenario.STARTUP_WINDOW_NANOS,
+                upgrade.from() - Fault.HANDOVER_NANOS - SimulationTime.SECOND);
   }
 
   /** Whether a director rightly leaves the clients to another one. */
-  private boolean mustLeaveTo(Machine machine, Machine other) {
+  private boolean mustLeaveTo(SimulatedHost host, SimulatedHost other) {
     return layout.has(Option.CONNECTION_SYNC)
-        && (!served(machine).containsAll(served(other))
-            || !written(other).containsAll(written(machine)));
+        && (!served(host).containsAll(served(other))
+            || !configuredServers(other).containsAll(configuredServers(host)));
   }
 
-  private static List<InetAddress> written(Machine machine) {
-    return machine.setup().configuration().virtualServers().getFirst().realServers().stream()
+  private static List<InetAddress> configuredServers(SimulatedHost host) {
+    return host.setup().configuration().virtualServers().getFirst().realServers().stream()
         .map(RealServer::address)
         .toList();
   }
 
   /** The servers of each service in its file that a director reaches. */
-  private Set<String> served(Machine machine) {
+  private Set<String> served(SimulatedHost host) {
     Set<String> all = new HashSet<>();
-    for (VirtualServer service : machine.setup().configuration().virtualServers()) {
+    for (VirtualServer service : host.setup().configuration().virtualServers()) {
       for (RealServer server : service.realServers()) {
-        if (world.network().server(machine, server.address())) {
+        if (world.network().reachesServer(host, server.address())) {
           all.add(service.key() + " " + server.address());
         }
       }
@@ -176,46 +187,47 @@ final class RecoveryInvariant extends Witness implements Watcher {
     return all;
   }
 
-  private @Nullable String election(InetAddress address, List<Machine> living) {
-    List<Machine> masters = living.stream().filter(one -> world.isMaster(one, address)).toList();
+  private @Nullable String election(InetAddress address, List<SimulatedHost> living) {
+    List<SimulatedHost> masters =
+        living.stream().filter(one -> world.isMaster(one, address)).toList();
     if (masters.size() != 1) {
       return "has the masters " + masters;
     }
-    Machine master = masters.getFirst();
+    SimulatedHost master = masters.getFirst();
     int priority = Objects.requireNonNull(master.vrrp(address)).effectivePriority();
-    for (Machine other : living) {
+    for (SimulatedHost other : living) {
       InstanceState state = other.vrrp(address);
       if (other.holds(address) != (other == master)) {
         return "is not in the kernel of " + master + " alone";
       }
       if (state != null
           && state.effectivePriority() > priority
-          && !layout.has(Layout.Option.NOPREEMPT)
-          && !(state.standsBack() && mayBeDrained())
+          && !layout.has(ClusterLayout.Option.NOPREEMPT)
+          && !(state.isStandby() && mayBeDrained())
           && canServe(other)
           && !mustLeaveTo(other, master)) {
         return "stays with " + master + ", although " + other + " has the higher priority";
       }
     }
     boolean floats =
-        layout.has(Layout.Option.FLOATING_ADDRESS)
+        layout.has(ClusterLayout.Option.FLOATING_ADDRESS)
             && address.equals(layout.virtualAddresses().getFirst());
-    return floats && !world.provider().restsAt(master)
+    return floats && !world.provider().isSettledAt(master)
         ? "is with " + master + ", and its floating address is not"
         : null;
   }
 
   private @Nullable String announcers(InetAddress address) {
-    for (Machine machine : world.machines()) {
+    for (SimulatedHost host : world.hosts()) {
       // A director that is cut off misses an undrain, and keeps its last route for that server.
       boolean drains =
-          world.has(Kind.CABLE, machine)
-              && story.any(0, world.now(), fault -> ServerOrders.isOne(fault));
-      RouteClass route = machine.announced().get(address);
+          world.has(Kind.CABLE, host)
+              && scenario.any(0, world.now(), fault -> ServerCommandLog.isServerCommand(fault));
+      RouteClass route = host.announced().get(address);
       boolean sorry = route == RouteClass.LAST && layout.has(Option.SORRY_SERVER);
-      if ((!drains && !sorry && canServe(machine) != (route != null))
+      if ((!drains && !sorry && canServe(host) != (route != null))
           || (route != RouteClass.UP && !mayBeDrained())) {
-        return "is " + RouteClass.word(route) + " at " + machine;
+        return "is " + RouteClass.wireName(route) + " at " + host;
       }
     }
     return null;

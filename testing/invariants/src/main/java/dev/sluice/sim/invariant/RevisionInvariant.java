@@ -1,67 +1,72 @@
 package dev.sluice.sim.invariant;
 
 import dev.sluice.announce.RouteClass;
-import dev.sluice.sim.cluster.Machine;
-import dev.sluice.sim.story.Fault;
-import dev.sluice.sim.story.Fault.Kind;
-import dev.sluice.sim.story.Layout.Option;
-import dev.sluice.sim.story.Time;
-import dev.sluice.sim.world.Watcher;
-import dev.sluice.sim.world.World;
+import dev.sluice.sim.cluster.SimulatedHost;
+import dev.sluice.sim.scenario.ClusterLayout.Option;
+import dev.sluice.sim.scenario.Fault;
+import dev.sluice.sim.scenario.Fault.Kind;
+import dev.sluice.sim.scenario.SimulationTime;
+import dev.sluice.sim.world.SimulatedWorld;
+import dev.sluice.sim.world.SimulationWatcher;
 import java.util.HashSet;
 import java.util.Set;
 
-/** Judges a director that has missed a rollout, by the texts that the machines really have. */
-final class RevisionInvariant extends Witness implements Watcher {
+/**
+ * Checks {@link Invariant#REVISION}: a director that has missed a configuration rollout neither
+ * preempts nor begins to announce beside a peer that has the rollout. The class compares the files
+ * that the simulated hosts really have, not the revisions that the directors report. {@link
+ * InvariantChecker} creates one instance per run, which is used only on the simulation's thread.
+ */
+final class RevisionInvariant extends AbstractChecker implements SimulationWatcher {
   /** Until a new revision has passed both directors' threads and reached VRRP. */
-  private static final long NOTICE = 1_500 * Time.MILLI;
+  private static final long NOTICE = 1_500 * SimulationTime.MILLI;
 
   /** Until directors have found each other again, and both serve as well as they can. */
-  private static final long SETTLING = 20 * Time.SECOND;
+  private static final long SETTLING = 20 * SimulationTime.SECOND;
 
-  private final Findings findings;
-  private final Set<Machine> announcing = new HashSet<>();
+  private final RunCoverage coverage;
+  private final Set<SimulatedHost> announcing = new HashSet<>();
 
-  RevisionInvariant(World world, Findings findings) {
+  RevisionInvariant(SimulatedWorld world, RunCoverage coverage) {
     super(world);
-    this.findings = findings;
+    this.coverage = coverage;
   }
 
   @Override
   public void fault(Fault fault, boolean begins) {
     if (fault.kind() == Kind.LEFT_OUT) {
-      findings.apply(Invariant.REVISION);
+      coverage.recordApplied(Invariant.REVISION);
     }
   }
 
   @Override
-  public void routesChanged(Machine machine) {
-    RouteClass route = machine.announced().get(layout.virtualAddresses().getFirst());
+  public void routesChanged(SimulatedHost host) {
+    RouteClass route = host.announced().get(layout.virtualAddresses().getFirst());
     if (route == null || !route.wantsClients()) {
-      announcing.remove(machine);
-    } else if (announcing.add(machine)) {
-      world.machines().stream()
+      announcing.remove(host);
+    } else if (announcing.add(host)) {
+      world.hosts().stream()
           .filter(announcing::contains)
-          .forEach(peer -> takesClients(machine, peer));
+          .forEach(peer -> onTakingClients(host, peer));
     }
   }
 
-  /** A director preempts a living master, or begins to announce beside a peer. */
-  void takesClients(Machine machine, Machine serving) {
+  /** Checks a director that preempts a live master, or begins to announce beside a peer. */
+  void onTakingClients(SimulatedHost host, SimulatedHost serving) {
     long now = world.now();
-    if (machine.text().number() < serving.text().number()
+    if (host.installedConfig().number() < serving.installedConfig().number()
         && layout.has(Option.CONNECTION_SYNC)
-        && now - story.lastChange(now, fault -> fault.kind() == Kind.LEFT_OUT) > NOTICE
-        && !story.any(now - SETTLING, now, fault -> disturbs(fault, machine))) {
+        && now - scenario.lastChange(now, fault -> fault.kind() == Kind.LEFT_OUT) > NOTICE
+        && !scenario.any(now - SETTLING, now, fault -> disturbs(fault, host))) {
       throw new Violation(
           Invariant.REVISION,
-          machine + " takes clients from " + serving + ", and has missed a rollout that it has");
+          host + " takes clients from " + serving + ", and has missed a rollout that it has");
     }
   }
 
-  /** Its own return is no excuse. */
-  private static boolean disturbs(Fault fault, Machine machine) {
+  /** Returns whether a fault excuses the director. The director's own restart does not. */
+  private static boolean disturbs(Fault fault, SimulatedHost host) {
     return fault.kind() != Kind.LEFT_OUT
-        && !(fault.kind().restarts() && fault.director() == machine.index());
+        && !(fault.kind().restarts() && fault.director() == host.index());
   }
 }

@@ -1,16 +1,16 @@
 package dev.sluice.sim.invariant;
 
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.director.port.Effect;
-import dev.sluice.director.port.Input;
+import dev.sluice.director.port.DirectorEffect;
+import dev.sluice.director.port.DirectorInput;
 import dev.sluice.linux.Addresses;
-import dev.sluice.lvs.connection.SharedConnection;
-import dev.sluice.sim.cluster.Machine;
+import dev.sluice.lvs.connection.SyncedConnection;
+import dev.sluice.sim.cluster.SimulatedHost;
 import dev.sluice.sim.plane.MemoryPlane;
-import dev.sluice.sim.story.Fault;
-import dev.sluice.sim.story.Time;
-import dev.sluice.sim.world.Watcher;
-import dev.sluice.sim.world.World;
+import dev.sluice.sim.scenario.Fault;
+import dev.sluice.sim.scenario.SimulationTime;
+import dev.sluice.sim.world.SimulatedWorld;
+import dev.sluice.sim.world.SimulationWatcher;
 import dev.sluice.sync.DirectorSummary;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -18,9 +18,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Judges each connection that is sent: old knowledge must not reach the one who serves it now. */
-final class SenderInvariant extends Witness implements Watcher {
-  private final Findings findings;
+/**
+ * Checks {@link Invariant#SENDERS} for each connection that connection sync sends. With VRRP, the
+ * sender must serve the connection's VIP, take part in a handover, or be stopping. Otherwise a
+ * former master's stale entries could reach the director that serves the connection now. {@link
+ * InvariantChecker} creates one instance per run, which is used only on the simulation's thread.
+ */
+final class SenderInvariant extends AbstractChecker implements SimulationWatcher {
+  private final RunCoverage coverage;
 
   /** Whether each director has told its peers that it takes part in a handover. */
   private final boolean[] handsOver;
@@ -28,40 +33,40 @@ final class SenderInvariant extends Witness implements Watcher {
   /** When each director lost each address. */
   private final List<Map<InetAddress, Long>> lost = new ArrayList<>();
 
-  SenderInvariant(World world, Findings findings) {
+  SenderInvariant(SimulatedWorld world, RunCoverage coverage) {
     super(world);
-    this.findings = findings;
-    this.handsOver = new boolean[world.machines().size()];
-    world.machines().forEach(_ -> lost.add(new HashMap<>()));
+    this.coverage = coverage;
+    this.handsOver = new boolean[world.hosts().size()];
+    world.hosts().forEach(_ -> lost.add(new HashMap<>()));
   }
 
   @Override
-  public void effect(Machine machine, Effect effect) {
-    if (effect instanceof Effect.Tell(DirectorSummary summary)) {
-      handsOver[machine.index()] = summary.handsOver() || summary.follows();
+  public void effect(SimulatedHost host, DirectorEffect effect) {
+    if (effect instanceof DirectorEffect.PublishSummary(DirectorSummary summary)) {
+      handsOver[host.index()] = summary.handingOver() || summary.assistingHandover();
     }
   }
 
   @Override
-  public void addressRemoved(Machine machine, InetAddress address) {
-    lost.get(machine.index()).put(address, world.now());
+  public void addressRemoved(SimulatedHost host, InetAddress address) {
+    lost.get(host.index()).put(address, world.now());
   }
 
   @Override
-  public void input(Machine machine, Input input) {
-    if (input instanceof Input.Restored) {
-      handsOver[machine.index()] = false;
+  public void input(SimulatedHost host, DirectorInput input) {
+    if (input instanceof DirectorInput.Restored) {
+      handsOver[host.index()] = false;
     }
   }
 
   @Override
-  public void sent(Machine from, Machine to, SharedConnection connection) {
+  public void connectionSynced(SimulatedHost from, SimulatedHost to, SyncedConnection connection) {
     InetAddress address = connection.server().service().address();
     int director = from.index();
     if (!layout.usesVrrp() || handsOver[director] || from.stopping()) {
       return;
     }
-    findings.apply(Invariant.SENDERS);
+    coverage.recordApplied(Invariant.SENDERS);
     if (from.holds(address) || world.isMaster(from, address)) {
       return;
     }
@@ -73,16 +78,16 @@ final class SenderInvariant extends Witness implements Watcher {
             .noneMatch(configured -> configured.key().equals(service))) {
       return;
     }
-    // The news passes two queues on its way to the director.
-    long told = world.now() - 2 * story.physics().queueNanos() - Time.MILLI;
+    // The loss of the address passes two queues on its way to the director.
+    long notifiedBy = world.now() - 2 * scenario.physics().queueNanos() - SimulationTime.MILLI;
     boolean stalled =
-        story.any(
-            told,
+        scenario.any(
+            notifiedBy,
             world.now(),
             fault ->
                 fault.is(Fault.Kind.SLOW_DIRECTOR, director)
                     || fault.is(Fault.Kind.FREEZE, director));
-    if (lost.get(director).getOrDefault(address, Long.MIN_VALUE) < told && !stalled) {
+    if (lost.get(director).getOrDefault(address, Long.MIN_VALUE) < notifiedBy && !stalled) {
       throw new Violation(
           Invariant.SENDERS,
           "%s sends %s a connection of %s, which it does not serve"

@@ -2,13 +2,13 @@ package dev.sluice.sim.invariant;
 
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChange.Operation;
-import dev.sluice.sim.cluster.Machine;
-import dev.sluice.sim.story.Fault;
-import dev.sluice.sim.story.Fault.Kind;
-import dev.sluice.sim.story.Layout.Option;
-import dev.sluice.sim.story.Story;
-import dev.sluice.sim.world.Connection;
-import dev.sluice.sim.world.World;
+import dev.sluice.sim.cluster.SimulatedHost;
+import dev.sluice.sim.scenario.ClusterLayout.Option;
+import dev.sluice.sim.scenario.Fault;
+import dev.sluice.sim.scenario.Fault.Kind;
+import dev.sluice.sim.scenario.FaultScenario;
+import dev.sluice.sim.world.SimulatedClientConnection;
+import dev.sluice.sim.world.SimulatedWorld;
 import java.net.InetAddress;
 import java.util.Comparator;
 import java.util.List;
@@ -17,39 +17,52 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Says why a director's table has a server that is dead, or lacks one that a client needs. */
-final class ServerExcuses extends Witness {
-  private final Handicaps handicaps;
-  private final ServerOrders orders;
-  private final Placement placement;
+/**
+ * Finds the {@link Excuse} for a client that failed because a director's service table had a dead
+ * real server, or lacked a server that the client needed. Typical excuses are that the health
+ * checks cannot have noticed a failure yet, or that a command removed the server. {@link
+ * ClientInvariant} creates the class, and calls it on the simulation's thread.
+ */
+final class ServerExcuses extends AbstractChecker {
+  private final HandicapOracle handicaps;
+  private final ServerCommandLog serverCommands;
+  private final PlacementExcuses placement;
 
-  ServerExcuses(World world, Handicaps handicaps, ServerOrders orders, Placement placement) {
+  ServerExcuses(
+      SimulatedWorld world,
+      HandicapOracle handicaps,
+      ServerCommandLog serverCommands,
+      PlacementExcuses placement) {
     super(world);
     this.handicaps = handicaps;
-    this.orders = orders;
+    this.serverCommands = serverCommands;
     this.placement = placement;
   }
 
-  /** Why a client was sent to a server that does not answer; null: there is no reason. */
-  @Nullable Excuse ofDead(Connection client, Machine at, InetAddress address) {
+  /**
+   * Returns the excuse for sending a client to a server that does not respond, or null if there is
+   * none.
+   */
+  @Nullable Excuse ofDead(SimulatedClientConnection client, SimulatedHost at, InetAddress address) {
     long now = world.now();
     int director = at.index();
     int server = layout.servers().indexOf(address);
-    Fault death = first(now, fault -> fault.hides(server, director));
+    Fault death = first(now, fault -> fault.makesUnreachable(server, director));
     if (death == null) {
       return null;
     }
     if (server < 0 || isBoundTo(client, address)) {
       return !client.isUdp() && wasAvoidable(client, at, death) ? null : Excuse.SERVER_DOWN;
     }
-    // An order that ends later needs a check that begins later.
+    // If the server was drained when it died, the later undrain needs a check that begins after the
+    // death.
     if (isDrained(client, at, address, death.from(), death.from())
         && handicaps.of(director, death.from() - windows.margin, handicaps::stalls).isEmpty()
-        && !story.any(
+        && !scenario.any(
             death.from(), now, fault -> fault.kind().restarts() && fault.director() == director)) {
       return null;
     }
-    long since = handicaps.tableSince(director, handicaps.fall(director));
+    long since = handicaps.tableSince(director, handicaps.removalWindowNanos(director));
     if (death.from() > since) {
       return Excuse.CHECKS_PENDING;
     }
@@ -57,25 +70,25 @@ final class ServerExcuses extends Witness {
         && !placement.hasServed(at, client.service().address(), since)) {
       return Excuse.FIRST_CHECK;
     }
-    boolean told =
+    boolean tookKnowingly =
         placement.tookKnowingly(client, at, death.from() + windows.fall, false, _ -> true);
     // The master's verdict is wrong for a server that only this director does not reach.
-    if (!told
+    if (!tookKnowingly
         && death.kind() == Kind.BLIND
-        && !keepsOwnVerdicts(client, at, since)
-        && world.machines().stream()
-            .anyMatch(peer -> handicaps.followsVerdicts(director, peer.index()))) {
+        && !keepsLocalCheckResults(client, at, since)
+        && world.hosts().stream()
+            .anyMatch(peer -> handicaps.mayUsePeerCheckResults(director, peer.index()))) {
       return Excuse.FIRST_CHECK;
     }
     return !layout.has(Option.ALPHA)
             && (isNewInFile(client, director, server, since)
-                || (hasStarted(director, since) && !told))
+                || (hasStarted(director, since) && !tookKnowingly))
         ? Excuse.FIRST_CHECK
         : null;
   }
 
   /** A UDP flow that two directors have scheduled stays with the entry that sync leaves. */
-  private static boolean isBoundTo(Connection client, InetAddress server) {
+  private static boolean isBoundTo(SimulatedClientConnection client, InetAddress server) {
     return client.server() != null
         && (client.server().address().equals(server)
             || (client.isUdp()
@@ -84,7 +97,8 @@ final class ServerExcuses extends Witness {
   }
 
   /** Only a director that has served with a quorum of checked servers knows better than a peer. */
-  private boolean keepsOwnVerdicts(Connection client, Machine at, long since) {
+  private boolean keepsLocalCheckResults(
+      SimulatedClientConnection client, SimulatedHost at, long since) {
     int director = at.index();
     return placement.hasServed(at, client.service().address(), since)
         && !mayLackQuorum(client, director, since - windows.rise)
@@ -92,7 +106,7 @@ final class ServerExcuses extends Witness {
         && handicaps.of(director, since, fault -> fault.kind() == Kind.FREEZE).isEmpty();
   }
 
-  private boolean mayLackQuorum(Connection client, int director, long since) {
+  private boolean mayLackQuorum(SimulatedClientConnection client, int director, long since) {
     return IntStream.range(0, layout.servers().size())
             .filter(i -> !mayBeOut(client, director, i, since))
             .count()
@@ -100,9 +114,14 @@ final class ServerExcuses extends Witness {
   }
 
   private boolean isDrained(
-      Connection client, Machine at, InetAddress server, long begin, long end) {
-    ServerOrders.Standing standing = orders.of(at.index(), client.service(), server, begin, end);
-    return !standing.mayBeIn() && !standing.mayBe(Operation.SET);
+      SimulatedClientConnection client,
+      SimulatedHost at,
+      InetAddress server,
+      long begin,
+      long end) {
+    ServerCommandLog.PossibleState state =
+        serverCommands.of(at.index(), client.service(), server, begin, end);
+    return !state.mayBeIn() && !state.mayBe(Operation.SET);
   }
 
   private boolean hasAlpha() {
@@ -112,11 +131,11 @@ final class ServerExcuses extends Witness {
   /**
    * With {@code ha_suspend} a new master has no server yet, for a handshake as for a new client.
    */
-  @Nullable Excuse ofStalledHandshake(Connection client, Machine at) {
+  @Nullable Excuse ofStalledHandshake(SimulatedClientConnection client, SimulatedHost at) {
     long since = handicaps.tableSince(at.index(), windows.rise);
     return !checksAsBackup()
             && client.isHalfOpenAt(at)
-            && !client.goesOnAt(at)
+            && !client.canContinueAt(at)
             && !placement.hasServed(at, client.service().address(), since)
         ? Excuse.FIRST_CHECK
         : null;
@@ -127,12 +146,13 @@ final class ServerExcuses extends Witness {
   }
 
   private boolean hasStarted(int director, long since) {
-    return since < Story.STARTED + windows.start
+    return since < FaultScenario.STARTUP_WINDOW_NANOS + windows.start
         || !handicaps.of(director, since, fault -> fault.kind().restarts()).isEmpty();
   }
 
-  private boolean isNewInFile(Connection client, int director, int server, long since) {
-    return story.any(
+  private boolean isNewInFile(
+      SimulatedClientConnection client, int director, int server, long since) {
+    return scenario.any(
         since,
         world.now(),
         fault ->
@@ -142,8 +162,12 @@ final class ServerExcuses extends Witness {
                     && client.service().equals(layout.addedService())));
   }
 
-  /** Why a director has dropped the server of a connection; null: there is no reason. */
-  @Nullable Excuse ofDropped(Connection client, Machine at, boolean mustRecheck) {
+  /**
+   * Returns the excuse for a director having dropped the server of a connection, or null if there
+   * is none.
+   */
+  @Nullable Excuse ofDropped(
+      SimulatedClientConnection client, SimulatedHost at, boolean mustRecheck) {
     int director = at.index();
     InetAddress address = Objects.requireNonNull(client.server()).address();
     int server = layout.servers().indexOf(address);
@@ -157,10 +181,12 @@ final class ServerExcuses extends Witness {
         && mayLackQuorum(client, director, since)) {
       return Excuse.SERVER_DOWN; // without a quorum the sorry server replaces all, as in keepalived
     }
-    if (orders.of(director, client.service(), address, since, now).mayBe(Operation.REMOVE)) {
+    if (serverCommands
+        .of(director, client.service(), address, since, now)
+        .mayBe(Operation.REMOVE)) {
       return Excuse.GIVEN_UP;
     }
-    for (Fault fault : story.faults()) {
+    for (Fault fault : scenario.faults()) {
       boolean removes = fault.is(Kind.SERVER_REMOVED, director) && fault.detail() == server;
       boolean fails =
           !layout.has(Option.INHIBIT_ON_FAILURE)
@@ -175,8 +201,11 @@ final class ServerExcuses extends Witness {
     return null;
   }
 
-  /** Whether a director took a connection although it alone lacks or misses its server. */
-  private boolean wasAvoidable(Connection client, Machine at, Fault fault) {
+  /**
+   * Returns whether a director took over a connection although it is the only one that lacks or
+   * cannot reach the connection's server.
+   */
+  private boolean wasAvoidable(SimulatedClientConnection client, SimulatedHost at, Fault fault) {
     boolean removes = fault.kind() == Kind.SERVER_REMOVED;
     return (removes || (fault.kind() == Kind.BLIND && checksAsBackup()))
         && placement.tookKnowingly(
@@ -194,34 +223,39 @@ final class ServerExcuses extends Witness {
    * A site need not reach the servers of another, so it waits for them only for {@code sync_wait},
    * and an undrain does not wait.
    */
-  private boolean hasWaitedForOtherSite(Connection client, Machine at) {
+  private boolean hasWaitedForOtherSite(SimulatedClientConnection client, SimulatedHost at) {
     long returned =
-        story.lastChange(
+        scenario.lastChange(
             world.now(),
             fault ->
                 fault.director() == at.index()
                     && (fault.kind().restarts() || fault.kind().cutsOff()));
     return !placement.hasServed(at, client.service().address(), returned + windows.syncWait)
-        || story.any(
-            returned, world.now(), fault -> fault.kind().isOrder() && fault.until() <= world.now());
+        || scenario.any(
+            returned,
+            world.now(),
+            fault -> fault.kind().isHandover() && fault.until() <= world.now());
   }
 
-  private boolean mayBeOut(Connection client, int director, int server, long since) {
+  private boolean mayBeOut(SimulatedClientConnection client, int director, int server, long since) {
     long now = world.now();
-    return story.any(
+    return scenario.any(
             since,
             now,
             fault ->
                 fault.failsChecks(server, director)
                     || (fault.is(Kind.SERVER_REMOVED, director) && fault.detail() == server))
-        || !orders
+        || !serverCommands
             .of(director, client.service(), layout.servers().get(server), since, now)
             .out()
             .isEmpty();
   }
 
-  /** Why a director has too few servers for a new client; null: there is no reason. */
-  @Nullable Excuse ofShortage(Connection client, Machine at, long afterwards) {
+  /**
+   * Returns the excuse for a director having too few servers for a new client, or null if there is
+   * none.
+   */
+  @Nullable Excuse ofShortage(SimulatedClientConnection client, SimulatedHost at, long afterwards) {
     int director = at.index();
     long now = world.now();
     long since = handicaps.tableSince(director, windows.rise + afterwards);
@@ -236,12 +270,12 @@ final class ServerExcuses extends Witness {
     for (int i = 0; i < layout.servers().size(); i++) {
       int server = i;
       List<ServiceChange> out =
-          orders.of(director, client.service(), layout.servers().get(i), since, now).out();
+          serverCommands.of(director, client.service(), layout.servers().get(i), since, now).out();
       Fault failure = first(since, fault -> fault.failsChecks(server, director));
-      if (story.any(since, now, fault -> fault.failsChecks(server, -1))) {
+      if (scenario.any(since, now, fault -> fault.failsChecks(server, -1))) {
         shared = Excuse.SERVER_DOWN;
       } else if (out.stream().anyMatch(change -> change.keep() == null)
-          || story.any(
+          || scenario.any(
               since,
               now,
               fault -> fault.is(Kind.SERVER_REMOVED, director) && fault.detail() == server)
@@ -251,7 +285,8 @@ final class ServerExcuses extends Witness {
         hidden++;
         hiddenSince =
             Math.max(
-                hiddenSince, story.lastChange(now, fault -> fault.failsChecks(server, director)));
+                hiddenSince,
+                scenario.lastChange(now, fault -> fault.failsChecks(server, director)));
       } else if (handicaps.followsBlindPeer(director, server) && hasStarted(director, since)) {
         shared = Objects.requireNonNullElse(shared, Excuse.FIRST_CHECK);
       } else if (!out.isEmpty()) {
@@ -284,21 +319,23 @@ final class ServerExcuses extends Witness {
     }
     // A server that a reload brings counts as alive at first, so the quorum is lost again.
     long reloaded =
-        story.lastChange(
+        scenario.lastChange(
             now,
             fault ->
                 fault.is(Kind.SERVER_REMOVED, director)
                     || (!layout.usesVrrp() && fault.is(Kind.SERVICE_ADDED, director)));
-    return placement.ofUnfit(
+    return placement.ofIncapableDirector(
         client,
         at,
         Math.max(hiddenSince, reloaded),
-        windows.fall + (layout.usesVrrp() ? windows.rise + windows.giveWay : 0));
+        windows.fall + (layout.usesVrrp() ? windows.rise + windows.stepDown : 0));
   }
 
-  /** The earliest of such faults that has been the case since then; null: none. */
+  /**
+   * Returns the earliest matching fault that was active at some time since {@code since}, or null.
+   */
   private @Nullable Fault first(long since, Predicate<Fault> which) {
-    return story.faults().stream()
+    return scenario.faults().stream()
         .filter(fault -> fault.overlaps(since, world.now()) && which.test(fault))
         .min(Comparator.comparingLong(Fault::from))
         .orElse(null);

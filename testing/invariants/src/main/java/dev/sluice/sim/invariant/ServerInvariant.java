@@ -4,16 +4,16 @@ import dev.sluice.api.override.ServiceChange.Operation;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.ServiceTable;
-import dev.sluice.sim.cluster.Machine;
+import dev.sluice.sim.cluster.SimulatedHost;
 import dev.sluice.sim.plane.MemoryPlane;
-import dev.sluice.sim.story.Fault.Kind;
-import dev.sluice.sim.story.Layout;
-import dev.sluice.sim.story.Layout.Option;
-import dev.sluice.sim.world.Connection;
-import dev.sluice.sim.world.Watcher;
-import dev.sluice.sim.world.World;
+import dev.sluice.sim.scenario.ClusterLayout;
+import dev.sluice.sim.scenario.ClusterLayout.Option;
+import dev.sluice.sim.scenario.Fault.Kind;
+import dev.sluice.sim.world.SimulatedClientConnection;
+import dev.sluice.sim.world.SimulatedWorld;
+import dev.sluice.sim.world.SimulationWatcher;
 import dev.sluice.vrrp.VrrpState;
-import dev.sluice.vrrp.machine.Action;
+import dev.sluice.vrrp.machine.VrrpAction;
 import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.List;
@@ -21,35 +21,43 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.IntStream;
 
-/** Compares the servers that get new clients with the operators' commands. */
-final class ServerInvariant extends Witness implements Watcher {
-  private final Handicaps handicaps;
-  private final Abilities abilities;
-  private final ServerOrders orders;
-  private final Findings findings;
-  private final Map<Machine, Long> leftMasterAt = new HashMap<>();
+/**
+ * Checks {@link Invariant#SERVERS}: a real server gets new clients if it is healthy and neither a
+ * command nor the configuration file takes it out, and gets none otherwise.
+ *
+ * <p>The class checks each new connection, and audits all service tables between the steps of a
+ * run. {@link ServerCommandLog} says which commands can have reached a director. {@link
+ * InvariantChecker} creates one instance per run, which is used only on the simulation's thread.
+ */
+final class ServerInvariant extends AbstractChecker implements SimulationWatcher {
+  private final HandicapOracle handicaps;
+  private final CapabilityOracle abilities;
+  private final ServerCommandLog serverCommands;
+  private final RunCoverage coverage;
+  private final Map<SimulatedHost, Long> leftMasterAt = new HashMap<>();
 
   ServerInvariant(
-      World world,
-      Handicaps handicaps,
-      Abilities abilities,
-      ServerOrders orders,
-      Findings findings) {
+      SimulatedWorld world,
+      HandicapOracle handicaps,
+      CapabilityOracle abilities,
+      ServerCommandLog serverCommands,
+      RunCoverage coverage) {
     super(world);
     this.abilities = abilities;
     this.handicaps = handicaps;
-    this.orders = orders;
-    this.findings = findings;
+    this.serverCommands = serverCommands;
+    this.coverage = coverage;
   }
 
   @Override
-  public void forwarded(Connection connection, Machine by) {
+  public void forwarded(SimulatedClientConnection connection, SimulatedHost by) {
     if (connection.openedAt() == world.now()) {
       InetAddress server = Objects.requireNonNull(connection.server()).address();
-      ServerOrders.Standing standing = standing(by, connection.service(), server, windows.margin);
+      ServerCommandLog.PossibleState state =
+          possibleState(by, connection.service(), server, windows.margin);
       // Persistent clients stay with a server of weight 0.
       require(
-          standing.mayBeIn() || standing.mayBe(Operation.SET),
+          state.mayBeIn() || state.mayBe(Operation.SET),
           by,
           server,
           "sends a new client to %s, which an order takes out");
@@ -57,28 +65,31 @@ final class ServerInvariant extends Witness implements Watcher {
   }
 
   @Override
-  public void vrrp(Machine machine, String instance, Action action) {
-    if (action instanceof Action.StateChanged change && change.from() == VrrpState.MASTER) {
-      leftMasterAt.put(machine, world.now());
+  public void onVrrpAction(SimulatedHost host, String instance, VrrpAction action) {
+    if (action instanceof VrrpAction.StateChanged change && change.from() == VrrpState.MASTER) {
+      leftMasterAt.put(host, world.now());
     }
   }
 
-  /** Judges the tables of all directors: a backup's is one fault away from clients. */
+  /**
+   * Audits the service tables of all directors. A backup's table matters too, because a single
+   * fault would send it the clients.
+   */
   void audit() {
-    for (Machine machine : world.machines()) {
-      MemoryPlane plane = machine.plane();
-      if (plane != null && !machine.stopping()) {
+    for (SimulatedHost host : world.hosts()) {
+      MemoryPlane plane = host.plane();
+      if (plane != null && !host.stopping()) {
         plane.table().services().stream()
             .filter(service -> layout.virtualAddresses().contains(service.key().address()))
-            .forEach(service -> audit(machine, service));
+            .forEach(service -> audit(host, service));
       }
     }
   }
 
-  private void audit(Machine machine, ServiceTable.Service service) {
-    int director = machine.index();
+  private void audit(SimulatedHost host, ServiceTable.Service service) {
+    int director = host.index();
     long now = world.now();
-    findings.apply(Invariant.SERVERS);
+    coverage.recordApplied(Invariant.SERVERS);
     List<InetAddress> used =
         service.reals().stream()
             .filter(real -> real.weight() > 0)
@@ -86,8 +97,8 @@ final class ServerInvariant extends Witness implements Watcher {
             .toList();
     for (InetAddress server : used) {
       require(
-          standing(machine, service.key(), server, windows.margin).mayBeIn(),
-          machine,
+          possibleState(host, service.key(), server, windows.margin).mayBeIn(),
+          host,
           server,
           "uses %s, which an order takes out");
     }
@@ -98,45 +109,48 @@ final class ServerInvariant extends Witness implements Watcher {
             now - windows.margin,
             fault -> handicaps.stalls(fault) || fault.kind() == Kind.STOP)
         .isEmpty()) {
-      auditFile(machine, service, used);
+      auditFile(host, service, used);
     }
-    if (!abilities.forwards(machine, service.key(), now - windows.rise)
+    if (!abilities.forwards(host, service.key(), now - windows.rise)
         || layout.has(Option.HA_SUSPEND)) {
       return;
     }
     List<InetAddress> due =
         IntStream.range(0, layout.servers().size())
             .filter(i ->
-                layout.kind() != Layout.Kind.SITES || Layout.site(i).equals(Layout.site(director)))
-            .filter(i -> abilities.reaches(machine, i, now, false) && !handicaps.mayBeMisled(i))
+                layout.kind() != ClusterLayout.Kind.SITES
+                    || ClusterLayout.site(i).equals(ClusterLayout.site(director)))
+            .filter(i -> abilities.reaches(host, i, now, false) && !handicaps.mayBeMisled(i))
             .mapToObj(layout.servers()::get)
-            .filter(server -> !awaitsCheckOnPeer(machine, service.key(), server))
+            .filter(server -> !awaitsCheckOnPeer(host, service.key(), server))
             .filter(
-                server -> standing(machine, service.key(), server, windows.rise).out().isEmpty())
+                server -> possibleState(host, service.key(), server, windows.rise).out().isEmpty())
             .toList();
     if (due.size() > 1 || !layout.has(Option.QUORUM_OF_TWO)) {
       due.forEach(server ->
-          require(used.contains(server), machine, server, "does not use %s, which is healthy"));
+          require(used.contains(server), host, server, "does not use %s, which is healthy"));
     }
   }
 
   /**
-   * An order, a removal or a failure may have ended later on the master whose verdict a returning
-   * director takes. A master that has lost to another one counts as returning.
+   * Returns whether a returning director may still use a peer's result for a server. A command, a
+   * removal or a failure may have ended later on that peer. A master that has lost to another
+   * master counts as returning.
    */
   private boolean awaitsCheckOnPeer(
-      Machine machine, VirtualServer.Key service, InetAddress server) {
+      SimulatedHost host, VirtualServer.Key service, InetAddress server) {
     boolean displaced =
         layout.has(Option.CONNECTION_SYNC)
-            && leftMasterAt.getOrDefault(machine, Long.MIN_VALUE) > world.now() - windows.rise;
-    return world.machines().stream()
-        .filter(peer -> peer != machine)
-        .filter(peer -> displaced || handicaps.followsVerdicts(machine.index(), peer.index()))
+            && leftMasterAt.getOrDefault(host, Long.MIN_VALUE) > world.now() - windows.rise;
+    return world.hosts().stream()
+        .filter(peer -> peer != host)
+        .filter(peer -> displaced || handicaps.mayUsePeerCheckResults(host.index(), peer.index()))
         .anyMatch(peer -> {
-          ServerOrders.Standing there = standing(peer, service, server, 2 * windows.rise);
+          ServerCommandLog.PossibleState there =
+              possibleState(peer, service, server, 2 * windows.rise);
           int index = layout.servers().indexOf(server);
           return (there.mayBeIn() && !there.out().isEmpty())
-              || story.any(
+              || scenario.any(
                   handicaps.tableSince(peer.index(), 2 * windows.rise),
                   world.now(),
                   fault ->
@@ -146,38 +160,35 @@ final class ServerInvariant extends Witness implements Watcher {
         });
   }
 
-  private void auditFile(Machine machine, ServiceTable.Service service, List<InetAddress> used) {
+  private void auditFile(SimulatedHost host, ServiceTable.Service service, List<InetAddress> used) {
     long now = world.now();
-    VirtualServer written = machine.setup().plan().pools().get(service.key());
+    VirtualServer written = host.setup().plan().pools().get(service.key());
     if (written == null
-        || story.lastChange(now, _ -> true) > now - windows.margin
-        || story.any(0, now, fault -> fault.kind() == Kind.REMOVE_REAL)) {
+        || scenario.lastChange(now, _ -> true) > now - windows.margin
+        || scenario.any(0, now, fault -> fault.kind() == Kind.REMOVE_REAL)) {
       return;
     }
     for (InetAddress server : used) {
       require(
           !layout.servers().contains(server)
               || written.realServers().stream().anyMatch(real -> real.address().equals(server)),
-          machine,
+          host,
           server,
           "uses %s, which its file lacks");
     }
   }
 
-  private ServerOrders.Standing standing(
-      Machine machine, VirtualServer.Key service, InetAddress server, long nanos) {
-    return orders.of(
-        machine.index(),
-        service,
-        server,
-        handicaps.tableSince(machine.index(), nanos),
-        world.now());
+  private ServerCommandLog.PossibleState possibleState(
+      SimulatedHost host, VirtualServer.Key service, InetAddress server, long nanos) {
+    return serverCommands.of(
+        host.index(), service, server, handicaps.tableSince(host.index(), nanos), world.now());
   }
 
-  private static void require(boolean holds, Machine machine, InetAddress server, String deed) {
+  private static void require(
+      boolean holds, SimulatedHost host, InetAddress server, String description) {
     if (!holds) {
       throw new Violation(
-          Invariant.SERVERS, machine + " " + deed.replace("%s", Addresses.text(server)));
+          Invariant.SERVERS, host + " " + description.replace("%s", Addresses.text(server)));
     }
   }
 }

@@ -6,18 +6,18 @@ import dev.sluice.api.status.SiteCondition;
 import dev.sluice.api.status.SiteReport;
 import dev.sluice.director.DirectorView;
 import dev.sluice.lvs.ServiceTable;
-import dev.sluice.sim.cluster.Machine;
-import dev.sluice.sim.invariant.Findings.Landmark;
+import dev.sluice.sim.cluster.SimulatedHost;
+import dev.sluice.sim.invariant.RunCoverage.CoveragePoint;
 import dev.sluice.sim.plane.MemoryPlane;
-import dev.sluice.sim.story.Fault;
-import dev.sluice.sim.story.Fault.Kind;
-import dev.sluice.sim.story.Layout;
-import dev.sluice.sim.story.Layout.Option;
-import dev.sluice.sim.story.Story;
-import dev.sluice.sim.story.Time;
-import dev.sluice.sim.world.Connection;
-import dev.sluice.sim.world.Watcher;
-import dev.sluice.sim.world.World;
+import dev.sluice.sim.scenario.ClusterLayout;
+import dev.sluice.sim.scenario.ClusterLayout.Option;
+import dev.sluice.sim.scenario.Fault;
+import dev.sluice.sim.scenario.Fault.Kind;
+import dev.sluice.sim.scenario.FaultScenario;
+import dev.sluice.sim.scenario.SimulationTime;
+import dev.sluice.sim.world.SimulatedClientConnection;
+import dev.sluice.sim.world.SimulatedWorld;
+import dev.sluice.sim.world.SimulationWatcher;
 import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.List;
@@ -28,67 +28,75 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Judges what follows from the orders about sites that a director knows. That all know the same
- * ones is a part of {@link Invariant#CHANGES}.
+ * Checks {@link Invariant#SITES}: each director acts correctly on the site drains that it knows. A
+ * site borrows servers when it lacks some, but from a drained site only when it has none. The
+ * status warns when no site serves, and {@code drain site --wait} ends when the clients have left,
+ * and only then.
+ *
+ * <p>{@link Invariant#CHANGES} checks that all directors know the same site drains. {@link
+ * InvariantChecker} creates one instance per run, which is used only on the simulation's thread.
  */
-final class SiteInvariant extends Witness implements Watcher {
+final class SiteInvariant extends AbstractChecker implements SimulationWatcher {
   /** For so long before its last count, an empty site has had no packet. */
-  private static final long QUIET = 2_900 * Time.MILLI;
+  private static final long QUIET = 2_900 * SimulationTime.MILLI;
 
-  private final Findings findings;
+  private final RunCoverage coverage;
   private final CountableConnections connections;
   private final InetAddress address;
 
   /** By director, when it has forwarded packets. */
   private final Map<Integer, NavigableSet<Long>> packets = new HashMap<>();
 
-  SiteInvariant(World world, Findings findings) {
+  SiteInvariant(SimulatedWorld world, RunCoverage coverage) {
     super(world);
-    this.findings = findings;
+    this.coverage = coverage;
     this.connections = new CountableConnections(world);
     this.address = layout.virtualAddresses().getFirst();
   }
 
-  /** In other layouts a site borrows only when it has no server left, and nobody waits for it. */
-  static boolean judges(Layout layout) {
+  /**
+   * Returns whether this invariant applies to a layout. In other layouts a site borrows only when
+   * it has no server left, and nobody waits for a site to empty.
+   */
+  static boolean appliesTo(ClusterLayout layout) {
     return layout.has(Option.EAGER_BORROWING) || layout.has(Option.SITE_BY_DNS);
   }
 
-  private NavigableSet<Long> packets(Machine machine) {
-    return packets.computeIfAbsent(machine.index(), _ -> new TreeSet<>());
+  private NavigableSet<Long> packets(SimulatedHost host) {
+    return packets.computeIfAbsent(host.index(), _ -> new TreeSet<>());
   }
 
   @Override
-  public void forwarded(Connection connection, Machine by) {
+  public void forwarded(SimulatedClientConnection connection, SimulatedHost by) {
     packets(by).add(world.now());
   }
 
   @Override
-  public void settled(Machine machine) {
-    DirectorView view = Objects.requireNonNull(machine.view());
+  public void settled(SimulatedHost host) {
+    DirectorView view = Objects.requireNonNull(host.view());
     Set<String> drained = view.drainedSites().keySet();
-    if (machine.stopping()) {
+    if (host.stopping()) {
       return;
     }
     if (layout.has(Option.EAGER_BORROWING)) {
-      judgeBorrowing(machine, view, drained.contains(Layout.site(machine.index() + 1)));
+      validateBorrowing(host, view, drained.contains(ClusterLayout.site(host.index() + 1)));
     }
     if (!drained.isEmpty()) {
-      findings.apply(Invariant.SITES);
+      coverage.recordApplied(Invariant.SITES);
       if (drained.size() == 2) {
-        findings.reach(Landmark.EVERY_SITE_DRAINED);
+        coverage.recordReached(CoveragePoint.EVERY_SITE_DRAINED);
       }
       boolean warns = view.problems().stream().anyMatch(p -> p.is(ProblemCode.ALL_SITES_DRAINED));
       require(
           warns == (drained.size() == 2 || showsLostSite(view, drained)),
-          machine + (warns ? " reports" : " does not report") + " that no site serves");
+          host + (warns ? " reports" : " does not report") + " that no site serves");
     }
-    // Those of an announced address go on through the other site.
-    List<Connection> open = layout.usesVrrp() ? connections.now() : List.of();
+    // The connections of an announced VIP continue through the other site.
+    List<SimulatedClientConnection> open = layout.usesVrrp() ? connections.current() : List.of();
     for (String site : drained) {
-      if (view.awaitedSite(site).done()) {
-        findings.reach(Landmark.SITE_EMPTY);
-        requireEmpty(machine, site, open);
+      if (view.siteWaitStatus(site).done()) {
+        coverage.recordReached(CoveragePoint.SITE_EMPTY);
+        requireEmpty(host, site, open);
       }
     }
   }
@@ -103,88 +111,100 @@ final class SiteInvariant extends Witness implements Watcher {
                 site.state() == SiteCondition.DOWN || site.state() == SiteCondition.UNREACHABLE);
   }
 
-  private void judgeBorrowing(Machine machine, DirectorView view, boolean lenderIsDrained) {
-    MemoryPlane plane = machine.plane();
+  private void validateBorrowing(SimulatedHost host, DirectorView view, boolean lenderIsDrained) {
+    MemoryPlane plane = host.plane();
     ServiceTable.Service service = plane == null ? null : plane.service(layout.serviceAt(address));
-    if (plane == null || service == null || !view.inForce().equals(plane.table())) {
+    if (plane == null || service == null || !view.activeTable().equals(plane.table())) {
       return;
     }
     // A paused server counts until its verdict.
     List<Integer> used =
         service.reals().stream()
-            .filter(real -> real.weight() > 0 || real.lost() == ServiceTable.Lost.PAUSED)
+            .filter(real -> real.weight() > 0 || real.exclusion() == ServiceTable.Exclusion.PAUSED)
             .map(real -> layout.servers().indexOf(real.key().address()))
             .toList();
-    long own = used.stream().filter(server -> isOwn(server, machine)).count();
+    long own = used.stream().filter(server -> isLocal(server, host)).count();
     boolean borrows = own < used.size();
     require(
         !(borrows && lenderIsDrained && own > 0),
-        machine + " borrows from a drained site, although it has servers of its own");
+        host + " borrows from a drained site, although it has servers of its own");
 
     List<Integer> written =
-        machine.setup().configuration().virtualServers().getFirst().realServers().stream()
+        host.setup().configuration().virtualServers().getFirst().realServers().stream()
             .map(real -> layout.servers().indexOf(real.address()))
             .toList();
     boolean needs =
         own
             < (lenderIsDrained
                 ? 1
-                : written.stream().filter(server -> isOwn(server, machine)).count());
+                : written.stream().filter(server -> isLocal(server, host)).count());
     require(
         borrows
             || !needs
-            || story.any(
+            || scenario.any(
                 0,
                 world.now(),
                 fault -> fault.kind() == Kind.REMOVE_REAL || fault.kind() == Kind.WEIGHT_ZERO)
             || written.stream()
-                .noneMatch(server -> !isOwn(server, machine) && isSurelyUp(server, machine)),
-        machine + " lacks servers, and borrows none");
+                .noneMatch(server -> !isLocal(server, host) && isSurelyUp(server, host)),
+        host + " lacks servers, and borrows none");
   }
 
-  /** Servers stand in the two sites in turn, as directors do. */
-  private static boolean isOwn(int server, Machine machine) {
-    return Layout.site(server).equals(Layout.site(machine.index()));
+  /**
+   * Returns whether a server is in the director's site. Servers alternate between the two sites by
+   * index, as directors do.
+   */
+  private static boolean isLocal(int server, SimulatedHost host) {
+    return ClusterLayout.site(server).equals(ClusterLayout.site(host.index()));
   }
 
-  private boolean isSurelyUp(int server, Machine machine) {
-    int director = machine.index();
-    long since = story.uncheckedSince(director, world.now());
-    return since > Story.STARTED
-        && !story.any(
+  private boolean isSurelyUp(int server, SimulatedHost host) {
+    int director = host.index();
+    long since = scenario.uncheckedSince(director, world.now());
+    return since > FaultScenario.STARTUP_WINDOW_NANOS
+        && !scenario.any(
             since,
             world.now(),
             fault ->
                 fault.failsChecks(server, director)
                     || (fault.director() == director && fault.kind() != Kind.DRAIN_SITE))
-        && !story.any(
-            0, world.now(), fault -> ServerOrders.isOne(fault) && fault.detail() == server);
+        && !scenario.any(
+            0,
+            world.now(),
+            fault -> ServerCommandLog.isServerCommand(fault) && fault.detail() == server);
   }
 
-  private void requireEmpty(Machine machine, String site, List<Connection> open) {
+  private void requireEmpty(SimulatedHost host, String site, List<SimulatedClientConnection> open) {
     long counted = world.now() - CountableConnections.COUNTED;
-    for (Machine other : world.machines()) {
-      if (!layout.siteOf(other.index()).equals(site) || !mustKnow(machine, other)) {
+    for (SimulatedHost other : world.hosts()) {
+      if (!layout.siteOf(other.index()).equals(site) || !mustKnow(host, other)) {
         continue;
       }
-      String deed = machine + " says that the clients have left site " + site + ", and " + other;
+      String description =
+          host + " says that the clients have left site " + site + ", and " + other;
       Long packet = packets(other).floor(counted);
-      require(packet == null || packet < world.now() - QUIET, deed + " has just forwarded packets");
-      for (Connection connection : open) {
-        require(connection.via() != other, deed + " has " + connection);
+      require(
+          packet == null || packet < world.now() - QUIET,
+          description + " has just forwarded packets");
+      for (SimulatedClientConnection connection : open) {
+        require(connection.via() != other, description + " has " + connection);
       }
     }
   }
 
-  /** A master that is cut off cannot tell its peer from a dead one; a backup has to wait. */
-  private boolean mustKnow(Machine machine, Machine other) {
+  /**
+   * Returns whether a director must know the traffic of another one. A master that is cut off
+   * cannot distinguish its peer from a dead one, but a backup has to wait for its master.
+   */
+  private boolean mustKnow(SimulatedHost host, SimulatedHost other) {
     long now = world.now();
     if (!layout.has(Option.CONNECTION_SYNC)) {
-      return other == machine && (!layout.usesVrrp() || world.isMaster(machine, address));
+      return other == host && (!layout.usesVrrp() || world.isMaster(host, address));
     }
-    return other == machine
-        || (layout.usesVrrp() && connections.isOnlyMaster(other, address, machine))
-        || contact.unbroken(other.index(), machine.index(), now - Contact.RECONNECT, now);
+    return other == host
+        || (layout.usesVrrp() && connections.isOnlyMaster(other, address, host))
+        || connectivity.unbroken(
+            other.index(), host.index(), now - ConnectivityOracle.RECONNECT, now);
   }
 
   @Override
@@ -193,7 +213,7 @@ final class SiteInvariant extends Witness implements Watcher {
     if (begins
         || fault.kind() != Kind.CLIENTS_LEAVE
         || fault.from() > since
-        || story.any(
+        || scenario.any(
             since,
             world.now(),
             other ->
@@ -201,11 +221,11 @@ final class SiteInvariant extends Witness implements Watcher {
                     && (other.kind() != Kind.DRAIN_SITE || other.from() > since))) {
       return;
     }
-    for (Machine machine : world.machines()) {
-      DirectorView view = Objects.requireNonNull(machine.view());
+    for (SimulatedHost host : world.hosts()) {
+      DirectorView view = Objects.requireNonNull(host.view());
       for (String site : view.drainedSites().keySet()) {
-        ServerWaitAnswer answer = view.awaitedSite(site);
-        require(answer.done(), machine + " still waits: " + answer.waitingFor());
+        ServerWaitAnswer answer = view.siteWaitStatus(site);
+        require(answer.done(), host + " still waits: " + answer.waitingFor());
       }
     }
   }

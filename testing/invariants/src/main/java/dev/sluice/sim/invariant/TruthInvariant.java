@@ -9,146 +9,150 @@ import dev.sluice.director.DirectorView;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.pool.ServicePool;
-import dev.sluice.sim.cluster.Machine;
+import dev.sluice.sim.cluster.SimulatedHost;
 import dev.sluice.sim.plane.MemoryPlane;
-import dev.sluice.sim.story.Fault.Kind;
-import dev.sluice.sim.story.Layout;
-import dev.sluice.sim.story.Layout.Option;
-import dev.sluice.sim.world.World;
+import dev.sluice.sim.scenario.ClusterLayout;
+import dev.sluice.sim.scenario.ClusterLayout.Option;
+import dev.sluice.sim.scenario.Fault.Kind;
+import dev.sluice.sim.world.SimulatedWorld;
 import java.net.InetAddress;
 import java.util.Objects;
 
-/** Compares what each director reports with its plane, once it has had the time to notice. */
-final class TruthInvariant extends Witness {
-  private final Handicaps handicaps;
-  private final Findings findings;
+/**
+ * Checks {@link Invariant#TRUTH}: what a director reports about its role, service table, servers,
+ * health and problems agrees with its data plane and with the simulated network. A director is
+ * skipped until it has had time to notice the last fault. {@link InvariantChecker} calls {@link
+ * #audit} between the steps of a run, on the simulation's thread.
+ */
+final class TruthInvariant extends AbstractChecker {
+  private final HandicapOracle handicaps;
+  private final RunCoverage coverage;
 
-  TruthInvariant(World world, Handicaps handicaps, Findings findings) {
+  TruthInvariant(SimulatedWorld world, HandicapOracle handicaps, RunCoverage coverage) {
     super(world);
     this.handicaps = handicaps;
-    this.findings = findings;
+    this.coverage = coverage;
   }
 
-  /** To be called when no address has moved for a second. */
+  /** Audits all directors. The caller must ensure that no VIP has moved for a second. */
   void audit() {
-    for (Machine machine : world.machines()) {
-      DirectorView view = machine.view();
-      if (view != null && hadTime(machine)) {
-        findings.apply(Invariant.TRUTH);
-        layout.virtualAddresses().forEach(address -> audit(machine, view, address));
+    for (SimulatedHost host : world.hosts()) {
+      DirectorView view = host.view();
+      if (view != null && hadTime(host)) {
+        coverage.recordApplied(Invariant.TRUTH);
+        layout.virtualAddresses().forEach(address -> audit(host, view, address));
       }
     }
   }
 
-  private boolean hadTime(Machine machine) {
+  private boolean hadTime(SimulatedHost host) {
     long now = world.now();
     long changed =
-        story.lastChange(
+        scenario.lastChange(
             now,
             fault ->
-                fault.director() == machine.index()
+                fault.director() == host.index()
                     || fault.kind() == Kind.SERVER_DIES
                     || fault.kind() == Kind.SERVER_SHUTS_DOWN
-                    || ServerOrders.isOne(fault));
-    return now - changed > story.checksNanos()
-        && !machine.frozen()
-        && !machine.stopping()
-        && !world.has(Kind.SLOW_DIRECTOR, machine);
+                    || ServerCommandLog.isServerCommand(fault));
+    return now - changed > scenario.checksNanos()
+        && !host.frozen()
+        && !host.stopping()
+        && !world.has(Kind.SLOW_DIRECTOR, host);
   }
 
-  private void audit(Machine machine, DirectorView view, InetAddress address) {
+  private void audit(SimulatedHost host, DirectorView view, InetAddress address) {
     VirtualServer.Key service = layout.serviceAt(address);
-    boolean forwards = world.forwards(machine, service) && machine.routes();
-    String unforwarded = view.unforwarded(service);
+    boolean forwards = world.forwards(host, service) && host.ipForwarding();
+    String unforwarded = view.unforwardedReason(service);
     // An old table, or the plane of a killed daemon, forwards although the director cannot change
     // it.
     boolean outdated =
-        world.has(Kind.TABLES_REFUSED, machine)
-            || contact.awaitsPlane(machine.index(), world.now(), world.now());
-    require(machine, forwards || unforwarded != null, "that it forwards, and it does not");
-    require(machine, !forwards || outdated || unforwarded == null, "that it cannot forward");
+        world.has(Kind.TABLES_REFUSED, host)
+            || connectivity.awaitsPlane(host.index(), world.now(), world.now());
+    require(host, forwards || unforwarded != null, "that it forwards, and it does not");
+    require(host, !forwards || outdated || unforwarded == null, "that it cannot forward");
     require(
-        machine,
+        host,
         forwards
             || outdated
             || !layout.usesVrrp()
-            || !machine.routes()
+            || !host.ipForwarding()
             || view.problems().stream().anyMatch(p -> p.is(ProblemCode.CANNOT_FORWARD)),
         "no trouble, and cannot forward");
     require(
-        machine,
-        (view.serving(service) == Serving.MASTER) == world.isMaster(machine, address),
+        host,
+        (view.serving(service) == Serving.MASTER) == world.isMaster(host, address),
         "another role than VRRP has");
-    auditSite(machine, view, address, forwards);
+    auditSite(host, view, address, forwards);
     if (!forwards) {
-      require(machine, view.healthHold(service) != null, "that it is healthy, and cannot forward");
+      require(host, view.healthHold(service) != null, "that it is healthy, and cannot forward");
     } else if (!outdated) {
-      auditServers(machine, view, address);
+      auditServers(host, view, address);
     }
   }
 
-  /** Name servers send clients by this. */
+  /** Audits the reported health of the director's site, by which name servers direct clients. */
   private void auditSite(
-      Machine machine, DirectorView view, InetAddress address, boolean forwards) {
+      SimulatedHost host, DirectorView view, InetAddress address, boolean forwards) {
     SiteReport site = view.site();
     if (site != null
         && site.addresses().stream()
             .anyMatch(one -> one.healthy() && one.address().equals(Addresses.text(address)))) {
-      require(machine, forwards, "a healthy site, and cannot forward");
-      require(machine, !view.drainedSites().containsKey(site.name()), "a drained site as healthy");
+      require(host, forwards, "a healthy site, and cannot forward");
+      require(host, !view.drainedSites().containsKey(site.name()), "a drained site as healthy");
       require(
-          machine,
+          host,
           layout.has(Option.HA_SUSPEND)
               || layout.servers().stream()
-                  .anyMatch(server -> world.network().server(machine, server)),
+                  .anyMatch(server -> world.network().reachesServer(host, server)),
           "a healthy site, and reaches no server");
     }
   }
 
-  private void auditServers(Machine machine, DirectorView view, InetAddress address) {
-    MemoryPlane plane = Objects.requireNonNull(machine.plane());
-    require(machine, view.inForce().equals(plane.table()), "another table than its plane has");
+  private void auditServers(SimulatedHost host, DirectorView view, InetAddress address) {
+    MemoryPlane plane = Objects.requireNonNull(host.plane());
+    require(host, view.activeTable().equals(plane.table()), "another table than its plane has");
     ServiceTable.Service service = Objects.requireNonNull(plane.service(layout.serviceAt(address)));
     ServicePool pool = Objects.requireNonNull(view.pool(service.key()));
-    if (pool.config().pool().haSuspend() && !machine.holds(address)) {
+    if (pool.config().pool().haSuspend() && !host.holds(address)) {
       return;
     }
     for (RealServer server : pool.config().realServers()) {
       int index = layout.servers().indexOf(server.address());
       if (handicaps.mayBeMisled(index)
-          || story.lastChange(world.now(), _ -> true) > world.now() - windows.fall) {
+          || scenario.lastChange(world.now(), _ -> true) > world.now() - windows.fall) {
         continue;
       }
       boolean answers =
-          world.network().server(machine, server.address())
+          world.network().reachesServer(host, server.address())
               && world.network().isHealthy(server.address());
       boolean used =
           service.reals().stream()
               .anyMatch(real -> real.weight() > 0 && real.key().address().equals(server.address()));
       // The servers of another site are only borrowed, and none is used without a quorum.
       boolean spare =
-          answers && (layout.kind() == Layout.Kind.SITES || layout.has(Option.QUORUM_OF_TWO));
+          answers
+              && (layout.kind() == ClusterLayout.Kind.SITES || layout.has(Option.QUORUM_OF_TWO));
       require(
-          machine,
+          host,
           used == (answers && server.admin() == null && server.weight() > 0) || spare,
           "a wrong state of a server");
     }
-    boolean here = machine.holds(address) || machine.announced().containsKey(address);
+    boolean here = host.holds(address) || host.announced().containsKey(address);
     // A probe would count as a client of a drained site.
     if (here
         && view.healthHold(service.key()) == null
         && !world.clients().haveLeft()
-        && story.lastChange(world.now(), _ -> true) < world.now() - windows.fall) {
+        && scenario.lastChange(world.now(), _ -> true) < world.now() - windows.fall) {
       require(
-          machine,
-          world.clients().areServed(address, machine),
-          "that it is healthy, and serves nobody");
+          host, world.clients().areServed(address, host), "that it is healthy, and serves nobody");
     }
   }
 
-  private static void require(Machine machine, boolean holds, String report) {
+  private static void require(SimulatedHost host, boolean holds, String report) {
     if (!holds) {
-      throw new Violation(Invariant.TRUTH, machine + " reports " + report);
+      throw new Violation(Invariant.TRUTH, host + " reports " + report);
     }
   }
 }

@@ -1,6 +1,9 @@
 package dev.sluice.sim.invariant;
 
-/** Ends a run in which an invariant does not hold. */
+/**
+ * The exception that ends a simulator run when an {@link Invariant} does not hold. The checkers
+ * throw it, and {@code Simulator} catches it and returns it in the run's result.
+ */
 public final class Violation extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
@@ -19,18 +22,21 @@ public final class Violation extends RuntimeException {
     this.invariant = invariant;
   }
 
-  /** Of an exception, in the code under test or in the judge. */
+  /** Wraps an exception of the code under test or of the simulator. */
   public Violation(RuntimeException crash) {
     super(crash.toString(), crash, false, false);
     this.invariant = thrower(crash);
     this.kind = invariant.name();
   }
 
-  /** The innermost frame decides, except in code that both sides call. */
+  /**
+   * Returns whether the director or the simulator is to blame for an exception. The innermost stack
+   * frame decides, except in code that both sides call.
+   */
   private static Invariant thrower(RuntimeException crash) {
     for (StackTraceElement frame : crash.getStackTrace()) {
       String name = frame.getClassName();
-      if (name.matches("dev\\.sluice\\.sim\\.(invariant|search|story|world)\\..*")) {
+      if (name.matches("dev\\.sluice\\.sim\\.(invariant|search|scenario|world)\\..*")) {
         return Invariant.JUDGE;
       }
       if (name.matches("dev\\.sluice\\.(?!linux\\.|config\\.|sim\\.plane\\.).*")) {

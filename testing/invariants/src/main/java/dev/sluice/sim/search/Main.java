@@ -1,13 +1,13 @@
 package dev.sluice.sim.search;
 
 import dev.sluice.sim.invariant.Excuse;
-import dev.sluice.sim.invariant.Findings;
-import dev.sluice.sim.invariant.Findings.Landmark;
 import dev.sluice.sim.invariant.Invariant;
+import dev.sluice.sim.invariant.RunCoverage;
+import dev.sluice.sim.invariant.RunCoverage.CoveragePoint;
 import dev.sluice.sim.invariant.Violation;
+import dev.sluice.sim.scenario.Fault;
+import dev.sluice.sim.scenario.FaultScenario;
 import dev.sluice.sim.search.Simulator.Detail;
-import dev.sluice.sim.story.Fault;
-import dev.sluice.sim.story.Story;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -21,7 +21,11 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** {@code ./dev sim}. */
+/**
+ * The command line of {@code ./dev sim}. With {@code --seeds} it runs the random scenarios of many
+ * seeds, and prints the coverage and the failures. With {@code --replay} it runs one seed, and
+ * prints what happens.
+ */
 public final class Main {
   private static final String USAGE =
       """
@@ -33,15 +37,18 @@ public final class Main {
 
   private Main() {}
 
-  /** Exits with 0 if all invariants held, 1 after a violation, 2 after wrong words. */
-  public static void main(String[] words) {
-    System.exit(run(List.of(words), System.out, System.err));
+  /**
+   * Exits with 0 if all invariants held, with 1 after a violation, and with 2 after invalid
+   * arguments.
+   */
+  public static void main(String[] arguments) {
+    System.exit(run(List.of(arguments), System.out, System.err));
   }
 
-  static int run(List<String> words, PrintStream out, PrintStream err) {
+  static int run(List<String> arguments, PrintStream out, PrintStream err) {
     BooleanSupplier command;
     try {
-      command = parse(words, out);
+      command = parse(arguments, out);
     } catch (IllegalArgumentException e) {
       err.print("sim: " + e.getMessage() + "\n" + USAGE);
       return 2;
@@ -49,18 +56,18 @@ public final class Main {
     return command.getAsBoolean() ? 0 : 1;
   }
 
-  private static BooleanSupplier parse(List<String> words, PrintStream out) {
+  private static BooleanSupplier parse(List<String> arguments, PrintStream out) {
     Map<String, String> options = new HashMap<>();
-    for (int i = 0; i < words.size(); i += 2) {
-      if (!OPTIONS.contains(words.get(i)) || i + 1 == words.size()) {
-        throw new IllegalArgumentException("'" + words.get(i) + "' is no option with a value");
+    for (int i = 0; i < arguments.size(); i += 2) {
+      if (!OPTIONS.contains(arguments.get(i)) || i + 1 == arguments.size()) {
+        throw new IllegalArgumentException("'" + arguments.get(i) + "' is no option with a value");
       }
-      options.put(words.get(i), words.get(i + 1));
+      options.put(arguments.get(i), arguments.get(i + 1));
     }
     if (options.containsKey("--replay")) {
-      Story story = story(number(options.get("--replay")), options.get("--faults"));
+      FaultScenario scenario = scenario(number(options.get("--replay")), options.get("--faults"));
       Detail detail = detail(options.getOrDefault("--detail", "story"));
-      return () -> replay(story, detail, out);
+      return () -> replay(scenario, detail, out);
     }
     long seeds = number(options.getOrDefault("--seeds", "0"));
     long first = number(options.getOrDefault("--first", "1"));
@@ -70,58 +77,63 @@ public final class Main {
     return () -> search(first, seeds, out);
   }
 
-  private static long number(String word) {
-    if (!word.matches("[0-9]{1,18}")) {
-      throw new IllegalArgumentException("'" + word + "' is not a number of up to 18 digits");
+  private static long number(String token) {
+    if (!token.matches("[0-9]{1,18}")) {
+      throw new IllegalArgumentException("'" + token + "' is not a number of up to 18 digits");
     }
-    return Long.parseLong(word);
+    return Long.parseLong(token);
   }
 
-  private static Detail detail(String word) {
+  private static Detail detail(String token) {
     return Stream.of(Detail.values())
-        .filter(detail -> detail.name().equalsIgnoreCase(word))
+        .filter(detail -> detail.name().equalsIgnoreCase(token))
         .findFirst()
-        .orElseThrow(() -> new IllegalArgumentException("'" + word + "' is no detail"));
+        .orElseThrow(() -> new IllegalArgumentException("'" + token + "' is no detail"));
   }
 
-  /** {@code faults}: the numbers of those to keep, from 1 on; 0: none; null: all. */
-  private static Story story(long seed, @Nullable String faults) {
-    Story story = RandomStories.of(seed);
+  /**
+   * Returns the scenario of a seed.
+   *
+   * @param faults the comma-separated numbers of the faults to keep, counted from 1; "0" keeps
+   *     none, and null keeps all
+   */
+  private static FaultScenario scenario(long seed, @Nullable String faults) {
+    FaultScenario scenario = RandomScenarios.of(seed);
     if (faults == null) {
-      return story;
+      return scenario;
     }
     List<Fault> kept = new ArrayList<>();
-    for (String word : faults.split(",", -1)) {
-      long number = number(word);
-      if (number > story.faults().size()) {
+    for (String token : faults.split(",", -1)) {
+      long number = number(token);
+      if (number > scenario.faults().size()) {
         throw new IllegalArgumentException(
-            "this seed has only " + story.faults().size() + " faults");
+            "this seed has only " + scenario.faults().size() + " faults");
       }
       if (number > 0) {
-        kept.add(story.faults().get((int) number - 1));
+        kept.add(scenario.faults().get((int) number - 1));
       }
     }
-    return story.with(kept);
+    return scenario.with(kept);
   }
 
-  private static boolean replay(Story story, Detail detail, PrintStream out) {
-    Simulator.Result result = new Simulator().play(story, detail);
-    out.print(Search.tell(story, result));
+  private static boolean replay(FaultScenario scenario, Detail detail, PrintStream out) {
+    Simulator.Result result = new Simulator().play(scenario, detail);
+    out.print(Search.formatRun(scenario, result));
     return result.violation() == null;
   }
 
   private static boolean search(long first, long seeds, PrintStream out) {
     var simulator = new Simulator();
     Search.Outcome outcome = Search.of(simulator, first, seeds);
-    Findings findings = outcome.findings();
-    print(out, "states reached", Landmark.values(), findings::count);
-    print(out, "invariants applied", Invariant.values(), findings::count);
-    print(out, "failed clients excused", Excuse.values(), findings::count);
-    print(out, "stalls of more than 2 s excused", Excuse.values(), findings::stalls);
+    RunCoverage coverage = outcome.coverage();
+    print(out, "states reached", CoveragePoint.values(), coverage::count);
+    print(out, "invariants applied", Invariant.values(), coverage::count);
+    print(out, "failed clients excused", Excuse.values(), coverage::count);
+    print(out, "stalls of more than 2 s excused", Excuse.values(), coverage::stalls);
     out.printf(
         "in all: %d failed clients, and %d stalls%n",
-        Stream.of(Excuse.values()).mapToLong(findings::count).sum(),
-        Stream.of(Excuse.values()).mapToLong(findings::stalls).sum());
+        Stream.of(Excuse.values()).mapToLong(coverage::count).sum(),
+        Stream.of(Excuse.values()).mapToLong(coverage::stalls).sum());
     SortedMap<Long, Violation> failures = outcome.failures();
     if (!failures.isEmpty()) {
       out.println();

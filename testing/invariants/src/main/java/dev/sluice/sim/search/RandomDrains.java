@@ -1,22 +1,29 @@
 package dev.sluice.sim.search;
 
-import dev.sluice.sim.story.Fault;
-import dev.sluice.sim.story.Fault.Kind;
-import dev.sluice.sim.story.Layout;
-import dev.sluice.sim.story.Time;
+import dev.sluice.sim.scenario.ClusterLayout;
+import dev.sluice.sim.scenario.Fault;
+import dev.sluice.sim.scenario.Fault.Kind;
+import dev.sluice.sim.scenario.SimulationTime;
 import java.util.List;
 
-/** Draws orders about servers that have clients, and about sites. */
+/**
+ * Adds random operator work and server failures to a {@link ScenarioDraft}: drains and replacements
+ * of real servers that have clients, and drains of sites. {@link RandomScenarios} calls the method
+ * that fits the scenario's theme.
+ */
 final class RandomDrains {
-  private final Draft draft;
-  private final Layout layout;
+  private final ScenarioDraft draft;
+  private final ClusterLayout layout;
 
-  RandomDrains(Draft draft) {
+  RandomDrains(ScenarioDraft draft) {
     this.draft = draft;
     this.layout = draft.layout;
   }
 
-  /** A server is taken out and restarted, and may be back only after the order has ended. */
+  /**
+   * Adds a deployment: a server is taken out and restarted, and may come back only after the
+   * command has ended.
+   */
   void deploy(long from) {
     int server = draft.server();
     Kind kind =
@@ -45,12 +52,15 @@ final class RandomDrains {
     if (draft.chance(kind == Kind.DRAIN_ADDRESS || kind == Kind.MAINTAIN_ADDRESS ? 60 : 15)) {
       long reload = from + draft.between(-3, 3);
       for (int i = 0; i < layout.directors(); i++) {
-        draft.put(Kind.SERVICE_ADDED, i, 0, reload, Time.NEVER);
+        draft.put(Kind.SERVICE_ADDED, i, 0, reload, SimulationTime.NEVER);
       }
     }
   }
 
-  /** One director makes an exception to a shared order, and the next shared one ends it. */
+  /**
+   * Adds a local exception of one director to a shared command. The next shared command ends the
+   * exception.
+   */
   void overrule(long from) {
     int server = draft.server();
     long local = from + draft.between(1, 3);
@@ -61,7 +71,7 @@ final class RandomDrains {
         draft.director(),
         server,
         from,
-        undrains ? next : local - Time.SECOND / 2);
+        undrains ? next : local - SimulationTime.SECOND / 2);
     draft.put(
         undrains ? Kind.LOCAL_UNDRAIN : Kind.LOCAL_DRAIN, draft.director(), server, local, next);
     if (undrains) {
@@ -69,7 +79,7 @@ final class RandomDrains {
           Kind.DRAIN_SERVER,
           draft.director(),
           server,
-          next + Time.SECOND,
+          next + SimulationTime.SECOND,
           next + draft.between(4, 10));
     }
   }
@@ -98,7 +108,8 @@ final class RandomDrains {
       draft.put(
           Kind.SERVER_REMOVED, i, server, from + draft.between(0, 1), back + draft.between(0, 1));
     }
-    draft.put(Kind.SERVER_DIES, 0, server, from + draft.between(2, 4), back - Time.SECOND);
+    draft.put(
+        Kind.SERVER_DIES, 0, server, from + draft.between(2, 4), back - SimulationTime.SECOND);
   }
 
   /** Several servers fail at about the same time. */
@@ -114,7 +125,7 @@ final class RandomDrains {
     }
   }
 
-  /** One site or both, while servers fail. */
+  /** Drains one site or both, often while servers fail. */
   void drainSites(long at) {
     for (int left = 1 + draft.random.nextInt(2); left > 0; left--) {
       long from = at + draft.between(0, 6);
@@ -133,7 +144,7 @@ final class RandomDrains {
 
   void drainSiteByDns(long from) {
     long until = end(from) + draft.between(0, 20);
-    draft.put(Kind.DRAIN_SITE, draft.director(), Fault.FORCED, from, until + Time.SECOND);
+    draft.put(Kind.DRAIN_SITE, draft.director(), Fault.FORCED, from, until + SimulationTime.SECOND);
     draft.put(Kind.CLIENTS_LEAVE, 0, 0, from + draft.between(0, 3), until);
   }
 

@@ -1,14 +1,17 @@
 package dev.sluice.sim.search;
 
-import dev.sluice.sim.story.Fault;
-import dev.sluice.sim.story.Fault.Kind;
-import dev.sluice.sim.story.Layout;
-import dev.sluice.sim.story.Layout.Option;
-import dev.sluice.sim.story.Time;
+import dev.sluice.sim.scenario.ClusterLayout;
+import dev.sluice.sim.scenario.ClusterLayout.Option;
+import dev.sluice.sim.scenario.Fault;
+import dev.sluice.sim.scenario.Fault.Kind;
+import dev.sluice.sim.scenario.SimulationTime;
 import java.util.List;
 
 /**
- * Draws faults of directors and their network, in episodes in which they are likely to interact.
+ * Adds random faults of directors and of their network to a {@link ScenarioDraft}. The faults come
+ * in episodes that are timed to interact, such as a restart into a broken data plane. A
+ * <em>handicap</em> is a fault that keeps a running director from serving clients. {@link
+ * RandomScenarios} calls the method that fits the scenario's theme.
  */
 final class RandomFaults {
   private static final List<Kind> COMMON =
@@ -50,10 +53,10 @@ final class RandomFaults {
   private static final List<Kind> HANDICAPS =
       List.of(Kind.HOOKS_REFUSED, Kind.TABLES_REFUSED, Kind.PLANE_REFUSED, Kind.BLIND, Kind.BLIND);
 
-  private final Draft draft;
-  private final Layout layout;
+  private final ScenarioDraft draft;
+  private final ClusterLayout layout;
 
-  RandomFaults(Draft draft) {
+  RandomFaults(ScenarioDraft draft) {
     this.draft = draft;
     this.layout = draft.layout;
   }
@@ -77,7 +80,7 @@ final class RandomFaults {
         draft.director(),
         Fault.ALL_SERVERS,
         at,
-        draft.chance(40) ? Time.NEVER : at + draft.between(6, 20));
+        draft.chance(40) ? SimulationTime.NEVER : at + draft.between(6, 20));
   }
 
   /** Something changes while a director is away. */
@@ -90,7 +93,8 @@ final class RandomFaults {
     switch (draft.random.nextInt(7)) {
       case 0 -> {
         for (int i = 0; i < layout.directors(); i++) {
-          draft.put(Kind.SERVICE_ADDED, i, 0, i == director ? until : meanwhile, Time.NEVER);
+          draft.put(
+              Kind.SERVICE_ADDED, i, 0, i == director ? until : meanwhile, SimulationTime.NEVER);
         }
       }
       case 1 -> draft.add(Kind.SERVER_REMOVED, director, meanwhile, until);
@@ -130,12 +134,12 @@ final class RandomFaults {
     }
   }
 
-  /** An order about a director or a site that stays for a while. */
-  void lastingOrder(long at) {
-    draft.put(order(), draft.director(), 0, at, at + draft.between(12, 20));
+  /** Adds a switchover, or a drain of a director or a site, that stays active for a while. */
+  void lastingCommand(long at) {
+    draft.put(handoverKind(), draft.director(), 0, at, at + draft.between(12, 20));
   }
 
-  /** A director reloads or restarts while an order applies, which has to survive that. */
+  /** Reloads or restarts a director while a command is active. The command has to survive that. */
   void interrupt(Fault order) {
     long at = order.from() + draft.between(1, 4);
     draft.put(
@@ -171,8 +175,8 @@ final class RandomFaults {
   }
 
   /**
-   * A switch blocks a port, mostly the master's, until the director has a rival and takes its
-   * servers for dead. Spanning tree does that after a link has flapped.
+   * Blocks a switch port, usually the master's, until there is a second master and the director
+   * considers its servers dead. Spanning tree does that after a link has flapped.
    */
   void blockPort(long at) {
     int director = draft.chance(70) ? 0 : draft.director();
@@ -184,10 +188,10 @@ final class RandomFaults {
   }
 
   /** Operators move addresses, one after the other or at cross purposes. */
-  void orders(long from) {
+  void commands(long from) {
     long at = from;
     for (int left = 1 + draft.random.nextInt(3); left > 0; left--) {
-      draft.add(order(), draft.director(), at, at + draft.between(2, 10));
+      draft.add(handoverKind(), draft.director(), at, at + draft.between(2, 10));
       at += draft.between(1, 8);
     }
   }
@@ -230,12 +234,12 @@ final class RandomFaults {
           successor,
           at,
           order + draft.between(1, 5));
-      draft.add(order(), director, order, order + draft.between(1, 8));
+      draft.add(handoverKind(), director, order, order + draft.between(1, 8));
     } else {
       Kind kind =
           layout.usesVrrp() && draft.chance(45)
               ? draft.oneOf(OF_VRRP)
-              : !layout.usesVrrp() && draft.chance(15) ? order() : draft.oneOf(COMMON);
+              : !layout.usesVrrp() && draft.chance(15) ? handoverKind() : draft.oneOf(COMMON);
       long lasts = draft.chance(30) ? draft.between(0.02, 2) : draft.between(2, 12);
       draft.add(kind, director, at, at + lasts);
     }
@@ -246,7 +250,7 @@ final class RandomFaults {
     List<Fault> others = List.copyOf(draft.faults);
     for (int left = 2 + draft.random.nextInt(5); left > 0; left--) {
       long from = Math.max(0, draft.oneOf(others).from() + draft.between(-3, 5));
-      long until = draft.chance(35) ? Time.NEVER : from + draft.between(0.02, 8);
+      long until = draft.chance(35) ? SimulationTime.NEVER : from + draft.between(0.02, 8);
       Kind kind =
           draft.oneOf(
               List.of(
@@ -280,7 +284,7 @@ final class RandomFaults {
             : f);
   }
 
-  private Kind order() {
+  private Kind handoverKind() {
     return switch (layout.kind()) {
       case VRRP -> draft.chance(50) ? Kind.SWITCHOVER : Kind.DRAIN;
       case ANNOUNCE -> Kind.DRAIN;

@@ -1,37 +1,41 @@
 package dev.sluice.sim.search;
 
-import dev.sluice.sim.invariant.Findings;
 import dev.sluice.sim.invariant.Invariant;
+import dev.sluice.sim.invariant.RunCoverage;
 import dev.sluice.sim.invariant.Violation;
-import dev.sluice.sim.story.Story;
-import dev.sluice.sim.story.Time;
+import dev.sluice.sim.scenario.FaultScenario;
+import dev.sluice.sim.scenario.SimulationTime;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
-/** Plays the stories of many seeds, on all processors. */
+/**
+ * Runs the random scenarios of a range of seeds in parallel on all processors, and collects the
+ * violations and the coverage. For {@link Main} and the tests, it also formats a failed seed as a
+ * report, reduced to the faults that the failure needs.
+ */
 public final class Search {
   private Search() {}
 
   /**
-   * What came of it.
+   * The result of a search.
    *
-   * @param failures by seed, in ascending order
+   * @param failures the violation of each failed seed, in ascending order of seeds
    */
-  public record Outcome(SortedMap<Long, Violation> failures, Findings findings) {}
+  public record Outcome(SortedMap<Long, Violation> failures, RunCoverage coverage) {}
 
   /** Plays the seeds from {@code first} on. */
   public static Outcome of(Simulator simulator, long first, long seeds) {
-    var outcome = new Outcome(new TreeMap<>(), new Findings());
+    var outcome = new Outcome(new TreeMap<>(), new RunCoverage());
     LongStream.range(first, first + seeds)
         .parallel()
         .forEach(seed -> {
           Simulator.Result result =
-              simulator.play(RandomStories.of(seed), Simulator.Detail.NOTHING);
+              simulator.play(RandomScenarios.of(seed), Simulator.Detail.NOTHING);
           synchronized (outcome) {
-            outcome.findings.add(result.findings());
+            outcome.coverage.add(result.coverage());
             if (result.violation() != null) {
               outcome.failures.put(seed, result.violation());
             }
@@ -42,28 +46,28 @@ public final class Search {
 
   /** The shrunk story of a seed that failed, and the command that replays it. */
   public static String report(Simulator simulator, long seed, Invariant invariant) {
-    Story whole = RandomStories.of(seed);
-    Story shrunk = simulator.shrink(whole, invariant);
+    FaultScenario whole = RandomScenarios.of(seed);
+    FaultScenario shrunk = simulator.shrink(whole, invariant);
     String kept =
         shrunk.faults().stream()
             .map(fault -> String.valueOf(whole.faults().indexOf(fault) + 1))
             .collect(Collectors.joining(","));
-    return tell(shrunk, simulator.play(shrunk, Simulator.Detail.STORY))
+    return formatRun(shrunk, simulator.play(shrunk, Simulator.Detail.STORY))
         + "replay: ./dev sim --replay %d --faults %s\n"
             .formatted(seed, kept.isEmpty() ? "0" : kept);
   }
 
-  /** A run in words. */
-  public static String tell(Story story, Simulator.Result result) {
+  /** Formats a run as text: its settings, its log and its violation, if any. */
+  public static String formatRun(FaultScenario scenario, Simulator.Result result) {
     var text = new StringBuilder();
     text.append(
         "seed %d: %s; queues take up to %d ms, checks %d ms, following a move %d ms\n"
             .formatted(
-                story.seed(),
-                story.layout(),
-                story.physics().queueNanos() / Time.MILLI,
-                story.answerNanos() / Time.MILLI,
-                story.physics().followNanos() / Time.MILLI));
+                scenario.seed(),
+                scenario.layout(),
+                scenario.physics().queueNanos() / SimulationTime.MILLI,
+                scenario.responseNanos() / SimulationTime.MILLI,
+                scenario.physics().followNanos() / SimulationTime.MILLI));
     result.lines().forEach(line -> text.append(line).append('\n'));
     Violation violation = result.violation();
     if (violation != null) {

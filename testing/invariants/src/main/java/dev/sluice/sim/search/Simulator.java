@@ -1,34 +1,43 @@
 package dev.sluice.sim.search;
 
-import dev.sluice.sim.invariant.Findings;
 import dev.sluice.sim.invariant.Invariant;
-import dev.sluice.sim.invariant.Judge;
+import dev.sluice.sim.invariant.InvariantChecker;
+import dev.sluice.sim.invariant.RunCoverage;
 import dev.sluice.sim.invariant.Violation;
-import dev.sluice.sim.story.Configurations;
-import dev.sluice.sim.story.Fault;
-import dev.sluice.sim.story.Story;
-import dev.sluice.sim.world.World;
+import dev.sluice.sim.scenario.Fault;
+import dev.sluice.sim.scenario.FaultScenario;
+import dev.sluice.sim.scenario.ScenarioConfigGenerator;
+import dev.sluice.sim.world.SimulatedWorld;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Plays stories. Thread-safe. */
+/**
+ * Runs a scenario on a simulated cluster and checks all invariants. It can also shrink a failing
+ * scenario to the faults that the failure needs.
+ *
+ * <p>Each run builds its own world, and is deterministic and confined to the caller's thread. The
+ * class is thread-safe, so {@link Search} shares one instance among its threads.
+ */
 public final class Simulator {
-  private final Configurations files = new Configurations();
-  private final Consumer<World> preparation;
+  private final ScenarioConfigGenerator files = new ScenarioConfigGenerator();
+  private final Consumer<SimulatedWorld> preparation;
 
-  /** One that plays stories as they are. */
+  /** Creates a simulator that runs scenarios unchanged. */
   public Simulator() {
     this(_ -> {});
   }
 
-  /** One that shows each world to a test before it begins, to be watched or meddled with. */
-  public Simulator(Consumer<World> preparation) {
+  /**
+   * Creates a simulator that passes each world to a test before the run begins, so that the test
+   * can watch or sabotage it.
+   */
+  public Simulator(Consumer<SimulatedWorld> preparation) {
     this.preparation = preparation;
   }
 
-  /** How much of a run is told. */
+  /** How much of a run is logged. The names are the values of the option {@code --detail}. */
   public enum Detail {
     NOTHING,
     /** Faults, orders, changes of roles and routes, holds, broken connections. */
@@ -40,12 +49,12 @@ public final class Simulator {
   }
 
   /**
-   * What came of a run.
+   * The result of a run.
    *
-   * @param violation null: all invariants held
-   * @param lines as much as was asked for
+   * @param violation the first violation, or null if all invariants held
+   * @param lines the log, in the requested detail
    */
-  public record Result(@Nullable Violation violation, Findings findings, List<String> lines) {
+  public record Result(@Nullable Violation violation, RunCoverage coverage, List<String> lines) {
     public Result {
       lines = List.copyOf(lines);
     }
@@ -57,34 +66,34 @@ public final class Simulator {
   }
 
   /** Plays a story. The detail changes nothing in the run. */
-  public Result play(Story story, Detail detail) {
-    var world = new World(story, files);
-    var findings = new Findings();
-    var narrator = new Narrator(world, detail);
+  public Result play(FaultScenario scenario, Detail detail) {
+    var world = new SimulatedWorld(scenario, files);
+    var coverage = new RunCoverage();
+    var logger = new RunLogger(world, detail);
     if (detail != Detail.NOTHING) {
-      world.watch(narrator);
+      world.watch(logger);
     }
     preparation.accept(world);
     Violation violation = null;
     try {
-      new Judge(world, findings, narrator::excused).play();
+      new InvariantChecker(world, coverage, logger::excused).play();
     } catch (Violation e) {
       violation = e;
     } catch (RuntimeException e) {
       violation = new Violation(e);
     }
-    return new Result(violation, findings, narrator.end(violation));
+    return new Result(violation, coverage, logger.end(violation));
   }
 
   /** Leaves out faults for as long as the story still violates this invariant. */
-  public Story shrink(Story story, Invariant invariant) {
-    for (int i = story.faults().size() - 1; i >= 0; i--) {
-      List<Fault> fewer = new ArrayList<>(story.faults());
+  public FaultScenario shrink(FaultScenario scenario, Invariant invariant) {
+    for (int i = scenario.faults().size() - 1; i >= 0; i--) {
+      List<Fault> fewer = new ArrayList<>(scenario.faults());
       fewer.remove(i);
-      if (play(story.with(fewer), Detail.NOTHING).violates(invariant)) {
-        return shrink(story.with(fewer), invariant);
+      if (play(scenario.with(fewer), Detail.NOTHING).violates(invariant)) {
+        return shrink(scenario.with(fewer), invariant);
       }
     }
-    return story;
+    return scenario;
   }
 }

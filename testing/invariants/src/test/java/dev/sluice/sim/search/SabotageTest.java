@@ -1,21 +1,21 @@
 package dev.sluice.sim.search;
 
-import static dev.sluice.sim.story.Layout.Option.CONNECTION_SYNC;
+import static dev.sluice.sim.scenario.ClusterLayout.Option.CONNECTION_SYNC;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.lvs.ServiceTable;
-import dev.sluice.sim.cluster.Machine;
+import dev.sluice.sim.cluster.SimulatedHost;
 import dev.sluice.sim.invariant.Invariant;
 import dev.sluice.sim.plane.MemoryPlane;
+import dev.sluice.sim.scenario.ClusterLayout;
+import dev.sluice.sim.scenario.Fault;
+import dev.sluice.sim.scenario.Fault.Kind;
+import dev.sluice.sim.scenario.FaultScenario;
+import dev.sluice.sim.scenario.ScenarioConfigGenerator;
+import dev.sluice.sim.scenario.SimulationTime;
 import dev.sluice.sim.search.Simulator.Detail;
-import dev.sluice.sim.story.Configurations;
-import dev.sluice.sim.story.Fault;
-import dev.sluice.sim.story.Fault.Kind;
-import dev.sluice.sim.story.Layout;
-import dev.sluice.sim.story.Story;
-import dev.sluice.sim.story.Time;
-import dev.sluice.sim.world.Watcher;
-import dev.sluice.sim.world.World;
+import dev.sluice.sim.world.SimulatedWorld;
+import dev.sluice.sim.world.SimulationWatcher;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BiConsumer;
@@ -26,45 +26,47 @@ import org.junit.jupiter.api.Test;
  * The invariants can fail: these tests break machines in ways that no fault of a story explains.
  */
 class SabotageTest {
-  private static final Layout PAIR = Layout.of(Layout.Kind.VRRP, 2, CONNECTION_SYNC);
+  private static final ClusterLayout PAIR =
+      ClusterLayout.of(ClusterLayout.Kind.VRRP, 2, CONNECTION_SYNC);
 
   /** Does something to each machine every few milliseconds, from the tenth second on. */
-  private static Simulator doing(BiConsumer<World, Machine> harm) {
-    return new Simulator(world -> repeat(world, 10 * Time.SECOND, harm));
+  private static Simulator doing(BiConsumer<SimulatedWorld, SimulatedHost> harm) {
+    return new Simulator(world -> repeat(world, 10 * SimulationTime.SECOND, harm));
   }
 
-  private static void repeat(World world, long at, BiConsumer<World, Machine> harm) {
+  private static void repeat(
+      SimulatedWorld world, long at, BiConsumer<SimulatedWorld, SimulatedHost> harm) {
     world
         .cluster()
         .at(
             at,
             () -> {
-              world.machines().forEach(machine -> harm.accept(world, machine));
-              repeat(world, at + 2 * Time.MILLI, harm);
+              world.hosts().forEach(host -> harm.accept(world, host));
+              repeat(world, at + 2 * SimulationTime.MILLI, harm);
             });
   }
 
   private static Simulator withoutResetHold() {
-    return doing((_, machine) -> {
-      if (machine.plane() != null) {
-        machine.plane().awaitConnections(false);
-        machine.plane().waitBeforeResets(false);
+    return doing((_, host) -> {
+      if (host.plane() != null) {
+        host.plane().awaitConnections(false);
+        host.plane().waitBeforeResets(false);
       }
     });
   }
 
   @Test
-  void aPlaneThatHoldsNoResetBackBreaksTheConnectionsOfASplitAndTheStoryShrinksToThat() {
+  void aPlaneThatHoldsNoResetBackBreaksTheConnectionsOfASplitAndTheScenarioShrinksToThat() {
     Fault split = Fault.of(Kind.ISOLATION, 0, 10, 22);
     Simulator simulator = withoutResetHold();
-    Story story =
-        Story.of(
+    FaultScenario scenario =
+        FaultScenario.of(
             1, PAIR, Fault.of(Kind.DISK_FULL, 1, 8, 12), split, Fault.of(Kind.RENAME, 0, 9, 11));
 
-    Story shrunk = simulator.shrink(story, Invariant.CLIENTS);
+    FaultScenario shrunk = simulator.shrink(scenario, Invariant.CLIENTS);
 
     assertThat(shrunk.faults()).containsExactly(split);
-    assertThat(Search.tell(shrunk, simulator.play(shrunk, Detail.STORY)))
+    assertThat(Search.formatRun(shrunk, simulator.play(shrunk, Detail.STORY)))
         .containsSubsequence(
             "10.000 s  the switch blocks the port of a",
             "b: web is MASTER",
@@ -78,24 +80,22 @@ class SabotageTest {
   void newClientsThatAreRefusedWithoutAFaultAreAViolation() {
     Simulator simulator =
         new Simulator(world ->
-            world
-                .cluster()
-                .at(1, () -> world.machines().forEach(machine -> machine.refuseHooks(true))));
-    Simulator.Result result = simulator.play(Story.of(1, PAIR), Detail.NOTHING);
+            world.cluster().at(1, () -> world.hosts().forEach(host -> host.refuseHooks(true))));
+    Simulator.Result result = simulator.play(FaultScenario.of(1, PAIR), Detail.NOTHING);
     assertThat(result.violation()).hasMessageContainingAll("new connection", "does not forward");
   }
 
   @Test
   void anExceptionOfAWatcherIsNotBlamedOnADirector() {
     var faulty =
-        new Watcher() {
+        new SimulationWatcher() {
           @Override
-          public void settled(Machine machine) {
+          public void settled(SimulatedHost host) {
             throw new IllegalStateException("a bug");
           }
         };
     Simulator.Result result =
-        new Simulator(world -> world.watch(faulty)).play(Story.of(1, PAIR), Detail.NOTHING);
+        new Simulator(world -> world.watch(faulty)).play(FaultScenario.of(1, PAIR), Detail.NOTHING);
     assertThat(result.violates(Invariant.JUDGE)).as("%s", result.violation()).isTrue();
   }
 
@@ -117,11 +117,13 @@ class SabotageTest {
   @Test
   void aMasterThatLosesItsAddressAgainAndAgainNeverRecovers() {
     Simulator simulator =
-        doing((world, machine) ->
-            machine.device(Configurations.TRACKED, world.now() / Time.SECOND % 2 == 0));
+        doing((world, host) ->
+            host.setDeviceUp(
+                ScenarioConfigGenerator.TRACKED, world.now() / SimulationTime.SECOND % 2 == 0));
 
     Simulator.Result result =
-        simulator.play(Story.of(1, PAIR, Fault.of(Kind.DISK_FULL, 1, 8, 12)), Detail.NOTHING);
+        simulator.play(
+            FaultScenario.of(1, PAIR, Fault.of(Kind.DISK_FULL, 1, 8, 12)), Detail.NOTHING);
 
     assertThat(result.violates(Invariant.RECOVERY)).as("%s", result.violation()).isTrue();
     assertThat(Invariant.RECOVERY.text()).startsWith("liveness");
@@ -130,14 +132,15 @@ class SabotageTest {
   @Test
   void aPlaneThatLosesItsTableBehindTheDirectorsBackMakesItsReportsUntrue() {
     Simulator simulator =
-        doing((_, machine) -> {
-          if (machine.index() == 1) {
-            Objects.requireNonNull(machine.plane()).remove();
+        doing((_, host) -> {
+          if (host.index() == 1) {
+            Objects.requireNonNull(host.plane()).remove();
           }
         });
 
     Simulator.Result result =
-        simulator.play(Story.of(1, PAIR, Fault.of(Kind.DISK_FULL, 1, 8, 12)), Detail.NOTHING);
+        simulator.play(
+            FaultScenario.of(1, PAIR, Fault.of(Kind.DISK_FULL, 1, 8, 12)), Detail.NOTHING);
 
     assertThat(result.violates(Invariant.TRUTH)).as("%s", result.violation()).isTrue();
   }
@@ -145,20 +148,21 @@ class SabotageTest {
   @Test
   void aDirectorWhoseCountersStandStillEndsItsDrainTooSoon() {
     Simulator simulator =
-        doing((_, machine) -> {
+        doing((_, host) -> {
           // A service that is removed and added again counts from zero.
-          MemoryPlane plane = Objects.requireNonNull(machine.plane());
+          MemoryPlane plane = Objects.requireNonNull(host.plane());
           ServiceTable table = plane.table();
           var _ = plane.apply(new ServiceTable(List.of()));
           var _ = plane.apply(table);
         });
-    Story story =
-        Story.of(
+    FaultScenario scenario =
+        FaultScenario.of(
             1,
-            Layout.of(Layout.Kind.ANNOUNCE, 2, CONNECTION_SYNC),
+            ClusterLayout.of(ClusterLayout.Kind.ANNOUNCE, 2, CONNECTION_SYNC),
             Fault.of(Kind.DRAIN, 0, 12, 25));
 
-    Simulator.Result result = simulator.play(story.inSlowWorld(4 * Time.SECOND), Detail.NOTHING);
+    Simulator.Result result =
+        simulator.play(scenario.withFollowDelay(4 * SimulationTime.SECOND), Detail.NOTHING);
 
     assertThat(result.violates(Invariant.DIRECTOR_DRAIN)).as("%s", result.violation()).isTrue();
   }
@@ -170,11 +174,12 @@ class SabotageTest {
             world
                 .cluster()
                 .at(
-                    21 * Time.SECOND,
-                    () -> world.machines().getFirst().holdDirector(4 * Time.SECOND)));
+                    21 * SimulationTime.SECOND,
+                    () -> world.hosts().getFirst().stallDirector(4 * SimulationTime.SECOND)));
 
     Simulator.Result result =
-        simulator.play(Story.of(1, PAIR, Fault.of(Kind.ISOLATION, 0, 10, 22)), Detail.NOTHING);
+        simulator.play(
+            FaultScenario.of(1, PAIR, Fault.of(Kind.ISOLATION, 0, 10, 22)), Detail.NOTHING);
 
     assertThat(result.violates(Invariant.RECHECK)).as("%s", result.violation()).isTrue();
   }
@@ -182,14 +187,17 @@ class SabotageTest {
   @Test
   void aDirectorThatPreemptsWithoutATableIsNotReady() {
     Simulator simulator =
-        doing((world, machine) -> {
-          if (machine.index() == 0 && machine.plane() != null && world.now() > 12 * Time.SECOND) {
-            machine.plane().remove();
+        doing((world, host) -> {
+          if (host.index() == 0
+              && host.plane() != null
+              && world.now() > 12 * SimulationTime.SECOND) {
+            host.plane().remove();
           }
         });
 
     Simulator.Result result =
-        simulator.play(Story.of(1, PAIR, Fault.of(Kind.POWER_CUT, 0, 10, 16)), Detail.NOTHING);
+        simulator.play(
+            FaultScenario.of(1, PAIR, Fault.of(Kind.POWER_CUT, 0, 10, 16)), Detail.NOTHING);
 
     assertThat(result.violates(Invariant.READINESS)).as("%s", result.violation()).isTrue();
   }

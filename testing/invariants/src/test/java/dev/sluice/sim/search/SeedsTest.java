@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
 import dev.sluice.sim.invariant.Excuse;
-import dev.sluice.sim.invariant.Findings;
 import dev.sluice.sim.invariant.Invariant;
+import dev.sluice.sim.invariant.RunCoverage;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.PrintStream;
@@ -25,7 +25,7 @@ class SeedsTest {
     var _ = assertHold(1, 200);
   }
 
-  private static Findings assertHold(long firstSeed, long seeds) {
+  private static RunCoverage assertHold(long firstSeed, long seeds) {
     var simulator = new Simulator();
     Search.Outcome outcome = Search.of(simulator, firstSeed, seeds);
 
@@ -33,22 +33,22 @@ class SeedsTest {
     if (first != null) {
       fail(Search.report(simulator, first.getKey(), first.getValue().invariant()));
     }
-    return outcome.findings();
+    return outcome.coverage();
   }
 
   @Test
   @Tag("rest")
   void eightHundredMoreHoldAndReachTheStatesThatMatter() {
-    Findings findings = assertHold(201, 800);
+    RunCoverage coverage = assertHold(201, 800);
 
-    for (Findings.Landmark landmark : Findings.Landmark.values()) {
-      assertThat(findings.count(landmark)).as("%s", landmark).isGreaterThan(5);
+    for (RunCoverage.CoveragePoint landmark : RunCoverage.CoveragePoint.values()) {
+      assertThat(coverage.count(landmark)).as("%s", landmark).isGreaterThan(5);
     }
     for (Invariant invariant : Invariant.values()) {
-      assertThat(findings.count(invariant)).as("%s", invariant).isPositive();
+      assertThat(coverage.count(invariant)).as("%s", invariant).isPositive();
     }
     for (Excuse excuse : Excuse.values()) {
-      assertThat(findings.count(excuse)).as("%s", excuse).isPositive();
+      assertThat(coverage.count(excuse)).as("%s", excuse).isPositive();
     }
   }
 
@@ -103,7 +103,8 @@ class SeedsTest {
       var simulator = new Simulator();
       List<String> all = new ArrayList<>();
       for (int seed = first; seed <= last; seed++) {
-        List<String> lines = simulator.play(RandomStories.of(seed), Simulator.Detail.TRACE).lines();
+        List<String> lines =
+            simulator.play(RandomScenarios.of(seed), Simulator.Detail.TRACE).lines();
         all.add("seed " + seed + ": " + lines.size() + " lines, hash " + lines.hashCode());
       }
       return all;

@@ -3,18 +3,18 @@ package dev.sluice.sim.search;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.Configuration;
-import dev.sluice.sim.cluster.MachineSpec;
-import dev.sluice.sim.cluster.Physics;
-import dev.sluice.sim.preview.Fabric;
-import dev.sluice.sim.preview.NamedFault;
-import dev.sluice.sim.preview.PlannedEvent;
-import dev.sluice.sim.preview.PlannedEvent.Planned;
-import dev.sluice.sim.preview.VrrpGroup;
-import dev.sluice.sim.preview.VrrpRun;
-import dev.sluice.sim.story.Configurations;
-import dev.sluice.sim.story.Layout;
-import dev.sluice.sim.story.Story;
-import dev.sluice.sim.story.Time;
+import dev.sluice.sim.cluster.HostSpec;
+import dev.sluice.sim.cluster.SimulatedDelaysAndLoss;
+import dev.sluice.sim.preview.BgpTopology;
+import dev.sluice.sim.preview.CommandLineFault;
+import dev.sluice.sim.preview.PlannedVrrpEvent;
+import dev.sluice.sim.preview.PlannedVrrpEvent.Planned;
+import dev.sluice.sim.preview.VrrpSimulationRun;
+import dev.sluice.sim.preview.VrrpTopology;
+import dev.sluice.sim.scenario.ClusterLayout;
+import dev.sluice.sim.scenario.FaultScenario;
+import dev.sluice.sim.scenario.ScenarioConfigGenerator;
+import dev.sluice.sim.scenario.SimulationTime;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,23 +38,23 @@ class SimulateExamplesTest {
   /** Each example of the page with VRRP, and the events that its words stand for. */
   private static final Map<String, List<Planned>> EXAMPLES =
       Map.of(
-          "--kill a@5s", List.of(at(5, new PlannedEvent.Kill(0))),
-          "--kill lb1@5s", List.of(at(5, new PlannedEvent.Kill(0))),
+          "--kill a@5s", List.of(at(5, new PlannedVrrpEvent.Kill(0))),
+          "--kill lb1@5s", List.of(at(5, new PlannedVrrpEvent.Kill(0))),
           "--partition a,b@10s..12s",
               List.of(
-                  at(10, new PlannedEvent.Cut(0, 1, true)),
-                  at(10, new PlannedEvent.Cut(1, 0, true)),
-                  at(12, new PlannedEvent.Cut(0, 1, false)),
-                  at(12, new PlannedEvent.Cut(1, 0, false))));
+                  at(10, new PlannedVrrpEvent.Cut(0, 1, true)),
+                  at(10, new PlannedVrrpEvent.Cut(1, 0, true)),
+                  at(12, new PlannedVrrpEvent.Cut(0, 1, false)),
+                  at(12, new PlannedVrrpEvent.Cut(1, 0, false))));
 
-  private static Planned at(int second, PlannedEvent event) {
-    return new Planned(second * Time.SECOND, event);
+  private static Planned at(int second, PlannedVrrpEvent event) {
+    return new Planned(second * SimulationTime.SECOND, event);
   }
 
-  private static SequencedMap<String, Configuration> files(Layout layout) {
+  private static SequencedMap<String, Configuration> files(ClusterLayout layout) {
     SequencedMap<String, Configuration> files = new LinkedHashMap<>();
-    for (MachineSpec machine : new Configurations().machines(Story.of(1, layout))) {
-      files.put(machine.name(), machine.setup().configuration());
+    for (HostSpec host : new ScenarioConfigGenerator().hosts(FaultScenario.of(1, layout))) {
+      files.put(host.name(), host.setup().configuration());
     }
     return files;
   }
@@ -73,14 +73,16 @@ class SimulateExamplesTest {
     assertThat(EXAMPLES).containsKey(example);
     List<Planned> plan =
         new ArrayList<>(
-            List.of(at(0, new PlannedEvent.Start(0)), at(0, new PlannedEvent.Start(1))));
+            List.of(at(0, new PlannedVrrpEvent.Start(0)), at(0, new PlannedVrrpEvent.Start(1))));
     plan.addAll(EXAMPLES.get(example));
-    for (Layout layout :
+    for (ClusterLayout layout :
         List.of(
-            Layout.of(Layout.Kind.VRRP, 2),
-            Layout.of(Layout.Kind.VRRP, 2, Layout.Option.CONNECTION_SYNC))) {
-      var group = new VrrpGroup(files(layout), Map.of());
-      var _ = Stories.assertHolds(new VrrpRun(group, plan, Physics.EXACT, 1).story());
+            ClusterLayout.of(ClusterLayout.Kind.VRRP, 2),
+            ClusterLayout.of(ClusterLayout.Kind.VRRP, 2, ClusterLayout.Option.CONNECTION_SYNC))) {
+      var group = new VrrpTopology(files(layout), Map.of());
+      var _ =
+          TestScenarios.assertHolds(
+              new VrrpSimulationRun(group, plan, SimulatedDelaysAndLoss.EXACT, 1).scenario());
     }
   }
 
@@ -104,18 +106,22 @@ class SimulateExamplesTest {
     "DRAIN, a",
     "DRAIN, north"
   })
-  void announcedAddressesAndSites(NamedFault.Kind kind, String who) {
-    Fabric fabric =
-        Fabric.of(
-            files(Layout.of(Layout.Kind.SITES, 4, Layout.Option.CONNECTION_SYNC)),
-            300 * Time.MILLI);
+  void announcedAddressesAndSites(CommandLineFault.Kind kind, String who) {
+    BgpTopology fabric =
+        BgpTopology.of(
+            files(
+                ClusterLayout.of(
+                    ClusterLayout.Kind.SITES, 4, ClusterLayout.Option.CONNECTION_SYNC)),
+            300 * SimulationTime.MILLI);
     List<Set<String>> sides =
         Stream.of(who.split("/", -1))
             .map(name -> fabric.sites().getOrDefault(name, Set.of(name)))
             .toList();
-    var fault = new NamedFault(kind, who, sides, 30 * Time.SECOND, 60 * Time.SECOND);
-    Story story = fabric.story(List.of(fault), 1);
-    assertThat(story.faults()).isNotEmpty();
-    var _ = Stories.told(story);
+    var fault =
+        new CommandLineFault(
+            kind, who, sides, 30 * SimulationTime.SECOND, 60 * SimulationTime.SECOND);
+    FaultScenario scenario = fabric.scenario(List.of(fault), 1);
+    assertThat(scenario.faults()).isNotEmpty();
+    var _ = TestScenarios.told(scenario);
   }
 }

@@ -4,7 +4,7 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
-import dev.sluice.lab.Host;
+import dev.sluice.lab.LabHost;
 import dev.sluice.linux.NetworkNamespace;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -41,7 +41,7 @@ abstract class Cloud {
 
   volatile int remaining = LIMIT;
 
-  private final Host router;
+  private final LabHost router;
   private final List<Request> requests = new ArrayList<>();
   private final List<Boolean> ended = new ArrayList<>();
   private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
@@ -64,7 +64,7 @@ abstract class Cloud {
     }
   }
 
-  Cloud(Host router) {
+  Cloud(LabHost router) {
     this.router = router;
   }
 

@@ -1,16 +1,19 @@
 package dev.sluice.lab.floating;
 
-import dev.sluice.lab.Host;
-import dev.sluice.lab.Json;
+import dev.sluice.lab.LabHost;
+import dev.sluice.lab.LenientJson;
 import java.util.Map;
 
-/** DigitalOcean after its OpenAPI description, which also has Reserved IPs under their old name. */
+/**
+ * DigitalOceanReservedIpProvider after its OpenAPI description, which also has Reserved IPs under
+ * their old name.
+ */
 final class DigitalOceanCloud extends Cloud {
   static final String ENDPOINT = URL + "/v2";
 
   volatile boolean hidesActions;
 
-  DigitalOceanCloud(Host router) {
+  DigitalOceanCloud(LabHost router) {
     super(router);
   }
 
@@ -49,7 +52,7 @@ final class DigitalOceanCloud extends Cloud {
     if (request.method().equals("GET")) {
       return new Reply(200, "{\"%s\":%s}".formatted(path[2].replace("ips", "ip"), entry));
     }
-    Json body = Json.parse(request.body());
+    LenientJson body = LenientJson.parse(request.body());
     if (isLocked() || !body.get("type").text().equals("assign")) {
       return error(
           422,

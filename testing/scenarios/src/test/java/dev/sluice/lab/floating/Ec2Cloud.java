@@ -1,6 +1,6 @@
 package dev.sluice.lab.floating;
 
-import dev.sluice.lab.Host;
+import dev.sluice.lab.LabHost;
 import java.time.Instant;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -23,7 +23,7 @@ final class Ec2Cloud extends Cloud {
   /** The private address that an Elastic IP of eni-1 leads to, which moto does not keep. */
   private volatile String leadsTo = "10.95.0.1";
 
-  Ec2Cloud(Host router) {
+  Ec2Cloud(LabHost router) {
     super(router);
   }
 

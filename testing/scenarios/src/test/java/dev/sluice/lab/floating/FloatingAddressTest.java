@@ -4,16 +4,16 @@ import static dev.sluice.lab.Phrases.phrases;
 import static dev.sluice.lab.floating.Cloud.ADDRESS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.lab.Command;
-import dev.sluice.lab.Director;
+import dev.sluice.lab.ExternalCommand;
 import dev.sluice.lab.HeldConnections;
-import dev.sluice.lab.Host;
-import dev.sluice.lab.Json;
 import dev.sluice.lab.Lab;
+import dev.sluice.lab.LabDirector;
 import dev.sluice.lab.LabExtension;
+import dev.sluice.lab.LabHost;
+import dev.sluice.lab.LenientJson;
 import dev.sluice.lab.Requirements;
-import dev.sluice.lab.Segment;
 import dev.sluice.lab.SyncKey;
+import dev.sluice.lab.VirtualSwitch;
 import dev.sluice.scenarios.ConfigBlocks;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -36,23 +36,23 @@ class FloatingAddressTest {
   private static final int CONNECTIONS = 10;
 
   private Lab lab;
-  private Segment lan;
-  private Host client;
+  private VirtualSwitch lan;
+  private LabHost client;
   private HetznerCloud cloud;
   private Path token;
-  private Director a;
-  private Director b;
+  private LabDirector a;
+  private LabDirector b;
 
   /** Servers see the floating address, so that connections can move with it. */
   private void startPair(Lab of) throws Exception {
     lab = of;
     lan = lab.segment("lan");
-    Segment outside = lab.segment("outside");
-    Host router =
+    VirtualSwitch outside = lab.segment("outside");
+    LabHost router =
         outside.join(lan.join(lab.host("router"), Cloud.ROUTER + "/24"), "eth1", "10.94.0.254/24");
     router.sysctl("net.ipv4.ip_forward", "1");
     client = outside.join(lab.host("client"), "10.94.0.9/24");
-    Host web = outside.join(lab.host("web"), "10.94.0.11/24");
+    LabHost web = outside.join(lab.host("web"), "10.94.0.11/24");
     List.of(client, web).forEach(host -> host.ip("route", "add", "default", "via", "10.94.0.254"));
     HeldConnections.serve(web, 80, 1);
     cloud = new HetznerCloud(router);
@@ -63,12 +63,12 @@ class FloatingAddressTest {
     a = director(1, key).start();
     b = director(2, key).start();
     awaitAt(a, 1);
-    List.of(a, b).forEach(Director::awaitInStep);
+    List.of(a, b).forEach(LabDirector::awaitInSync);
     a.awaitSuccessor();
   }
 
-  private Director director(int id, Path key) {
-    Host host = lan.join(lab.host("lb" + id), "10.95.0." + id + "/24");
+  private LabDirector director(int id, Path key) {
+    LabHost host = lan.join(lab.host("lb" + id), "10.95.0." + id + "/24");
     host.ip("route", "add", "default", "via", Cloud.ROUTER);
     host.sysctl("net.ipv4.ip_forward", "1");
     String peer = "10.95.0." + (3 - id);
@@ -85,7 +85,7 @@ class FloatingAddressTest {
         }
         """
             .formatted(ADDRESS, token, HetznerCloud.ENDPOINT, Cloud.URL, 3 - id);
-    return Director.of(
+    return LabDirector.of(
         host,
         Requirements.sluice(),
         ConfigBlocks.connectionSync(key, peer)
@@ -95,13 +95,13 @@ class FloatingAddressTest {
             + ConfigBlocks.service(ADDRESS, "FNAT", "", "10.94.0.11"));
   }
 
-  private static Json floating(Director director) {
-    return director.ask("status").get("floating_addresses").items().stream()
+  private static LenientJson floating(LabDirector director) {
+    return director.query("status").get("floating_addresses").items().stream()
         .findFirst()
-        .orElse(new Json(null));
+        .orElse(new LenientJson(null));
   }
 
-  private void awaitAt(Director master, long id) {
+  private void awaitAt(LabDirector master, long id) {
     master.awaitMaster("web", ADDRESS);
     lab.await(
         "the address at " + master,
@@ -111,9 +111,9 @@ class FloatingAddressTest {
                 && floating(master).get("state").text().equals("here"));
   }
 
-  private void awaitTrouble(Director director, String words) {
+  private void awaitTrouble(LabDirector director, String words) {
     lab.await(
-        "trouble: " + words, () -> director.ask("status").get("warnings").text().contains(words));
+        "trouble: " + words, () -> director.query("status").get("warnings").text().contains(words));
   }
 
   /** A director that does not wait for the provider has let the address go by then. */
@@ -138,7 +138,7 @@ class FloatingAddressTest {
     cloud.stalled = true;
     var switchover =
         CompletableFuture.supplyAsync(
-            () -> a.verb("switchover", "web"), task -> Thread.ofPlatform().start(task));
+            () -> a.runCommand("switchover", "web"), task -> Thread.ofPlatform().start(task));
     lab.await(
         "b to ask for the address", () -> cloud.isLocked() && a.vrrpState("web").equals("BACKUP"));
     assertThat(a.holds(ADDRESS)).as("until the provider has moved it").isTrue();
@@ -158,7 +158,7 @@ class FloatingAddressTest {
     cloud.stalled = false;
     switchover.get().orThrow();
     assertThat(cloud.holder()).isEqualTo(2);
-    a.verb("switchover", "web", "--back").orThrow();
+    a.runCommand("switchover", "web", "--back").orThrow();
     assertThat(cloud.holder()).isOne();
     assertKept(before);
     assertKept(meanwhile);
@@ -180,13 +180,14 @@ class FloatingAddressTest {
             + Duration.between(resumed, Instant.now()).toMillis()
             + " ms");
     assertKept(hold());
-    assertThat(a.verb("status").out()).contains("Floating addresses", "held by 1 (this director)");
+    assertThat(a.runCommand("status").out())
+        .contains("Floating addresses", "held by 1 (this director)");
     lab.await("b to remove the address", () -> !b.holds(ADDRESS));
 
     cloud.stalled = true;
     var stop =
         CompletableFuture.supplyAsync(
-            () -> a.verb("stop"), task -> Thread.ofPlatform().start(task));
+            () -> a.runCommand("stop"), task -> Thread.ofPlatform().start(task));
     lab.await("b to ask for the address", cloud::isLocked);
     awaitMoreRequests();
     assertKept(hold());
@@ -206,10 +207,10 @@ class FloatingAddressTest {
     lab.await(
         "a drain to be refused",
         () -> {
-          Command.Result tried = a.verb("drain", "director", "--dry-run");
+          ExternalCommand.Result tried = a.runCommand("drain", "director", "--dry-run");
           return (tried.out() + tried.err()).contains("reports floating_address " + ADDRESS);
         });
-    Command.Result doctor = b.verb("doctor");
+    ExternalCommand.Result doctor = b.runCommand("doctor");
     assertThat(doctor.out()).containsPattern("fail +203.0.113.10 .*unable to authenticate");
     Files.writeString(token, cloud.token);
     lab.await("the new token to be used", () -> floating(b).get("troubles").items().isEmpty());
@@ -230,7 +231,7 @@ class FloatingAddressTest {
     assertThat(b.process().log())
         .has(phrases("taking it from 1"))
         .doesNotContain("-secret", "FAULT");
-    assertThat(doctor.out() + b.ask("status")).doesNotContain("-secret");
+    assertThat(doctor.out() + b.query("status")).doesNotContain("-secret");
   }
 
   @Test
@@ -252,8 +253,8 @@ class FloatingAddressTest {
             """
                 .formatted(ADDRESS, holder));
     Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwxr-xr-x"));
-    Director alone =
-        Director.of(
+    LabDirector alone =
+        LabDirector.of(
                 lab.segment("lan").join(lab.host("lb1"), "10.95.0.1/24"),
                 Requirements.sluice(),
                 "global_defs {\nscript_user root\n}\n"

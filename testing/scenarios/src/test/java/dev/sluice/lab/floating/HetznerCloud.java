@@ -1,7 +1,7 @@
 package dev.sluice.lab.floating;
 
-import dev.sluice.lab.Host;
-import dev.sluice.lab.Json;
+import dev.sluice.lab.LabHost;
+import dev.sluice.lab.LenientJson;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +23,7 @@ final class HetznerCloud extends Cloud {
   /** What another master achieves just before each action. */
   volatile Runnable rival = () -> {};
 
-  HetznerCloud(Host router) {
+  HetznerCloud(LabHost router) {
     super(router);
   }
 
@@ -102,7 +102,7 @@ final class HetznerCloud extends Cloud {
     if (request.path().equals(FLOATING + "/actions/unassign")) {
       return begun(() -> assign(0));
     }
-    Json body = Json.parse(request.body());
+    LenientJson body = LenientJson.parse(request.body());
     if (request.path().equals(FLOATING + "/actions/assign")) {
       return refusesReassignment && holder() != 0
           ? error(422, "floating_ip_assigned", "the floating IP is already assigned")
@@ -114,7 +114,7 @@ final class HetznerCloud extends Cloud {
       return error(400, "invalid_input", "invalid input");
     }
     long server = Long.parseLong(request.path().split("/", -1)[3]);
-    List<String> wanted = body.get("alias_ips").items().stream().map(Json::text).toList();
+    List<String> wanted = body.get("alias_ips").items().stream().map(LenientJson::text).toList();
     boolean taken =
         aliases.entrySet().stream()
             .anyMatch(other ->

@@ -1,15 +1,15 @@
 package dev.sluice.lab.floating;
 
-import static dev.sluice.announce.provider.ProviderCall.CHECK;
-import static dev.sluice.announce.provider.ProviderCall.READ;
-import static dev.sluice.announce.provider.ProviderCall.TAKE;
+import static dev.sluice.announce.provider.FloatingIpOperation.CHECK;
+import static dev.sluice.announce.provider.FloatingIpOperation.READ;
+import static dev.sluice.announce.provider.FloatingIpOperation.TAKE;
 import static dev.sluice.lab.floating.ProvidersTest.assertRefused;
 import static dev.sluice.lab.floating.Tenant.holder;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.announce.provider.ProviderAnswer;
-import dev.sluice.announce.provider.ProviderAnswer.Reason;
-import dev.sluice.announce.provider.ProviderClient;
+import dev.sluice.announce.provider.FloatingIpClient;
+import dev.sluice.announce.provider.FloatingIpResponse;
+import dev.sluice.announce.provider.FloatingIpResponse.Reason;
 import dev.sluice.lab.Lab;
 import dev.sluice.lab.LabExtension;
 import dev.sluice.lab.Requirements;
@@ -33,7 +33,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("rest")
 class MotoTest {
   private static final String MOTO = "http://" + Cloud.ROUTER + ":5000";
-  private static final ProviderAnswer DONE = new ProviderAnswer.Done();
+  private static final FloatingIpResponse DONE = new FloatingIpResponse.Done();
 
   private Tenant tenant;
   private String user = "nobody:none";
@@ -50,7 +50,7 @@ class MotoTest {
     String common = "region eu-central-1\ntoken_file %s\nserver_id ".formatted(tenant.tokenFile);
 
     String elastic = ec2("publicIp", "AllocateAddress&Domain=vpc");
-    ProviderClient here = tenant.client(elastic, MOTO, "provider aws_elastic\n" + common + ours);
+    FloatingIpClient here = tenant.client(elastic, MOTO, "provider aws_elastic\n" + common + ours);
     assertThat(holder(here)).isEqualTo("null");
     assertThat(tenant.client(elastic, MOTO, "provider aws_elastic\n" + common + theirs).call(TAKE))
         .isEqualTo(DONE);
@@ -63,7 +63,7 @@ class MotoTest {
     String second = ec2("routeTableId", "CreateRouteTable&VpcId=" + vpc);
     String route =
         "CreateRoute&DestinationCidrBlock=203.0.113.10/32&RouteTableId=%s&NetworkInterfaceId=%s";
-    ProviderClient routed =
+    FloatingIpClient routed =
         tenant.client(
             Cloud.ADDRESS,
             MOTO,
@@ -122,7 +122,7 @@ class MotoTest {
         "moto",
         List.of(moto.toString(), "-H", Cloud.ROUTER, "-p", "5000"),
         Map.of("INITIAL_NO_AUTH_ACTION_COUNT", "6", "MOTO_EC2_LOAD_DEFAULT_AMIS", "false"));
-    lab.await("moto to listen", () -> tenant.router.accepts(Cloud.ROUTER, 5000));
+    lab.await("moto to listen", () -> tenant.router.isListening(Cloud.ROUTER, 5000));
   }
 
   /** Spends three of the calls that need no signature; returns the credentials file. */

@@ -1,18 +1,18 @@
 package dev.sluice.lab.floating;
 
-import static dev.sluice.announce.provider.ProviderCall.CHECK;
-import static dev.sluice.announce.provider.ProviderCall.READ;
-import static dev.sluice.announce.provider.ProviderCall.TAKE;
+import static dev.sluice.announce.provider.FloatingIpOperation.CHECK;
+import static dev.sluice.announce.provider.FloatingIpOperation.READ;
+import static dev.sluice.announce.provider.FloatingIpOperation.TAKE;
 import static dev.sluice.lab.Phrases.phrases;
 import static dev.sluice.lab.floating.Cloud.ADDRESS;
 import static dev.sluice.lab.floating.Tenant.holder;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.announce.provider.ProviderAnswer;
-import dev.sluice.announce.provider.ProviderAnswer.Reason;
-import dev.sluice.announce.provider.ProviderClient;
+import dev.sluice.announce.provider.FloatingIpClient;
+import dev.sluice.announce.provider.FloatingIpResponse;
+import dev.sluice.announce.provider.FloatingIpResponse.Reason;
 import dev.sluice.floating.Providers;
-import dev.sluice.lab.Command;
+import dev.sluice.lab.ExternalCommand;
 import dev.sluice.lab.Lab;
 import dev.sluice.lab.LabExtension;
 import dev.sluice.lab.Requirements;
@@ -33,12 +33,12 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("netns")
 @ExtendWith(LabExtension.class)
 class ProvidersTest {
-  private static final ProviderAnswer DONE = new ProviderAnswer.Done();
+  private static final FloatingIpResponse DONE = new FloatingIpResponse.Done();
 
-  static void assertRefused(ProviderAnswer answer, Reason reason, String words) {
+  static void assertRefused(FloatingIpResponse answer, Reason reason, String words) {
     assertThat(answer)
         .isInstanceOfSatisfying(
-            ProviderAnswer.Refused.class,
+            FloatingIpResponse.Refused.class,
             refused -> {
               assertThat(refused.reason()).as(refused.message()).isEqualTo(reason);
               assertThat(refused.message()).contains(words).doesNotContain("-secret");
@@ -51,8 +51,8 @@ class ProvidersTest {
     var cloud = new HetznerCloud(tenant.router);
     cloud.start();
     String lines = "provider hetzner\ntoken_file " + tenant.tokenFile;
-    ProviderClient client = tenant.client(ADDRESS, HetznerCloud.ENDPOINT, lines);
-    assertThat(client.call(READ)).isEqualTo(new ProviderAnswer.Holder("1", null, false));
+    FloatingIpClient client = tenant.client(ADDRESS, HetznerCloud.ENDPOINT, lines);
+    assertThat(client.call(READ)).isEqualTo(new FloatingIpResponse.Holder("1", null, false));
     assertThat(client.call(CHECK)).isEqualTo(DONE);
     assertThat(cloud.holder()).as("a check moves nothing").isZero();
     assertThat(client.call(TAKE)).isEqualTo(DONE);
@@ -79,7 +79,7 @@ class ProvidersTest {
   void hetznersErrorsSayWhetherToTryAgain(Lab lab) throws Exception {
     var tenant = new Tenant(lab);
     var cloud = new HetznerCloud(tenant.router);
-    ProviderClient client =
+    FloatingIpClient client =
         tenant.client(
             ADDRESS, HetznerCloud.ENDPOINT, "provider hetzner\ntoken_file " + tenant.tokenFile);
     assertRefused(client.call(READ), Reason.UNAVAILABLE, "no answer from 10.95.0.254:8000");
@@ -90,7 +90,7 @@ class ProvidersTest {
     cloud.readOnly = true;
     assertRefused(client.call(CHECK), Reason.DENIED, "token_readonly");
     cloud.remaining = 2;
-    assertThat(client.call(READ)).isEqualTo(new ProviderAnswer.Holder("1", null, true));
+    assertThat(client.call(READ)).isEqualTo(new FloatingIpResponse.Holder("1", null, true));
     cloud.remaining = 0;
     assertRefused(client.call(READ), Reason.RATE_LIMITED, "limit of 3600 requests");
     cloud.token = "second-secret";
@@ -112,7 +112,7 @@ class ProvidersTest {
     cloud.start();
     cloud.aliases.putAll(Map.of(1L, List.of("10.96.0.51"), 3L, List.of("10.96.0.100")));
     String lines = "provider hetzner_alias\ntoken_file " + tenant.tokenFile;
-    ProviderClient client = tenant.client("10.96.0.100", HetznerCloud.ENDPOINT, lines);
+    FloatingIpClient client = tenant.client("10.96.0.100", HetznerCloud.ENDPOINT, lines);
     assertThat(holder(client)).isEqualTo("3");
     assertThat(client.call(CHECK)).isEqualTo(DONE);
     assertThat(client.call(TAKE)).isEqualTo(DONE);
@@ -134,7 +134,7 @@ class ProvidersTest {
     var cloud = new DigitalOceanCloud(tenant.router);
     cloud.start();
     cloud.assign(2);
-    ProviderClient client =
+    FloatingIpClient client =
         tenant.client(
             ADDRESS,
             DigitalOceanCloud.ENDPOINT,
@@ -149,7 +149,7 @@ class ProvidersTest {
     cloud.remaining = 0;
     assertThat(client.call(READ))
         .isEqualTo(
-            new ProviderAnswer.Refused(
+            new FloatingIpResponse.Refused(
                 Reason.RATE_LIMITED,
                 "HTTP 429: too_many_requests: API Rate limit exceeded.",
                 Duration.ofSeconds(7)));
@@ -161,7 +161,7 @@ class ProvidersTest {
     var cloud = new Ec2Cloud(tenant.router);
     cloud.start();
     cloud.assign(2);
-    ProviderClient client = tenant.client(ADDRESS, Cloud.URL, "provider aws_private");
+    FloatingIpClient client = tenant.client(ADDRESS, Cloud.URL, "provider aws_private");
     assertThat(holder(client)).isEqualTo("eni-2");
     assertThat(client.call(TAKE)).isEqualTo(DONE);
     assertThat(tenant.router.ip("route", "show", ADDRESS)).has(phrases("via 10.95.0.1"));
@@ -180,7 +180,7 @@ class ProvidersTest {
   void anElasticIpIsHereOnlyAtItsPrivateAddress(Lab lab) throws Exception {
     var tenant = new Tenant(lab);
     new Ec2Cloud(tenant.router).start();
-    ProviderClient client =
+    FloatingIpClient client =
         tenant.client(ADDRESS, Cloud.URL, "provider aws_elastic\nprivate_address 10.95.0.51");
 
     assertThat(holder(client)).isEqualTo("eni-1/10.95.0.1");
@@ -194,7 +194,7 @@ class ProvidersTest {
     var tenant = new Tenant(lab);
     var cloud = new HetznerCloud(tenant.router);
     cloud.start();
-    Function<String, Command.Result> hcloud =
+    Function<String, ExternalCommand.Result> hcloud =
         words ->
             tenant.server.run(
                 Stream.concat(
@@ -283,7 +283,7 @@ class ProvidersTest {
             tenant
                 .client(ADDRESS, Cloud.URL, "provider aws_elastic\nprivate_address 203.0.113.7")
                 .call(READ))
-        .isEqualTo(new ProviderAnswer.Holder("eni-7", "eni-1", false));
+        .isEqualTo(new FloatingIpResponse.Holder("eni-7", "eni-1", false));
   }
 
   @Test
@@ -293,7 +293,7 @@ class ProvidersTest {
     cloud.start();
     var providers = new Providers();
     String lines = "provider hetzner\nserver_id 1\ntoken_file " + tenant.tokenFile;
-    List<ProviderClient> clients =
+    List<FloatingIpClient> clients =
         IntStream.rangeClosed(1, 14)
             .mapToObj(i ->
                 tenant.client(

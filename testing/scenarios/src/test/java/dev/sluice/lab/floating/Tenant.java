@@ -1,14 +1,14 @@
 package dev.sluice.lab.floating;
 
-import dev.sluice.announce.provider.ProviderAnswer;
-import dev.sluice.announce.provider.ProviderCall;
-import dev.sluice.announce.provider.ProviderClient;
+import dev.sluice.announce.provider.FloatingIpClient;
+import dev.sluice.announce.provider.FloatingIpOperation;
+import dev.sluice.announce.provider.FloatingIpResponse;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.model.address.FloatingAddress;
 import dev.sluice.floating.Providers;
-import dev.sluice.lab.Host;
 import dev.sluice.lab.Lab;
+import dev.sluice.lab.LabHost;
 import dev.sluice.linux.NetworkNamespace;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,8 +17,8 @@ import java.util.concurrent.Callable;
 
 /** Server 1 and its router. It has no default route, and every block names both doubles' URLs. */
 final class Tenant {
-  final Host router;
-  final Host server;
+  final LabHost router;
+  final LabHost server;
   final Path tokenFile;
 
   Tenant(Lab lab) throws IOException {
@@ -51,18 +51,18 @@ final class Tenant {
   }
 
   /** The client of a block; its calls come from the server's namespace. */
-  ProviderClient client(String address, String endpoint, String lines) {
+  FloatingIpClient client(String address, String endpoint, String lines) {
     return client(file(address, endpoint, lines), new Providers());
   }
 
   /** The client of a file's first block. Those of the same {@code providers} share accounts. */
-  ProviderClient client(String text, Providers providers) {
+  FloatingIpClient client(String text, Providers providers) {
     FloatingAddress settings =
-        inside(() -> ConfigLoader.parse("test.conf", text, ConfigEnvironment.ofThisMachine()))
+        inside(() -> ConfigLoader.parse("test.conf", text, ConfigEnvironment.ofThisHost()))
             .configuration()
             .floatingAddresses()
             .getFirst();
-    ProviderClient client = providers.open(settings);
+    FloatingIpClient client = providers.open(settings);
     return call -> inside(() -> client.call(call));
   }
 
@@ -75,9 +75,9 @@ final class Tenant {
   }
 
   /** The holder's ID; else the whole answer. */
-  static String holder(ProviderClient client) {
-    ProviderAnswer answer = client.call(ProviderCall.READ);
-    return answer instanceof ProviderAnswer.Holder read
+  static String holder(FloatingIpClient client) {
+    FloatingIpResponse answer = client.call(FloatingIpOperation.READ);
+    return answer instanceof FloatingIpResponse.Holder read
         ? String.valueOf(read.holder())
         : answer.toString();
   }

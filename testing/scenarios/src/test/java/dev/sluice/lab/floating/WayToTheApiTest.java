@@ -52,7 +52,7 @@ class WayToTheApiTest {
     tenant.router.ip("address", "add", "2001:db8::fe/64", "dev", "eth0", "nodad");
     tenant.server.ip("address", "add", "2001:db8::1/64", "dev", "eth0", "nodad");
     tenant.router.start("proxy", List.of("python3", "-c", PROXY));
-    lab.await("the proxy to listen", () -> tenant.router.accepts(Cloud.ROUTER, 3128));
+    lab.await("the proxy to listen", () -> tenant.router.isListening(Cloud.ROUTER, 3128));
     String trust = "SSL_CERT_FILE=" + folder.resolve("api.pem");
 
     assertThat(doctor("192.0.2.1 api.test\n2001:db8::fe api.test\n10.95.0.254 other.test\n", trust))

@@ -1,8 +1,8 @@
 package dev.sluice.lab.vrrp;
 
-import dev.sluice.lab.Host;
 import dev.sluice.lab.Lab;
 import dev.sluice.lab.LabException;
+import dev.sluice.lab.LabHost;
 import dev.sluice.linux.NetworkNamespace;
 import dev.sluice.linux.socket.PacketSocket;
 import java.lang.foreign.Arena;
@@ -23,7 +23,7 @@ final class AdvertForger {
     this.mac = mac;
   }
 
-  static AdvertForger on(Lab lab, Host host) {
+  static AdvertForger on(Lab lab, LabHost host) {
     try {
       PacketSocket socket = NetworkNamespace.in(host.namespaceFile(), PacketSocket::open);
       lab.onClose("the forger", socket::close);

@@ -3,12 +3,12 @@ package dev.sluice.lab.vrrp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.lab.Await;
-import dev.sluice.lab.Director;
-import dev.sluice.lab.Host;
 import dev.sluice.lab.Lab;
+import dev.sluice.lab.LabDirector;
 import dev.sluice.lab.LabExtension;
+import dev.sluice.lab.LabHost;
 import dev.sluice.lab.Requirements;
-import dev.sluice.lab.Segment;
+import dev.sluice.lab.VirtualSwitch;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -57,13 +57,13 @@ class AdvertStormTest {
   }
 
   /** Two directors on five links. */
-  private record Place(Lab lab, List<Segment> links, Director master, Director backup) {
+  private record Place(Lab lab, List<VirtualSwitch> links, LabDirector master, LabDirector backup) {
     static Place of(Lab lab) {
-      List<Segment> links = new ArrayList<>();
-      Host one = lab.host("one");
-      Host two = lab.host("two");
+      List<VirtualSwitch> links = new ArrayList<>();
+      LabHost one = lab.host("one");
+      LabHost two = lab.host("two");
       for (int i = 0; i * PER_LINK < INSTANCES; i++) {
-        Segment link = lab.segment("lan" + i);
+        VirtualSwitch link = lab.segment("lan" + i);
         link.join(one, "eth" + i, "10.%d.0.1/24".formatted(90 + i));
         link.join(two, "eth" + i, "10.%d.0.2/24".formatted(90 + i));
         links.add(link);
@@ -71,27 +71,27 @@ class AdvertStormTest {
       return new Place(
           lab,
           links,
-          Director.of(one, Requirements.sluice(), configuration(150)),
-          Director.of(two, Requirements.sluice(), configuration(100)));
+          LabDirector.of(one, Requirements.sluice(), configuration(150)),
+          LabDirector.of(two, Requirements.sluice(), configuration(100)));
     }
 
-    void awaitAll(Director director, String state) {
+    void awaitAll(LabDirector director, String state) {
       Await.until(
           "all of " + director + " to be " + state,
-          Lab.PATIENCE,
+          Lab.AWAIT_TIMEOUT,
           () -> count(director, state) == INSTANCES,
           () -> count(director, state) + " are; " + lab.logs(20));
     }
   }
 
-  private static long count(Director director, String state) {
-    return director.ask("status").get("vrrp").items().stream()
+  private static long count(LabDirector director, String state) {
+    return director.query("status").get("vrrp").items().stream()
         .filter(each -> each.get("state").text().equals(state))
         .filter(each -> state.equals("MASTER") || !each.get("master").text().isEmpty())
         .count();
   }
 
-  private static long lines(Director director, String words) {
+  private static long lines(LabDirector director, String words) {
     return director.process().log().lines().filter(line -> line.contains(words)).count();
   }
 
@@ -118,7 +118,7 @@ class AdvertStormTest {
     at.awaitAll(at.master, "MASTER");
     at.backup.start();
     at.awaitAll(at.backup, "BACKUP");
-    Host host = at.links.getFirst().join(lab.host("stranger"), RouterPair.STRANGER + "/24");
+    LabHost host = at.links.getFirst().join(lab.host("stranger"), RouterPair.STRANGER + "/24");
     AdvertForger stranger = AdvertForger.on(lab, host);
 
     storm(stranger, ROUNDS);
@@ -132,7 +132,7 @@ class AdvertStormTest {
     at.master.process().kill();
     Await.until(
         "all of the backup to be MASTER in the midst of it",
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () -> {
           storm(stranger, 1);
           return count(at.backup, "MASTER") == INSTANCES;

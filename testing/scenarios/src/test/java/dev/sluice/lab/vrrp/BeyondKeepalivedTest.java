@@ -7,7 +7,7 @@ import static dev.sluice.lab.vrrp.Pairing.SLUICE_SLUICE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.lab.Lab;
-import dev.sluice.lab.Segment;
+import dev.sluice.lab.VirtualSwitch;
 import dev.sluice.scenarios.Capture;
 import dev.sluice.scenarios.CapturedFrame;
 import java.nio.file.Files;
@@ -53,7 +53,7 @@ class BeyondKeepalivedTest {
     pair.start();
     pair.await(
         "the announcements of the takeover",
-        () -> !wire.announcements(begin, RouterPair.VIP).isEmpty());
+        () -> !wire.gratuitousArps(begin, RouterPair.VIP).isEmpty());
     pair.segment.isolate(pair.other.host());
     pair.await("both to be MASTER", pair::bothHold);
     return pair;
@@ -82,9 +82,9 @@ class BeyondKeepalivedTest {
   }
 
   /** The loser's own announcements may still be on their way. */
-  private static List<CapturedFrame.Announcement> byWinner(RouterPair pair, long since) {
+  private static List<CapturedFrame.GratuitousArp> byWinner(RouterPair pair, long since) {
     String mac = pair.wire().adverts(0, RouterPair.PREFERRED).getFirst().sourceMac();
-    return pair.wire().announcements(since, RouterPair.VIP).stream()
+    return pair.wire().gratuitousArps(since, RouterPair.VIP).stream()
         .filter(each -> each.sourceMac().equals(mac))
         .toList();
   }
@@ -247,7 +247,7 @@ class BeyondKeepalivedTest {
             pairing,
             FeatureTest.synced(base.priority(200), FeatureTest.second(base.priority(200))),
             FeatureTest.synced(other.priority(100), FeatureTest.second(other.priority(100))));
-    Segment inside = lab.segment("inside");
+    VirtualSwitch inside = lab.segment("inside");
     inside.join(pair.preferred.host(), "eth1", "10.91.0.1/24");
     inside.join(pair.other.host(), "eth1", "10.91.0.2/24");
     Capture wire = pair.wire();
@@ -300,7 +300,9 @@ class BeyondKeepalivedTest {
     assertThat(answers).as("it answered").hasSizeGreaterThanOrEqualTo(2);
     assertThat(Duration.ofNanos(answers.getLast().nanos() - bid))
         .isGreaterThan(Duration.ofSeconds(1));
-    pair.other.process().awaitLog("nopreempt_strict: we stay unless it persists", Lab.PATIENCE);
+    pair.other
+        .process()
+        .awaitLog("nopreempt_strict: we stay unless it persists", Lab.AWAIT_TIMEOUT);
     pair.awaitAdverts(pair.preferred, PAST_DOWN);
     assertThat(pair.preferredAlone()).isTrue();
   }

@@ -3,12 +3,12 @@ package dev.sluice.lab.vrrp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.lab.Await;
-import dev.sluice.lab.Director;
-import dev.sluice.lab.Host;
 import dev.sluice.lab.Lab;
+import dev.sluice.lab.LabDirector;
 import dev.sluice.lab.LabExtension;
+import dev.sluice.lab.LabHost;
 import dev.sluice.lab.Requirements;
-import dev.sluice.lab.Segment;
+import dev.sluice.lab.VirtualSwitch;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -44,20 +44,20 @@ class DynamicInterfaceTest {
   }
 
   /** A host, and the segment that it will join. */
-  private record Place(Lab lab, Segment segment, Host host, Director director) {
+  private record Place(Lab lab, VirtualSwitch segment, LabHost host, LabDirector director) {
     static Place of(Lab lab, String more) {
-      Host host = lab.host("one");
+      LabHost host = lab.host("one");
       return new Place(
           lab,
           lab.segment("lan"),
           host,
-          Director.of(host, Requirements.sluice(), configuration(more)).start());
+          LabDirector.of(host, Requirements.sluice(), configuration(more)).start());
     }
 
     void await(String what, BooleanSupplier condition) {
       Await.until(
           what,
-          Lab.PATIENCE,
+          Lab.AWAIT_TIMEOUT,
           condition,
           () -> director.vrrp("web") + "\n" + host.ip("addr") + lab.logs(40));
     }
@@ -92,9 +92,9 @@ class DynamicInterfaceTest {
     at.plug();
     at.awaitMaster();
     // The socket is the new device's: another router hears us, and stays BACKUP.
-    Host second = at.segment.join(lab.host("two"), "late0", "10.90.0.2/24");
-    Director other =
-        Director.of(
+    LabHost second = at.segment.join(lab.host("two"), "late0", "10.90.0.2/24");
+    LabDirector other =
+        LabDirector.of(
                 second, Requirements.sluice(), configuration("priority 50\ndown_timer_adverts 20"))
             .start();
     at.await(
@@ -124,22 +124,22 @@ class DynamicInterfaceTest {
    */
   @Test
   void aReloadCountsWhileADeviceIsAway(Lab lab) {
-    Segment lan = lab.segment("lan");
-    Host host = lan.join(lab.host("one"), "late0", "10.90.0.1/24");
+    VirtualSwitch lan = lab.segment("lan");
+    LabHost host = lan.join(lab.host("one"), "late0", "10.90.0.1/24");
     String plain = configuration("").replaceAll("(?s)^global_defs.*?}\n", "");
-    Director director = Director.of(host, Requirements.sluice(), plain).start();
+    LabDirector director = LabDirector.of(host, Requirements.sluice(), plain).start();
     Place at = new Place(lab, lan, host, director);
     at.awaitMaster();
     host.ip("link", "delete", "late0");
     at.awaitState("FAULT");
     director.configure(plain.replace(VIP, "10.90.0.101"));
-    assertThat(director.verb("reload").status()).isZero();
+    assertThat(director.runCommand("reload").status()).isZero();
     at.plug();
     at.await("the new address", () -> host.holds("10.90.0.101"));
     assertThat(host.holds(VIP)).isFalse();
     // One that was never there is a typing error, and would take the address away.
     director.configure(plain.replace("late0", "lat0"));
-    assertThat(director.verb("reload").status()).isEqualTo(1);
+    assertThat(director.runCommand("reload").status()).isEqualTo(1);
     assertThat(host.holds("10.90.0.101")).isTrue();
   }
 
@@ -180,7 +180,7 @@ class DynamicInterfaceTest {
     Place at = Place.of(lab, "track_interface {\n    side0\n  }");
     at.plug();
     at.await("the fault", () -> at.faults().contains("tracked interface side0 is down"));
-    Segment side = lab.segment("side");
+    VirtualSwitch side = lab.segment("side");
     side.join(at.host, "side0", "10.91.0.1/24");
     at.awaitMaster();
     at.host.ip("link", "delete", "side0");

@@ -8,9 +8,9 @@ import static dev.sluice.lab.vrrp.Pairing.SLUICE_KEEPALIVED;
 import static dev.sluice.lab.vrrp.Pairing.SLUICE_SLUICE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.lab.Host;
 import dev.sluice.lab.Lab;
-import dev.sluice.lab.Segment;
+import dev.sluice.lab.LabHost;
+import dev.sluice.lab.VirtualSwitch;
 import dev.sluice.scenarios.Capture;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -36,7 +36,8 @@ class FeatureTest {
     Capture wire = pair.wire();
     long begin = System.nanoTime();
     pair.startOther();
-    pair.await("the announcement of the address", () -> !wire.announcements(begin, VIP6).isEmpty());
+    pair.await(
+        "the announcement of the address", () -> !wire.gratuitousArps(begin, VIP6).isEmpty());
     pair.preferred.start();
     pair.await("the higher priority to preempt", pair::preferredAlone);
     assertThat(pair.preferred.holds("fe80::90:100")).isTrue();
@@ -90,7 +91,7 @@ class FeatureTest {
     pair.startOther();
     pair.preferred.start();
     pair.await("the higher priority to preempt", pair::preferredAlone);
-    pair.await("an announcement", () -> !wire.announcements(begin, VIP6).isEmpty());
+    pair.await("an announcement", () -> !wire.gratuitousArps(begin, VIP6).isEmpty());
     pair.segment.isolate(pair.preferred.host());
     pair.preferred.kill();
     pair.await("the other to take over", () -> pair.other.holds(pair.vip));
@@ -148,13 +149,13 @@ class FeatureTest {
     pair.await("the other to take over", pair::otherAlone);
     pair.awaitAdverts(pair.other, 3);
     if (pairing != FRR_SLUICE) { // its zebra still runs
-      pair.preferred.process().terminate(Lab.PATIENCE);
+      pair.preferred.process().terminate(Lab.AWAIT_TIMEOUT);
       pair.preferred.start();
       pair.await("the preferred one to take it back", pair::preferredAlone);
     }
     assertThat(wire.adverts(begin))
         .allSatisfy(advert -> assertThat(advert.sourceMac()).isEqualTo(VIRTUAL_MAC));
-    assertThat(wire.announcements(begin, RouterPair.VIP))
+    assertThat(wire.gratuitousArps(begin, RouterPair.VIP))
         .isNotEmpty()
         .allSatisfy(arp -> assertThat(arp.sourceMac()).isEqualTo(VIRTUAL_MAC));
   }
@@ -177,7 +178,7 @@ class FeatureTest {
     assertThat(wire.adverts(begin))
         .isNotEmpty()
         .allSatisfy(advert -> assertThat(advert.sourceMac()).isEqualTo(VIRTUAL_MAC6));
-    assertThat(wire.announcements(begin, VIP6))
+    assertThat(wire.gratuitousArps(begin, VIP6))
         .isNotEmpty()
         .allSatisfy(advertisement -> assertThat(advertisement.sourceMac()).isEqualTo(VIRTUAL_MAC6));
   }
@@ -205,7 +206,7 @@ class FeatureTest {
     pair.startOther();
     pair.preferred.start();
     pair.await("the higher priority to preempt", pair::preferredAlone);
-    pair.preferred.process().terminate(Lab.PATIENCE);
+    pair.preferred.process().terminate(Lab.AWAIT_TIMEOUT);
     pair.await("the other to follow", pair::otherAlone);
     assertThat(wire.adverts(begin))
         .isNotEmpty()
@@ -244,7 +245,7 @@ class FeatureTest {
     RouterConfig preferred = synced(base.priority(150), second(base.priority(150)));
     RouterConfig other = synced(base.priority(100), second(base.priority(100)));
     RouterPair pair = new RouterPair(lab, pairing, preferred, other);
-    Segment inside = lab.segment("inside");
+    VirtualSwitch inside = lab.segment("inside");
     join(inside, pair.preferred.host(), "10.91.0.1/24");
     join(inside, pair.other.host(), "10.91.0.2/24");
     pair.start();
@@ -255,7 +256,7 @@ class FeatureTest {
         "both addresses to move",
         () ->
             pair.otherAlone() && pair.other.holds(SECOND_VIP) && !pair.preferred.holds(SECOND_VIP));
-    inside.mend(pair.preferred.host(), "eth1");
+    inside.reconnect(pair.preferred.host(), "eth1");
     pair.await(
         "both addresses to come back",
         () ->
@@ -264,7 +265,7 @@ class FeatureTest {
                 && !pair.other.holds(SECOND_VIP));
   }
 
-  private static void join(Segment segment, Host host, String address) {
+  private static void join(VirtualSwitch segment, LabHost host, String address) {
     segment.join(host, "eth1", address);
   }
 

@@ -1,7 +1,7 @@
 package dev.sluice.lab.vrrp;
 
-import dev.sluice.lab.Host;
 import dev.sluice.lab.LabException;
+import dev.sluice.lab.LabHost;
 import dev.sluice.lab.LabProcess;
 import dev.sluice.scenarios.Frr;
 import org.junit.jupiter.api.Assumptions;
@@ -11,11 +11,11 @@ import org.junit.jupiter.api.Assumptions;
  * brings up and down (protodown).
  */
 final class FrrRouter implements Router {
-  private final Host host;
+  private final LabHost host;
   private final String address;
   private final Frr frr;
 
-  FrrRouter(Host host, String address, RouterConfig conf) {
+  FrrRouter(LabHost host, String address, RouterConfig conf) {
     this.host = host;
     this.address = address;
     this.frr = new Frr(host, conf.frr());
@@ -36,7 +36,7 @@ final class FrrRouter implements Router {
   }
 
   @Override
-  public Host host() {
+  public LabHost host() {
     return host;
   }
 

@@ -25,8 +25,8 @@ class HandoverTest {
     pair.preferred.process().signal("TERM");
     pair.await("the other to take over, and it alone", pair::otherAlone);
     int seen = client.sent();
-    pair.await("the client to reach it", () -> client.answersNow() && client.sent() > seen + 300);
+    pair.await("the client to reach it", () -> client.isResponding() && client.sent() > seen + 300);
     client.close();
-    assertThat(client.longestGapMillis()).isLessThan(500);
+    assertThat(client.maxGapMillis()).isLessThan(500);
   }
 }

@@ -1,13 +1,13 @@
 package dev.sluice.lab.vrrp;
 
-import dev.sluice.lab.Director;
-import dev.sluice.lab.Host;
+import dev.sluice.lab.LabDirector;
+import dev.sluice.lab.LabHost;
 import dev.sluice.lab.LabProcess;
 
 /** sluice or keepalived: what reads keepalived.conf. */
-record KeepalivedRouter(Director director, String address) implements Router {
+record KeepalivedRouter(LabDirector director, String address) implements Router {
   @Override
-  public Host host() {
+  public LabHost host() {
     return director.host();
   }
 

@@ -1,13 +1,13 @@
 package dev.sluice.lab.vrrp;
 
-import dev.sluice.lab.Host;
 import dev.sluice.lab.Lab;
 import dev.sluice.lab.LabException;
+import dev.sluice.lab.LabHost;
 import dev.sluice.linux.NetworkNamespace;
 import dev.sluice.linux.loop.EventLoop;
-import dev.sluice.linux.netlink.RouteEvent;
-import dev.sluice.linux.netlink.RouteMonitor;
-import dev.sluice.linux.process.RealTime;
+import dev.sluice.linux.netlink.RtnetlinkEvent;
+import dev.sluice.linux.netlink.RtnetlinkMonitor;
+import dev.sluice.linux.process.ThreadScheduling;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -22,12 +22,12 @@ final class KernelChanges {
   private final List<Change> seen = new ArrayList<>();
 
   /** A change, with the {@link System#nanoTime} of its reading. */
-  private record Change(long nanos, RouteEvent event) {}
+  private record Change(long nanos, RtnetlinkEvent event) {}
 
   private KernelChanges() {}
 
   /** Listens until the lab is closed. */
-  static KernelChanges of(Lab lab, Host host) {
+  static KernelChanges of(Lab lab, LabHost host) {
     KernelChanges changes = new KernelChanges();
     CompletableFuture<EventLoop> opened = new CompletableFuture<>();
     Thread thread =
@@ -46,11 +46,11 @@ final class KernelChanges {
     return changes;
   }
 
-  private void listen(Host host, CompletableFuture<EventLoop> opened) {
+  private void listen(LabHost host, CompletableFuture<EventLoop> opened) {
     NetworkNamespace.enter(host.namespaceFile());
-    boolean _ = RealTime.roundRobin(1);
+    boolean _ = ThreadScheduling.roundRobin(1);
     try (EventLoop loop = EventLoop.open("changes");
-        RouteMonitor monitor = RouteMonitor.open()) {
+        RtnetlinkMonitor monitor = RtnetlinkMonitor.open()) {
       EventLoop.Watch _ = loop.watch(monitor.fd(), EventLoop.READ, _ -> monitor.drain(this::add));
       opened.complete(loop);
       loop.run();
@@ -59,7 +59,7 @@ final class KernelChanges {
     }
   }
 
-  private void add(RouteEvent event) {
+  private void add(RtnetlinkEvent event) {
     synchronized (seen) {
       seen.add(new Change(System.nanoTime(), event));
     }
@@ -72,7 +72,7 @@ final class KernelChanges {
   }
 
   /** Whether there was such an event after {@code sinceNanos}. */
-  boolean any(long sinceNanos, Predicate<RouteEvent> wanted) {
+  boolean any(long sinceNanos, Predicate<RtnetlinkEvent> wanted) {
     return all().stream()
         .anyMatch(change -> change.nanos() - sinceNanos >= 0 && wanted.test(change.event()));
   }
@@ -81,13 +81,13 @@ final class KernelChanges {
    * The time from the first event that takes something away after {@code sinceNanos} to the next
    * one that gives it back; negative: there was none yet.
    */
-  long gapNanos(long sinceNanos, Predicate<RouteEvent> gone, Predicate<RouteEvent> back) {
+  long gapNanos(long sinceNanos, Predicate<RtnetlinkEvent> gone, Predicate<RtnetlinkEvent> back) {
     long at = -1;
     for (Change change : all()) {
       if (change.nanos() - sinceNanos < 0) {
         continue;
       }
-      if (change.event() instanceof RouteEvent.Overrun) {
+      if (change.event() instanceof RtnetlinkEvent.Overrun) {
         throw new LabException("changes were lost");
       }
       if (at < 0 && gone.test(change.event())) {

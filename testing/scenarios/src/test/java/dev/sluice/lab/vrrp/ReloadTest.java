@@ -10,7 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.lab.Lab;
 import dev.sluice.linux.netlink.InterfaceAddress;
-import dev.sluice.linux.netlink.RouteEvent;
+import dev.sluice.linux.netlink.RtnetlinkEvent;
 import dev.sluice.scenarios.Capture;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -73,7 +73,7 @@ class ReloadTest {
     pair.preferred.configure(conf.priority(150).vips(RouterPair.VIP + "/24", second + "/24"));
     pair.preferred.reload();
     pair.await("the second address", () -> pair.preferred.holds(second));
-    pair.await("its announcement", () -> !wire.announcements(begin, second).isEmpty());
+    pair.await("its announcement", () -> !wire.gratuitousArps(begin, second).isEmpty());
     assertThat(pair.preferred.holds(RouterPair.VIP)).isTrue();
     pair.preferred.configure(conf.priority(150));
     pair.preferred.reload();
@@ -88,7 +88,7 @@ class ReloadTest {
     return changes.any(
         since,
         event ->
-            event instanceof RouteEvent.AddressRemoved(InterfaceAddress address)
+            event instanceof RtnetlinkEvent.AddressRemoved(InterfaceAddress address)
                 && address.address().getHostAddress().equals(vip));
   }
 
@@ -136,7 +136,8 @@ class ReloadTest {
     // A signal is not yet a reload, and whoever begins the new election first may win it.
     pair.await(
         "the preferred one to have reloaded",
-        () -> RouterPair.sluice(pair.preferred).ask("status").get("generation").text().equals("2"));
+        () ->
+            RouterPair.sluice(pair.preferred).query("status").get("generation").text().equals("2"));
     pair.other.configure(after.priority(100));
     pair.other.reload();
     pair.await(

@@ -6,7 +6,7 @@ import static dev.sluice.lab.vrrp.Pairing.SLUICE_SLUICE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.lab.Lab;
-import dev.sluice.linux.netlink.RouteEvent;
+import dev.sluice.linux.netlink.RtnetlinkEvent;
 import dev.sluice.scenarios.Capture;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -54,14 +54,16 @@ class RemovedByOthersTest {
         "dev",
         "eth0");
     thief.takes(
-        event -> event instanceof RouteEvent.RouteRemoved(var r) && NETWORK.equals(r.destination()),
-        event -> event instanceof RouteEvent.RouteChanged(var r) && NETWORK.equals(r.destination()),
+        event ->
+            event instanceof RtnetlinkEvent.RouteRemoved(var r) && NETWORK.equals(r.destination()),
+        event ->
+            event instanceof RtnetlinkEvent.RouteChanged(var r) && NETWORK.equals(r.destination()),
         "route",
         "del",
         "10.99.9.0/24");
     thief.takes(
-        event -> event instanceof RouteEvent.RuleRemoved(var rule) && rule.preference() == 900,
-        event -> event instanceof RouteEvent.RuleChanged(var rule) && rule.preference() == 900,
+        event -> event instanceof RtnetlinkEvent.RuleRemoved(var rule) && rule.preference() == 900,
+        event -> event instanceof RtnetlinkEvent.RuleChanged(var rule) && rule.preference() == 900,
         "rule",
         "del",
         "preference",
@@ -78,7 +80,7 @@ class RemovedByOthersTest {
     long begin = System.nanoTime();
     Thief thief = new Thief(pair, KernelChanges.of(lab, pair.preferred.host()));
     thief.takes(
-        event -> event instanceof RouteEvent.LinkRemoved(var link) && link.name().equals(VMAC),
+        event -> event instanceof RtnetlinkEvent.LinkRemoved(var link) && link.name().equals(VMAC),
         RemovedByOthersTest::hasVip,
         "link",
         "delete",
@@ -86,12 +88,12 @@ class RemovedByOthersTest {
     unnoticed(pair, begin);
   }
 
-  private static boolean isVip(RouteEvent event) {
-    return event instanceof RouteEvent.AddressRemoved(var gone) && gone.address().equals(VIP);
+  private static boolean isVip(RtnetlinkEvent event) {
+    return event instanceof RtnetlinkEvent.AddressRemoved(var gone) && gone.address().equals(VIP);
   }
 
-  private static boolean hasVip(RouteEvent event) {
-    return event instanceof RouteEvent.AddressAdded(var back) && back.address().equals(VIP);
+  private static boolean hasVip(RtnetlinkEvent event) {
+    return event instanceof RtnetlinkEvent.AddressAdded(var back) && back.address().equals(VIP);
   }
 
   private static boolean shows(RouterPair pair, String what, String text) {
@@ -111,7 +113,7 @@ class RemovedByOthersTest {
 
   /** Takes something away on the preferred router, again and again. */
   private record Thief(RouterPair pair, KernelChanges changes) {
-    void takes(Predicate<RouteEvent> gone, Predicate<RouteEvent> back, String... ip) {
+    void takes(Predicate<RtnetlinkEvent> gone, Predicate<RtnetlinkEvent> back, String... ip) {
       long[] gaps = new long[THEFTS];
       for (int i = 0; i < THEFTS; i++) {
         int theft = i;

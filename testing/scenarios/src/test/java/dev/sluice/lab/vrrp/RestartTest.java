@@ -4,12 +4,12 @@ import static dev.sluice.lab.vrrp.Pairing.SLUICE_KEEPALIVED;
 import static dev.sluice.lab.vrrp.Pairing.SLUICE_SLUICE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.lab.Director;
-import dev.sluice.lab.Json;
 import dev.sluice.lab.Lab;
+import dev.sluice.lab.LabDirector;
 import dev.sluice.lab.LabException;
+import dev.sluice.lab.LenientJson;
 import dev.sluice.lab.Requirements;
-import dev.sluice.lab.Segment;
+import dev.sluice.lab.VirtualSwitch;
 import dev.sluice.scenarios.Capture;
 import dev.sluice.scenarios.IcmpProbe;
 import java.io.IOException;
@@ -45,9 +45,9 @@ class RestartTest {
     pair.await("the master to go on", () -> log(pair).contains(GOES_ON));
     pair.awaitAdverts(pair.preferred, 1);
     int seen = client.sent();
-    pair.await("the client to go on", () -> client.answersNow() && client.sent() > seen + 300);
+    pair.await("the client to go on", () -> client.isResponding() && client.sent() > seen + 300);
     client.close();
-    assertThat(client.longestGapMillis()).isLessThan(1_000);
+    assertThat(client.maxGapMillis()).isLessThan(1_000);
     assertThat(pair.wire().adverts(kill, RouterPair.OTHER)).as("the backup spoke").isEmpty();
     assertThat(pair.preferredAlone()).isTrue();
     assertThat(pair.preferred.timesBackup()).as("times it was BACKUP").isZero();
@@ -86,7 +86,7 @@ class RestartTest {
   @Scenario(SLUICE_KEEPALIVED)
   @Tag("xdp")
   void aRouterWithoutItsPlaneLeavesTheAddressToOthers(Lab lab, Pairing pairing) {
-    Segment lan = lab.segment("lan");
+    VirtualSwitch lan = lab.segment("lan");
     String services =
         """
         virtual_server %s 80 {
@@ -99,14 +99,14 @@ class RestartTest {
         """
             .formatted(RouterPair.VIP);
     RouterConfig conf = RouterConfig.v3("0.5").vips(RouterPair.VIP + "/24", "10.90.0.101/24");
-    Director crippled =
-        Director.sluice(
+    LabDirector crippled =
+        LabDirector.sluice(
                 lan.join(lab.host("preferred"), RouterPair.PREFERRED + "/24"),
                 Requirements.launcherWithoutBpf(lab),
                 conf.priority(200).block(services).keepalived())
             .options("--plane", "xdp");
-    Director peer =
-        Director.of(
+    LabDirector peer =
+        LabDirector.of(
             lan.join(lab.host("other"), RouterPair.OTHER + "/24"),
             Requirements.keepalived(),
             conf.priority(20).keepalived());
@@ -115,10 +115,10 @@ class RestartTest {
     lab.await(
         "the only router to become MASTER",
         () -> crippled.isMaster(RouterConfig.NAME, RouterPair.VIP));
-    Json alone = crippled.vrrp(RouterConfig.NAME);
+    LenientJson alone = crippled.vrrp(RouterConfig.NAME);
     assertThat(alone.get("effective_priority").number()).isEqualTo(1);
     assertThat(alone.get("priority_terms").items().toString()).contains("plane");
-    assertThat(crippled.ask("status").get("plane").get("note").text()).isNotEmpty();
+    assertThat(crippled.query("status").get("plane").get("note").text()).isNotEmpty();
     lab.await("its first advert", () -> !wire.adverts(0, RouterPair.PREFERRED).isEmpty());
     // Later adverts may have priority 0, with which a master that cannot forward offers the VIP.
     assertThat(wire.adverts(0, RouterPair.PREFERRED).getFirst().priority()).isEqualTo(1);

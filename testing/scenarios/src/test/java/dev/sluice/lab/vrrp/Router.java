@@ -1,11 +1,11 @@
 package dev.sluice.lab.vrrp;
 
-import dev.sluice.lab.Host;
+import dev.sluice.lab.LabHost;
 import dev.sluice.lab.LabProcess;
 
 /** A VRRP router of a scenario, whatever program it is. */
 interface Router {
-  Host host();
+  LabHost host();
 
   /** The address it speaks from. */
   String address();

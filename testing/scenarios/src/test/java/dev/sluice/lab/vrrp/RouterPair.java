@@ -1,13 +1,13 @@
 package dev.sluice.lab.vrrp;
 
 import dev.sluice.lab.Await;
-import dev.sluice.lab.Director;
-import dev.sluice.lab.Host;
-import dev.sluice.lab.Json;
 import dev.sluice.lab.Lab;
+import dev.sluice.lab.LabDirector;
 import dev.sluice.lab.LabException;
+import dev.sluice.lab.LabHost;
+import dev.sluice.lab.LenientJson;
 import dev.sluice.lab.Requirements;
-import dev.sluice.lab.Segment;
+import dev.sluice.lab.VirtualSwitch;
 import dev.sluice.scenarios.Capture;
 import dev.sluice.scenarios.CapturedFrame;
 import dev.sluice.scenarios.IcmpProbe;
@@ -30,7 +30,7 @@ final class RouterPair {
   private static final int UNUSED_VRID = 199;
 
   final Lab lab;
-  final Segment segment;
+  final VirtualSwitch segment;
   final Router preferred;
   final Router other;
 
@@ -54,7 +54,7 @@ final class RouterPair {
   }
 
   private Router router(Pairing.Kind kind, String name, String address, RouterConfig conf) {
-    Director.Program program =
+    LabDirector.Program program =
         switch (kind) {
           case SLUICE -> Requirements.sluice();
           case KEEPALIVED -> Requirements.keepalived();
@@ -63,10 +63,10 @@ final class RouterPair {
             yield null;
           }
         };
-    Host host = segment.join(lab.host(name), address + "/24");
+    LabHost host = segment.join(lab.host(name), address + "/24");
     return program == null
         ? new FrrRouter(host, address, conf)
-        : new KeepalivedRouter(Director.of(host, program, conf.keepalived()), address);
+        : new KeepalivedRouter(LabDirector.of(host, program, conf.keepalived()), address);
   }
 
   /** The frames that pass on the segment from now on. */
@@ -81,7 +81,7 @@ final class RouterPair {
 
   /** A host that is no router, with tools to forge. */
   AdvertForger stranger() {
-    Host host = segment.join(lab.host("stranger"), STRANGER + "/24");
+    LabHost host = segment.join(lab.host("stranger"), STRANGER + "/24");
     AdvertForger forger = AdvertForger.on(lab, host);
     // The switch forwards a new port's frames once it has noticed the carrier.
     Capture listening = wire();
@@ -96,10 +96,10 @@ final class RouterPair {
 
   /** A client that pings the VIP every millisecond, once the VIP answers. */
   IcmpProbe client() {
-    Host host = segment.join(lab.host("client"), CLIENT + "/24");
+    LabHost host = segment.join(lab.host("client"), CLIENT + "/24");
     IcmpProbe probe = new IcmpProbe(host.namespaceFile(), Inet4Address.ofLiteral(VIP));
     lab.onClose("the probe", probe::close);
-    await("the VIP to answer", probe::answersNow);
+    await("the VIP to answer", probe::isResponding);
     return probe;
   }
 
@@ -140,7 +140,7 @@ final class RouterPair {
 
   /** Waits, generously; shows the logs when it was in vain. */
   Duration await(String what, BooleanSupplier condition) {
-    return Await.until(what, Lab.PATIENCE, condition, () -> describe());
+    return Await.until(what, Lab.AWAIT_TIMEOUT, condition, () -> describe());
   }
 
   private String describe() {
@@ -171,13 +171,13 @@ final class RouterPair {
   CapturedFrame.Advert awaitAdvert(long sinceNanos, String source) {
     return Await.value(
         "an advert of " + source,
-        Lab.PATIENCE,
+        Lab.AWAIT_TIMEOUT,
         () -> wire().firstAdvert(sinceNanos, source),
         this::describe);
   }
 
   /** The status of sluice's instance, asked at its control socket. */
-  Json instance(Router router) {
+  LenientJson instance(Router router) {
     return sluice(router).vrrp(RouterConfig.NAME);
   }
 
@@ -186,7 +186,7 @@ final class RouterPair {
     return instance(router).get("counters").get(name).number();
   }
 
-  static Director sluice(Router router) {
+  static LabDirector sluice(Router router) {
     if (router instanceof KeepalivedRouter runs && runs.isSluice()) {
       return runs.director();
     }

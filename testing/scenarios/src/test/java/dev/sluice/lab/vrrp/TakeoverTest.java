@@ -92,7 +92,7 @@ class TakeoverTest {
     pair.segment.isolate(pair.preferred.host());
     pair.preferred.kill();
     pair.await("the other to take over", () -> pair.other.holds(RouterPair.VIP));
-    pair.await("the client to reach it", client::answersNow);
+    pair.await("the client to reach it", client::isResponding);
     client.close();
     pair.awaitAdverts(pair.other, 3);
     long last = wire.adverts(0, RouterPair.PREFERRED).getLast().nanos();
@@ -126,7 +126,7 @@ class TakeoverTest {
     assertThat(took).isLessThan(Duration.ofSeconds(15));
     assertThat(wire.adverts(term, RouterPair.PREFERRED))
         .anySatisfy(advert -> assertThat(advert.priority()).isZero());
-    pair.preferred.process().terminate(Lab.PATIENCE);
+    pair.preferred.process().terminate(Lab.AWAIT_TIMEOUT);
     assertThat(pair.preferred.process().exitStatus()).isZero();
   }
 
@@ -178,7 +178,7 @@ class TakeoverTest {
     RouterPair pair = RouterPair.of(lab, pairing, RouterConfig.v3("0.3")).start();
     pair.segment.cut(pair.preferred.host());
     pair.await("the other to take over, and it alone", pair::otherAlone);
-    pair.segment.mend(pair.preferred.host());
+    pair.segment.reconnect(pair.preferred.host());
     pair.await("the preferred one to come back", pair::preferredAlone);
   }
 

@@ -3,8 +3,8 @@ package dev.sluice.lab.vrrp;
 import static dev.sluice.lab.vrrp.Pairing.SLUICE_SLUICE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.lab.Json;
 import dev.sluice.lab.Lab;
+import dev.sluice.lab.LenientJson;
 import dev.sluice.lab.Requirements;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Tag;
 /** Both are MASTER: the router that can see the cause names it, and its remedy works. */
 @Tag("rest")
 class TwoMastersTest {
-  private static List<Json> signs(Router router) {
-    return RouterPair.sluice(router).ask("status").get("signs").items();
+  private static List<LenientJson> signs(Router router) {
+    return RouterPair.sluice(router).query("status").get("signs").items();
   }
 
   /** The remedy that a router prints; empty: nothing is wrong. */
@@ -47,15 +47,15 @@ class TwoMastersTest {
     pair.await("both to be MASTER", pair::bothHold);
     pair.await("the cause", () -> remedy(pair.other).startsWith("nft insert rule inet own guard "));
     pair.await("the other one's advice", () -> remedy(pair.preferred).contains("sluice status"));
-    assertThat(RouterPair.sluice(pair.other).verb("why", "instance", RouterConfig.NAME).out())
+    assertThat(RouterPair.sluice(pair.other).runCommand("why", "instance", RouterConfig.NAME).out())
         .contains("table inet own, chain guard");
-    assertThat(RouterPair.sluice(pair.other).verb("doctor").out())
+    assertThat(RouterPair.sluice(pair.other).runCommand("doctor").out())
         .contains("nft insert rule inet own guard")
         .doesNotContain("lets them pass");
 
     pair.other.host().exec("sh", "-c", remedy(pair.other));
     awaitPeace(pair);
-    assertThat(RouterPair.sluice(pair.other).verb("doctor").out()).contains("lets them pass");
+    assertThat(RouterPair.sluice(pair.other).runCommand("doctor").out()).contains("lets them pass");
   }
 
   @Scenario(SLUICE_SLUICE)

@@ -3,39 +3,48 @@ package dev.sluice.cli.simulate.fabric;
 import dev.sluice.api.ExitCode;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DurationParser;
-import dev.sluice.cli.simulate.Simulation;
+import dev.sluice.cli.simulate.SimulationLauncher;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.sim.preview.Fabric;
-import dev.sluice.sim.preview.FabricRun;
-import dev.sluice.sim.preview.NamedFault;
-import dev.sluice.sim.preview.Outcome;
-import dev.sluice.sim.preview.RandomRuns;
+import dev.sluice.sim.preview.BgpSimulationResult;
+import dev.sluice.sim.preview.BgpSimulationRun;
+import dev.sluice.sim.preview.BgpTopology;
+import dev.sluice.sim.preview.CommandLineFault;
+import dev.sluice.sim.preview.RandomRunSummary;
 import java.io.PrintStream;
 import java.util.List;
 import java.util.SequencedMap;
 import java.util.stream.Collectors;
 
-/** Plays faults, planned or drawn, with the files of directors that announce. */
+/**
+ * Runs {@code sluice simulate} for directors that announce their VIPs as routes, instead of using
+ * VRRP. The <em>fabric</em> is the simulated network of directors, servers and ECMP routers.
+ *
+ * <p>The class runs either the faults on the command line, or with {@code --runs} many runs with
+ * additional random faults. {@link SimulationLauncher} calls it with the loaded files.
+ */
 public final class FabricSimulation {
-  private static final int MOST_RUNS = 1_000_000;
+  private static final int MAX_RUNS = 1_000_000;
 
   private FabricSimulation() {}
 
   /**
-   * Plays them, and prints what came of it.
+   * Runs the simulation and prints the result.
    *
-   * @param files the configuration of each director, with a block {@code announce}
-   * @return 3 when clients go unserved for longer than it takes to notice, though a director could
-   *     serve them; or when a planned run ends with clients that get no answer
+   * @param files the configuration of each director, with an {@code announce} block
+   * @return the exit status, which is 3 if clients go unserved for longer than the detection time
+   *     although a director could serve them, or if a planned run ends with unserved clients
    */
   public static int run(
-      SequencedMap<String, Configuration> files, Simulation.Request request, PrintStream out) {
+      SequencedMap<String, Configuration> files,
+      SimulationLauncher.Request request,
+      PrintStream out) {
     for (String option : List.of("--address", "--loss", "--delay")) {
       if (request.given().contains(option)) {
         throw onlyForVrrp(option);
       }
     }
-    Fabric fabric = Fabric.of(files, DurationParser.nanos("simulate: --detect", request.detect()));
+    BgpTopology fabric =
+        BgpTopology.of(files, DurationParser.nanos("simulate: --detect", request.detect()));
     for (String name : files.keySet()) {
       if (fabric.servers().containsValue(name) || fabric.sites().containsKey(name)) {
         throw CommandException.usage(
@@ -44,23 +53,28 @@ public final class FabricSimulation {
                 + " is the name of a file, and of a site or a server: rename the file");
       }
     }
-    List<NamedFault> faults = FaultPlan.of(fabric, request.items());
+    List<CommandLineFault> faults = FabricFaultParser.of(fabric, request.items());
     if (request.given().contains("--runs")) {
-      return search(fabric, faults, request, out);
+      return runRandomFaults(fabric, faults, request, out);
     }
     long until =
         request.until().isEmpty()
-            ? fabric.longEnough(faults)
+            ? fabric.runDurationNanos(faults)
             : DurationParser.nanos("simulate: --until", request.until());
-    Outcome outcome = FabricRun.play(fabric, faults, request.seed(), until);
+    BgpSimulationResult outcome = BgpSimulationRun.play(fabric, faults, request.seed(), until);
     boolean good = outcome.good();
     out.print(
-        request.json() ? FabricJson.of(fabric, outcome, good) : FabricText.of(fabric, outcome));
+        request.json()
+            ? FabricJsonFormatter.of(fabric, outcome, good)
+            : FabricTextFormatter.of(fabric, outcome));
     return good ? ExitCode.OK : ExitCode.NO;
   }
 
-  private static int search(
-      Fabric fabric, List<NamedFault> faults, Simulation.Request request, PrintStream out) {
+  private static int runRandomFaults(
+      BgpTopology fabric,
+      List<CommandLineFault> faults,
+      SimulationLauncher.Request request,
+      PrintStream out) {
     for (String option : List.of("--until", "--start")) {
       if (request.given().contains(option)) {
         throw CommandException.usage(
@@ -72,20 +86,20 @@ public final class FabricSimulation {
     }
     String word = request.runs();
     int runs = word.matches("\\d{1,7}") ? Integer.parseInt(word) : 0;
-    if (runs < 1 || runs > MOST_RUNS) {
+    if (runs < 1 || runs > MAX_RUNS) {
       throw CommandException.usage(
-          "simulate: --runs '" + word + "': expected a number from 1 to " + MOST_RUNS);
+          "simulate: --runs '" + word + "': expected a number from 1 to " + MAX_RUNS);
     }
-    RandomRuns search = RandomRuns.of(fabric, faults, request.seed(), runs);
-    String always =
+    RandomRunSummary search = RandomRunSummary.of(fabric, faults, request.seed(), runs);
+    String commonOptions =
         (request.given().contains("--detect") ? " --detect " + request.detect() : "")
             + request.items().stream()
                 .map(item -> " " + item.option() + " " + item.text())
                 .collect(Collectors.joining());
     out.print(
         request.json()
-            ? FabricJson.of(fabric, search, always)
-            : FabricText.of(fabric, search, always));
+            ? FabricJsonFormatter.of(fabric, search, commonOptions)
+            : FabricTextFormatter.of(fabric, search, commonOptions));
     return search.examples().isEmpty() ? ExitCode.OK : ExitCode.NO;
   }
 

@@ -1,4 +1,8 @@
-/** The options and the output of {@code sluice simulate} for announced addresses. */
+/**
+ * The part of {@code sluice simulate} for directors that announce their VIPs as routes. {@link
+ * FabricFaultParser} parses the faults, {@link FabricSimulation} runs the simulator, and {@link
+ * FabricTextFormatter} or {@link FabricJsonFormatter} prints the result.
+ */
 @NullMarked
 package dev.sluice.cli.simulate.fabric;
 

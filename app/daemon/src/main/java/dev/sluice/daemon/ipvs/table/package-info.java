@@ -1,4 +1,8 @@
-/** The tables that ipvsadm works on: its own rules as an immutable value, and the kernel's. */
+/**
+ * Gives ipvsadm access to the table of the kernel's IPVS. {@link KernelIpvsRuleTable} lists and
+ * changes that table, and {@code KernelIpvsRecordConverter} converts between ipvsadm's records and
+ * the kernel's. Both the daemon and the command line use this package.
+ */
 @NullMarked
 package dev.sluice.daemon.ipvs.table;
 

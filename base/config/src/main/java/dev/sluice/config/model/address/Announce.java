@@ -7,13 +7,14 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * {@code announce}: virtual addresses that a routing daemon tells the routers of, so that several
- * directors carry them at once.
+ * The {@code announce} block: VIPs that a routing daemon (BIRD or FRR) advertises to the routers,
+ * so that several directors can serve them at once.
  *
- * @param controlSocket where the routing daemon is asked what it exports
- * @param holdUp how long the conditions must have held before an address is announced
- * @param vipLeaseSeconds after so long the kernel takes back the addresses of a dead daemon
- * @param quorumOfAll whether every service of an address needs its quorum, and not just one
+ * @param controlSocket the socket on which sluice queries the routing daemon for its exported
+ *     routes
+ * @param holdUp how long the conditions must be met before an address is announced
+ * @param vipLeaseSeconds the time after which the kernel removes the addresses of a dead daemon
+ * @param quorumOfAll whether all services of an address need their quorum, instead of just one
  */
 public record Announce(
     List<Address> addresses,
@@ -26,15 +27,16 @@ public record Announce(
     addresses = List.copyOf(addresses);
   }
 
-  /** The same with other addresses. */
+  /** Returns a copy with the given addresses. */
   public Announce withAddresses(List<Address> others) {
     return new Announce(others, routingDaemon, controlSocket, holdUp, vipLeaseSeconds, quorumOfAll);
   }
 
   /**
-   * One address.
+   * An announced address.
    *
-   * @param backup routers shall use this director only while no other one announces it as up
+   * @param backup whether routers should use this director only while no other director announces
+   *     the address as up
    */
   public record Address(InetAddress address, boolean backup) {}
 
@@ -50,12 +52,12 @@ public record Announce(
     }
 
     /** Where the packages of distributions have its control socket. */
-    public Path usualSocket() {
+    public Path defaultSocket() {
       return Path.of(socket);
     }
 
-    /** As the configuration writes it. */
-    public String word() {
+    /** Returns the spelling in the configuration file. */
+    public String keyword() {
       return name().toLowerCase(Locale.ROOT);
     }
   }

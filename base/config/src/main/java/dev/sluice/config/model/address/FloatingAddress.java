@@ -11,13 +11,15 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code floating_address}: an address that a provider moves by an API call.
+ * A {@code floating_address} block: a cloud provider's address that sluice moves to the VRRP master
+ * through the provider's API.
  *
- * @param instance the VRRP instance whose master is to hold it
- * @param device the interface on which that instance puts it; null: it does not have it
- * @param serverId this director's ID at the provider; null: its metadata service knows
- * @param peerIds the IDs of the other directors; empty: they are not known
- * @param interval between two questions to the provider, while nothing happens
+ * @param instance the VRRP instance whose master should own the address
+ * @param device the interface on which the instance configures the address, or null if it does not
+ * @param serverId this director's ID at the provider, or null to ask the provider's metadata
+ *     service
+ * @param peerIds the IDs of the other directors; empty if they are unknown
+ * @param interval the time between two polls of the provider while nothing changes
  * @param switchoverWait how long a former master waits for the provider to move the address
  */
 public record FloatingAddress(
@@ -34,7 +36,10 @@ public record FloatingAddress(
     peerIds = List.copyOf(peerIds);
   }
 
-  /** Blocks with the same account share a rate limit, and the provider's answers. */
+  /**
+   * A provider account. Addresses with the same account share one rate limit and the provider's
+   * responses.
+   */
   public record Account(
       String provider,
       @Nullable URI endpoint,
@@ -43,14 +48,18 @@ public record FloatingAddress(
       @Nullable Proxy proxy) {}
 
   /**
-   * The HTTP proxy that leads to the API.
+   * The HTTP proxy through which the provider's API is reached.
    *
-   * @param url {@code http://HOST:PORT}
-   * @param loginFile holds {@code USER:PASSWORD}; null: the proxy needs no login
+   * @param url the proxy, as {@code http://HOST:PORT}
+   * @param loginFile the file that contains {@code USER:PASSWORD}, or null if the proxy needs no
+   *     login
    */
   public record Proxy(URI url, @Nullable Path loginFile) {}
 
-  /** Its account. Nothing is known of a command's, so each has its own. */
+  /**
+   * Returns the provider account of this address. With the provider {@code command} the account is
+   * unknown, so each such address gets its own.
+   */
   public Account account() {
     String name =
         switch (provider) {
@@ -81,19 +90,20 @@ public record FloatingAddress(
       };
     }
 
-    /** As the configuration writes it. */
-    public String word() {
+    /** Returns the spelling in the configuration file. */
+    public String keyword() {
       return name().toLowerCase(Locale.ROOT);
     }
   }
 
   /**
-   * How the provider is reached. What is null or empty has its default, or does not apply.
+   * The settings for reaching the provider. A null or empty component has its default value or does
+   * not apply.
    *
-   * @param endpoint the base of the API
-   * @param proxy null: the environment decides
-   * @param metadata the base of the metadata service
-   * @param privateAddress to which an Elastic IP leads
+   * @param endpoint the base URL of the API
+   * @param proxy the HTTP proxy, or null to take it from the environment
+   * @param metadata the base URL of the metadata service
+   * @param privateAddress the private address with which an Elastic IP is associated
    */
   public record Access(
       @Nullable Path tokenFile,

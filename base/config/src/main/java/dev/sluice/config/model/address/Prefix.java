@@ -3,8 +3,8 @@ package dev.sluice.config.model.address;
 import java.net.InetAddress;
 
 /**
- * An address range of a route or rule.
+ * An IP prefix in a route or a routing rule.
  *
- * @param length leading bits that count
+ * @param length the prefix length in bits
  */
 public record Prefix(InetAddress address, int length) {}

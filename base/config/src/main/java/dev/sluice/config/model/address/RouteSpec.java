@@ -6,16 +6,18 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A line of {@code virtual_routes} or {@code static_routes}.
+ * A route: one line of {@code virtual_routes} or {@code static_routes}.
  *
- * @param type iproute2's word: {@code unicast}, {@code blackhole}
- * @param source the address to send from; null: the kernel's choice
- * @param protocol the kernel's number of the route's owner
- * @param scope the kernel's number; 0: by the type
- * @param metrics iproute2's words and values: mtu, advmss …; "lock" stands before a locked value
+ * @param type the route type in iproute2's syntax, such as {@code unicast} or {@code blackhole}
+ * @param source the preferred source address, or null to let the kernel choose
+ * @param protocol the kernel's routing protocol number, which identifies the route's owner
+ * @param scope the kernel's scope number, or 0 to derive it from the type
+ * @param metrics options such as mtu and advmss in iproute2's syntax; "lock" precedes a locked
+ *     value
  * @param insertion {@code add}, {@code prepend} or {@code append}
- * @param tracked false with {@code no_track}: its removal by others is ignored
- * @param trackGroup of a static route; null: all instances
+ * @param tracked false with {@code no_track}, in which case sluice ignores the route's removal by
+ *     others
+ * @param trackGroup the {@code track_group} of a static route, or null for all instances
  */
 public record RouteSpec(
     String type,
@@ -34,13 +36,13 @@ public record RouteSpec(
   }
 
   /**
-   * The values that tell one route from another in the kernel.
+   * The values by which the kernel distinguishes routes.
    *
    * @param ipVersion 4 or 6
-   * @param table the kernel's number
-   * @param destination null: the default route
-   * @param from for packets of these senders; null: all
-   * @param metric null: none is given
+   * @param table the number of the routing table
+   * @param destination the destination prefix, or null for the default route
+   * @param from the source prefix, or null for all sources
+   * @param metric the metric, or null if none is configured
    */
   public record Identity(
       int ipVersion,
@@ -51,11 +53,11 @@ public record RouteSpec(
       @Nullable Long metric) {}
 
   /**
-   * One way to go.
+   * One next hop of a route.
    *
-   * @param gateway null: directly
-   * @param device null: the kernel's choice
-   * @param encapsulation iproute2's words behind encap; empty: none
+   * @param gateway the gateway, or null if the destination is directly connected
+   * @param device the outgoing interface, or null to let the kernel choose
+   * @param encapsulation the arguments of iproute2's {@code encap}, or an empty string for none
    */
   public record NextHop(
       @Nullable InetAddress gateway,

@@ -3,14 +3,15 @@ package dev.sluice.config.model.address;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A line of {@code virtual_rules} or {@code static_rules}.
+ * A policy routing rule: one line of {@code virtual_rules} or {@code static_rules}.
  *
  * @param ipVersion 4 or 6
- * @param preference lower is asked first
- * @param realms as written; null: none
- * @param protocol the kernel's number of the rule's owner
- * @param tracked false with {@code no_track}: its removal by others is ignored
- * @param trackGroup of a static rule; null: all instances
+ * @param preference the priority; rules with lower values are evaluated first
+ * @param realms the realms as written, or null for none
+ * @param protocol the kernel's routing protocol number, which identifies the rule's owner
+ * @param tracked false with {@code no_track}, in which case sluice ignores the rule's removal by
+ *     others
+ * @param trackGroup the {@code track_group} of a static rule, or null for all instances
  */
 public record RuleSpec(
     int ipVersion,
@@ -24,10 +25,10 @@ public record RuleSpec(
     @Nullable String trackGroup) {
 
   /**
-   * Which packets the rule is for; null: not compared.
+   * The packets that the rule matches. A null component matches every packet.
    *
-   * @param not all packets but these
-   * @param uidRange as written
+   * @param not whether the match is inverted
+   * @param uidRange the range of user IDs as written
    */
   public record Selector(
       boolean not,
@@ -48,13 +49,17 @@ public record RuleSpec(
   public record Mark(long value, @Nullable Long mask) {}
 
   /**
-   * Where packets come in and leave; null: not compared.
+   * The incoming and outgoing interfaces to match. A null component matches any interface.
    *
-   * @param l3mdev the VRF of the packet's interface decides, by its table
+   * @param l3mdev whether the rule uses the table of the VRF to which the packet's interface
+   *     belongs
    */
   public record Devices(@Nullable String in, @Nullable String out, boolean l3mdev) {}
 
-  /** A transport protocol and its ports or ranges, as written; null: not compared. */
+  /**
+   * The transport protocol and the ports or port ranges to match, as written. A null component
+   * matches any value.
+   */
   public record Ports(
       @Nullable String protocol, @Nullable String source, @Nullable String destination) {}
 
@@ -71,10 +76,10 @@ public record RuleSpec(
   }
 
   /**
-   * Routes of the table that do not count; null: all do.
+   * The lookup results that the rule rejects. A null component rejects nothing.
    *
-   * @param prefixLength of this length and shorter
-   * @param interfaceGroup over interfaces of this group
+   * @param prefixLength routes with this prefix length or a shorter one are rejected
+   * @param interfaceGroup routes through interfaces of this group are rejected
    */
   public record Suppression(@Nullable Long prefixLength, @Nullable String interfaceGroup) {}
 }

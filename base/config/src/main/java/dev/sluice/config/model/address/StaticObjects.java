@@ -13,7 +13,6 @@ public record StaticObjects(
     rules = List.copyOf(rules);
   }
 
-  /** Nothing. */
   public static StaticObjects none() {
     return NONE;
   }

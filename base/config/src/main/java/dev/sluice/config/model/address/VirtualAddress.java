@@ -5,13 +5,15 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A line of {@code virtual_ipaddress} or {@code static_ipaddress}.
+ * An address that sluice configures on an interface: one line of {@code virtual_ipaddress} or
+ * {@code static_ipaddress}.
  *
- * @param device null: the instance's interface
- * @param broadcast null: none
- * @param scope the kernel's number: 0 global, 200 site, 253 link, 254 host
- * @param preferredLifetime null: keepalived's, zero for an IPv6 host address, else for ever
- * @param trackGroup of a static address; null: all instances
+ * @param device the interface, or null for the VRRP instance's interface
+ * @param broadcast the broadcast address, or null for none
+ * @param scope the kernel's scope: 0 global, 200 site, 253 link, 254 host
+ * @param preferredLifetime null for keepalived's default, which is zero for an IPv6 host address
+ *     and otherwise unlimited
+ * @param trackGroup the {@code track_group} of a static address, or null for all instances
  */
 public record VirtualAddress(
     InetAddress address,
@@ -25,10 +27,10 @@ public record VirtualAddress(
     @Nullable Duration preferredLifetime,
     @Nullable String trackGroup) {
 
-  /** An address of which nothing else is said. */
+  /** Returns an address with default options. */
   public static VirtualAddress of(InetAddress address, int prefixLength) {
     return new VirtualAddress(
-        address, prefixLength, Peer.none(), null, null, null, 0, Flags.standard(), null, null);
+        address, prefixLength, Peer.none(), null, null, null, 0, Flags.defaults(), null, null);
   }
 
   /** This address on a device. */
@@ -109,11 +111,13 @@ public record VirtualAddress(
   }
 
   /**
-   * How it is set and kept.
+   * The flags with which the address is configured and monitored.
    *
-   * @param tracked false with {@code no_track}: its removal by others is ignored
-   * @param useVmac it goes on a macvlan of its device
-   * @param lowPriority it gets a metric, so that FRR prefers the same address on another device
+   * @param tracked false with {@code no_track}, in which case sluice ignores the address's removal
+   *     by others
+   * @param useVmac whether the address is put on a macvlan of its device
+   * @param lowPriority whether the address gets a metric, so that FRR prefers the same address on
+   *     another device
    */
   public record Flags(
       boolean noPrefixRoute,
@@ -124,12 +128,12 @@ public record VirtualAddress(
       boolean tracked,
       boolean useVmac,
       boolean lowPriority) {
-    private static final Flags STANDARD =
+    private static final Flags DEFAULTS =
         new Flags(false, false, false, false, false, true, false, false);
 
-    /** Tracked, and nothing else. */
-    public static Flags standard() {
-      return STANDARD;
+    /** Returns the default flags, in which only {@code tracked} is set. */
+    public static Flags defaults() {
+      return DEFAULTS;
     }
   }
 }

@@ -1,4 +1,7 @@
 package dev.sluice.config.model.check;
 
-/** {@code BFD_CHECK}: a BFD session is up. {@code pace} has no effect: the session has its own. */
+/**
+ * A {@code BFD_CHECK} block: a health check that passes while the named BFD session is up. {@code
+ * pace} has no effect, because the session has its own timers.
+ */
 public record BfdCheck(String bfdInstance, Checker.Pace pace) {}

@@ -12,7 +12,11 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** A health check, all inherited values resolved. */
+/**
+ * The configuration of one health check, with all inherited values resolved. There is one record
+ * for each kind of check block, such as {@link Tcp} for {@code TCP_CHECK}. The records only hold
+ * settings; the module {@code check} runs the checks.
+ */
 public sealed interface Checker {
   /** The interval of the check, its retries and what follows a failure. */
   Pace pace();
@@ -33,7 +37,10 @@ public sealed interface Checker {
     };
   }
 
-  /** How long a try waits for a connection, an answer or a script; zero for a file. */
+  /**
+   * Returns how long an attempt waits for a connection, a response or a script. A file check
+   * returns zero.
+   */
   default Duration timeout() {
     return switch (this) {
       case Tcp c -> c.connection.timeout;
@@ -49,7 +56,7 @@ public sealed interface Checker {
     };
   }
 
-  /** The same check with other connections. */
+  /** Returns a copy of this check with the function applied to each of its connections. */
   default Checker withConnections(UnaryOperator<Connection> change) {
     return switch (this) {
       case Tcp c ->
@@ -99,12 +106,18 @@ public sealed interface Checker {
         || toleratesClosedPort();
   }
 
-  /** Whether it only brings a {@link WeightReport}, and says nothing about the server's health. */
+  /**
+   * Returns whether this is an agent check, which yields only a {@link WeightReport} and no pass or
+   * fail result.
+   */
   default boolean isAgent() {
     return this instanceof Agent;
   }
 
-  /** Whom it asks for a {@link WeightReport}, in words; null: nobody. */
+  /**
+   * Returns a description of the agent or HTTP header from which this check gets a {@link
+   * WeightReport}, or null if it gets none.
+   */
   default @Nullable String reporter() {
     if (this instanceof Agent agent) {
       return keyword() + " " + Addresses.endpoint(agent.connection.address, agent.connection.port);
@@ -126,7 +139,10 @@ public sealed interface Checker {
     return this instanceof Udp udp && udp.advisory != Advisory.OFF;
   }
 
-  /** Where all its tries open a TCP connection to; null: there is no such place. */
+  /**
+   * Returns the one TCP endpoint to which every attempt connects, or null if there is no single
+   * such endpoint.
+   */
   default @Nullable Connection tcpTarget() {
     return switch (this) {
       case Tcp tcp -> tcp.connection;
@@ -139,14 +155,15 @@ public sealed interface Checker {
   }
 
   /**
-   * When a check runs and how many failures count.
+   * The schedule and the retry policy of a check.
    *
-   * @param delayLoop between two rounds
-   * @param retry further tries after the first failure before the checker is down
-   * @param warmup the first round starts at a random moment within it
-   * @param alpha down until the first success
-   * @param logAllFailures log each failed try, not only the one that takes the server down
-   * @param rhythm null: keepalived's, one success brings the server back
+   * @param delayLoop the interval between two rounds
+   * @param retry the number of retries after the first failure, before the check counts as down
+   * @param warmup the period within which the first round starts at a random time
+   * @param alpha whether the check counts as down until its first success
+   * @param logAllFailures whether to log each failed attempt, instead of only the one that takes
+   *     the server down
+   * @param rhythm the recovery policy, or null if one success suffices, as in keepalived
    */
   record Pace(
       Duration delayLoop,
@@ -156,7 +173,10 @@ public sealed interface Checker {
       boolean alpha,
       boolean logAllFailures,
       @Nullable Rhythm rhythm) {
-    /** Only the decisive failure is logged. */
+    /**
+     * Creates a schedule that logs only the failure which takes the server down, and has no
+     * recovery policy.
+     */
     public Pace(
         Duration delayLoop, int retry, Duration delayBeforeRetry, Duration warmup, boolean alpha) {
       this(delayLoop, retry, delayBeforeRetry, warmup, alpha, false, null);
@@ -164,11 +184,11 @@ public sealed interface Checker {
   }
 
   /**
-   * How a checker that is down comes back.
+   * The recovery policy of a check that is down.
    *
-   * @param rise successes in a row that it takes
-   * @param whileRising between two of them; null: delay_loop
-   * @param whileDown between two tries of a server that stays down; null: delay_loop
+   * @param rise the number of consecutive successes that bring the check up
+   * @param whileRising the interval between these successes, or null for delay_loop
+   * @param whileDown the interval while the server stays down, or null for delay_loop
    */
   record Rhythm(
       int rise,
@@ -176,13 +196,14 @@ public sealed interface Checker {
       @SetBy("delay_down") @Nullable Duration whileDown) {}
 
   /**
-   * Where a check connects to.
+   * The target and the socket options of a check's connection.
    *
-   * @param bindAddress null: the kernel's choice
-   * @param bindInterface null: the kernel's choice
-   * @param fwmark 0: none
-   * @param through the virtual address that the packets carry to that host; null: its own
-   * @param tells what that port expects in front of its clients' data
+   * @param bindAddress the source address, or null to let the kernel choose
+   * @param bindInterface the outgoing interface, or null to let the kernel choose
+   * @param fwmark the firewall mark, or 0 for none
+   * @param through the VIP to which the packets for that host are addressed, or null to use the
+   *     host's own address
+   * @param tells the client address header that the port expects before the data
    */
   record Connection(
       @SetBy("connect_ip") InetAddress address,
@@ -194,7 +215,10 @@ public sealed interface Checker {
       @SetBy("connect_timeout") Duration timeout,
       @SetBy("through_vip") @Nullable InetAddress through,
       @SetBy("proxy_protocol") FullNat.ClientAddress tells) {
-    /** What asks the first server will ask the second one; what asks elsewhere still does. */
+    /**
+     * Returns this connection for another real server. The address and the port are each replaced
+     * only if they are those of the original server.
+     */
     public Connection moved(InetAddress from, int fromPort, InetAddress to, int toPort) {
       return new Connection(
           address.equals(from) ? to : address,
@@ -208,7 +232,7 @@ public sealed interface Checker {
           tells);
     }
 
-    /** To the host's own address. */
+    /** Creates a connection directly to the host's own address, without a client address header. */
     public Connection(
         InetAddress address,
         int port,
@@ -231,13 +255,14 @@ public sealed interface Checker {
   }
 
   /**
-   * {@code TCP_CHECK}: a connection can be made.
+   * A {@code TCP_CHECK}, which passes if a connection can be opened.
    *
-   * @param halfOpen a reset answers the server's SYN-ACK, so that its program sees nothing
-   * @param anyAnswer we close our side without a request, and the program has to send something or
-   *     close its side, too
-   * @param virtual with one of these two options at a tracked program: the virtual addresses that
-   *     the program may listen on instead; else empty
+   * @param halfOpen whether the server's SYN-ACK is answered with a reset, so that its application
+   *     sees no connection
+   * @param anyAnswer whether the check closes its side without a request and requires the
+   *     application to send data or close too
+   * @param virtual the VIPs on which a tracked program may listen instead; empty unless the check
+   *     belongs to a tracked program and has one of the two options above
    */
   record Tcp(
       Connection connection,
@@ -250,23 +275,23 @@ public sealed interface Checker {
       virtual = List.copyOf(virtual);
     }
 
-    /** One that awaits no answer. */
+    /** Creates a check that waits for no response. */
     public Tcp(Connection connection, boolean halfOpen, Pace pace) {
       this(connection, halfOpen, pace, false, List.of());
     }
 
-    /** One that completes the handshake. */
+    /** Creates a check that completes the handshake. */
     public Tcp(Connection connection, Pace pace) {
       this(connection, false, pace);
     }
   }
 
   /**
-   * {@code HTTP_GET} and {@code SSL_GET}: every URL passes.
+   * An {@code HTTP_GET} or {@code SSL_GET} check, which passes if every URL passes.
    *
-   * @param tls null: plain TCP
-   * @param virtualHost null: the real server's address and port
-   * @param weightHeader the header of the answers that has a {@link WeightReport}; null: none
+   * @param tls the TLS settings, or null for plain TCP
+   * @param virtualHost the Host header, or null for the real server's address and port
+   * @param weightHeader the response header that carries a {@link WeightReport}, or null for none
    */
   record Http(
       Connection connection,
@@ -282,7 +307,7 @@ public sealed interface Checker {
       urls = List.copyOf(urls);
     }
 
-    /** One without {@code weight_header}. */
+    /** Creates a check without {@code weight_header}. */
     public Http(
         Connection connection,
         Pace pace,
@@ -296,11 +321,11 @@ public sealed interface Checker {
   }
 
   /**
-   * How {@code SSL_GET} speaks TLS.
+   * The TLS settings of an {@code SSL_GET} check.
    *
    * @param sni whether a server name is sent
-   * @param sniName null: the virtual host
-   * @param certificate what we show a server that asks, and whom we trust; null: nothing
+   * @param sniName the server name, or null for the virtual host
+   * @param certificate the client certificate and the trusted authority, or null for neither
    * @param verify whether the server's certificate must be valid
    */
   record Tls(
@@ -329,11 +354,11 @@ public sealed interface Checker {
   /**
    * One {@code url} block.
    *
-   * @param digest null: none; else the MD5 of the body, 32 lower-case hex digits
-   * @param statusCodes the codes that pass
-   * @param virtualHost null: the checker's
-   * @param tlsCompliant the server must end TLS properly
-   * @param ask null: a plain GET, as keepalived's
+   * @param digest the expected MD5 of the body as 32 lowercase hex digits, or null for any body
+   * @param statusCodes the status codes that pass
+   * @param virtualHost the Host header, or null for that of the check
+   * @param tlsCompliant whether the server must shut TLS down properly
+   * @param ask additional request and response options, or null for a plain GET as in keepalived
    */
   record Url(
       String path,
@@ -344,8 +369,8 @@ public sealed interface Checker {
       boolean tlsCompliant,
       @Nullable Ask ask) {
     /**
-     * Among the status codes: a refused connection passes with weight 0, as the host is alive. No
-     * file can ask for it.
+     * A pseudo status code: a refused connection passes with weight 0, because the host is alive. A
+     * configuration file cannot set it.
      */
     public static final int CLOSED_PORT = 0;
 
@@ -373,13 +398,13 @@ public sealed interface Checker {
   }
 
   /**
-   * The parts of an HTTP request and its answer that only sluice knows.
+   * The options of an HTTP request and of its expected response that sluice adds to keepalived's.
    *
-   * @param headers lines {@code NAME: VALUE}
-   * @param body null: none
-   * @param contains what the answer's body must hold; null: anything
-   * @param json null: nothing
-   * @param redirects how many are followed, on the same real server
+   * @param headers the request headers, each as {@code NAME: VALUE}
+   * @param body the request body, or null for none
+   * @param contains the text that the response body must contain, or null for any
+   * @param json the value that the JSON response must contain, or null for any
+   * @param redirects the number of redirects to follow on the same real server
    */
   record Ask(
       String method,
@@ -396,7 +421,7 @@ public sealed interface Checker {
   /** A value in the JSON of an answer: {@code $.checks[0].status}. */
   record JsonMatch(String path, String value) {}
 
-  /** A protocol whose servers are greeted. */
+  /** An application protocol that a {@link Greeting} check speaks. */
   enum Application {
     MYSQL,
     POSTGRESQL,
@@ -413,11 +438,12 @@ public sealed interface Checker {
   }
 
   /**
-   * {@code MYSQL_CHECK} and its kin: the server answers as its protocol wants.
+   * An application protocol check such as {@code MYSQL_CHECK}, which passes if the server responds
+   * as its protocol requires.
    *
-   * @param tls over TLS from the first byte
-   * @param serverName for SNI and gRPC's authority; null: none
-   * @param name what is asked for: a database, a gRPC service; null: nothing in particular
+   * @param tls whether the connection uses TLS from the first byte
+   * @param serverName the name for SNI and for gRPC's authority, or null for none
+   * @param name the database or gRPC service to request, or null for none
    */
   record Greeting(
       Application application,
@@ -451,10 +477,12 @@ public sealed interface Checker {
   record Dns(Connection connection, String type, String name, Pace pace) implements Checker {}
 
   /**
-   * {@code UDP_CHECK}: no ICMP error, or a reply that fits.
+   * A {@code UDP_CHECK}, which passes if no ICMP error arrives or, where required, if a matching
+   * reply does.
    *
-   * @param payload null: a text of ours, or an empty datagram if the check is advisory
-   * @param reply what a required reply begins with; null: anything
+   * @param payload the bytes to send, or null for a default text (an empty datagram if the check is
+   *     advisory)
+   * @param reply the prefix of a required reply, or null for any reply
    */
   record Udp(
       Connection connection,
@@ -466,7 +494,7 @@ public sealed interface Checker {
       Advisory advisory,
       Pace pace)
       implements Checker {
-    /** One that is not advisory. */
+    /** Creates a check that is not advisory. */
     public Udp(
         Connection connection,
         @Nullable Bytes payload,
@@ -487,7 +515,10 @@ public sealed interface Checker {
     }
   }
 
-  /** {@code advisory}: failures count only after passes, and never against the last server. */
+  /**
+   * The {@code advisory} option. Failures of an advisory check count only after it has passed, and
+   * never take the last server down.
+   */
   enum Advisory {
     OFF,
     ON,
@@ -506,11 +537,11 @@ public sealed interface Checker {
   record Ping(Connection connection, Pace pace) implements Checker {}
 
   /**
-   * {@code FILE_CHECK}: a number in a file moves the weight.
+   * A {@code FILE_CHECK}, in which a number in a file adjusts the server's weight.
    *
    * @param trackFile the name of the {@code track_file}
-   * @param file its path
-   * @param weight what the number is multiplied with; 0: any number but 0 takes the server down
+   * @param file the path of that file
+   * @param weight the factor for the number; if it is 0, any nonzero number takes the server down
    */
   record FileValue(
       String trackFile,
@@ -531,7 +562,7 @@ public sealed interface Checker {
       return HexFormat.of().parseHex(pattern.replace('X', '0').replace('x', '0'));
     }
 
-    /** Whether a reply begins so, as far as it goes. */
+    /** Returns whether a reply matches the pattern over the length of the shorter of the two. */
     public boolean fits(byte[] reply) {
       for (int i = 0; i < Math.min(pattern.length(), 2 * reply.length); i++) {
         char wanted = pattern.charAt(i);

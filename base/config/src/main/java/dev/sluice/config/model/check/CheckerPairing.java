@@ -4,17 +4,18 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Pairs the checkers of a real server's old configuration with those of the new one. The checks and
- * the pools both carry state across a reload and must agree, hence one place.
+ * Matches a real server's health checks before a reload with those after it, so that each check
+ * keeps its state. The code that runs the checks and the server pools both carry state across a
+ * reload and must agree, so both use this class.
  */
 public final class CheckerPairing {
   private CheckerPairing() {}
 
   /**
-   * For each new checker the index of the old one whose state it takes over, or -1 when it starts
-   * afresh. An equal definition comes first, wherever it stood; what is left pairs with the changed
-   * definition at the same place, then with one of the same kind. An agent has no verdict, so it
-   * never pairs with a health check.
+   * Returns, for each new check, the index of the old check whose state it inherits, or -1 if there
+   * is none. Equal definitions are paired first, at any index. The remaining checks are paired by
+   * index, and then by kind. An agent check has no pass or fail result, so it is never paired with
+   * a health check.
    */
   public static int[] pair(List<Checker> before, List<Checker> after) {
     int[] from = new int[after.size()];

@@ -2,7 +2,11 @@ package dev.sluice.config.model.check;
 
 import org.jspecify.annotations.Nullable;
 
-/** {@code SSL}: what SSL_GET shows the server; null where nothing is written. */
+/**
+ * The {@code SSL} block: the files of the client certificate, its key and the certificate authority
+ * that {@code SSL_GET} checks use, and the key's password. A component is null if it is not
+ * configured.
+ */
 public record ClientCertificate(
     @Nullable String password,
     @Nullable String authority,

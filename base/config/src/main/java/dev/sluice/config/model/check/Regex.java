@@ -3,11 +3,12 @@ package dev.sluice.config.model.check;
 import java.util.List;
 
 /**
- * A regular expression for a page's body.
+ * A regular expression that an HTTP check applies to the response body.
  *
- * @param options PCRE2's words: caseless, multiline …
- * @param noMatch the body must not match
- * @param maxOffset where the match must have begun; {@link Integer#MAX_VALUE}: anywhere
+ * @param options the names of PCRE2 options, such as caseless and multiline
+ * @param noMatch whether the body must not match
+ * @param maxOffset the last offset at which a match may begin, or {@link Integer#MAX_VALUE} for no
+ *     limit
  */
 public record Regex(
     String pattern, List<String> options, boolean noMatch, int minOffset, int maxOffset) {

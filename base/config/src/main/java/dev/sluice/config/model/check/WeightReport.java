@@ -5,18 +5,21 @@ import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a server says of itself, through an agent or a header. As in HAProxy, the three parts are
- * independent, and each is null until the server has named it. See
- * docs/how-to/health-checks.md#answers.
+ * The weight, administrative state and health that a real server reports about itself, through an
+ * agent check or an HTTP header. As in HAProxy, the three parts are independent, and each is null
+ * until the server has reported it. See docs/how-to/health-checks.md#answers.
  */
 public record WeightReport(@Nullable Weight weight, @Nullable Mode mode, @Nullable Boolean down) {
   /** The server has said nothing. */
   public static final WeightReport NONE = new WeightReport(null, null, null);
 
   /** HAProxy's highest weight. */
-  public static final int MOST_WEIGHT = 256;
+  public static final int MAX_WEIGHT = 256;
 
-  /** Ends the source of a weight if the server wants no clients; the commands look for it. */
+  /**
+   * The suffix of a weight's explanation when the server wants no clients but still gets them.
+   * Commands search for this text.
+   */
   public static final String SPARED = "but no other server can take its clients";
 
   /** A weight, or a percentage of the configured one. */
@@ -29,7 +32,7 @@ public record WeightReport(@Nullable Weight weight, @Nullable Mode mode, @Nullab
     MAINT
   }
 
-  /** Why a server wants no new clients, from the mildest reason to the gravest. */
+  /** Why a server wants no new clients, in increasing order of severity. */
   public enum Withdrawal {
     NONE,
     ZERO_WEIGHT,
@@ -43,7 +46,7 @@ public record WeightReport(@Nullable Weight weight, @Nullable Mode mode, @Nullab
     return weight == null && mode == null && down == null;
   }
 
-  /** This report, with the parts that it lacks from an earlier one. */
+  /** Returns this report with its missing parts taken from an earlier report. */
   public WeightReport after(WeightReport earlier) {
     return new WeightReport(
         weight != null ? weight : earlier.weight,
@@ -52,16 +55,16 @@ public record WeightReport(@Nullable Weight weight, @Nullable Mode mode, @Nullab
   }
 
   /** Whether it says {@code drain} or {@code maint}. */
-  public boolean announcesWork() {
+  public boolean requestsDrainOrMaintenance() {
     return mode != null && mode != Mode.READY;
   }
 
-  /** Its gravest reason against new clients. */
+  /** Returns the most severe reason in this report for sending the server no new clients. */
   public Withdrawal withdrawal() {
     if (down != null && down) {
       return Withdrawal.DOWN;
     }
-    if (announcesWork()) {
+    if (requestsDrainOrMaintenance()) {
       return mode == Mode.MAINT ? Withdrawal.MAINT : Withdrawal.DRAIN;
     }
     return weight != null && weight.value == 0 ? Withdrawal.ZERO_WEIGHT : Withdrawal.NONE;
@@ -78,7 +81,7 @@ public record WeightReport(@Nullable Weight weight, @Nullable Mode mode, @Nullab
       return base;
     }
     return weight.percent
-        ? Math.clamp((long) base * weight.value / 100, 1, Math.max(base, MOST_WEIGHT))
+        ? Math.clamp((long) base * weight.value / 100, 1, Math.max(base, MAX_WEIGHT))
         : weight.value;
   }
 

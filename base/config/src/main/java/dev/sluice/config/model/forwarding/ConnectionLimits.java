@@ -8,20 +8,23 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Time limits of a virtual server's connections, and limits for its clients.
+ * The connection settings of a virtual server: idle timeouts, client access lists, rate limits, SYN
+ * proxy, draining and logging.
  *
- * @param tcpSeconds how long an established connection outlives its last packet; 0: as all others
- * @param tcpFinSeconds the same after a FIN
- * @param udpSeconds the same of UDP
- * @param lostServer what becomes of connections whose server was removed
- * @param allow only these clients are answered; empty: everybody
- * @param deny but not these; the longest prefix that fits decides
- * @param newConnections the most in a second, further ones are dropped; 0: no limit
- * @param newConnectionsPerClient the same of one IPv4 address or IPv6 /64
- * @param synProxy whether clients answer the director before their server hears of them
+ * @param tcpSeconds the idle timeout of an established TCP connection, or 0 for the global value
+ * @param tcpFinSeconds the idle timeout after a FIN, or 0 for the global value
+ * @param udpSeconds the idle timeout of a UDP flow, or 0 for the global value
+ * @param lostServer what happens to connections whose server was removed
+ * @param allow the client networks that are served; empty for all
+ * @param deny the client networks that are refused; the longest matching prefix of both lists
+ *     decides
+ * @param newConnections the maximum number of new connections per second, above which they are
+ *     dropped; 0 for no limit
+ * @param newConnectionsPerClient the same limit for one IPv4 address or IPv6 /64
+ * @param synProxy whether the director completes the client's handshake before it contacts a server
  * @param drain which connections a drain waits for
- * @param redispatch whether failed handshakes go to another server, and trigger checks
- * @param connectionLog gets a line for each new connection; null: none
+ * @param redispatch whether a failed handshake moves to another server and triggers health checks
+ * @param connectionLog the file that gets a line for each new connection, or null for none
  */
 public record ConnectionLimits(
     @SetBy("timeout_tcp") int tcpSeconds,
@@ -47,7 +50,7 @@ public record ConnectionLimits(
           0,
           0,
           SynProxy.OFF,
-          Drain.STANDARD,
+          Drain.DEFAULT,
           false,
           null);
 
@@ -56,16 +59,17 @@ public record ConnectionLimits(
     deny = List.copyOf(deny);
   }
 
-  /** Nothing is written. */
+  /** Returns the settings of a service that configures none of these keywords. */
   public static ConnectionLimits none() {
     return NONE;
   }
 
   /**
-   * {@code syn_proxy}.
+   * The {@code syn_proxy} setting.
    *
-   * @param wanted always, or at times
-   * @param above only while more handshakes than these a second stay half open; 0: always
+   * @param wanted whether the SYN proxy is enabled, permanently or under load
+   * @param above the number of half-open handshakes per second above which the proxy is active, or
+   *     0 for always
    */
   public record SynProxy(boolean wanted, int above) {
     public static final SynProxy OFF = new SynProxy(false, 0);
@@ -84,35 +88,36 @@ public record ConnectionLimits(
   }
 
   /**
-   * {@code drain_idle} and {@code drain_udp}.
+   * The {@code drain_idle} and {@code drain_udp} settings.
    *
-   * @param idleSeconds a drained server without a packet for so long counts as empty
-   * @param udp UDP flows stay with a drained server
+   * @param idleSeconds the time without packets after which a drained server counts as empty
+   * @param udp whether UDP flows stay with a drained server
    */
   public record Drain(@SetBy("drain_idle") int idleSeconds, @SetBy("drain_udp") boolean udp) {
-    public static final Drain STANDARD = new Drain(60, false);
+    public static final Drain DEFAULT = new Drain(60, false);
   }
 
   /** {@code lost_server}. */
   public enum LostServer {
-    /** As {@code expire_nodest_conn} says. */
+    /** The default, which follows {@code expire_nodest_conn}. */
     STANDARD,
     /**
-     * The same, and idle clients are reset too. But a server that is down only because its service
-     * port refuses keeps its established connections, unless the scheduler is {@code fo}.
+     * Like the default, but idle clients are reset too. A server that is down only because its
+     * service port refuses connections keeps its established ones, unless the scheduler is {@code
+     * fo}.
      */
     GRACEFUL,
     /** Packets are dropped until the entry expires: the kernel's default. */
     DROP,
     /** The client is reset. */
     RESET,
-    /** Another server gets the packet, which resets it, or goes on with it where it can. */
+    /** The packet goes to another server, which resets the connection or continues it if it can. */
     RESCHEDULE
   }
 
   /** Addresses that agree in their leading bits. */
   public record Net(InetAddress address, int bits) {
-    /** The network of this length that has an address. */
+    /** Returns the network with this prefix length that contains the address. */
     public static Net around(InetAddress member, int bits) {
       byte[] bytes = member.getAddress();
       for (int i = 0; i < bytes.length; i++) {
@@ -127,12 +132,13 @@ public record ConnectionLimits(
     }
 
     /** Whether an address is in it. */
-    public boolean contains(InetAddress one) {
-      byte[] ours = address.getAddress();
-      byte[] its = one.getAddress();
-      boolean same = ours.length == its.length;
+    public boolean contains(InetAddress candidate) {
+      byte[] networkBytes = address.getAddress();
+      byte[] candidateBytes = candidate.getAddress();
+      boolean same = networkBytes.length == candidateBytes.length;
       for (int i = 0; same && 8 * i < bits; i++) {
-        same = ((ours[i] ^ its[i]) & 0xff) >> Math.max(0, 8 * (i + 1) - bits) == 0;
+        same =
+            ((networkBytes[i] ^ candidateBytes[i]) & 0xff) >> Math.max(0, 8 * (i + 1) - bits) == 0;
       }
       return same;
     }

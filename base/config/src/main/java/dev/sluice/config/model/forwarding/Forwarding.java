@@ -3,10 +3,10 @@ package dev.sluice.config.model.forwarding;
 import dev.sluice.config.model.keyword.SetBy;
 
 /**
- * The way of packets to a real server.
+ * How packets are forwarded to a real server: the forwarding method and its options.
  *
- * @param tunnel with method TUN
- * @param fullNat with method FULLNAT
+ * @param tunnel the encapsulation, used with the method TUN
+ * @param fullNat the full NAT options, used with the method FULLNAT
  */
 public record Forwarding(
     @SetBy("lb_kind") ForwardingMethod method, @SetBy("lb_kind") Tunnel tunnel, FullNat fullNat) {
@@ -19,14 +19,14 @@ public record Forwarding(
     this(method, tunnel, FullNat.PLAIN);
   }
 
-  /** By full NAT. */
+  /** Returns full NAT forwarding with the given options. */
   public static Forwarding by(FullNat fullNat) {
     return fullNat.equals(FullNat.PLAIN)
         ? FULLNAT
         : new Forwarding(ForwardingMethod.FULLNAT, Tunnel.ipip(), fullNat);
   }
 
-  /** By a method with its usual tunnel; one object for all servers. */
+  /** Returns the shared instance for a method with default options. */
   public static Forwarding by(ForwardingMethod method) {
     return switch (method) {
       case DR -> DR;
@@ -36,7 +36,7 @@ public record Forwarding(
     };
   }
 
-  /** By a method with this tunnel. */
+  /** Returns forwarding by a method with the given tunnel. */
   public static Forwarding by(ForwardingMethod method, Tunnel tunnel) {
     return tunnel.equals(Tunnel.ipip()) ? by(method) : new Forwarding(method, tunnel);
   }

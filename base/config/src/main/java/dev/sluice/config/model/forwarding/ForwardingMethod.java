@@ -2,16 +2,16 @@ package dev.sluice.config.model.forwarding;
 
 /** {@code lb_kind}: how a packet reaches the real server. */
 public enum ForwardingMethod {
-  /** Direct routing: only the frame's addresses change. */
+  /** Direct routing, in which only the frame's MAC addresses change. */
   DR,
   /** The destination is rewritten; replies come back through the director. */
   NAT,
-  /** Encapsulated towards the real server. */
+  /** Tunneling, in which the packet is encapsulated and sent to the real server. */
   TUN,
-  /** Source and destination are rewritten. */
+  /** Full NAT, in which both the source and the destination are rewritten. */
   FULLNAT;
 
-  /** The word for it in a configuration. */
+  /** Returns the spelling in the configuration file. */
   public String keyword() {
     return this == FULLNAT ? "FNAT" : name();
   }

@@ -5,18 +5,20 @@ import java.net.InetAddress;
 import java.util.List;
 
 /**
- * What a real server with {@code lb_kind FNAT} sees of its clients.
+ * The options of full NAT ({@code lb_kind FNAT}), in which the director rewrites the source address
+ * as well as the destination address.
  *
- * @param localAddresses from which it gets their packets; empty: a virtual address on the way
- *     there, failing that the director's own
- * @param tells how it learns who the client is
- * @param trusted clients that say themselves for whom they ask, by the PROXY protocol
+ * @param localAddresses the source addresses for packets to the server; if empty, a VIP on the way
+ *     to the server is used, or else the director's own address
+ * @param tells the client address header, which passes the client's address to the server
+ * @param trusted the clients that may supply the original client's address themselves, by the PROXY
+ *     protocol
  */
 public record FullNat(
     @SetBy("local_address") List<InetAddress> localAddresses,
     @SetBy("proxy_protocol") ClientAddress tells,
     @SetBy("proxy_protocol_from") List<ConnectionLimits.Net> trusted) {
-  /** Nothing is said. */
+  /** The default options. */
   public static final FullNat PLAIN = new FullNat(List.of(), ClientAddress.HIDDEN);
 
   /** The warning that belongs in every message that proposes full NAT. */
@@ -28,14 +30,14 @@ public record FullNat(
     trusted = List.copyOf(trusted);
   }
 
-  /** Nobody is trusted. */
+  /** Creates options that accept the PROXY protocol from no client. */
   public FullNat(List<InetAddress> localAddresses, ClientAddress tells) {
     this(localAddresses, tells, List.of());
   }
 
   /** How a server learns its client's address and port. */
   public enum ClientAddress {
-    /** It does not. */
+    /** The server does not learn the client's address. */
     HIDDEN,
     /** TCP option 254, as Alibaba's LVS and DPVS write it. */
     TOA,

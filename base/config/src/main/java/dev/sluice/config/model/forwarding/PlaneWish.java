@@ -1,6 +1,9 @@
 package dev.sluice.config.model.forwarding;
 
-/** {@code lvs_plane}: what is to forward the packets of virtual servers. */
+/**
+ * The data plane that {@code lvs_plane} requests: sluice's eBPF programs ({@code XDP}), the
+ * kernel's IPVS, or an automatic choice.
+ */
 public enum PlaneWish {
   /** sluice's own programs, and the kernel's IPVS where BPF is missing, too old or forbidden. */
   AUTO,

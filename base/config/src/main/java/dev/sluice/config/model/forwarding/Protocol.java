@@ -13,9 +13,9 @@ public enum Protocol {
   }
 
   /**
-   * By its number.
+   * Returns the protocol with this IP protocol number.
    *
-   * @throws IllegalArgumentException when it cannot be balanced
+   * @throws IllegalArgumentException if that protocol cannot be balanced
    */
   public static Protocol of(int number) {
     for (Protocol p : values()) {

@@ -1,9 +1,9 @@
 package dev.sluice.config.model.forwarding;
 
 /**
- * The encapsulation of packets to a real server.
+ * The encapsulation of packets to a real server, for the forwarding method TUN.
  *
- * @param port of GUE; else 0
+ * @param port the UDP port for GUE, and 0 for the other types
  */
 public record Tunnel(Type type, int port, Checksum checksum) {
   /** Kind of encapsulation. */

@@ -1,4 +1,8 @@
-/** Packet forwarding: the data plane, protocols, forwarding methods and connection limits. */
+/**
+ * The configuration records for packet forwarding. They describe the choice of data plane, the
+ * transport protocols, the forwarding methods with their tunnel and full NAT options, and a
+ * service's connection limits.
+ */
 @NullMarked
 package dev.sluice.config.model.forwarding;
 

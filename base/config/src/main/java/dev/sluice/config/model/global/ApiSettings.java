@@ -4,20 +4,21 @@ import java.net.InetAddress;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** {@code api}: the addresses at which the daemon answers by HTTP. */
+/** The {@code api} block: the addresses on which the daemon serves its HTTP API. */
 public record ApiSettings(List<Listener> listeners) {
   public ApiSettings {
     listeners = List.copyOf(listeners);
   }
 
   /**
-   * An address with what its block says.
+   * One address on which the API listens, with its options.
    *
-   * @param certificate file of the chain that TLS shows; null: no TLS
-   * @param key file of its key; null: as {@code certificate}
-   * @param plain health and metrics are open without TLS, also outside loopback
-   * @param names by which clients may call this machine, besides its address
-   * @param exporterMetrics the metrics also have the names of keepalived's exporters
+   * @param certificate the file with the TLS certificate chain, or null for no TLS
+   * @param key the file with the private key, or null if the certificate file contains it
+   * @param plain whether health and metrics are served without TLS, even outside loopback
+   * @param names the host names that clients may use besides the address
+   * @param exporterMetrics whether the metrics are also published under the names of keepalived's
+   *     exporters
    */
   public record Listener(
       InetAddress address,
@@ -31,7 +32,10 @@ public record ApiSettings(List<Listener> listeners) {
       names = List.copyOf(names);
     }
 
-    /** Whether it may be opened: by HTTP there, or with TLS, or for health and metrics only. */
+    /**
+     * Returns whether the listener may be opened. It must be on loopback, use TLS, or be declared
+     * {@code plain}, which serves only health and metrics.
+     */
     public boolean permitted() {
       return address.isLoopbackAddress() || certificate != null || plain;
     }

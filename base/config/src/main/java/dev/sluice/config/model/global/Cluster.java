@@ -11,12 +11,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The directors that share one file. The defaults that follow from it are already part of the other
- * records.
+ * The {@code cluster} block: the directors that share one configuration file. The parser has
+ * already applied the defaults that follow from this block to the other records.
  *
- * @param key the file with the key of connection sync
- * @param directors in the order of their default priority within a site, highest first
- * @param self the director that the file was read for; null: none
+ * @param key the key file for connection sync
+ * @param directors the directors in the order of their default priority within a site, highest
+ *     first
+ * @param self the director for which the file was parsed, or null if there is none
  */
 public record Cluster(Path key, List<Director> directors, @Nullable Director self) {
   public static final Path DEFAULT_KEY = Path.of("/etc/sluice/sync.key");
@@ -26,14 +27,17 @@ public record Cluster(Path key, List<Director> directors, @Nullable Director sel
   }
 
   /**
-   * A machine, and a permanent address of its own.
+   * One director of the cluster, with a permanent address of its host.
    *
-   * @param site null: the cluster has no sites
+   * @param site the director's site, or null if the cluster has no sites
    */
   public record Director(String name, InetAddress address, @Nullable String site) {
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,62}");
 
-    /** Whether a director may have this name. Lines for {@code @sluice} apply to all directors. */
+    /**
+     * Returns whether a director may have this name. The name {@code sluice} is reserved, because
+     * lines with the prefix {@code @sluice} apply to all directors.
+     */
     public static boolean isValidName(String name) {
       return NAME.matcher(name).matches() && !name.equals("sluice");
     }
@@ -48,14 +52,17 @@ public record Cluster(Path key, List<Director> directors, @Nullable Director sel
     return directors.stream().map(Director::name).toList();
   }
 
-  /** In the order of their first directors; empty: the cluster has none. */
+  /**
+   * Returns the names of the sites in order of first appearance, or an empty list if the cluster
+   * has none.
+   */
   public List<String> sites() {
     return directors.stream().flatMap(d -> Stream.ofNullable(d.site())).distinct().toList();
   }
 
   /**
-   * The entry of a peer. With {@code peer} lines, connection sync may use another network than the
-   * block, so its name counts, too.
+   * Finds a peer's entry by its address, or else by its name. The name is needed because {@code
+   * peer} lines can put connection sync on a network other than the one in this block.
    */
   public Optional<Director> entryOf(InetAddress address, @Nullable String name) {
     return directors.stream()
@@ -65,15 +72,20 @@ public record Cluster(Path key, List<Director> directors, @Nullable Director sel
   }
 
   /**
-   * Whether a peer is of another site, whose VRRP instances are not ours even if they are equal.
+   * Returns whether a peer belongs to another site. Each site holds its own VRRP elections, so that
+   * peer's instances are separate from the local ones even if their settings are equal.
    */
-  public boolean electsElsewhere(InetAddress address, @Nullable String name) {
-    String own = self == null ? null : self.site();
-    return own != null && entryOf(address, name).filter(e -> !own.equals(e.site())).isPresent();
+  public boolean isInOtherSite(InetAddress address, @Nullable String name) {
+    String localSite = self == null ? null : self.site();
+    return localSite != null
+        && entryOf(address, name).filter(e -> !localSite.equals(e.site())).isPresent();
   }
 
-  /** The directors that elect together with {@link #self}, which is one of them. */
-  public List<Director> election() {
+  /**
+   * Returns the directors that take part in the same VRRP elections as {@link #self}, including
+   * itself.
+   */
+  public List<Director> directorsOfLocalSite() {
     return directors.stream()
         .filter(d -> self == null || Objects.equals(d.site(), self.site()))
         .toList();

@@ -7,14 +7,15 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * {@code connection_sync}: directors that tell each other of their connections.
+ * The {@code connection_sync} block: the settings with which directors copy their connections to
+ * each other, so that the connections survive a failover.
  *
- * @param key the cluster's key file; whether it is there shows when it is read
- * @param peers the other directors: those written, or else the unicast peers of the VRRP instances;
- *     empty: nobody
- * @param port TCP, the same on every director
- * @param syncWait how long an instance waits for the others' connections before it preempts
- * @param shareChanges whether runtime overrides go to the peers, and theirs apply here
+ * @param key the cluster's key file, which need not exist at parse time
+ * @param peers the other directors as configured, or else the unicast peers of the VRRP instances;
+ *     may be empty
+ * @param port the TCP port, which is the same on every director
+ * @param syncWait how long an instance waits for the peers' connections before it preempts
+ * @param shareChanges whether runtime overrides are exchanged with the peers
  */
 public record ConnectionSync(
     Path key,
@@ -26,7 +27,7 @@ public record ConnectionSync(
     peers = List.copyOf(peers);
   }
 
-  /** Without {@code share_changes}. */
+  /** Creates settings with {@code share_changes} off. */
   public ConnectionSync(Path key, List<InetAddress> peers, int port, Duration syncWait) {
     this(key, peers, port, syncWait, false);
   }

@@ -10,10 +10,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code global_defs}.
+ * The {@code global_defs} block: daemon-wide settings, grouped by subject into nested records.
  *
- * @param routerId null: the host name
- * @param withoutEffect the lines that nothing acts on, so that a reload notices a change
+ * @param routerId the router ID, or null to use the host name
+ * @param withoutEffect the lines that are accepted but have no effect, kept so that a reload
+ *     notices when they change
  */
 public record GlobalDefs(
     @Nullable String routerId,
@@ -32,11 +33,12 @@ public record GlobalDefs(
   }
 
   /**
-   * Names and priorities of processes.
+   * The name and the scheduling priorities of the daemon's processes.
    *
-   * @param umask octal, with a leading 0; null: the file has none
-   * @param maxAutoPriority real-time priority that lateness may lead to; 0: off; -1: silent
-   * @param randomSeed null: the time
+   * @param umask the umask in octal with a leading 0, or null if it is not configured
+   * @param maxAutoPriority the highest real-time priority to which late timers may raise the
+   *     process; 0 turns this off, and -1 also suppresses the message
+   * @param randomSeed the seed for random numbers, or null to use the time
    */
   public record Processes(
       @Nullable String name,
@@ -48,17 +50,17 @@ public record GlobalDefs(
       Duration minAutoPriorityDelay,
       @Nullable Long randomSeed,
       boolean checkerLogAllFailures) {
-    /** The bits of {@link #umask}. */
+    /** Returns {@link #umask} as a number, or null if it is not configured. */
     public @Nullable Integer umaskBits() {
       return umask == null ? null : Integer.valueOf(umask, 8);
     }
   }
 
   /**
-   * How one of keepalived's processes runs.
+   * The scheduling settings of one of keepalived's child processes (VRRP, checker or BFD).
    *
-   * @param realTime 0: off
-   * @param realTimeLimitMicros CPU time under real-time scheduling
+   * @param realTime the real-time priority, or 0 for normal scheduling
+   * @param realTimeLimitMicros the limit on CPU time under real-time scheduling
    */
   public record ChildProcess(
       int nice, boolean noSwap, int realTime, long realTimeLimitMicros, List<Integer> cpus) {
@@ -67,19 +69,20 @@ public record GlobalDefs(
     }
   }
 
-  /** Sizes of receive buffers; null: the kernel's. */
+  /** The sizes of socket receive buffers. A null component leaves the kernel's default. */
   public record Buffers(
       @Nullable String vrrpPolicy, @Nullable Buffer vrrpMonitor, @Nullable Buffer processMonitor) {}
 
-  /** A size in bytes; forced: beyond the system's limit. */
+  /** A buffer size in bytes. A forced size may exceed the system's limit. */
   public record Buffer(long bytes, boolean forced) {}
 
   /**
-   * Scripts of the daemon itself, and how scripts run.
+   * The daemon's startup and shutdown scripts, and the settings that apply to all scripts.
    *
-   * @param enableSecurity {@code enable_script_security}
-   * @param user null: {@code keepalived_script} where that user exists, else the user we run as
-   * @param notifyTimeout how long a notify script may take; zero: as long as it likes
+   * @param enableSecurity whether {@code enable_script_security} is set
+   * @param user the default user for scripts; if null, {@code keepalived_script} is used where that
+   *     user exists, and otherwise the daemon's user
+   * @param notifyTimeout how long a notify script may run, or zero for no limit
    */
   public record ScriptSettings(
       @Nullable Script startup,
@@ -91,23 +94,25 @@ public record GlobalDefs(
       boolean supplementaryGroups,
       Duration notifyTimeout) {}
 
-  /** Files and directories. */
+  /** The settings for dump files and for reloads. */
   public record Files(Dumps dumps, Reload reload) {}
 
   /**
-   * Dump files; null: under keepalived's names.
+   * The settings for dump files. A null path selects keepalived's file name.
    *
-   * @param useInstance their names carry network namespace and instance
+   * @param useInstance whether the file names include the network namespace and the instance name
    */
   public record Dumps(boolean useInstance, int jsonVersion, @Nullable String state) {}
 
   /**
-   * Settings of reloads.
+   * The settings for reloads.
    *
-   * @param checkLog null: no check before a reload; empty: checked, not logged
-   * @param allowEmpty whether a reload may leave nothing of what runs
-   * @param reloadFile exists during a reload; null: none; empty: under keepalived's name
-   * @param reloadTimeFile has the time of the next reload; null: none
+   * @param checkLog the log of the validation that precedes a reload; null skips the validation,
+   *     and an empty string validates without logging
+   * @param allowEmpty whether a reload may remove everything that is running
+   * @param reloadFile the file that exists while a reload is in progress; null for none, and an
+   *     empty string for keepalived's name
+   * @param reloadTimeFile the file that contains the time of the next reload, or null for none
    */
   public record Reload(
       @Nullable String checkLog,
@@ -117,9 +122,10 @@ public record GlobalDefs(
       boolean reloadRepeat) {}
 
   /**
-   * Mail. A null alert switch is unset: checkers mail, VRRP does not.
+   * The settings for mail alerts. An alert flag is null if it is not configured; health checks then
+   * send mail, and VRRP does not.
    *
-   * @param from null: user@host
+   * @param from the sender, or null for user@host
    */
   public record Mail(
       List<String> to,
@@ -136,31 +142,34 @@ public record GlobalDefs(
   }
 
   /**
-   * The server that takes the mail.
+   * The SMTP server to which alerts are sent.
    *
-   * @param host null: none; an address or a name
-   * @param heloName null: the host name
+   * @param host the server's address or name, or null if there is none
+   * @param heloName the name for HELO, or null for the host name
    */
   public record MailServer(
       @Nullable String host, int port, @Nullable String heloName, Duration connectTimeout) {}
 
-  /** Pipes that get a line for every change. */
+  /** The notify FIFOs: named pipes that receive a line for every state change. */
   public record Fifos(Fifo all, Fifo vrrp, Fifo lvs, boolean statesOnReload) {}
 
-  /** A pipe and who reads it; null: none. */
+  /**
+   * One notify FIFO, with its owner and the script that reads it. A component is null if it is not
+   * configured.
+   */
   public record Fifo(@Nullable String path, @Nullable ScriptUser user, @Nullable Script script) {
     private static final Fifo NONE = new Fifo(null, null, null);
 
-    /** No pipe. */
+    /** Returns the value for a FIFO that is not configured. */
     public static Fifo none() {
       return NONE;
     }
   }
 
-  /** Interfaces by which others ask for states. */
+  /** The monitoring interfaces through which other programs query the daemon's state. */
   public record Monitoring(Snmp snmp, DBus dbus) {}
 
-  /** SNMP by AgentX; null socket: the agent's own. */
+  /** The settings of the SNMP AgentX subagent. A null socket selects the master agent's default. */
   public record Snmp(
       boolean vrrp,
       boolean checker,
@@ -168,7 +177,7 @@ public record GlobalDefs(
       boolean rfcV3,
       boolean traps,
       @Nullable String socket) {
-    /** Whether anything is shown. */
+    /** Returns whether any MIB is enabled. */
     public boolean any() {
       return vrrp || checker || rfcV2 || rfcV3;
     }
@@ -177,7 +186,7 @@ public record GlobalDefs(
   /** D-Bus. */
   public record DBus(boolean enabled, String serviceName, String noInterfaceName) {}
 
-  /** Virtual servers in general. */
+  /** The settings that apply to all virtual servers. */
   public record Lvs(
       PlaneWish lvsPlane,
       Timeouts timeouts,
@@ -187,32 +196,36 @@ public record GlobalDefs(
       boolean notifyInitialState,
       Duration vsStatisticsInterval,
       Duration rsStatisticsInterval) {
-    /** Whether services end as a whole at a stop, without a word about each of their servers. */
+    /**
+     * Returns whether a stop removes each service as a whole, without a notification for each of
+     * its servers.
+     */
     public boolean flushesOnStop() {
       return flushOnStop != FlushOnStop.NO;
     }
   }
 
-  /** Timeouts of connections; null: the kernel's. */
+  /** The idle timeouts of connections. A null component leaves the kernel's default. */
   public record Timeouts(
       @Nullable Duration tcp, @Nullable Duration tcpFin, @Nullable Duration udp) {}
 
-  /** The fate of the table at a stop. */
+  /** How the service table is cleared when the daemon stops. */
   public enum FlushOnStop {
     /** Entries are removed one by one. */
     NO,
     /** Everything is cleared. */
     ALL,
-    /** Virtual servers are deleted whole. */
+    /** Each virtual server is deleted together with its real servers. */
     VIRTUAL_SERVERS
   }
 
   /**
-   * {@code lvs_sync_daemon}.
+   * The {@code lvs_sync_daemon} line, which configures IPVS's own connection sync.
    *
-   * @param vrrpInstance it follows; null: master and backup both run
-   * @param id null: the instance's VRID
-   * @param maxLength 0: the kernel's
+   * @param vrrpInstance the instance whose state selects the sync daemon's role, or null to run
+   *     both the master and the backup role
+   * @param id the sync ID, or null for the instance's VRID
+   * @param maxLength the maximum message length, or 0 for the kernel's default
    */
   public record SyncDaemon(
       String interfaceName,

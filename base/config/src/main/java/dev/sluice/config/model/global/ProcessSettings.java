@@ -5,12 +5,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keywords of the outermost level.
+ * The settings that are written at the top level of the file, outside any block, such as the
+ * network namespace and the daemon's instance name.
  *
- * @param networkNamespace null: the one we were started in
- * @param ipvsNamespace null: the same; empty: the original one
- * @param instance null: the only daemon of the machine
- * @param withoutEffect the lines that nothing acts on, so that a reload notices a change
+ * @param networkNamespace the namespace to run in, or null for the one in which the daemon was
+ *     started
+ * @param ipvsNamespace the namespace for IPVS; null for the daemon's namespace, and empty for the
+ *     original one
+ * @param instance the name that distinguishes several daemons on one host, or null if there is only
+ *     one
+ * @param withoutEffect the lines that are accepted but have no effect, kept so that a reload
+ *     notices when they change
  */
 public record ProcessSettings(
     @Nullable String networkNamespace,
@@ -31,10 +36,12 @@ public record ProcessSettings(
   /**
    * An interface whose carrier is polled.
    *
-   * @param method {@code MII}, {@code ETHTOOL} or {@code IOCTL}; null: whichever works
+   * @param method {@code MII}, {@code ETHTOOL} or {@code IOCTL}, or null for whichever works
    */
   public record PolledInterface(String interfaceName, @Nullable String method) {}
 
-  /** The time for which a carrier must be steady before it counts. */
+  /**
+   * The times for which an interface's carrier must stay down or up before the change takes effect.
+   */
   public record CarrierDelay(String interfaceName, Duration down, Duration up) {}
 }

@@ -6,9 +6,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command: program and arguments, never a shell line.
+ * An external command to run, as a program and its arguments. It is never passed to a shell.
  *
- * @param user null: {@link dev.sluice.config.model.global.GlobalDefs.ScriptSettings#user()}
+ * @param user the user to run as, or null for {@link
+ *     dev.sluice.config.model.global.GlobalDefs.ScriptSettings#user()}
  */
 public record Script(List<String> command, @Nullable ScriptUser user) {
   public Script {
@@ -18,20 +19,26 @@ public record Script(List<String> command, @Nullable ScriptUser user) {
     }
   }
 
-  /** The command as outputs show it: the program, and a mask for each argument. */
-  private List<String> shownWords() {
+  /**
+   * Returns the program followed by a mask for each argument, because arguments may contain
+   * secrets.
+   */
+  private List<String> maskedArguments() {
     var words = new ArrayList<>(Collections.nCopies(command.size(), Secrecy.MASK));
     words.set(0, Secrecy.ARGUMENTS.mask(command.getFirst()));
     return words;
   }
 
-  /** The same in one line: {@code /usr/bin/true *** ***}. */
+  /** Returns the masked command as one line, such as {@code /usr/bin/true *** ***}. */
   public String shown() {
-    return String.join(" ", shownWords());
+    return String.join(" ", maskedArguments());
   }
 
-  /** The same in keepalived's notation: {@code '/usr/bin/true' '***' '***'}. */
+  /**
+   * Returns the masked command in keepalived's notation, such as {@code '/usr/bin/true' '***'
+   * '***'}.
+   */
   public String quoted() {
-    return "'" + String.join("' '", shownWords()) + "'";
+    return "'" + String.join("' '", maskedArguments()) + "'";
   }
 }

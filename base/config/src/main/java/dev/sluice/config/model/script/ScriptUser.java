@@ -3,13 +3,16 @@ package dev.sluice.config.model.script;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whom a script runs as.
+ * The user and group that a script runs as.
  *
- * @param group null: the user's own group
- * @param supplementaryGroups whether it also gets the user's other groups
+ * @param group the group, or null for the user's primary group
+ * @param supplementaryGroups whether the script also gets the user's supplementary groups
  */
 public record ScriptUser(String user, @Nullable String group, boolean supplementaryGroups) {
-  /** With the one group only, unless {@code set_supplementary_groups} is on. */
+  /**
+   * Creates a user without supplementary groups, unless {@code set_supplementary_groups} enables
+   * them globally.
+   */
   public ScriptUser(String user, @Nullable String group) {
     this(user, group, false);
   }

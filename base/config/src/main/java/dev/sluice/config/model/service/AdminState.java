@@ -1,13 +1,21 @@
 package dev.sluice.config.model.service;
 
-/** What an operator asks of a real server while the daemon runs, whatever its checks say. */
+/**
+ * The administrative state that an operator sets for a real server at runtime. It takes precedence
+ * over the results of the server's health checks.
+ */
 public enum AdminState {
-  /** It keeps its connections and gets no new ones. */
+  /** The server keeps its connections and gets no new ones. */
   DRAIN,
-  /** As {@link #DRAIN}, and nothing checks it: people work on it. */
+  /**
+   * Like {@link #DRAIN}, but the server's health checks are suspended too, because people are
+   * working on it.
+   */
   MAINTENANCE,
-  /** It gets nobody, and its connections are reset. */
+  /** The server gets no new connections, and its existing connections are reset. */
   ENDED,
-  /** It is not in the table: its connections end as those of a removed server. */
+  /**
+   * The server is taken out of the table, and its connections end like those of a removed server.
+   */
   LEFT
 }

@@ -12,16 +12,18 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code kubernetes}: the Services of type LoadBalancer of a cluster get addresses and are served.
+ * The {@code kubernetes} block: sluice allocates addresses to a Kubernetes cluster's Services of
+ * type LoadBalancer, and forwards their traffic.
  *
- * @param instance the VRRP instance that carries their addresses; null: {@code announce} does
- * @param alsoWithoutClass Services that name no class are ours, too
- * @param method of Services that name none
- * @param scheduler of Services that name none
+ * @param instance the VRRP instance that owns the addresses, or null if {@code announce} advertises
+ *     them
+ * @param alsoWithoutClass whether Services without a load balancer class are served too
+ * @param method the method for Services that specify none
+ * @param scheduler the scheduler for Services that specify none
  * @param podNetworks the only networks in which pods are used as servers
- * @param localAddresses of full NAT; empty: as for any service
- * @param nodeCheckPort of kube-proxy's {@code /healthz}; 0: it is not asked
- * @param connectionLog of all Services; null: none
+ * @param localAddresses the source addresses of full NAT; empty for the usual default
+ * @param nodeCheckPort the port of kube-proxy's {@code /healthz}, or 0 to skip that check
+ * @param connectionLog the connection log of all Services, or null for none
  */
 public record Kubernetes(
     Path kubeconfig,
@@ -43,7 +45,7 @@ public record Kubernetes(
     localAddresses = List.copyOf(localAddresses);
   }
 
-  /** The way of packets into the cluster. */
+  /** How packets are forwarded into the cluster. */
   public enum Method {
     /** Direct routing to nodes. */
     DIRECT,
@@ -52,18 +54,18 @@ public record Kubernetes(
     /** Full NAT to pods. */
     PODS;
 
-    /** As the file and annotations write it. */
-    public String word() {
+    /** Returns the spelling in the configuration file and in annotations. */
+    public String keyword() {
       return name().toLowerCase(Locale.ROOT);
     }
   }
 
   /**
-   * Addresses for Services.
+   * A pool of addresses that can be allocated to Services.
    *
-   * @param onRequest only Services that ask for the pool, or for an address of it, get one
-   * @param device the interface of its addresses; null: that of their subnet
-   * @param namespaces only their Services get an address; empty: all
+   * @param onRequest whether the pool serves only Services that request it or one of its addresses
+   * @param device the interface for the addresses, or null for the interface of their subnet
+   * @param namespaces the namespaces whose Services may use the pool; empty for all
    */
   public record Pool(
       String name,
@@ -87,10 +89,10 @@ public record Kubernetes(
   }
 
   /**
-   * The addresses from one to another, both included.
+   * An inclusive range of addresses.
    *
-   * @param margin so many addresses at each end are not handed out unasked: 1 for a prefix, whose
-   *     first and last address may be those of the network and of its broadcast
+   * @param margin the number of addresses at each end that are allocated only on request; 1 for a
+   *     prefix, whose first and last addresses may be the network and broadcast addresses
    */
   public record Range(InetAddress first, InetAddress last, int margin) {
     public boolean contains(InetAddress address) {
@@ -100,14 +102,17 @@ public record Kubernetes(
           && Arrays.compareUnsigned(bytes, last.getAddress()) <= 0;
     }
 
-    /** The number of addresses that are handed out unasked, up to {@link Integer#MAX_VALUE}. */
+    /**
+     * Returns the number of addresses that can be allocated automatically, capped at {@link
+     * Integer#MAX_VALUE}.
+     */
     public int size() {
       BigInteger all =
           number(last).subtract(number(first)).add(BigInteger.valueOf(1 - 2L * margin));
       return all.min(BigInteger.valueOf(Integer.MAX_VALUE)).intValue();
     }
 
-    /** One of these, from 0. */
+    /** Returns the automatically allocatable address with this zero-based index. */
     public InetAddress get(int index) {
       byte[] digits = number(first).add(BigInteger.valueOf((long) index + margin)).toByteArray();
       byte[] bytes = new byte[Addresses.width(first) / 8];
@@ -138,7 +143,7 @@ public record Kubernetes(
     }
   }
 
-  /** The pool that has an address; null: none does. */
+  /** Returns the pool that contains an address, or null if there is none. */
   public @Nullable Pool poolOf(InetAddress address) {
     return pools.stream().filter(pool -> pool.contains(address)).findFirst().orElse(null);
   }

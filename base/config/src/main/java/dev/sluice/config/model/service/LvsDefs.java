@@ -5,11 +5,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Settings that virtual servers share.
+ * The top-level blocks that all virtual servers share: {@code virtual_server_group}, {@code
+ * lvs_settings} and {@code SSL}.
  *
- * @param settings {@code lvs_settings}
- * @param nativeXdp the interfaces of its {@code native_xdp} lines
- * @param clientCertificate {@code SSL}; null: none
+ * @param settings the lines of {@code lvs_settings}
+ * @param nativeXdp the interfaces that the {@code native_xdp} lines of {@code lvs_settings} name
+ * @param clientCertificate the {@code SSL} block, or null if there is none
  */
 public record LvsDefs(
     List<VirtualServerGroup> groups,
@@ -24,7 +25,6 @@ public record LvsDefs(
     nativeXdp = List.copyOf(nativeXdp);
   }
 
-  /** Nothing. */
   public static LvsDefs none() {
     return NONE;
   }

@@ -5,13 +5,13 @@ import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code match}: packets that count as having the firewall mark of their virtual server. All values
- * that are given must fit.
+ * A {@code match} line of a firewall mark service. A packet that matches all given criteria is
+ * treated as if it carried the service's mark.
  *
- * @param device where they come in; empty: anywhere
- * @param source null: any
- * @param destination null: any
- * @param protocol null: any
+ * @param device the ingress interface; empty for any
+ * @param source the source network, or null for any
+ * @param destination the destination network, or null for any
+ * @param protocol the protocol, or null for any
  */
 public record MarkMatch(
     String device,
@@ -23,6 +23,6 @@ public record MarkMatch(
     int firstPort,
     int lastPort) {
 
-  /** Addresses that agree in their leading bits. */
+  /** An IP network, given as an address and a prefix length. */
   public record Net(InetAddress address, int bits) {}
 }

@@ -9,15 +9,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rules for a service whose servers fail or return, come and go.
+ * The rules that a service applies when its real servers fail, recover, appear or disappear.
  *
- * @param slowStart over how long a new or returning server's weight grows; zero: not at all
- * @param failOpen null: servers that are down never get traffic
- * @param passive after so many connections of which none was established, though others are, a
- *     server gets no new ones for a while; 0: never
- * @param sources where further servers are looked up
- * @param tiers of the director's site; null: it has none
- * @param nodes null: the servers are not the nodes of a Kubernetes cluster
+ * @param slowStart the time over which the weight of a new or recovered server ramps up; zero for
+ *     no ramp
+ * @param failOpen when to use servers that are down, or null if they never get traffic
+ * @param passive the number of failed connections, with none established while other servers work,
+ *     after which a server gets no new ones for a while; 0 turns this off
+ * @param sources the DNS names and files from which further servers are discovered
+ * @param tiers the rules of the director's site, or null if it has no site
+ * @param nodes the state of the Kubernetes nodes, or null if the servers are not such nodes
  */
 public record PoolPolicy(
     Duration slowStart,
@@ -30,7 +31,7 @@ public record PoolPolicy(
     sources = List.copyOf(sources);
   }
 
-  /** Of a service in the file. */
+  /** Creates a policy for a service that does not come from Kubernetes. */
   public PoolPolicy(
       Duration slowStart,
       @Nullable FailOpen failOpen,
@@ -40,32 +41,35 @@ public record PoolPolicy(
     this(slowStart, failOpen, passive, sources, tiers, null);
   }
 
-  /** Of written servers alone. */
+  /** Creates a policy without server discovery and without a site. */
   public PoolPolicy(Duration slowStart, @Nullable FailOpen failOpen, int passive) {
     this(slowStart, failOpen, passive, List.of(), null);
   }
 
-  /** Without a look at what the plane counts. */
+  /** Creates a policy without passive checks. */
   public PoolPolicy(Duration slowStart, @Nullable FailOpen failOpen) {
     this(slowStart, failOpen, 0);
   }
 
   /**
-   * {@code fail_open}: with too few servers alive, all are used, as their checks are more likely
-   * wrong than all of them dead.
+   * The {@code fail_open} setting. When too few servers are up, all servers are used, because the
+   * checks are more likely to be wrong than all servers to be dead.
    *
-   * @param below it begins when fewer than this are alive
-   * @param until it ends when so many are alive
+   * @param below fail-open begins when fewer servers than this are up
+   * @param until fail-open ends when this many servers are up
    */
   public record FailOpen(Share below, Share until) {}
 
   /**
-   * How many servers.
+   * A number of servers, either absolute or as a percentage.
    *
-   * @param percent of all the service has, instead of a number
+   * @param percent whether the value is a percentage of the service's servers
    */
   public record Share(int value, boolean percent) {
-    /** The number that this share of so many servers is; at least one, at most all. */
+    /**
+     * Returns the absolute number for a service with this many servers. It is rounded up, and is at
+     * least one and at most all of them.
+     */
     public int of(int servers) {
       long count = percent ? ((long) servers * value + 99) / 100 : value;
       return Math.clamp(count, 1, Math.max(1, servers));
@@ -78,10 +82,10 @@ public record PoolPolicy(
   }
 
   /**
-   * What a cluster says of its nodes. Any of them is better than none.
+   * The Kubernetes nodes that should be avoided. They are still used if no other node is available.
    *
-   * @param leaving cordoned, being deleted, or left with terminating pods
-   * @param notReady avoided even more
+   * @param leaving the nodes that are cordoned, are being deleted, or have only terminating pods
+   * @param notReady the nodes that are not ready, which rank below the leaving ones
    */
   public record Nodes(Set<InetAddress> leaving, Set<InetAddress> notReady) {
     public Nodes {

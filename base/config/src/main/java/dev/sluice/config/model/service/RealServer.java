@@ -10,13 +10,15 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code real_server ADDRESS PORT}.
+ * A {@code real_server ADDRESS PORT} block: one backend of a virtual server, with its weight,
+ * forwarding method and health checks. Runtime overrides produce modified copies.
  *
- * @param inhibitOnFailure weight 0 instead of removal while it is down
- * @param alpha starts down until its first success
- * @param admin what an operator asked of it; null: nothing, as in every file
- * @param name for people, not part of its identity; null: it has none
- * @param replacedWeight the weight that an operator's override has replaced; null: there is none
+ * @param inhibitOnFailure whether a failed server gets weight 0 instead of being removed
+ * @param alpha whether the server counts as down until its first successful check
+ * @param admin the state that an operator has set, or null, as for every server parsed from a file
+ * @param name a display name that is not part of the server's identity, or null
+ * @param replacedWeight the weight that an operator's override has replaced, or null if there is no
+ *     override
  */
 public record RealServer(
     InetAddress address,
@@ -38,7 +40,7 @@ public record RealServer(
     bfdChecks = List.copyOf(bfdChecks);
   }
 
-  /** A server of a file. */
+  /** Creates a server without a name and without runtime overrides. */
   public RealServer(
       InetAddress address,
       int port,
@@ -66,28 +68,31 @@ public record RealServer(
         null);
   }
 
-  /** This server at another port. */
-  RealServer at(int otherPort) {
-    return as(otherPort, weight, replacedWeight);
+  /** Returns a copy with another port. */
+  RealServer withPort(int otherPort) {
+    return copy(otherPort, weight, replacedWeight);
   }
 
-  /** This server with another weight. */
-  public RealServer with(int otherWeight) {
-    return as(port, otherWeight, replacedWeight);
+  /** Returns a copy with another weight. */
+  public RealServer withWeight(int otherWeight) {
+    return copy(port, otherWeight, replacedWeight);
   }
 
-  /** This server with an operator's weight, which also overrides what the server reports. */
+  /**
+   * Returns a copy with a weight that an operator has set. This weight also overrides any weight
+   * that the server reports about itself.
+   */
   public RealServer overridden(int otherWeight) {
     boolean same = otherWeight == weight && checkers.stream().allMatch(c -> c.reporter() == null);
-    return same ? this : as(port, otherWeight, weight);
+    return same ? this : copy(port, otherWeight, weight);
   }
 
-  /** The checkers that decide whether it is up. */
+  /** Returns the checks that decide whether the server is up, which are all except agent checks. */
   public List<Checker> healthChecks() {
     return checkers.stream().filter(c -> !c.isAgent()).toList();
   }
 
-  private RealServer as(int otherPort, int otherWeight, @Nullable Integer replaced) {
+  private RealServer copy(int otherPort, int otherWeight, @Nullable Integer replaced) {
     return new RealServer(
         address,
         otherPort,
@@ -104,7 +109,7 @@ public record RealServer(
         replaced);
   }
 
-  /** This server with another name; null: with none. */
+  /** Returns a copy with another name, or without a name if the argument is null. */
   public RealServer named(@Nullable String otherName) {
     return Objects.equals(name, otherName)
         ? this
@@ -125,10 +130,11 @@ public record RealServer(
   }
 
   /**
-   * A server configured as this one: what checks this one, checks that one. Its BFD session is its
-   * own, and a script that checks this one knows only this one. It has no name.
+   * Returns a server at another address, with this server's settings and with its checks redirected
+   * to that address. The copy has weight 1 and no name. BFD checks and script checks are not
+   * copied, because they are specific to this server.
    */
-  public RealServer like(InetAddress otherAddress, int otherPort) {
+  public RealServer copyForAddress(InetAddress otherAddress, int otherPort) {
     return new RealServer(
         otherAddress,
         otherPort,
@@ -145,8 +151,8 @@ public record RealServer(
         notification);
   }
 
-  /** This server as an operator wants it; in maintenance nothing checks it. */
-  public RealServer in(AdminState wanted) {
+  /** Returns a copy in the given administrative state. A server in maintenance has no checks. */
+  public RealServer withAdminState(AdminState wanted) {
     boolean checked = wanted != AdminState.MAINTENANCE;
     return new RealServer(
         address,
@@ -165,10 +171,11 @@ public record RealServer(
   }
 
   /**
-   * How many connections it takes.
+   * The connection limits of a server.
    *
-   * @param upper connections above which it gets no new ones; 0: no limit
-   * @param lower connections below which it gets new ones again
+   * @param upper the number of connections above which the server gets no new ones, or 0 for no
+   *     limit
+   * @param lower the number of connections below which the server gets new ones again
    */
   public record Thresholds(@SetBy("uthreshold") long upper, @SetBy("lthreshold") long lower) {
     private static final Thresholds NONE = new Thresholds(0, 0);

@@ -4,10 +4,11 @@ import dev.sluice.config.model.keyword.SetBy;
 import java.util.List;
 
 /**
- * A virtual server that is named by a firewall mark or by a group of addresses.
+ * A virtual server that is selected by a firewall mark or by a {@code virtual_server_group},
+ * instead of by one address and port.
  *
- * @param matches which packets carry the mark
- * @param service everything but what selects it: its address is the any-address, its port 0
+ * @param matches the packets that count as carrying the mark
+ * @param service all other settings; its address is the wildcard address and its port is 0
  */
 public record SelectedService(
     Selector selector, VirtualServer service, @SetBy("match") List<MarkMatch> matches) {

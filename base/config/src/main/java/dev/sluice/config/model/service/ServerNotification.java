@@ -5,12 +5,12 @@ import dev.sluice.config.model.script.Script;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Scripts and mail for changes of a virtual server or a real server.
+ * The scripts and mail alerts for state changes of a virtual server or a real server.
  *
- * @param up {@code quorum_up} or {@code notify_up}; null: none
- * @param down {@code quorum_down} or {@code notify_down}; null: none
- * @param smtpAlert mail when something changes
- * @param snmpName null: none
+ * @param up the {@code quorum_up} or {@code notify_up} script, or null for none
+ * @param down the {@code quorum_down} or {@code notify_down} script, or null for none
+ * @param smtpAlert whether a state change is reported by mail
+ * @param snmpName the name that SNMP reports, or null for none
  */
 public record ServerNotification(
     @SetBy(value = "quorum_up", inner = "notify_up") @Nullable Script up,
@@ -19,7 +19,7 @@ public record ServerNotification(
     @Nullable String snmpName) {
   private static final ServerNotification MAIL = new ServerNotification(null, null, true, null);
 
-  /** No script, but mail where a mail server is configured. */
+  /** Returns settings without scripts, which send mail if a mail server is configured. */
   public static ServerNotification byMail() {
     return MAIL;
   }

@@ -7,13 +7,14 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code real_server dns|srv|file NAME}: servers that are looked up while the daemon runs.
+ * A {@code real_server dns|srv|file NAME} block: a source from which real servers are discovered
+ * while the daemon runs.
  *
- * @param template how each of them is configured; its address stands for theirs
- * @param fixedPort the port of the template applies, whatever ports the source names
+ * @param template the settings for each discovered server; its address is a placeholder
+ * @param fixedPort whether the template's port overrides the ports that the source supplies
  */
 public record ServerSource(Origin origin, RealServer template, boolean fixedPort) {
-  /** What names the servers. */
+  /** The kind of data in which the servers are listed. */
   public enum Kind {
     /** A or AAAA records. */
     DNS,
@@ -24,12 +25,13 @@ public record ServerSource(Origin origin, RealServer template, boolean fixedPort
   }
 
   /**
-   * Where they are looked up; services with the same one share its answers.
+   * Where servers are looked up. Services with equal origins share the results.
    *
-   * @param name in DNS, or a file's
-   * @param ipv6 which addresses count: those of the service's family
-   * @param nameserver null: those of resolv.conf
-   * @param interval between two looks
+   * @param name the DNS name or the path of the file
+   * @param ipv6 whether IPv6 addresses are used instead of IPv4 ones, which follows the service's
+   *     address family
+   * @param nameserver the DNS server, or null for those in resolv.conf
+   * @param interval the time between two lookups
    */
   public record Origin(
       Kind kind,
@@ -38,7 +40,10 @@ public record ServerSource(Origin origin, RealServer template, boolean fixedPort
       @Nullable InetAddress nameserver,
       int nameserverPort,
       Duration interval) {
-    /** All that decides on the answer: {@code dns web.example.com inet6 at 192.0.2.53:53}. */
+    /**
+     * Returns a label with every setting that affects the result, such as {@code dns
+     * web.example.com inet6 at 192.0.2.53:53}.
+     */
     public String label() {
       return kind.name().toLowerCase(Locale.ROOT)
           + " "

@@ -9,33 +9,36 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code site NAME}: the data centre of this director (docs/how-to/sites.md).
+ * The {@code site NAME} block: the data center to which this director belongs
+ * (docs/how-to/sites.md).
  *
- * @param backup its addresses are announced with the class backup
- * @param healthFile where the health of each address is written; null: nowhere
+ * @param backup whether this is a backup site, whose addresses are announced with the route class
+ *     backup
+ * @param healthFile the file to which the health of each address is written, or null for none
  */
 public record Site(String name, boolean backup, Tiers tiers, @Nullable Path healthFile) {
-  /** The most characters of a name. */
-  public static final int LONGEST_NAME = 32;
+  /** The maximum length of a site's name. */
+  public static final int MAX_NAME_CHARS = 32;
 
   /** Whether a site can have this name. */
   public static boolean isName(String word) {
-    return word.length() <= LONGEST_NAME && word.matches("[A-Za-z0-9][A-Za-z0-9._-]*");
+    return word.length() <= MAX_NAME_CHARS && word.matches("[A-Za-z0-9][A-Za-z0-9._-]*");
   }
 
   /**
-   * Which servers are the site's own, and how many of these a service needs.
+   * Defines which real servers are local to the site, and how many local servers a service needs.
    *
-   * @param networks of the own servers; empty: all are
-   * @param borrowBelow with fewer own servers, those of other sites get clients, too
-   * @param quorum with fewer own servers, clients shall go to another site
+   * @param networks the networks of the local servers; if empty, all servers are local
+   * @param borrowBelow the number of local servers below which the servers of other sites get
+   *     clients too
+   * @param quorum the number of local servers below which clients should go to another site
    */
   public record Tiers(@SetBy("network") List<Net> networks, Share borrowBelow, Share quorum) {
     public Tiers {
       networks = List.copyOf(networks);
     }
 
-    /** Whether a server stands in this site. */
+    /** Returns whether a server is local to this site. */
     public boolean owns(InetAddress server) {
       for (Net network : networks) {
         if (network.contains(server)) {

@@ -14,10 +14,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code virtual_server}.
+ * A {@code virtual_server} block, also called a service: the address, port and protocol to which
+ * clients connect, with the scheduler and the real servers behind it.
  *
- * @param mark 0, or the firewall mark that selects the service instead of an address
- * @param name for people, not part of its identity; null: it has none
+ * @param mark the firewall mark that selects the service instead of an address, or 0
+ * @param name a display name that is not part of the service's identity, or null
  */
 public record VirtualServer(
     InetAddress address,
@@ -36,7 +37,7 @@ public record VirtualServer(
     realServers = List.copyOf(realServers);
   }
 
-  /** Without a name. */
+  /** Creates a service without a display name. */
   public VirtualServer(
       InetAddress address,
       int port,
@@ -63,15 +64,17 @@ public record VirtualServer(
   }
 
   /**
-   * Which server a client gets, and for how long.
+   * The scheduler and the persistence settings, which decide the server that a client gets and for
+   * how long.
    *
-   * @param scheduler keepalived's name of it: {@code rr}, {@code wrr}, …
-   * @param flags as written: {@code sh-port}
-   * @param onePacket each UDP packet is scheduled on its own
-   * @param hashed connections are hashed by both ends
-   * @param persistenceTimeout zero: no persistence
-   * @param persistenceMask clients that agree in so many leading bits count as one; 0: single hosts
-   * @param persistenceEngine null: none; else {@code sip}
+   * @param scheduler keepalived's name for the scheduler, such as {@code rr} or {@code wrr}
+   * @param flags the scheduler's flags as written, such as {@code sh-port}
+   * @param onePacket whether each UDP packet is scheduled separately
+   * @param hashed whether connections are hashed by both endpoints
+   * @param persistenceTimeout how long a client stays with its server, or zero for no persistence
+   * @param persistenceMask the prefix length of the networks that count as one client, or 0 for
+   *     single hosts
+   * @param persistenceEngine {@code sip}, or null for none
    */
   public record Scheduling(
       @SetBy("lb_algo") String scheduler,
@@ -81,7 +84,7 @@ public record VirtualServer(
       Duration persistenceTimeout,
       @SetBy("persistence_granularity") int persistenceMask,
       @Nullable String persistenceEngine) {
-    /** The names of IPVS's schedulers, and maglev, which is ours. */
+    /** The names of IPVS's schedulers, plus {@code maglev}, which only sluice has. */
     public static final List<String> SCHEDULERS =
         List.of(
             "rr", "wrr", "lc", "wlc", "lblc", "lblcr", "sh", "mh", "dh", "fo", "ovf", "sed", "nq",
@@ -93,15 +96,17 @@ public record VirtualServer(
   }
 
   /**
-   * When its servers suffice, and what happens when they do not.
+   * The quorum of a service, and its behavior when too few servers are up.
    *
-   * @param alpha real servers start down until their first success
-   * @param omega quorum and real-server scripts run at stop, too
-   * @param quorum the least sum of alive weights that keeps the service up
-   * @param sorryServer null: none
-   * @param sorryServerInhibit weight 0 instead of removal when the sorry server leaves
-   * @param haSuspend do not check while the address is not on this machine
-   * @param policy null: servers come and go at once
+   * @param alpha whether real servers count as down until their first successful check
+   * @param omega whether the quorum and real server scripts also run when the daemon stops
+   * @param quorum the minimum total weight of the live servers that keeps the service up
+   * @param sorryServer the fallback server, or null for none
+   * @param sorryServerInhibit whether the sorry server gets weight 0 instead of being removed when
+   *     it is not needed
+   * @param haSuspend whether checks are suspended while the VIP is not on this host
+   * @param policy further rules such as slow start, or null if servers are added and removed
+   *     immediately
    */
   public record Pool(
       boolean alpha,
@@ -112,8 +117,8 @@ public record VirtualServer(
       boolean sorryServerInhibit,
       boolean haSuspend,
       @Nullable PoolPolicy policy) {
-    /** This pool with a port for a sorry server that has none. */
-    Pool at(int port) {
+    /** Returns this pool with the given port filled in, if its sorry server has none. */
+    Pool withDefaultSorryPort(int port) {
       return sorryServer == null || sorryServer.port() != 0
           ? this
           : new Pool(
@@ -134,8 +139,8 @@ public record VirtualServer(
   /**
    * The identity of a service.
    *
-   * @param mark 0, or the firewall mark that selects it; then the address is the any-address of its
-   *     family, the port 0, and the protocol means nothing
+   * @param mark the firewall mark that selects the service, or 0 for none. With a mark, the address
+   *     is the wildcard address of its family, the port is 0, and the protocol is meaningless.
    */
   public record Key(InetAddress address, int port, Protocol protocol, long mark) {
     private static final InetAddress ANY4 = InetAddress.ofLiteral("0.0.0.0");
@@ -147,7 +152,10 @@ public record VirtualServer(
       }
     }
 
-    /** The key of a service at an address, a port (0: all of them) and a protocol. */
+    /**
+     * Creates the key of a service with an address, a port and a protocol. Port 0 stands for all
+     * ports.
+     */
     public Key(InetAddress address, int port, Protocol protocol) {
       this(address, port, protocol, 0);
     }
@@ -161,7 +169,8 @@ public record VirtualServer(
       return new Key(ipVersion == 6 ? ANY6 : ANY4, 0, Protocol.TCP, mark);
     }
 
-    // Written out: what a record brings is slow until it is compiled well, and maps ask it a lot.
+    // Compares the components directly. The generated method of a record is slow until the JIT has
+    // optimized it, and map lookups call it often.
     @Override
     public boolean equals(@Nullable Object other) {
       return other instanceof Key k
@@ -194,11 +203,12 @@ public record VirtualServer(
   }
 
   /**
-   * This service under another key: a member of a group. Servers without a port have the key's.
+   * Returns a copy of this service for one member of a group. Servers without a port get the key's
+   * port.
    *
-   * @param key with the protocol of this
+   * @param key the member's key, which has the same protocol as this service
    */
-  public VirtualServer as(Key key) {
+  public VirtualServer withKey(Key key) {
     return new VirtualServer(
         key.address(),
         key.port(),
@@ -206,14 +216,14 @@ public record VirtualServer(
         key.mark(),
         scheduling,
         forwarding,
-        pool.at(key.port()),
+        pool.withDefaultSorryPort(key.port()),
         limits,
         notification,
-        realServers.stream().map(r -> r.port() == 0 ? r.at(key.port()) : r).toList(),
+        realServers.stream().map(r -> r.port() == 0 ? r.withPort(key.port()) : r).toList(),
         name);
   }
 
-  /** Where further servers are looked up. */
+  /** Returns the DNS names and files from which further servers are discovered. */
   public List<ServerSource> sources() {
     return pool.policy() == null ? List.of() : pool.policy().sources();
   }
@@ -229,15 +239,18 @@ public record VirtualServer(
                 real.address().equals(server) && real.forwarding().method() == ForwardingMethod.DR);
   }
 
-  /** Its servers, and for each source one that shows how those from there are configured. */
-  public List<RealServer> writtenServers() {
+  /**
+   * Returns the configured servers, followed by each discovery source's template for the servers
+   * that it finds.
+   */
+  public List<RealServer> serversAndTemplates() {
     return sources().isEmpty()
         ? realServers
         : Stream.concat(realServers.stream(), sources().stream().map(ServerSource::template))
             .toList();
   }
 
-  /** This service with other real servers. */
+  /** Returns a copy with other real servers. */
   public VirtualServer with(List<RealServer> others) {
     return new VirtualServer(
         address,
@@ -253,7 +266,7 @@ public record VirtualServer(
         name);
   }
 
-  /** This service with another name; null: with none. */
+  /** Returns a copy with another name, or without a name if the argument is null. */
   public VirtualServer named(@Nullable String otherName) {
     return new VirtualServer(
         address,
@@ -276,7 +289,10 @@ public record VirtualServer(
         : Key.ofMark(mark, address instanceof Inet6Address ? 6 : 4);
   }
 
-  /** Whether one server is to have all clients, as with {@code lb_algo fo}. */
+  /**
+   * Returns whether one server gets all clients while the others stand by, as with {@code lb_algo
+   * fo}.
+   */
   public boolean hasStandbys() {
     return scheduling().scheduler().equals("fo");
   }

@@ -7,16 +7,19 @@ import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** {@code virtual_server_group}. */
+/**
+ * A {@code virtual_server_group} block: a named list of address ranges and firewall marks. A {@code
+ * virtual_server group NAME} block defines one service for each of them.
+ */
 public record VirtualServerGroup(String name, List<Entry> entries) {
   public VirtualServerGroup {
     entries = List.copyOf(entries);
   }
 
-  /** So many services a group can have at most. */
-  public static final int MOST = 16_384;
+  /** The maximum number of services in a group. */
+  public static final int MAX_SERVICES = 16_384;
 
-  /** The number of services that its entries stand for. */
+  /** Returns the number of services that the entries expand to. */
   public BigInteger size() {
     BigInteger sum = BigInteger.ZERO;
     for (Entry entry : entries) {
@@ -32,10 +35,10 @@ public record VirtualServerGroup(String name, List<Entry> entries) {
   }
 
   /**
-   * The services that its entries stand for, in their order; the first {@link #MOST} at most.
+   * Expands the entries to service keys, in order and up to {@link #MAX_SERVICES}.
    *
-   * @param protocol of those with addresses
-   * @param ipVersion 4 or 6: of marks that say nothing
+   * @param protocol the protocol for entries with addresses
+   * @param ipVersion the IP version (4 or 6) for marks that specify none
    */
   public List<VirtualServer.Key> keys(Protocol protocol, int ipVersion) {
     List<VirtualServer.Key> keys = new ArrayList<>();
@@ -45,7 +48,7 @@ public record VirtualServerGroup(String name, List<Entry> entries) {
           BigInteger end = number(last);
           int bytes = first.getAddress().length;
           for (BigInteger i = number(first);
-              i.compareTo(end) <= 0 && keys.size() < MOST;
+              i.compareTo(end) <= 0 && keys.size() < MAX_SERVICES;
               i = i.add(BigInteger.ONE)) {
             keys.add(new VirtualServer.Key(address(i, bytes), port, protocol));
           }
@@ -76,20 +79,20 @@ public record VirtualServerGroup(String name, List<Entry> entries) {
     }
   }
 
-  /** A line of it. */
+  /** One line of the group. */
   public sealed interface Entry {
     /**
-     * Addresses that follow one another.
+     * An inclusive range of addresses with a port.
      *
-     * @param last equal to first for a single one
-     * @param port 0: all
+     * @param last the last address, which equals the first for a single address
+     * @param port the port, or 0 for all ports
      */
     record Range(InetAddress first, InetAddress last, int port) implements Entry {}
 
     /**
      * A firewall mark.
      *
-     * @param ipVersion 4, 6, or 0: the real servers' tell
+     * @param ipVersion 4 or 6, or 0 to use the IP version of the real servers
      */
     record Mark(long mark, int ipVersion) implements Entry {}
   }

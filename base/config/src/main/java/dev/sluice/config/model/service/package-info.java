@@ -1,4 +1,8 @@
-/** Virtual servers, their real servers, sites, and service discovery. */
+/**
+ * The configuration records for load balancing. {@link VirtualServer} and {@link RealServer}
+ * describe a service and its backends. The other records cover groups, firewall marks, sites, and
+ * service discovery from DNS, files and Kubernetes.
+ */
 @NullMarked
 package dev.sluice.config.model.service;
 

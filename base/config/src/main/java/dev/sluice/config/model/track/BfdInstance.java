@@ -6,10 +6,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code bfd_instance}: a BFD session (RFC 5880).
+ * A {@code bfd_instance} block: a BFD session (RFC 5880) that monitors one neighbor.
  *
- * @param passive sends nothing before the neighbour does
- * @param authentication null: none
+ * @param passive whether the session sends nothing until the neighbor does
+ * @param authentication the authentication settings, or null for none
  */
 public record BfdInstance(
     String name,
@@ -20,12 +20,13 @@ public record BfdInstance(
     @Nullable Authentication authentication) {
 
   /**
-   * Where control packets go, and which ones are accepted.
+   * The addresses and the TTL rules of control packets.
    *
-   * @param source null: the kernel's choice
-   * @param multihop port 4784 (RFC 5883) instead of 3784 (RFC 5881)
-   * @param ttl of packets that we send
-   * @param maxHops that a received packet may have taken; 255: not checked
+   * @param source the source address, or null to let the kernel choose
+   * @param multihop whether port 4784 (RFC 5883) is used instead of 3784 (RFC 5881)
+   * @param ttl the TTL of sent packets
+   * @param maxHops the maximum number of hops that a received packet may have taken; 255 disables
+   *     the check
    */
   public record Transport(
       InetAddress neighbour,
@@ -35,34 +36,35 @@ public record BfdInstance(
       int maxHops) {}
 
   /**
-   * How often packets come, and when the neighbour counts as lost.
+   * The packet intervals and the detection time.
    *
-   * @param minRx the shortest interval at which we can receive
-   * @param minTx the shortest interval at which we send
-   * @param idleTx between packets while the session is not up
-   * @param multiplier detection time in intervals
+   * @param minRx the minimum interval between received packets
+   * @param minTx the minimum interval between sent packets
+   * @param idleTx the interval between sent packets while the session is not up
+   * @param multiplier the number of intervals without a packet after which the neighbor counts as
+   *     down
    */
   public record Timing(Duration minRx, Duration minTx, Duration idleTx, int multiplier) {}
 
   /**
-   * The followers of the session's state (the clients of RFC 5882).
+   * The components that use the session's state (the clients of RFC 5882).
    *
-   * @param weight what the session adds to the priority of a VRRP instance that names no weight of
-   *     its own; 0: a lost session is a fault
+   * @param weight the priority adjustment for a VRRP instance that specifies no weight itself; with
+   *     0, a lost session causes FAULT
    */
   public record Clients(boolean vrrp, boolean checker, int weight, boolean reverse) {}
 
   /**
-   * How packets prove their sender (RFC 5880 6.7).
+   * The authentication of control packets (RFC 5880 6.7).
    *
-   * @param keys the first is used for sending, every one accepted
+   * @param keys the accepted keys, of which the first is used for sending
    */
   public record Authentication(Type type, List<Key> keys) {
     public Authentication {
       keys = List.copyOf(keys);
     }
 
-    /** What a packet carries. */
+    /** The authentication type. */
     public enum Type {
       SIMPLE(16),
       MD5(16),
@@ -70,15 +72,15 @@ public record BfdInstance(
       SHA1(20),
       METICULOUS_SHA1(20);
 
-      private final int longestPassword;
+      private final int maxPasswordBytes;
 
-      Type(int longestPassword) {
-        this.longestPassword = longestPassword;
+      Type(int maxPasswordBytes) {
+        this.maxPasswordBytes = maxPasswordBytes;
       }
 
-      /** In bytes of UTF-8. */
-      public int longestPassword() {
-        return longestPassword;
+      /** Returns the maximum length of a password, in bytes of UTF-8. */
+      public int maxPasswordBytes() {
+        return maxPasswordBytes;
       }
     }
 

@@ -1,9 +1,9 @@
 package dev.sluice.config.model.track;
 
-import dev.sluice.config.PlainText;
-import dev.sluice.config.SavedText;
-import dev.sluice.linux.ByteText;
+import dev.sluice.config.DecodedFileText;
+import dev.sluice.config.TextSanitizer;
 import dev.sluice.linux.FileError;
+import dev.sluice.linux.LosslessUtf8;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -13,36 +13,37 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The number that a {@code track_file} begins with, as {@code strtol} reads it: decimal, octal
- * after {@code 0} or hexadecimal after {@code 0x}; {@code -20.5} is -20. A file that is missing or
- * empty holds 0, and so does one with something else.
+ * The number in a {@code track_file}, which VRRP trackers and {@code FILE_CHECK} read at runtime.
+ * The start of the file is parsed as by {@code strtol}: decimal, octal after {@code 0}, or
+ * hexadecimal after {@code 0x}, so {@code -20.5} is -20. A file that is missing, empty or not
+ * numeric counts as 0.
  *
- * @param evidence how the number came about, for people
+ * @param evidence a message that explains how the value was obtained
  */
 public record FileNumber(long value, String evidence) {
   public FileNumber {
-    evidence = PlainText.line(evidence);
+    evidence = TextSanitizer.line(evidence);
   }
 
-  private static final int MOST = 256;
+  private static final int MAX_READ_BYTES = 256;
 
   /** A number with more digits does not fit into a long, in any base. */
-  private static final int MOST_DIGITS = 16;
+  private static final int MAX_DIGITS = 16;
 
   private static final Pattern NUMBER =
       Pattern.compile("([+-]?)(?:0[xX]([0-9a-fA-F]+)|0([0-7]+)|([1-9][0-9]*|0))");
 
-  /** The number of a file that is not there. */
+  /** Returns the value for a missing file, which is 0. */
   public static FileNumber absent(String file) {
     return new FileNumber(0, file + " does not exist, which counts as 0");
   }
 
-  /** The number of a file that cannot be read. */
+  /** Returns the value for an unreadable file, which is 0. */
   public static FileNumber unreadable(String file, String why) {
     return new FileNumber(0, file + " cannot be read, which counts as 0: " + why);
   }
 
-  /** The number that this content stands for. */
+  /** Parses the content of a file. */
   public static FileNumber of(String file, String content) {
     String text = content.replace('\u00a0', ' ').strip();
     int end = 0;
@@ -55,7 +56,7 @@ public record FileNumber(long value, String evidence) {
     }
     String shown = word.length() > 40 ? word.substring(0, 39) + "…" : word;
     Matcher number = NUMBER.matcher(word);
-    if (!number.lookingAt() || number.end() > MOST_DIGITS) {
+    if (!number.lookingAt() || number.end() > MAX_DIGITS) {
       return new FileNumber(
           0, file + " holds '" + shown + "', which is not a number and counts as 0");
     }
@@ -75,15 +76,16 @@ public record FileNumber(long value, String evidence) {
             : file + " holds '" + shown + "', which counts as " + value);
   }
 
-  /** The number that a file holds now; reads it, so off every thread that must not wait. */
+  /** Reads the number from a file. This blocks, so it must not run on a thread that cannot wait. */
   public static FileNumber read(Path path) {
     if (Files.exists(path) && !Files.isRegularFile(path)) {
-      // A pipe would be waited for.
+      // Reading a pipe could block forever.
       return FileNumber.unreadable(path.toString(), "it is not a regular file");
     }
     try (InputStream in = Files.newInputStream(path)) {
       return FileNumber.of(
-          path.toString(), ByteText.shown(SavedText.of(in.readNBytes(MOST)).text()));
+          path.toString(),
+          LosslessUtf8.forDisplay(DecodedFileText.of(in.readNBytes(MAX_READ_BYTES)).text()));
     } catch (NoSuchFileException e) {
       return FileNumber.absent(path.toString());
     } catch (IOException e) {

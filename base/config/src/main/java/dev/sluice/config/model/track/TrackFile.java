@@ -3,10 +3,12 @@ package dev.sluice.config.model.track;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code track_file}: a number in a file moves a priority.
+ * A {@code track_file} block: a file that contains a number, which adjusts the priority of the VRRP
+ * instances that track it.
  *
- * @param initialValue written into the file at the start; null: the file is left as it is
- * @param overwrite also when it exists
+ * @param initialValue the value that is written to the file at startup, or null to leave the file
+ *     alone
+ * @param overwrite whether the initial value is written even if the file exists
  */
 public record TrackFile(
     String name,

@@ -4,11 +4,12 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * {@code vrrp_track_process}: running processes move a priority.
+ * A {@code vrrp_track_process} block: a tracker that is up while the right number of matching
+ * processes run. It adjusts the priority of the VRRP instances that use it.
  *
- * @param command name, then arguments that must match
- * @param quorum the least number that counts as up
- * @param quorumMax the largest; {@link Integer#MAX_VALUE}: no limit
+ * @param command the process name, followed by the arguments that must match
+ * @param quorum the minimum number of processes
+ * @param quorumMax the maximum number of processes, or {@link Integer#MAX_VALUE} for no limit
  */
 public record TrackProcess(
     String name,
@@ -25,7 +26,7 @@ public record TrackProcess(
     command = List.copyOf(command);
   }
 
-  /** The comparison of arguments. */
+  /** How a process's arguments are compared with the configured ones. */
   public enum Match {
     NONE,
     EXACT,

@@ -4,9 +4,10 @@ import dev.sluice.config.model.check.Checker;
 import java.util.List;
 
 /**
- * {@code vrrp_track_program}: health checks of a program on this machine move a priority.
+ * A {@code vrrp_track_program} block: a tracker that runs health checks against a program on this
+ * host. It adjusts the priority of the VRRP instances that use it.
  *
- * @param checks it is up while all pass; never empty
+ * @param checks the checks that must all pass; never empty
  */
 public record TrackProgram(String name, List<Checker> checks) {
   public TrackProgram {

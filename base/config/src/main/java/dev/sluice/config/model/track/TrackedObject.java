@@ -1,14 +1,14 @@
 package dev.sluice.config.model.track;
 
 /**
- * A line of {@code track_file}, {@code track_process}, {@code track_program} or {@code track_bfd},
- * its weight resolved.
+ * A reference to a tracker: one line of {@code track_file}, {@code track_process}, {@code
+ * track_program} or {@code track_bfd}, with its weight resolved.
  *
- * @param fused when this BFD session with the master times out, the master counts as gone; without
- *     weight the session then does nothing else
+ * @param fused whether a timeout of this BFD session with the master means that the master has
+ *     failed; without a weight, the session then has no other effect
  */
 public record TrackedObject(String name, int weight, boolean reverse, boolean fused) {
-  /** One that only moves the priority, or is a fault. */
+  /** Creates a reference that only adjusts the priority or causes FAULT. */
   public TrackedObject(String name, int weight, boolean reverse) {
     this(name, weight, reverse, false);
   }

@@ -3,11 +3,11 @@ package dev.sluice.config.model.track;
 import java.util.List;
 
 /**
- * The trackers that VRRP instances can use, and the groups that static objects follow.
+ * The definitions of the trackers that VRRP instances can use, and the {@code track_group} blocks
+ * to which static addresses, routes and rules refer.
  *
- * @param scripts every {@code vrrp_script} that something tracks and that can run, in order of
- *     definition
- * @param programs those that something tracks
+ * @param scripts every {@code vrrp_script} that is tracked and can run, in order of definition
+ * @param programs every {@code vrrp_track_program} that is tracked
  */
 public record TrackerDefs(
     List<VrrpScript> scripts,
@@ -28,7 +28,6 @@ public record TrackerDefs(
     groups = List.copyOf(groups);
   }
 
-  /** Nothing. */
   public static TrackerDefs none() {
     return NONE;
   }

@@ -23,7 +23,7 @@ public record Tracking(
     programs = List.copyOf(programs);
   }
 
-  /** The trackers that keepalived knows. */
+  /** Creates a set without tracked programs, which only sluice supports. */
   public Tracking(
       List<TrackedInterface> interfaces,
       List<TrackedScript> scripts,

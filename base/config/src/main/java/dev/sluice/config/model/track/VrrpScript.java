@@ -4,11 +4,13 @@ import dev.sluice.config.model.script.Script;
 import java.time.Duration;
 
 /**
- * {@code vrrp_script}: a command whose exit status moves a priority or makes a fault.
+ * A {@code vrrp_script} block: a command that runs periodically. Its exit status adjusts the
+ * priority of the VRRP instances that track it, or puts them into FAULT.
  *
- * @param weight 0: failure is a FAULT; else added on success (positive) or on failure (negative)
- * @param reverse swaps success and failure
- * @param initFail counts as failed until the first success
+ * @param weight 0 if a failure causes FAULT; a positive weight is added on success, and a negative
+ *     one on failure
+ * @param reverse whether success and failure are swapped
+ * @param initFail whether the script counts as failed until its first success
  */
 public record VrrpScript(
     String name,

@@ -4,15 +4,17 @@ import dev.sluice.config.model.keyword.SetBy;
 import java.time.Duration;
 
 /**
- * Timing of the gratuitous ARP that a new master sends.
+ * The timing of the gratuitous ARP packets that a new master sends.
  *
- * @param delay the second burst comes this long after the first; zero: no second burst
- * @param repeat packets per burst and address
- * @param refresh period of the refreshing burst; zero: none
- * @param refreshRepeat packets of the refreshing burst
- * @param lowerPrioDelay second burst after a lower-priority advert was heard; zero: none
- * @param lowerPrioRepeat packets at once after a lower-priority advert was heard
- * @param interval gap between two packets; zero: back to back
+ * @param delay the time between the first and the second burst, or zero for no second burst
+ * @param repeat the number of packets per burst and address
+ * @param refresh the interval between refresh bursts, or zero for none
+ * @param refreshRepeat the number of packets per refresh burst
+ * @param lowerPrioDelay the delay of the second burst after an advert with a lower priority was
+ *     received, or zero for none
+ * @param lowerPrioRepeat the number of packets sent immediately after an advert with a lower
+ *     priority was received
+ * @param interval the gap between two packets, or zero to send them back to back
  */
 public record GarpSettings(
     @SetBy("garp_master_delay") Duration delay,

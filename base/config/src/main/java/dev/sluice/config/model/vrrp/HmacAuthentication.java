@@ -22,7 +22,7 @@ public record HmacAuthentication(
     }
   }
 
-  /** The treatment of adverts without one. */
+  /** How adverts without an HMAC trailer are treated. */
   public enum Mode {
     ENFORCE,
     PERMISSIVE,

@@ -3,10 +3,11 @@ package dev.sluice.config.model.vrrp;
 import dev.sluice.config.model.keyword.SetBy;
 
 /**
- * Scripts and mail for changes of an instance or a sync group.
+ * The scripts and mail alerts for state changes of a VRRP instance or a sync group.
  *
- * @param priorityChanges pipes get changes of the effective priority, too
- * @param smtpAlert mail when the state changes
+ * @param priorityChanges whether changes of the effective priority are also written to the notify
+ *     FIFOs
+ * @param smtpAlert whether a state change is reported by mail
  */
 public record Notification(
     NotifyScripts scripts,
@@ -14,7 +15,7 @@ public record Notification(
     boolean smtpAlert) {
   private static final Notification NONE = new Notification(NotifyScripts.none(), false, false);
 
-  /** Nobody. */
+  /** Returns settings without any notification. */
   public static Notification none() {
     return NONE;
   }

@@ -5,10 +5,11 @@ import dev.sluice.config.model.script.Script;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@code notify*} commands of an instance or a group; null where none is configured.
+ * The {@code notify*} commands that run when a VRRP instance or a sync group changes its state. A
+ * command is null if it is not configured.
  *
- * @param tellsDeleted {@code notify_deleted} stands there, with a command or without: an instance
- *     that is gone is reported as DELETED, not as FAULT
+ * @param tellsDeleted whether {@code notify_deleted} is present, with or without a command; a
+ *     removed instance is then reported as DELETED instead of FAULT
  */
 public record NotifyScripts(
     @SetBy("notify_master") @Nullable Script master,

@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The defaults of VRRP instances, from {@code global_defs}.
  *
- * @param startupDelay how long after the start nothing is sent or promoted
- * @param delayAfterBoot the same after the machine's start
+ * @param startupDelay how long after the daemon's start no instance sends adverts or becomes master
+ * @param delayAfterBoot how long after the host's boot no instance sends adverts or becomes master
  */
 public record VrrpDefs(
     Adverts adverts,
@@ -39,11 +39,12 @@ public record VrrpDefs(
       int downTimerAdverts) {}
 
   /**
-   * How addresses are announced.
+   * The settings for gratuitous ARP and unsolicited neighbor advertisements.
    *
-   * @param gnaInterval gap between two neighbour advertisements; zero: back to back
-   * @param garpExtraInterfaceSeconds between announcements on virtual MACs that carry no adverts;
-   *     0: off
+   * @param gnaInterval the gap between two neighbor advertisements, or zero to send them back to
+   *     back
+   * @param garpExtraInterfaceSeconds the interval of gratuitous ARP on virtual MAC interfaces that
+   *     carry no adverts, or 0 for none
    */
   public record Announcing(
       GarpSettings garp,
@@ -60,7 +61,10 @@ public record VrrpDefs(
       String vmacAddressPrefix,
       boolean disableLocalIgmp) {}
 
-  /** Firewall rules for addresses that must not be accepted; null table: chosen when needed. */
+  /**
+   * The nftables settings for the rules that drop packets to VIPs which must not accept them. A
+   * null table name is chosen when it is needed.
+   */
   public record Firewall(
       @Nullable String nftablesTable, int nftablesPriority, boolean nftablesCounters) {}
 }

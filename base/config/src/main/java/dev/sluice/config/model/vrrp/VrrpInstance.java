@@ -10,7 +10,11 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** {@code vrrp_instance}. */
+/**
+ * A {@code vrrp_instance} block: one virtual router, whose VIPs belong to the director that is
+ * elected master. The settings are grouped by subject into nested records. {@link Held} lists the
+ * addresses, routes and rules that the master owns.
+ */
 public record VrrpInstance(
     String name,
     int virtualRouterId,
@@ -23,12 +27,14 @@ public record VrrpInstance(
     Tracking tracking,
     Notification notification) {
 
-  /** The interface that it runs on; null only for unicast with a source address. */
+  /**
+   * Returns the configured interface. It is null only for a unicast instance with a source address.
+   */
   public @Nullable String interfaceName() {
     return link.interfaceName();
   }
 
-  /** The macvlan or ipvlan that it has for itself; null: none. */
+  /** Returns the name of the instance's own macvlan or ipvlan interface, or null if it has none. */
   public @Nullable String ownDevice() {
     VirtualMac vmac = link.vmac();
     if (vmac == null) {
@@ -37,13 +43,16 @@ public record VrrpInstance(
     return vmac.name() == null ? "vrrp." + virtualRouterId : vmac.name();
   }
 
-  /** The device that it speaks on; null only for unicast with a source address. */
+  /**
+   * Returns the interface on which the instance runs: its macvlan or ipvlan, or else the configured
+   * one. It is null only for a unicast instance with a source address.
+   */
   public @Nullable String device() {
     String own = ownDevice();
     return own == null ? link.interfaceName() : own;
   }
 
-  /** This instance with other addresses, routes or rules. */
+  /** Returns a copy with other addresses, routes or rules. */
   public VrrpInstance with(Held other) {
     return new VrrpInstance(
         name,
@@ -58,7 +67,7 @@ public record VrrpInstance(
         notification);
   }
 
-  /** This instance with other unicast peers. */
+  /** Returns a copy with other unicast peers. */
   public VrrpInstance withPeers(List<UnicastPeer> peers) {
     var other =
         new Transport(
@@ -90,13 +99,17 @@ public record VrrpInstance(
   }
 
   /**
-   * The interface and what is done to it.
+   * The instance's interface and the settings that concern it.
    *
-   * @param interfaceName null only for unicast with a source address
-   * @param vmac null: the addresses are on the interface itself
-   * @param vrf of an instance without an interface; null: the default VRF, or that of the interface
-   * @param trackPrimary its failure is a FAULT; false with {@code dont_track_primary}
-   * @param syncDaemonInterface the old way to ask for connection synchronisation; null: not asked
+   * @param interfaceName the interface, which is null only for a unicast instance with a source
+   *     address
+   * @param vmac the virtual MAC settings, or null if the addresses are put on the interface itself
+   * @param vrf the VRF of an instance without an interface, or null for the default VRF or that of
+   *     the interface
+   * @param trackPrimary whether the interface's failure causes FAULT; false with {@code
+   *     dont_track_primary}
+   * @param syncDaemonInterface the interface of the old keyword that requests the IPVS sync daemon,
+   *     or null if it is absent
    */
   public record Link(
       @SetBy("interface") @Nullable String interfaceName,
@@ -108,15 +121,16 @@ public record VrrpInstance(
       @SetBy("lvs_sync_daemon_interface") @Nullable String syncDaemonInterface) {}
 
   /**
-   * Between which addresses adverts go.
+   * The source and the destinations of adverts.
    *
-   * @param ipv6 the adverts' family
-   * @param multicastSource null: the interface's first address
-   * @param unicastPeers empty: multicast
-   * @param unicastSource null: the interface's first address
-   * @param checkUnicastSource adverts of others than the peers are dropped
-   * @param unicastFaultNoPeer unicast without peers is a FAULT
-   * @param trackSourceAddress a source address that disappears is a FAULT
+   * @param ipv6 whether adverts use IPv6
+   * @param multicastSource the source of multicast adverts, or null for the interface's first
+   *     address
+   * @param unicastPeers the peers; if empty, adverts are multicast
+   * @param unicastSource the source of unicast adverts, or null for the interface's first address
+   * @param checkUnicastSource whether adverts from senders other than the peers are dropped
+   * @param unicastFaultNoPeer whether a unicast instance without peers goes into FAULT
+   * @param trackSourceAddress whether the loss of the source address causes FAULT
    */
   public record Transport(
       @SetBy("native_ipv6") boolean ipv6,
@@ -134,14 +148,15 @@ public record VrrpInstance(
   }
 
   /**
-   * The contents of our adverts, and which adverts of others count.
+   * The format of sent adverts, and the rules for accepting received ones.
    *
-   * @param version of VRRP: 2 or 3
-   * @param hmac null: none
-   * @param oldUnicastChecksum adverts carry the checksum of keepalived 1.3.6
-   * @param neverOldChecksum adverts with the checksum of keepalived 1.3.6 are not accepted
-   * @param skipCheckAdvAddr the addresses in adverts of the same sender are not compared again
-   * @param receiveBufferBytes 0: the kernel's
+   * @param version the VRRP version, 2 or 3
+   * @param hmac the HMAC settings, or null for none
+   * @param oldUnicastChecksum whether sent adverts carry the checksum of keepalived 1.3.6
+   * @param neverOldChecksum whether adverts with the checksum of keepalived 1.3.6 are rejected
+   * @param skipCheckAdvAddr whether the address list is left unchecked in further adverts from the
+   *     same sender
+   * @param receiveBufferBytes the size of the receive buffer, or 0 for the kernel's default
    */
   public record Adverts(
       int version,
@@ -155,16 +170,18 @@ public record VrrpInstance(
       @SetBy("kernel_rx_buf_size") long receiveBufferBytes) {}
 
   /**
-   * When something is due.
+   * The instance's timers and the options that speed up a failover.
    *
-   * @param advertInterval whole seconds with version 2, steps of 10 ms with version 3
-   * @param downTimerAdverts so many missing adverts mean that the master is gone
-   * @param preemptDelay before a master of lower priority is relieved
-   * @param fastRelease on priority 0 of the master the skew is left out; null: only in a pair. True
-   *     also relieves a master at once whose priority falls below ours
-   * @param fastFailover BFD sessions with the other routers say when the master is gone
-   * @param timerExpiredBackup become BACKUP when our timer was very late and the other's priority
-   *     was at most this; 0: off
+   * @param advertInterval the interval between adverts, in whole seconds with version 2 and in
+   *     steps of 10 ms with version 3
+   * @param downTimerAdverts the number of missed adverts after which the master counts as down
+   * @param preemptDelay how long a backup waits before it preempts a master with a lower priority
+   * @param fastRelease whether a backup skips the skew time when the master sends priority 0; null
+   *     does so only in a pair of routers. True also preempts a master immediately when its
+   *     priority falls below the local one.
+   * @param fastFailover whether BFD sessions with the other routers detect the master's failure
+   * @param timerExpiredBackup a master whose timer fired very late becomes BACKUP if the other
+   *     router's priority was at most this value; 0 turns this off
    */
   public record Timing(
       @SetBy("advert_int") Duration advertInterval,
@@ -177,10 +194,13 @@ public record VrrpInstance(
   /**
    * The rules of the election.
    *
-   * @param startAsMaster {@code state MASTER}: a hint for the first seconds
-   * @param nopreemptStrict a sitting master outlasts a newcomer's bid
-   * @param strict {@code strict_mode}: the letter of the RFC
-   * @param trackQuorum it leaves the addresses to a director that has a quorum which is lost here
+   * @param startAsMaster whether {@code state MASTER} is set, which matters only in the first
+   *     seconds
+   * @param nopreemptStrict whether an established master keeps its role when a newly started router
+   *     claims it
+   * @param strict whether {@code strict_mode} enforces the RFC to the letter
+   * @param trackQuorum whether the instance leaves its addresses to a director on which a service
+   *     has the quorum that it has lost here
    */
   public record Election(
       @SetBy("state") boolean startAsMaster,
@@ -193,15 +213,17 @@ public record VrrpInstance(
       boolean trackQuorum) {}
 
   /**
-   * The addresses, routes and rules of the MASTER, and how it announces them.
+   * The addresses, routes and rules that the master owns, and its gratuitous ARP settings.
    *
-   * @param excludedAddresses those that do not stand in adverts
-   * @param repeated written a second time: held once, but keepalived's adverts name them twice, and
-   *     it refuses those with another number of addresses
-   * @param accept packets to the addresses are taken
-   * @param vipLeaseSeconds how long the kernel keeps an address that we do not renew; 0: for ever
-   * @param garpExtraInterfaceSeconds between announcements on virtual MACs that carry no adverts;
-   *     0: off
+   * @param excludedAddresses the addresses that are not listed in adverts
+   * @param repeated the addresses that the file lists a second time. Each is configured once, but
+   *     keepalived lists it twice in its adverts and rejects adverts with a different address
+   *     count.
+   * @param accept whether the master accepts packets to the addresses
+   * @param vipLeaseSeconds how long the kernel keeps an address that the daemon does not renew, or
+   *     0 for no limit
+   * @param garpExtraInterfaceSeconds the interval of gratuitous ARP on virtual MAC interfaces that
+   *     carry no adverts, or 0 for none
    */
   public record Held(
       @SetBy("virtual_ipaddress") List<VirtualAddress> addresses,
@@ -213,7 +235,7 @@ public record VrrpInstance(
       @SetBy("vip_lease") int vipLeaseSeconds,
       GarpSettings garp,
       @SetBy("garp_extra_if") int garpExtraInterfaceSeconds) {
-    /** Seconds of {@code vip_lease} where nothing is written. */
+    /** The default of {@code vip_lease}. */
     public static final int VIP_LEASE_SECONDS = 10;
 
     public Held {
@@ -224,7 +246,7 @@ public record VrrpInstance(
       rules = List.copyOf(rules);
     }
 
-    /** The same with other addresses outside its adverts. */
+    /** Returns a copy with other excluded addresses. */
     public Held withExcluded(List<VirtualAddress> others) {
       return new Held(
           addresses,

@@ -5,9 +5,9 @@ import dev.sluice.config.model.track.Tracking;
 import java.util.List;
 
 /**
- * {@code vrrp_sync_group}: instances that move together.
+ * A {@code vrrp_sync_group} block: VRRP instances that change their state together.
  *
- * @param trackingWeight weighted trackers of the members stay in force
+ * @param trackingWeight whether the members' weighted trackers stay active
  */
 public record VrrpSyncGroup(
     String name,

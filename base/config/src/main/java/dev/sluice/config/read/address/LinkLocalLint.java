@@ -1,6 +1,6 @@
 package dev.sluice.config.read.address;
 
-import dev.sluice.config.text.Diagnostics;
+import dev.sluice.config.text.DiagnosticCollector;
 import dev.sluice.config.text.TextSpan;
 import dev.sluice.linux.Addresses;
 import java.net.Inet6Address;
@@ -8,20 +8,20 @@ import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Machines that are named by an IPv6 link-local address. Every link has such addresses, and the
- * language has no word for the link that is meant; IPVS refuses them as real servers (the kernel's
- * function ip_vs_new_dest).
+ * Warns if a real server, a peer or a check target is given by an IPv6 link-local address. Every
+ * link has such addresses, and the configuration language cannot say which link is meant. IPVS
+ * refuses them as real servers (see the kernel's function ip_vs_new_dest).
  */
 public final class LinkLocalLint {
   private LinkLocalLint() {}
 
   /**
-   * Says so.
+   * Reports a warning if the address is an IPv6 link-local address.
    *
-   * @param what the word before the address: {@code real_server}
+   * @param what the keyword before the address, such as {@code real_server}
    */
   public static void lint(
-      Diagnostics diagnostics, @Nullable TextSpan at, String what, InetAddress address) {
+      DiagnosticCollector diagnostics, @Nullable TextSpan at, String what, InetAddress address) {
     if (address instanceof Inet6Address && address.isLinkLocalAddress()) {
       diagnostics.lint(
           at,

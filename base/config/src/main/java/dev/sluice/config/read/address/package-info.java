@@ -1,4 +1,7 @@
-/** Addresses, routes and rules, as virtual and as static ones. */
+/**
+ * Parses the lines that describe addresses, routes and routing rules, in the syntax of iproute2.
+ * The same parsers serve the virtual ones of a VRRP instance and the static ones at the top level.
+ */
 @NullMarked
 package dev.sluice.config.read.address;
 

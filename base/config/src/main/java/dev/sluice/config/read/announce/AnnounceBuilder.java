@@ -10,15 +10,15 @@ import dev.sluice.config.model.service.LvsSetting;
 import dev.sluice.config.model.service.Site;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.config.table.AddressLiterals;
-import dev.sluice.config.table.Args;
-import dev.sluice.config.table.Block;
 import dev.sluice.config.table.BlockValues;
-import dev.sluice.config.table.Context;
+import dev.sluice.config.table.KeywordTable;
+import dev.sluice.config.table.LineArguments;
+import dev.sluice.config.table.ParseContext;
 import dev.sluice.config.table.Setting;
-import dev.sluice.config.table.Types;
-import dev.sluice.config.text.Diagnostics;
+import dev.sluice.config.table.ValueTypes;
+import dev.sluice.config.text.ConfigToken;
+import dev.sluice.config.text.DiagnosticCollector;
 import dev.sluice.config.text.TextSpan;
-import dev.sluice.config.text.Word;
 import dev.sluice.linux.Addresses;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -31,16 +31,22 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** {@code announce} while it is read, its table, and its warnings. */
+/**
+ * Declares the keywords of the {@code announce} block, collects their values, and builds the {@link
+ * Announce} model. The block lists the VIPs that BIRD or FRR advertises to routers.
+ *
+ * <p>After the load has built the whole configuration, {@link #lint} warns about settings that work
+ * badly when several directors serve one VIP.
+ */
 public final class AnnounceBuilder extends BlockValues {
-  /** The room for a path in {@code sockaddr_un}, without its NUL. */
-  private static final int LONGEST_SOCKET = 107;
+  /** The capacity of the path in {@code sockaddr_un}, without the terminating NUL. */
+  private static final int MAX_SOCKET_PATH_LENGTH = 107;
 
-  public static final Block<AnnounceBuilder> TABLE = Block.named("announce");
+  public static final KeywordTable<AnnounceBuilder> TABLE = KeywordTable.named("announce");
 
   static {
     TABLE
-        .lines("virtual_ipaddress", "ADDRESS [backup]", AnnounceBuilder::address)
+        .lines("virtual_ipaddress", "ADDRESS [backup]", AnnounceBuilder::parseAddressLine)
         .since("sluice")
         .meaning(
             "The addresses to announce. If an address is marked backup, routers use this director only while no other director announces that address without the mark.");
@@ -50,7 +56,7 @@ public final class AnnounceBuilder extends BlockValues {
       TABLE
           .value(
               "routing_daemon",
-              Types.oneOf(Map.of("bird", RoutingDaemon.BIRD, "frr", RoutingDaemon.FRR)))
+              ValueTypes.oneOf(Map.of("bird", RoutingDaemon.BIRD, "frr", RoutingDaemon.FRR)))
           .byDefault(RoutingDaemon.BIRD)
           .absentIsError()
           .since("sluice")
@@ -60,8 +66,8 @@ public final class AnnounceBuilder extends BlockValues {
 
   private static final Setting<String> CONTROL_SOCKET =
       TABLE
-          .value("control_socket", Types.text("FILE", LONGEST_SOCKET))
-          .standard("/run/bird/bird.ctl, or /run/frr/bgpd.vty")
+          .value("control_socket", ValueTypes.text("FILE", MAX_SOCKET_PATH_LENGTH))
+          .defaultText("/run/bird/bird.ctl, or /run/frr/bgpd.vty")
           .absentIsError()
           .since("sluice")
           .meaning(
@@ -70,7 +76,7 @@ public final class AnnounceBuilder extends BlockValues {
 
   private static final Setting<Duration> HOLD_UP =
       TABLE
-          .value("hold_up", Types.seconds("0", "3600"))
+          .value("hold_up", ValueTypes.seconds("0", "3600"))
           .byDefault(Duration.ofSeconds(3))
           .absentIsError()
           .since("sluice")
@@ -80,7 +86,7 @@ public final class AnnounceBuilder extends BlockValues {
 
   private static final Setting<Integer> LEASE =
       TABLE
-          .value("vip_lease", Types.integer(3, 3600))
+          .value("vip_lease", ValueTypes.integer(3, 3600))
           .byDefault(10)
           .absentIsError()
           .since("sluice")
@@ -88,7 +94,7 @@ public final class AnnounceBuilder extends BlockValues {
 
   private static final Setting<Boolean> QUORUM_OF =
       TABLE
-          .value("quorum_of", Types.oneOf(Map.of("any", false, "all", true)))
+          .value("quorum_of", ValueTypes.oneOf(Map.of("any", false, "all", true)))
           .byDefault(false)
           .absentIsError()
           .since("sluice")
@@ -106,8 +112,13 @@ public final class AnnounceBuilder extends BlockValues {
     return Set.copyOf(lines.keySet());
   }
 
-  /** What it says; null, with a warning, when it has no address and no cluster brings any. */
-  public @Nullable Announce build(@Nullable Site site, boolean forCluster, Context context) {
+  /**
+   * Builds the model. Returns null, with a warning, if the block has no address and Kubernetes
+   * supplies none.
+   *
+   * @param forCluster whether the addresses of Kubernetes Services are announced
+   */
+  public @Nullable Announce build(@Nullable Site site, boolean forCluster, ParseContext context) {
     if (lines.isEmpty() && !forCluster) {
       context
           .diagnostics()
@@ -125,18 +136,20 @@ public final class AnnounceBuilder extends BlockValues {
             .map(a -> site != null && site.backup() ? new Announce.Address(a.address(), true) : a)
             .toList(),
         get(ROUTING_DAEMON),
-        has(CONTROL_SOCKET) ? Path.of(get(CONTROL_SOCKET)) : get(ROUTING_DAEMON).usualSocket(),
+        has(CONTROL_SOCKET) ? Path.of(get(CONTROL_SOCKET)) : get(ROUTING_DAEMON).defaultSocket(),
         get(HOLD_UP),
         get(LEASE),
         get(QUORUM_OF));
   }
 
   /**
-   * Prepares the addresses of a VRRP instance for being announced, too. Of two connected routes to
-   * one address FRR redistributes one: that with the lower metric, else the older one (zebra's
-   * rib_choose_best). It has to be that of the announcing device, which says the class.
+   * Gives a low priority to those addresses of a VRRP instance that are also announced through FRR.
+   *
+   * <p>If two connected routes lead to one address, FRR redistributes only the one with the lower
+   * metric, or else the older one (zebra's rib_choose_best). That must be the route of the
+   * announcing device, because the device determines the route class.
    */
-  public List<VirtualAddress> besideAnnounced(List<VirtualAddress> addresses) {
+  public List<VirtualAddress> deprioritizeAnnounced(List<VirtualAddress> addresses) {
     return addresses.stream()
         .map(a ->
             get(ROUTING_DAEMON) == RoutingDaemon.FRR
@@ -147,10 +160,13 @@ public final class AnnounceBuilder extends BlockValues {
         .toList();
   }
 
-  /** Warns of what the rest of the file means for these addresses. */
-  public void lint(Configuration in, Diagnostics diagnostics) {
+  /**
+   * Warns about announced addresses that have no service, and about settings that break connections
+   * when routers spread one VIP over several directors.
+   */
+  public void lint(Configuration configuration, DiagnosticCollector diagnostics) {
     Set<InetAddress> served = new HashSet<>();
-    for (VirtualServer service : in.virtualServers()) {
+    for (VirtualServer service : configuration.virtualServers()) {
       Line line = lines.get(service.address());
       if (line != null && served.add(service.address()) && uses(service, ForwardingMethod.NAT)) {
         diagnostics.lint(
@@ -163,8 +179,9 @@ public final class AnnounceBuilder extends BlockValues {
                 + ")");
       }
     }
-    // Groups and marks have their addresses elsewhere: the daemon judges those.
-    if (in.selectedServices().isEmpty()) {
+    // The addresses of services by group or fwmark are defined elsewhere, so the daemon checks
+    // those.
+    if (configuration.selectedServices().isEmpty()) {
       lines.forEach((address, line) -> {
         if (!served.contains(address)) {
           diagnostics.lint(
@@ -176,18 +193,18 @@ public final class AnnounceBuilder extends BlockValues {
         }
       });
     }
-    if (in.announce() == null || in.connectionSync() != null) {
+    if (configuration.announce() == null || configuration.connectionSync() != null) {
       return;
     }
-    lintFullNat(in, served, diagnostics);
-    if (!in.lvs().settings().contains(new LvsSetting("sloppy_tcp", 1))) {
+    lintFullNat(configuration, served, diagnostics);
+    if (!configuration.lvs().settings().contains(new LvsSetting("sloppy_tcp", 1))) {
       diagnostics.lint(
           at,
           "announced-connections",
           "addresses are announced with neither sloppy_tcp nor connection_sync",
           "each time a director comes or goes, routers move connections to one that resets them",
           "lb_algo maglev with lvs_settings { sloppy_tcp 1 }, or connection_sync; best both");
-    } else if (!in.lvs().settings().contains(new LvsSetting("schedule_icmp", 1))) {
+    } else if (!configuration.lvs().settings().contains(new LvsSetting("schedule_icmp", 1))) {
       diagnostics.lint(
           at,
           "announced-icmp",
@@ -198,12 +215,16 @@ public final class AnnounceBuilder extends BlockValues {
     }
   }
 
-  /** Neither sloppy_tcp nor schedule_icmp helps: only the connection has the local port. */
-  private void lintFullNat(Configuration in, Set<InetAddress> served, Diagnostics diagnostics) {
+  /**
+   * Warns about full NAT without connection sync. Neither sloppy_tcp nor schedule_icmp helps,
+   * because only the connection entry has the local port.
+   */
+  private void lintFullNat(
+      Configuration configuration, Set<InetAddress> served, DiagnosticCollector diagnostics) {
     boolean inGroups = !served.containsAll(lines.keySet());
     if (Stream.concat(
-            in.virtualServers().stream().filter(s -> lines.containsKey(s.address())),
-            in.selectedServices().stream().filter(_ -> inGroups).map(s -> s.service()))
+            configuration.virtualServers().stream().filter(s -> lines.containsKey(s.address())),
+            configuration.selectedServices().stream().filter(_ -> inGroups).map(s -> s.service()))
         .anyMatch(service -> uses(service, ForwardingMethod.FULLNAT))) {
       diagnostics.lint(
           at,
@@ -216,18 +237,19 @@ public final class AnnounceBuilder extends BlockValues {
   }
 
   private static boolean uses(VirtualServer service, ForwardingMethod method) {
-    return service.writtenServers().stream().anyMatch(real -> real.forwarding().method() == method);
+    return service.serversAndTemplates().stream()
+        .anyMatch(real -> real.forwarding().method() == method);
   }
 
-  private static void address(AnnounceBuilder b, Args args) {
-    Word word = args.poll();
+  private static void parseAddressLine(AnnounceBuilder b, LineArguments args) {
+    ConfigToken word = args.poll();
     if (word == null) {
       return;
     }
     String[] parts = word.text().split("/", 2);
     InetAddress address = AddressLiterals.parse(parts[0]);
     boolean backup = args.take("backup");
-    List<Word> rest = args.rest();
+    List<ConfigToken> rest = args.takeRemaining();
     if (address == null || !isRoutable(address)) {
       args.invalid(
           word,

@@ -3,11 +3,11 @@ package dev.sluice.config.read.api;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.global.ApiSettings;
 import dev.sluice.config.model.global.Cluster;
-import dev.sluice.config.table.Block;
 import dev.sluice.config.table.BlockValues;
-import dev.sluice.config.table.Context;
+import dev.sluice.config.table.KeywordTable;
+import dev.sluice.config.table.ParseContext;
 import dev.sluice.config.table.Setting;
-import dev.sluice.config.table.Types;
+import dev.sluice.config.table.ValueTypes;
 import dev.sluice.config.text.TextSpan;
 import dev.sluice.linux.Addresses;
 import java.util.LinkedHashMap;
@@ -16,16 +16,20 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** A block {@code api} while it is read, and its table. */
+/**
+ * Declares the keywords of the {@code api} block, which configures the daemon's HTTP listeners, and
+ * collects the values of one such block. A file may have several blocks, which are validated and
+ * merged into one {@link ApiSettings} at the end of the load.
+ */
 public final class ApiBuilder extends BlockValues {
-  public static final Block<ApiBuilder> TABLE = Block.named("api");
+  public static final KeywordTable<ApiBuilder> TABLE = KeywordTable.named("api");
 
   private static final Setting<Listen> LISTEN =
       TABLE
           .value(
               "listen",
-              new EndpointType(),
-              (_, endpoint, args) -> new Listen(endpoint, args.words().get(1).at()))
+              new ListenAddressType(),
+              (_, endpoint, args) -> new Listen(endpoint, args.tokens().get(1).at()))
           .absentIsError()
           .since("sluice")
           .meaning(
@@ -33,7 +37,7 @@ public final class ApiBuilder extends BlockValues {
 
   private static final Setting<String> CERTIFICATE =
       TABLE
-          .value("certificate", Types.text("FILE"))
+          .value("certificate", ValueTypes.text("FILE"))
           .absentIsError()
           .since("sluice")
           .meaning(
@@ -42,8 +46,8 @@ public final class ApiBuilder extends BlockValues {
 
   private static final Setting<String> KEY =
       TABLE
-          .value("key", Types.text("FILE"))
-          .standard("the certificate file")
+          .value("key", ValueTypes.text("FILE"))
+          .defaultText("the certificate file")
           .absentIsError()
           .since("sluice")
           .meaning("PEM file with its key, as certbot's privkey.pem.");
@@ -65,22 +69,22 @@ public final class ApiBuilder extends BlockValues {
 
   private static final Setting<String> HOST_NAME =
       TABLE
-          .value("name", Types.text("NAME"))
-          .standard("this machine's, and those of the certificate")
+          .value("name", ValueTypes.text("NAME"))
+          .defaultText("this machine's, and those of the certificate")
           .absentIsError()
           .since("sluice")
           .meaning("A host name that clients may use instead of an address; may be repeated.");
 
-  private record Listen(EndpointType.Endpoint endpoint, TextSpan at) {}
+  private record Listen(ListenAddressType.Endpoint endpoint, TextSpan at) {}
 
   public ApiBuilder(TextSpan at) {
     super(null, at);
   }
 
-  /** What all blocks say together; null: nothing. */
+  /** Merges the listeners of all blocks. Returns null if there is no listener. */
   public static @Nullable ApiSettings build(
-      List<ApiBuilder> blocks, @Nullable Cluster cluster, Context context) {
-    Map<EndpointType.Endpoint, ApiSettings.Listener> all = new LinkedHashMap<>();
+      List<ApiBuilder> blocks, @Nullable Cluster cluster, ParseContext context) {
+    Map<ListenAddressType.Endpoint, ApiSettings.Listener> all = new LinkedHashMap<>();
     blocks.forEach(block -> block.build(all, context));
     if (cluster != null) {
       blocks.forEach(block -> block.warnOfOtherDirectorsAddresses(cluster, context));
@@ -88,8 +92,9 @@ public final class ApiBuilder extends BlockValues {
     return all.isEmpty() ? null : new ApiSettings(List.copyOf(all.values()));
   }
 
-  private void build(Map<EndpointType.Endpoint, ApiSettings.Listener> listeners, Context context) {
-    Map<EndpointType.Endpoint, TextSpan> listen = new LinkedHashMap<>();
+  private void build(
+      Map<ListenAddressType.Endpoint, ApiSettings.Listener> listeners, ParseContext context) {
+    Map<ListenAddressType.Endpoint, TextSpan> listen = new LinkedHashMap<>();
     all(LISTEN).forEach(line -> listen.putIfAbsent(line.endpoint(), line.at()));
     if (listen.isEmpty()) {
       context
@@ -101,7 +106,7 @@ public final class ApiBuilder extends BlockValues {
               "no HTTP is served",
               "listen 127.0.0.1:9180");
     }
-    judgeFiles(context);
+    validateTlsFiles(context);
     listen.forEach((endpoint, where) -> {
       var listener =
           new ApiSettings.Listener(
@@ -139,8 +144,12 @@ public final class ApiBuilder extends BlockValues {
     });
   }
 
-  /** In a file for all directors, a line without {@code @NAME} can name only one of them. */
-  private void warnOfOtherDirectorsAddresses(Cluster cluster, Context context) {
+  /**
+   * Warns about a listen address that belongs to another director. In a file that all directors
+   * share, a line without the prefix {@code @NAME} applies to every director, but only one director
+   * has the address.
+   */
+  private void warnOfOtherDirectorsAddresses(Cluster cluster, ParseContext context) {
     Cluster.Director self = cluster.self();
     for (Listen line : all(LISTEN)) {
       for (Cluster.Director owner : cluster.directors()) {
@@ -161,19 +170,19 @@ public final class ApiBuilder extends BlockValues {
                       + self.name(),
                   self.name() + " cannot listen there",
                   "write one line for each director: "
-                      + linesForAll(cluster, line.endpoint().port()));
+                      + suggestListenLines(cluster, line.endpoint().port()));
         }
       }
     }
   }
 
-  private static String linesForAll(Cluster cluster, int port) {
+  private static String suggestListenLines(Cluster cluster, int port) {
     return cluster.directors().stream()
         .map(d -> "'@" + d.name() + " listen " + Addresses.endpoint(d.address(), port) + "'")
         .collect(Collectors.joining(", "));
   }
 
-  private void judgeFiles(Context context) {
+  private void validateTlsFiles(ParseContext context) {
     if (!has(CERTIFICATE)) {
       if (has(KEY)) {
         context

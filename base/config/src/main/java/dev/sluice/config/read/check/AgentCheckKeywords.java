@@ -1,31 +1,49 @@
 package dev.sluice.config.read.check;
 
-import static dev.sluice.config.read.check.PaceKeywords.DELAY_LOOP;
+import static dev.sluice.config.read.check.CheckTimingKeywords.DELAY_LOOP;
 
 import dev.sluice.config.model.check.Checker;
-import dev.sluice.config.table.Block;
+import dev.sluice.config.table.KeywordTable;
+import dev.sluice.config.table.ParsedValues;
 import dev.sluice.config.table.Setting;
-import dev.sluice.config.table.Types;
-import dev.sluice.config.table.Values;
+import dev.sluice.config.table.ValueTypes;
 import java.time.Duration;
 
-/** The keywords of AGENT_CHECK. */
+/**
+ * Declares the keywords of AGENT_CHECK and builds its model. This check asks an agent on the real
+ * server for the server's weight, in HAProxy's protocol.
+ */
 final class AgentCheckKeywords {
-  static final Block<Values> ROWS = Block.part();
+  /**
+   * The keywords that only AGENT_CHECK has. {@link CheckerKeywordTables} adds those that all checks
+   * share.
+   */
+  static final KeywordTable<ParsedValues> KEYWORDS = KeywordTable.part();
 
+  /**
+   * The optional {@code send} line. If the line is present, it must have a value. It is also
+   * allowed in services that are added through the API.
+   */
   private static final Setting<String> SEND =
-      ROWS.value("send", Types.text("TEXT"))
-          .standard("nothing")
+      KEYWORDS
+          .value("send", ValueTypes.text("TEXT"))
+          .defaultText("nothing")
           .absentIsError()
-          .fromOutside()
+          .allowUntrusted()
           .meaning("A line to send first, like HAProxy's agent-send; the line end is added.");
 
   private AgentCheckKeywords() {}
 
-  /** The check. No try of it fails, so it has no retries, and never starts down. */
-  static Checker build(Values c, Checker.Connection connection) {
-    Duration loop = c.get(DELAY_LOOP);
+  /**
+   * Builds the check. An agent check never fails, so it has no retries and never starts as down.
+   */
+  static Checker build(ParsedValues check, Checker.Connection connection) {
+    Duration interval = check.get(DELAY_LOOP);
+    // The timing arguments are: interval, retries, delay before a retry, warm-up time, and whether
+    // to start as down.
     return new Checker.Agent(
-        connection, c.find(SEND), new Checker.Pace(loop, 0, Duration.ofSeconds(1), loop, false));
+        connection,
+        check.find(SEND),
+        new Checker.Pace(interval, 0, Duration.ofSeconds(1), interval, false));
   }
 }

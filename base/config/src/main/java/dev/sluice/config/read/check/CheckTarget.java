@@ -7,19 +7,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a check asks, unless it names another address or port.
+ * The real server or local program that a health check connects to, unless the check has its own
+ * {@code connect_ip} or {@code connect_port}.
  *
- * @param method how packets reach the real server; null: it is a program on this machine
- * @param vip the address of the server's service; null: it has none
- * @param tells what that port expects in front of its clients' data
- * @param virtual for a program, the addresses of the instances that track it; else empty
+ * @param method the forwarding method of the real server, or null for a program on this host
+ * @param vip the address of the server's service, or null if there is none
+ * @param clientAddressHeader the PROXY protocol header, if any, that the port expects before a
+ *     client's data
+ * @param virtual for a program, the VIPs of the instances that track it; otherwise empty
  */
 public record CheckTarget(
     InetAddress address,
     int port,
     @Nullable ForwardingMethod method,
     @Nullable InetAddress vip,
-    ClientAddress tells,
+    ClientAddress clientAddressHeader,
     List<InetAddress> virtual) {
   public static CheckTarget ofProgram(InetAddress address, int port, List<InetAddress> virtual) {
     return new CheckTarget(address, port, null, null, ClientAddress.HIDDEN, virtual);

@@ -1,20 +1,23 @@
 package dev.sluice.config.read.check;
 
 import dev.sluice.config.table.BlockValues;
-import dev.sluice.config.table.Context;
-import dev.sluice.config.table.Values;
+import dev.sluice.config.table.ParseContext;
+import dev.sluice.config.table.ParsedValues;
 import dev.sluice.config.text.TextSpan;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A check while it is read, or a {@code url} or {@code host} block in it. */
+/**
+ * Collects the parsed values of one health check block, or of a {@code url} or {@code host} block
+ * inside a check. {@link CheckerResolver} turns it into the model after the file has been parsed.
+ */
 public final class CheckerBuilder extends BlockValues {
   final CheckKind kind;
 
-  private @Nullable List<CheckerBuilder> parts;
+  private @Nullable List<CheckerBuilder> nestedBlocks;
 
-  CheckerBuilder(@Nullable Values outer, CheckKind kind, TextSpan at) {
+  CheckerBuilder(@Nullable ParsedValues outer, CheckKind kind, TextSpan at) {
     super(outer, at);
     this.kind = kind;
   }
@@ -24,25 +27,25 @@ public final class CheckerBuilder extends BlockValues {
     return false;
   }
 
-  /** As {@link CheckKind#checksHealth}. */
+  /** Returns whether the check decides if the server is up. See {@link CheckKind#checksHealth}. */
   public boolean checksHealth() {
     return kind.checksHealth();
   }
 
   void add(CheckerBuilder part) {
-    if (parts == null) {
-      parts = new ArrayList<>(1);
+    if (nestedBlocks == null) {
+      nestedBlocks = new ArrayList<>(1);
     }
-    parts.add(part);
+    nestedBlocks.add(part);
   }
 
-  /** Its {@code url} or {@code host} blocks. */
-  List<CheckerBuilder> parts() {
-    return parts == null ? List.of() : parts;
+  /** Returns the {@code url} or {@code host} blocks inside this check. */
+  List<CheckerBuilder> nestedBlocks() {
+    return nestedBlocks == null ? List.of() : nestedBlocks;
   }
 
-  /** Reports that a line is missing without which there is no check. */
-  void reportMissing(String keyword, Context context) {
+  /** Reports that the check is dropped because it lacks a required keyword. */
+  void reportMissing(String keyword, ParseContext context) {
     context
         .diagnostics()
         .error(

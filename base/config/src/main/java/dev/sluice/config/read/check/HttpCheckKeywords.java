@@ -1,121 +1,132 @@
 package dev.sluice.config.read.check;
 
-import static dev.sluice.config.read.check.PaceKeywords.RETRY;
-import static dev.sluice.config.read.check.PaceKeywords.VIRTUALHOST;
-import static dev.sluice.config.read.check.UrlKeywords.PATH;
+import static dev.sluice.config.read.check.CheckTimingKeywords.RETRY;
+import static dev.sluice.config.read.check.CheckTimingKeywords.VIRTUALHOST;
+import static dev.sluice.config.read.check.HttpCheckUrlKeywords.PATH;
 
 import dev.sluice.config.model.check.Checker;
 import dev.sluice.config.model.check.ClientCertificate;
-import dev.sluice.config.table.Args;
-import dev.sluice.config.table.Block;
-import dev.sluice.config.table.Context;
+import dev.sluice.config.table.KeywordTable;
+import dev.sluice.config.table.LineArguments;
+import dev.sluice.config.table.ParseContext;
+import dev.sluice.config.table.ParsedValues;
 import dev.sluice.config.table.Setting;
-import dev.sluice.config.table.Types;
-import dev.sluice.config.table.Values;
-import dev.sluice.config.text.Diagnostics;
+import dev.sluice.config.table.ValueTypes;
+import dev.sluice.config.text.DiagnosticCollector;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The keywords of HTTP_GET and SSL_GET. */
+/**
+ * Declares the keywords of the health checks HTTP_GET and SSL_GET, and builds their models. {@link
+ * HttpCheckUrlKeywords} handles the nested {@code url} blocks.
+ */
 final class HttpCheckKeywords {
-  private static final Block<Values> ROWS = Block.part();
-  private static final Block<Values> SSL_ONLY = Block.part();
+  private static final KeywordTable<ParsedValues> KEYWORDS = KeywordTable.part();
+  private static final KeywordTable<ParsedValues> SSL_ONLY = KeywordTable.part();
 
   static {
-    ROWS.value("nb_get_retry", Types.integer(0, Integer.MAX_VALUE))
+    KEYWORDS
+        .value("nb_get_retry", ValueTypes.integer(0, Integer.MAX_VALUE))
         .sameAs(RETRY)
         .deprecated("write retry")
-        .fromOutside()
+        .allowUntrusted()
         .meaning("Old name of retry.");
-    ROWS.again(VIRTUALHOST).standard("the real server's");
+    KEYWORDS.addCopyOf(VIRTUALHOST).defaultText("the real server's");
   }
 
   private static final Setting<Checker.HttpVersion> HTTP_PROTOCOL =
-      ROWS.value(
+      KEYWORDS
+          .value(
               "http_protocol",
-              Types.oneOfAnyCase(
+              ValueTypes.oneOfAnyCase(
                   Map.of(
                       "1.0", Checker.HttpVersion.HTTP_1_0,
                       "1.0C", Checker.HttpVersion.HTTP_1_0_CLOSE,
                       "1.1", Checker.HttpVersion.HTTP_1_1,
                       "2", Checker.HttpVersion.HTTP_2)))
           .byDefault(Checker.HttpVersion.HTTP_1_0)
-          .fromOutside()
+          .allowUntrusted()
           .meaning(
               "HTTP version; 1.0C and 1.1 add Connection: close. Version 2 is sluice only: SSL_GET negotiates it by ALPN, and HTTP_GET uses it with prior knowledge.");
 
   private static final Setting<Boolean> ENABLE_SNI =
-      ROWS.value("enable_sni", Types.optionalBool())
+      KEYWORDS
+          .value("enable_sni", ValueTypes.optionalBool())
           .byDefault(false)
-          .fromOutside()
+          .allowUntrusted()
           .meaning("Send the host name in the TLS handshake.");
 
   private static final Setting<String> SNI_NAME =
-      ROWS.value("sni_name", Types.text("NAME"))
+      KEYWORDS
+          .value("sni_name", ValueTypes.text("NAME"))
           .since("2.4")
-          .fromOutside()
+          .allowUntrusted()
           .meaning("Host name of the TLS handshake.");
 
   private static final Setting<Boolean> FAST_RECOVERY =
-      ROWS.value("fast_recovery", Types.optionalBool())
+      KEYWORDS
+          .value("fast_recovery", ValueTypes.optionalBool())
           .byDefault(false)
-          .fromOutside()
+          .allowUntrusted()
           .meaning("After a failure, check all URLs immediately instead of one per round.");
 
   static final Setting<String> WEIGHT_HEADER =
-      ROWS.value(
+      KEYWORDS
+          .value(
               "weight_header",
-              Types.samples(Types.text("NAME"), List.of("X-Weight"), List.of("X-Weight:")),
-              HttpCheckKeywords::headerName)
+              ValueTypes.withExamples(
+                  ValueTypes.text("NAME"), List.of("X-Weight"), List.of("X-Weight:")),
+              HttpCheckKeywords::validateHeaderName)
           .absentIsError()
           .since("sluice")
-          .fromOutside()
+          .allowUntrusted()
           .meaning(
               "This header of a passing response sets the server's weight: a number, or the words"
                   + " of an AGENT_CHECK.");
 
   private static final Setting<Boolean> TLS_COMPLIANT =
       SSL_ONLY
-          .value("tls_compliant", Types.optionalBool())
+          .value("tls_compliant", ValueTypes.optionalBool())
           .byDefault(false)
           .since("2.3")
-          .fromOutside()
+          .allowUntrusted()
           .meaning("Require a clean TLS shutdown.");
 
   private static final Setting<Boolean> VERIFY =
       SSL_ONLY
-          .value("verify", Types.optionalBool())
+          .value("verify", ValueTypes.optionalBool())
           .byDefault(false)
           .since("sluice")
-          .fromOutside()
+          .allowUntrusted()
           .meaning(
               "Verify the server's certificate against the ca of the SSL block, or else"
                   + " the system's CA certificates, and against the name that enable_sni or sni_name sends.");
 
   private HttpCheckKeywords() {}
 
-  static Block<CheckerBuilder> rows(CheckKind kind) {
-    Block<CheckerBuilder> rows = Block.<CheckerBuilder>part().add(ROWS);
+  static KeywordTable<CheckerBuilder> keywordsFor(CheckKind kind) {
+    KeywordTable<CheckerBuilder> keywords = KeywordTable.<CheckerBuilder>part().add(KEYWORDS);
     if (kind == CheckKind.SSL) {
-      rows.add(SSL_ONLY);
+      keywords.add(SSL_ONLY);
     }
-    rows.block(
+    keywords
+        .block(
             "url",
             "",
-            UrlKeywords.TABLE,
+            HttpCheckUrlKeywords.TABLE,
             (_, args) -> new CheckerBuilder(null, kind, args.at()),
             HttpCheckKeywords::closeUrl)
-        .fromOutside()
+        .allowUntrusted()
         .meaning("A URL to check.");
-    return rows;
+    return keywords;
   }
 
-  static List<Checker.Url> urls(CheckerBuilder c, Diagnostics diagnostics) {
+  static List<Checker.Url> urls(CheckerBuilder c, DiagnosticCollector diagnostics) {
     List<Checker.Url> urls = new ArrayList<>();
-    for (CheckerBuilder url : c.parts()) {
-      urls.add(UrlKeywords.build(url, c.get(TLS_COMPLIANT), diagnostics));
+    for (CheckerBuilder url : c.nestedBlocks()) {
+      urls.add(HttpCheckUrlKeywords.build(url, c.get(TLS_COMPLIANT), diagnostics));
     }
     return urls;
   }
@@ -142,20 +153,24 @@ final class HttpCheckKeywords {
         c.find(WEIGHT_HEADER));
   }
 
-  /** A token of RFC 9110 section 5.6.2. */
-  private static @Nullable String headerName(Values c, String name, Args args) {
+  /**
+   * Returns the name if it is a valid header name (a token of RFC 9110 section 5.6.2). Otherwise
+   * reports it and returns null.
+   */
+  private static @Nullable String validateHeaderName(
+      ParsedValues c, String name, LineArguments args) {
     if (name.matches("[-!#$%&'*+.^_`|~0-9A-Za-z]+")) {
       return name;
     }
     args.invalid(
-        args.words().get(1),
+        args.tokens().get(1),
         "not-a-name",
         "'" + name + "' is not the name of a header",
         "write it without a colon or spaces, such as X-Weight");
     return null;
   }
 
-  private static void closeUrl(CheckerBuilder check, CheckerBuilder url, Context context) {
+  private static void closeUrl(CheckerBuilder check, CheckerBuilder url, ParseContext context) {
     if (url.has(PATH)) {
       check.add(url);
     } else {

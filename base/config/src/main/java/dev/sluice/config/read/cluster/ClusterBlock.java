@@ -6,11 +6,11 @@ import dev.sluice.config.model.global.Cluster;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.read.service.ConnectionSyncBuilder;
 import dev.sluice.config.read.service.SiteBlock;
-import dev.sluice.config.read.track.ProgramBuilder;
-import dev.sluice.config.read.vrrp.InstanceDefaults;
-import dev.sluice.config.table.Args;
-import dev.sluice.config.table.Block;
-import dev.sluice.config.table.Context;
+import dev.sluice.config.read.track.TrackProgramBuilder;
+import dev.sluice.config.read.vrrp.ClusterInstanceDefaults;
+import dev.sluice.config.table.KeywordTable;
+import dev.sluice.config.table.LineArguments;
+import dev.sluice.config.table.ParseContext;
 import dev.sluice.config.text.TextSpan;
 import java.nio.file.Path;
 import java.util.List;
@@ -18,11 +18,18 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The {@code cluster} block in its file: there is one, and it completes the other blocks. */
+/**
+ * Declares the top-level {@code cluster} block, and applies its defaults to the rest of the
+ * configuration.
+ *
+ * <p>The block names the directors that share the file, and may appear only once. After parsing,
+ * {@code ConfigurationLoader} calls {@link #applyDefaults}, which fills in what VRRP instances,
+ * tracked programs, the site and {@code connection_sync} leave unset.
+ */
 public final class ClusterBlock {
   private ClusterBlock() {}
 
-  public static void add(Block<ConfigurationBuilder> root) {
+  public static void add(KeywordTable<ConfigurationBuilder> root) {
     root.block(
             "cluster",
             "",
@@ -35,14 +42,14 @@ public final class ClusterBlock {
                 + " services. 'sluice check --expand FILE' shows the result.");
   }
 
-  private static @Nullable ClusterBuilder open(ConfigurationBuilder config, Args args) {
+  private static @Nullable ClusterBuilder open(ConfigurationBuilder config, LineArguments args) {
     if (config.cluster != null) {
       args.diagnostics()
           .refused(
               args.at(),
               "cluster",
               "this is a second cluster block",
-              ClusterBuilder.NO_START,
+              ClusterBuilder.DAEMON_DOES_NOT_START,
               "list all directors in one block");
       return null;
     }
@@ -50,17 +57,21 @@ public final class ClusterBlock {
     return config.cluster;
   }
 
-  /** Fills in what the instances, the site and {@code connection_sync} leave open. */
-  public static Cluster expand(ClusterBuilder b, ConfigurationBuilder config, Context context) {
+  /**
+   * Applies the cluster's defaults to the settings that VRRP instances, tracked programs, the site
+   * and {@code connection_sync} leave unset, and returns the cluster's model.
+   */
+  public static Cluster applyDefaults(
+      ClusterBuilder b, ConfigurationBuilder config, ParseContext context) {
     Path key = b.get(CLUSTER_KEY);
-    Member member = b.member;
+    LocalDirector member = b.localDirector;
     if (member == null) {
       return new Cluster(key, b.directors, null);
     }
-    var instances = new InstanceDefaults(member, config, context);
+    var instances = new ClusterInstanceDefaults(member, config, context);
     config.instances.values().forEach(instances::apply);
-    for (ProgramBuilder program : config.trackers.programs.values()) {
-      program.defaultAddress(member.address(), context);
+    for (TrackProgramBuilder program : config.trackers.programs.values()) {
+      program.applyDefaultAddress(member.address(), context);
     }
     if (config.connectionSync == null && !member.others().isEmpty()) {
       config.connectionSync = new ConnectionSyncBuilder(member.at());
@@ -74,16 +85,17 @@ public final class ClusterBlock {
       key = config.connectionSync.applyDefaults(member, b.directors, key, keyAt, context);
     }
     if (b.site != null) {
-      SiteBlock.expand(config, b.site, b.directors, b.at, context);
+      SiteBlock.applyLocalSite(config, b.site, b.directors, b.at, context);
     }
     var cluster = new Cluster(key, b.directors, b.self);
+    // Report each @NAME line prefix that names neither a director nor a site.
     List<String> names = Stream.concat(cluster.names().stream(), cluster.sites().stream()).toList();
     context
         .reader()
         .id()
         .mentioned()
         .forEach((id, where) -> {
-          if (!b.faulty && !names.contains(id)) {
+          if (!b.hasErrors && !names.contains(id)) {
             context
                 .diagnostics()
                 .error(

@@ -6,15 +6,15 @@ import dev.sluice.config.model.global.Cluster;
 import dev.sluice.config.model.global.Cluster.Director;
 import dev.sluice.config.model.service.Site;
 import dev.sluice.config.table.AddressLiterals;
-import dev.sluice.config.table.Args;
-import dev.sluice.config.table.Block;
 import dev.sluice.config.table.BlockValues;
-import dev.sluice.config.table.Context;
+import dev.sluice.config.table.KeywordTable;
+import dev.sluice.config.table.LineArguments;
+import dev.sluice.config.table.ParseContext;
 import dev.sluice.config.table.Setting;
-import dev.sluice.config.table.Types;
-import dev.sluice.config.text.Diagnostics;
+import dev.sluice.config.table.ValueTypes;
+import dev.sluice.config.text.ConfigToken;
+import dev.sluice.config.text.DiagnosticCollector;
 import dev.sluice.config.text.TextSpan;
-import dev.sluice.config.text.Word;
 import dev.sluice.linux.Addresses;
 import java.net.Inet6Address;
 import java.net.InetAddress;
@@ -28,19 +28,26 @@ import java.util.SequencedMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** {@code cluster} while it is read, and its table. */
+/**
+ * Declares the keywords of the {@code cluster} block, and collects and validates its {@code
+ * director} lines.
+ *
+ * <p>When the block ends, {@link #close} identifies the director that the file is loaded for: by
+ * this host's addresses, or by name if the file is checked for another host. It then derives that
+ * director's VRRP priority and peers from the list.
+ */
 public final class ClusterBuilder extends BlockValues {
-  static final Block<ClusterBuilder> TABLE = Block.named("cluster");
+  static final KeywordTable<ClusterBuilder> TABLE = KeywordTable.named("cluster");
 
   static {
     TABLE
         .action(
             "director",
-            Types.samples(
-                Types.text("NAME ADDRESS [site SITE]"),
+            ValueTypes.withExamples(
+                ValueTypes.text("NAME ADDRESS [site SITE]"),
                 List.of("lb1 192.0.2.11", "lb1 2001:db8::11", "lb1 192.0.2.11 site north"),
                 List.of("lb1", "lb1 x", "-x 192.0.2.11", "lb1 224.0.0.18", "lb1 fe80::1")),
-            ClusterBuilder::director)
+            ClusterBuilder::parseDirectorLine)
         .absentIsError()
         .since("sluice")
         .meaning(
@@ -49,33 +56,48 @@ public final class ClusterBuilder extends BlockValues {
 
   static final Setting<Path> CLUSTER_KEY =
       TABLE
-          .value("key", Types.file())
+          .value("key", ValueTypes.file())
           .byDefault(Cluster.DEFAULT_KEY)
           .absentIsError()
           .since("sluice")
           .meaning("The key of connection sync, the same on every director.");
 
-  static final String NO_START = "the daemon does not start";
+  static final String DAEMON_DOES_NOT_START = "the daemon does not start";
   private static final String EXAMPLE = "director lb1 192.0.2.11";
+
+  /**
+   * The default VRRP priority of the first director in the list. Each following director gets a
+   * lower one.
+   */
   private static final int FIRST_PRIORITY = 150;
+
   private static final int PRIORITY_STEP = 10;
 
   final List<Director> directors = new ArrayList<>();
 
-  boolean faulty;
+  /** Whether an error in the block has been reported. Follow-up errors are then suppressed. */
+  boolean hasErrors;
+
+  /** The director that the file is loaded for, or null if it could not be identified. */
   @Nullable Director self;
-  @Nullable Member member;
+
+  /**
+   * The source of the defaults: {@link #self}, or else the first director. It is null if there are
+   * no directors.
+   */
+  @Nullable LocalDirector localDirector;
+
   @Nullable String site;
 
   ClusterBuilder(TextSpan at) {
     super(null, at);
   }
 
-  private void director(String name, Args args) {
-    Word word = args.poll();
+  private void parseDirectorLine(String name, LineArguments args) {
+    ConfigToken word = args.poll();
     InetAddress address = word == null ? null : AddressLiterals.parse(word.text());
     boolean hasSite = args.take("site");
-    Word site = hasSite ? args.poll() : null;
+    ConfigToken site = hasSite ? args.poll() : null;
     if (word == null || args.hasNext() || (hasSite && site == null)) {
       refuse(
           args,
@@ -88,12 +110,12 @@ public final class ClusterBuilder extends BlockValues {
           site.at(),
           "a site cannot be called '" + site.text() + "'",
           "use up to "
-              + Site.LONGEST_NAME
+              + Site.MAX_NAME_CHARS
               + " letters, digits, '.', '_' and '-'; 'sluice' is reserved");
     } else if (!Director.isValidName(name)) {
       refuse(
           args,
-          args.words().get(1).at(),
+          args.tokens().get(1).at(),
           "a director cannot be called '" + name + "'",
           "use up to 63 letters, digits, '.', '_' and '-'; 'sluice' is reserved");
     } else if (address == null) {
@@ -112,7 +134,7 @@ public final class ClusterBuilder extends BlockValues {
     }
   }
 
-  private void addDirector(Director next, Args args) {
+  private void addDirector(Director next, LineArguments args) {
     for (Director other : directors) {
       if (other.name().equals(next.name()) || other.address().equals(next.address())) {
         refuse(
@@ -153,57 +175,63 @@ public final class ClusterBuilder extends BlockValues {
     }
   }
 
-  /** A director that was left out would get no adverts, and become a second master. */
-  private void refuse(Args args, TextSpan where, String message, String remedy) {
-    faulty = true;
-    args.rest();
-    args.diagnostics().refused(where, "cluster", message, NO_START, remedy);
+  /**
+   * Reports an error that keeps the daemon from starting. Skipping the line would be unsafe,
+   * because the omitted director would get no adverts and become a second master.
+   */
+  private void refuse(LineArguments args, TextSpan where, String message, String remedy) {
+    hasErrors = true;
+    args.takeRemaining();
+    args.diagnostics().refused(where, "cluster", message, DAEMON_DOES_NOT_START, remedy);
   }
 
-  void close(Context context) {
-    if (!faulty && (directors.isEmpty() || context.hasFailed(this, "director"))) {
-      faulty = true;
+  void close(ParseContext context) {
+    if (!hasErrors && (directors.isEmpty() || context.hasFailed(this, "director"))) {
+      hasErrors = true;
       context
           .diagnostics()
           .refused(
               at,
               "cluster",
               "the list of directors is incomplete",
-              NO_START,
+              DAEMON_DOES_NOT_START,
               "write a line for each machine, such as: " + EXAMPLE);
     }
-    ConfigEnvironment machine = context.environment();
+    ConfigEnvironment environment = context.environment();
     Map<InetAddress, String> interfaces = new HashMap<>();
-    machine
-        .ownAddresses()
+    environment
+        .hostAddresses()
         .forEach(own -> interfaces.putIfAbsent(own.address(), own.interfaceName()));
     List<Director> matching =
         directors.stream()
             .filter(d ->
-                machine.isRemote()
-                    ? d.name().equals(machine.configId())
+                environment.isRemote()
+                    ? d.name().equals(environment.configId())
                     : interfaces.containsKey(d.address()))
             .toList();
     if (matching.size() == 1) {
       self = matching.getFirst();
-    } else if (!faulty) {
+    } else if (!hasErrors) {
       reportUnidentified(matching, context);
     }
     if (!directors.isEmpty()) {
-      // Without defaults, the rest of the file would show errors that it does not have.
-      Director reader = self == null ? directors.getFirst() : self;
+      // If this host is unidentified, assume the first director. Without the cluster's defaults,
+      // the rest of the file would show spurious errors.
+      Director assumedSelf = self == null ? directors.getFirst() : self;
       SequencedMap<String, String> sites = new LinkedHashMap<>();
       directors.stream().filter(d -> d.site() != null).forEach(d -> sites.put(d.name(), d.site()));
-      context.reader().id().set(reader.name(), sites);
-      site = reader.site();
-      member = member(reader, interfaces.get(reader.address()));
+      context.reader().id().set(assumedSelf.name(), sites);
+      site = assumedSelf.site();
+      localDirector = localDirector(assumedSelf, interfaces.get(assumedSelf.address()));
     }
   }
 
-  private Member member(Director director, @Nullable String interfaceName) {
-    List<Director> election = new Cluster(get(CLUSTER_KEY), directors, director).election();
+  private LocalDirector localDirector(Director director, @Nullable String interfaceName) {
+    List<Director> election =
+        new Cluster(get(CLUSTER_KEY), directors, director).directorsOfLocalSite();
+    // With more than 15 directors, steps of 10 would run out of priorities.
     int step = election.size() <= FIRST_PRIORITY / PRIORITY_STEP ? PRIORITY_STEP : 1;
-    return new Member(
+    return new LocalDirector(
         director.address(),
         interfaceName,
         Math.max(1, FIRST_PRIORITY - step * election.indexOf(director)),
@@ -212,12 +240,12 @@ public final class ClusterBuilder extends BlockValues {
         at);
   }
 
-  private static List<InetAddress> addressesExcept(Director one, List<Director> all) {
-    return all.stream().filter(d -> !d.equals(one)).map(Director::address).toList();
+  private static List<InetAddress> addressesExcept(Director excluded, List<Director> all) {
+    return all.stream().filter(d -> !d.equals(excluded)).map(Director::address).toList();
   }
 
-  private void reportUnidentified(List<Director> matching, Context context) {
-    Diagnostics diagnostics = context.diagnostics();
+  private void reportUnidentified(List<Director> matching, ParseContext context) {
+    DiagnosticCollector diagnostics = context.diagnostics();
     if (context.environment().isRemote()) {
       diagnostics.refused(
           at,
@@ -239,7 +267,7 @@ public final class ClusterBuilder extends BlockValues {
           at,
           "several-directors",
           "this machine has the addresses of several directors: " + list(matching),
-          NO_START,
+          DAEMON_DOES_NOT_START,
           "give each director a permanent address that no other machine has");
     }
   }

@@ -2,72 +2,84 @@ package dev.sluice.config.read.global;
 
 import dev.sluice.config.model.global.GlobalDefs;
 import dev.sluice.config.table.AddressLiterals;
-import dev.sluice.config.table.Args;
-import dev.sluice.config.table.Block;
+import dev.sluice.config.table.KeywordTable;
+import dev.sluice.config.table.LineArguments;
+import dev.sluice.config.table.ParsedValues;
 import dev.sluice.config.table.Setting;
-import dev.sluice.config.table.Types;
-import dev.sluice.config.table.Values;
-import dev.sluice.config.text.Word;
+import dev.sluice.config.table.ValueTypes;
+import dev.sluice.config.text.ConfigToken;
 import java.time.Duration;
 import java.util.List;
 
-/** {@code global_defs}: mail. */
+/**
+ * Declares the keywords of {@code global_defs} for alert emails (recipients, SMTP server and which
+ * events send mail), and builds their model.
+ */
 public final class MailKeywords {
   private static final int SMTP_PORT = 25;
 
-  static final Block<Values> ROWS = Block.part();
+  static final KeywordTable<ParsedValues> KEYWORDS = KeywordTable.part();
 
-  private static final Setting<List<Word>> NOTIFICATION_EMAIL =
-      ROWS.list("notification_email", "ADDRESS", Args::rest)
+  private static final Setting<List<ConfigToken>> NOTIFICATION_EMAIL =
+      KEYWORDS
+          .list("notification_email", "ADDRESS", LineArguments::takeRemaining)
           .atLeastOneLine()
           .meaning("Recipients of alert mails.");
 
   private static final Setting<String> NOTIFICATION_EMAIL_FROM =
-      ROWS.value("notification_email_from", Types.text("ADDRESS"))
-          .standard("user@host")
+      KEYWORDS
+          .value("notification_email_from", ValueTypes.text("ADDRESS"))
+          .defaultText("user@host")
           .absentIsError()
           .meaning("Sender of the mails.");
 
   private static final Setting<Server> SMTP_SERVER =
-      ROWS.value("smtp_server", Types.text("ADDRESS|NAME [PORT]"), MailKeywords::server)
-          .standard("none")
+      KEYWORDS
+          .value("smtp_server", ValueTypes.text("ADDRESS|NAME [PORT]"), MailKeywords::parseServer)
+          .defaultText("none")
           .meaning("The SMTP server; the port defaults to 25.");
 
   private static final Setting<String> SMTP_HELO_NAME =
-      ROWS.value("smtp_helo_name", Types.optional(Types.text("NAME"), ""))
+      KEYWORDS
+          .value("smtp_helo_name", ValueTypes.optional(ValueTypes.text("NAME"), ""))
           .byDefault("")
-          .standard("the host name")
+          .defaultText("the host name")
           .meaning("Name to send in HELO.");
 
   private static final Setting<Duration> SMTP_CONNECT_TIMEOUT =
-      ROWS.value("smtp_connect_timeout", Types.seconds())
+      KEYWORDS
+          .value("smtp_connect_timeout", ValueTypes.seconds())
           .byDefault(Duration.ofSeconds(30))
           .meaning("Seconds to wait for the mail server.");
 
   private static final Setting<Boolean> SMTP_ALERT_ALL =
-      ROWS.value("smtp_alert", Types.optionalBool())
-          .standard("unset: checkers on, VRRP off,")
+      KEYWORDS
+          .value("smtp_alert", ValueTypes.optionalBool())
+          .defaultText("unset: checkers on, VRRP off,")
           .meaning("Send mail for both checkers and VRRP.");
 
   public static final Setting<Boolean> SMTP_ALERT_VRRP =
-      ROWS.value("smtp_alert_vrrp", Types.optionalBool())
+      KEYWORDS
+          .value("smtp_alert_vrrp", ValueTypes.optionalBool())
           .inherits(SMTP_ALERT_ALL)
           .byDefault(false)
-          .standard("smtp_alert, else off,")
+          .defaultText("smtp_alert, else off,")
           .meaning("Send mail when a VRRP state changes.");
 
   public static final Setting<Boolean> SMTP_ALERT_CHECKER =
-      ROWS.value("smtp_alert_checker", Types.optionalBool())
+      KEYWORDS
+          .value("smtp_alert_checker", ValueTypes.optionalBool())
           .inherits(SMTP_ALERT_ALL)
           .byDefault(true)
-          .standard("smtp_alert, else on,")
+          .defaultText("smtp_alert, else on,")
           .meaning("Send mail when a checker changes a state.");
 
   private static final Setting<Boolean> NO_EMAIL_FAULTS =
-      ROWS.flag("no_email_faults").meaning("Send no mail when an instance enters FAULT.");
+      KEYWORDS.flag("no_email_faults").meaning("Send no mail when an instance enters FAULT.");
 
   private static final Setting<Boolean> NO_CHECKER_EMAILS =
-      ROWS.value("no_checker_emails", Types.optionalBool())
+      KEYWORDS
+          .value("no_checker_emails", ValueTypes.optionalBool())
           .byDefault(false)
           .meaning("Send no mail when a real server changes state.");
 
@@ -75,12 +87,12 @@ public final class MailKeywords {
 
   private MailKeywords() {}
 
-  static GlobalDefs.Mail build(Values global) {
+  static GlobalDefs.Mail build(ParsedValues global) {
     Server server = global.find(SMTP_SERVER);
     String helo = global.get(SMTP_HELO_NAME);
     Duration timeout = global.get(SMTP_CONNECT_TIMEOUT);
     return new GlobalDefs.Mail(
-        global.concat(NOTIFICATION_EMAIL).stream().map(Word::text).toList(),
+        global.concat(NOTIFICATION_EMAIL).stream().map(ConfigToken::text).toList(),
         global.find(NOTIFICATION_EMAIL_FROM),
         new GlobalDefs.MailServer(
             server == null ? null : server.host(),
@@ -94,15 +106,15 @@ public final class MailKeywords {
         global.get(NO_CHECKER_EMAILS));
   }
 
-  private static Server server(Values global, String host, Args args) {
-    Word port = args.poll();
-    Long number = port == null ? null : Types.integer(args, port, 1, 65535);
+  private static Server parseServer(ParsedValues global, String host, LineArguments args) {
+    ConfigToken port = args.poll();
+    Long number = port == null ? null : ValueTypes.integer(args, port, 1, 65535);
     if (AddressLiterals.parse(host) == null
         && args.context().environment().resolve(host).isEmpty()) {
       args.context()
           .diagnostics()
           .error(
-              args.words().get(1).at(),
+              args.tokens().get(1).at(),
               "unknown-host",
               "the mail server '" + host + "' cannot be found",
               "it is resolved again for each mail",

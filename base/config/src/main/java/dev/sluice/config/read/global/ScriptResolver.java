@@ -4,13 +4,18 @@ import dev.sluice.config.model.script.Script;
 import dev.sluice.config.table.ScriptCommand;
 import org.jspecify.annotations.Nullable;
 
-/** Turns the commands of {@code global_defs} into scripts. */
+/**
+ * Validates a command from {@code global_defs} and turns it into a runnable {@link Script}. {@code
+ * ConfigurationLoader} passes an implementation to {@link GlobalDefsKeywords#build}.
+ */
 @FunctionalInterface
 public interface ScriptResolver {
   /**
-   * Null: there is no command, or it cannot run, which is reported.
+   * Returns the script, or null if there is no command or it cannot run. A command that cannot run
+   * is reported.
    *
-   * @param counts for script security: keepalived runs the process that the script belongs to
+   * @param countsForSecurity whether the script counts for the script security warning, because
+   *     keepalived would run the process that it belongs to
    */
-  @Nullable Script resolve(@Nullable ScriptCommand command, boolean counts);
+  @Nullable Script resolve(@Nullable ScriptCommand command, boolean countsForSecurity);
 }

@@ -1,23 +1,26 @@
 package dev.sluice.config.read.global;
 
-import dev.sluice.config.table.Args;
+import dev.sluice.config.table.LineArguments;
 import dev.sluice.config.table.ValueType;
-import dev.sluice.config.text.Word;
+import dev.sluice.config.text.ConfigToken;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A mode mask: a number as C writes it, or the symbols of stat.h (keepalived's {@code
- * umask_handler}). The value is octal, with a leading 0.
+ * Parses the value of {@code umask}: a number in C syntax, or symbols of stat.h such as {@code
+ * IWGRP|IRWXO}, as keepalived's {@code umask_handler} does. The result is an octal string with a
+ * leading 0.
  */
 final class UmaskType implements ValueType<String> {
-  private static final int ALL = 0b111_111_111;
+  private static final int MAX_MASK = 0b111_111_111;
 
-  /** By the position of their bits. */
-  private static final List<String> BITS =
+  /**
+   * The symbols of the single permission bits. The index of a symbol is the position of its bit.
+   */
+  private static final List<String> BIT_SYMBOLS =
       List.of("IXOTH", "IWOTH", "IROTH", "IXGRP", "IWGRP", "IRGRP", "IXUSR", "IWUSR", "IRUSR");
 
-  private static final List<String> TRIPLES = List.of("IRWXO", "IRWXG", "IRWXU");
+  private static final List<String> RWX_SYMBOLS = List.of("IRWXO", "IRWXG", "IRWXU");
 
   @Override
   public String syntax() {
@@ -25,19 +28,19 @@ final class UmaskType implements ValueType<String> {
   }
 
   @Override
-  public @Nullable String read(Args args) {
-    Word word = args.require("a mask");
+  public @Nullable String read(LineArguments args) {
+    ConfigToken word = args.require("a mask");
     if (word == null) {
       return null;
     }
     var all = new StringBuilder(word.text());
-    args.rest().forEach(more -> all.append(' ').append(more.text()));
+    args.takeRemaining().forEach(more -> all.append(' ').append(more.text()));
     String text = all.toString();
     int mask =
         text.matches("0[0-7]{0,9}|[1-9][0-9]{0,2}|0[xX]\\p{XDigit}{1,3}")
             ? Integer.decode(text)
             : symbols(text);
-    if (mask < 0 || mask > ALL) {
+    if (mask < 0 || mask > MAX_MASK) {
       args.invalid(
           word,
           "not-a-mask",
@@ -58,14 +61,14 @@ final class UmaskType implements ValueType<String> {
     return octal;
   }
 
-  /** Negative: one is unknown. */
+  /** Returns the mask for a list of symbols, or -1 if a symbol is unknown. */
   private static int symbols(String text) {
     int mask = 0;
     for (String symbol : text.split(" ?\\| ?", -1)) {
-      if (BITS.contains(symbol)) {
-        mask |= 1 << BITS.indexOf(symbol);
-      } else if (TRIPLES.contains(symbol)) {
-        mask |= 0b111 << (3 * TRIPLES.indexOf(symbol));
+      if (BIT_SYMBOLS.contains(symbol)) {
+        mask |= 1 << BIT_SYMBOLS.indexOf(symbol);
+      } else if (RWX_SYMBOLS.contains(symbol)) {
+        mask |= 0b111 << (3 * RWX_SYMBOLS.indexOf(symbol));
       } else {
         return -1;
       }
@@ -74,12 +77,12 @@ final class UmaskType implements ValueType<String> {
   }
 
   @Override
-  public List<String> accepted() {
+  public List<String> validExamples() {
     return List.of("0177", "022", "0x12", "IRUSR|IWUSR", "IWGRP | IRWXO");
   }
 
   @Override
-  public List<String> refused() {
+  public List<String> invalidExamples() {
     return List.of("999", "01000", "089", "u=rw", "IRUSR|", "022 027");
   }
 }

@@ -6,7 +6,7 @@ import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.KeepalivedCompat;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.table.ScriptCommand;
-import dev.sluice.config.text.Diagnostics;
+import dev.sluice.config.text.DiagnosticCollector;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -19,17 +19,23 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Scripts that look for keepalived or stop it in a way that misses this daemon. It reads the
- * command, its script, and the scripts which that one names. It matches lines and does not run a
- * shell, so a name that is computed goes unnoticed.
+ * Warns about scripts that search for keepalived's process, or stop it, in a way that does not find
+ * sluice. An example is {@code killall keepalived}. It also warns about searches for other services
+ * that match sluice's Java process by accident.
+ *
+ * <p>It scans the command, its script and the scripts which that script calls. It matches lines
+ * against patterns and runs no shell, so a computed name goes unnoticed. {@link ScriptValidator}
+ * creates one instance for each load.
  */
 final class ProcessSearchLint {
+  /** The maximum nesting of script calls that is followed. */
   private static final int MAX_DEPTH = 3;
-  private static final int MAX_LINE = 1000;
+
+  private static final int MAX_LINE_LENGTH = 1000;
   private static final String ARGUMENTS = "(?: [^;&|`) ]++){0,8}? ";
   private static final String END = "(?![\\w./-])";
   private static final String NAME = "\\^?(?<name>keepalived?|sluice)" + END;
-  private static final String COMPAT =
+  private static final String COMPAT_REMEDY =
       "install sluice-compat, which starts the daemon as keepalived";
 
   private static final Pattern COMMENT = Pattern.compile("(?:^|\\s)#.*");
@@ -38,16 +44,20 @@ final class ProcessSearchLint {
   private static final Pattern ASSIGNMENT = Pattern.compile("(?:^| )(\\w+)=([\\w./-]+)(?=$|[ ;])");
   private static final Pattern VARIABLE = Pattern.compile("\\$\\{?(\\w+)}?");
 
-  /** A path in the place of a command, or behind a program that runs it. */
-  private static final Pattern CALL =
+  /**
+   * Matches the absolute path of a called script, either in command position or after a program
+   * that runs it, such as {@code sh} or {@code sudo}.
+   */
+  private static final Pattern SCRIPT_CALL =
       Pattern.compile(
           "(?:^|[;&|()`] ?|(?:^| )\\. |\\b(?:(?:ba|da|k|z)?sh|python3?|perl|source|exec|sudo|nohup|if|then|else|do)"
               + "(?: -\\w+)? )(?=(/[\\w./-]+))");
 
   /**
-   * Searches for another service that the JVM's name or options satisfy; a second grep narrows it.
+   * Matches a search for another service that also finds sluice's JVM by its name or options, such
+   * as {@code pgrep -f http}. A search that a second grep narrows down does not match.
    */
-  private static final Pattern JVM =
+  private static final Pattern SEARCH_MATCHING_JVM =
       Pattern.compile(
           "\\b(?:(?:killall|pidof|pkill|pgrep|ps)"
               + ARGUMENTS
@@ -55,8 +65,10 @@ final class ProcessSearchLint {
               + END
               + "(?!.*\\| ?e?grep (?!-v))");
 
-  /** The ways to a process; the first that matches a line applies. */
-  private enum Way {
+  /**
+   * The methods by which a script can find a process. The first one that matches a line applies.
+   */
+  private enum SearchMethod {
     PROGRAM("(?<tool>killall|pidof|start-stop-daemon)" + ARGUMENTS + "/\\S*bin/" + NAME),
     SERVICE(
         "(?<tool>systemctl(?= )|service(?= keep)|invoke-rc\\.d|init\\.d)(?:/|"
@@ -75,77 +87,94 @@ final class ProcessSearchLint {
 
     private final Pattern pattern;
 
-    Way(String regex) {
+    SearchMethod(String regex) {
       pattern = Pattern.compile("\\b" + regex);
     }
   }
 
   private final ConfigEnvironment environment;
-  private final Diagnostics diagnostics;
+  private final DiagnosticCollector diagnostics;
   private final @Nullable String processName;
-  private final Set<List<String>> commands = new HashSet<>();
-  private final Set<Path> files = new HashSet<>();
+  private final Set<List<String>> scannedCommands = new HashSet<>();
+  private final Set<Path> scannedFiles = new HashSet<>();
 
-  /** Takes the value of {@code process_name}; null: there is none. */
+  /**
+   * Creates the lint for one load.
+   *
+   * @param processName the value of {@code process_name}, or null if it is not set
+   */
   ProcessSearchLint(
-      ConfigEnvironment environment, Diagnostics diagnostics, @Nullable String processName) {
+      ConfigEnvironment environment,
+      DiagnosticCollector diagnostics,
+      @Nullable String processName) {
     this.environment = environment;
     this.diagnostics = diagnostics;
     this.processName = processName;
   }
 
-  /** Reports each such line once, however many commands lead to it. */
+  /**
+   * Scans a command and the script that it runs. Each line is reported only once, even if several
+   * commands lead to it.
+   */
   void warn(ScriptCommand command, @Nullable Path program) {
-    if (commands.add(command.command())) {
-      examine(command, "this command", String.join(" ", command.command()), new HashMap<>(), 0);
+    if (scannedCommands.add(command.command())) {
+      scanLine(command, "this command", String.join(" ", command.command()), new HashMap<>(), 0);
       if (program != null) {
-        read(command, program, 1);
+        scanFile(command, program, 1);
       }
     }
   }
 
-  private void read(ScriptCommand command, Path file, int depth) {
+  private void scanFile(ScriptCommand command, Path file, int depth) {
     if (depth > MAX_DEPTH
         || file.endsWith(KeepalivedCompat.NAME)
         || file.endsWith("sluice")
-        || !files.add(file)) {
+        || !scannedFiles.add(file)) {
       return;
     }
     Map<String, String> variables = new HashMap<>();
-    List<String> lines = environment.beginning(file).lines().toList();
+    List<String> lines = environment.readScriptPrefix(file).lines().toList();
     for (int i = 0; i < lines.size(); i++) {
-      String place = file + ":" + (i + 1);
+      String location = file + ":" + (i + 1);
       var line = new StringBuilder(lines.get(i));
       while (lines.get(i).endsWith("\\") && i + 1 < lines.size()) {
         line.append(lines.get(++i));
       }
-      examine(command, place, line.toString(), variables, depth);
+      scanLine(command, location, line.toString(), variables, depth);
     }
   }
 
-  private void examine(
-      ScriptCommand command, String place, String text, Map<String, String> variables, int depth) {
+  private void scanLine(
+      ScriptCommand command,
+      String location,
+      String text,
+      Map<String, String> variables,
+      int depth) {
     String line = simplify(text, variables);
     ASSIGNMENT.matcher(line).results().forEach(m -> variables.put(m.group(1), m.group(2)));
-    CALL.matcher(line).results().forEach(m -> read(command, Path.of(m.group(1)), depth + 1));
-    if (Stream.of("java", "http", "mail").anyMatch(line::contains) && JVM.matcher(line).find()) {
+    SCRIPT_CALL
+        .matcher(line)
+        .results()
+        .forEach(m -> scanFile(command, Path.of(m.group(1)), depth + 1));
+    if (Stream.of("java", "http", "mail").anyMatch(line::contains)
+        && SEARCH_MATCHING_JVM.matcher(line).find()) {
       diagnostics.lint(
-          command.word().at(),
+          command.token().at(),
           LoadResult.OWN_PROCESS,
-          place + " searches for processes by a word that also matches sluice's Java process",
+          location + " searches for processes by a word that also matches sluice's Java process",
           "a check in that script may pass although its service is dead, and a kill command may stop sluice",
           "use the service's pid file, port or main class");
     }
     if (Stream.of("keepalive", "sluice", ".pid").noneMatch(line::contains)) {
       return;
     }
-    for (Way way : Way.values()) {
-      Matcher search = way.pattern.matcher(line);
+    for (SearchMethod method : SearchMethod.values()) {
+      Matcher search = method.pattern.matcher(line);
       if (search.find()) {
         report(
             command,
-            place,
-            way,
+            location,
+            method,
             search.group("tool"),
             search.group("name").equals("sluice") ? "sluice" : KeepalivedCompat.NAME);
         return;
@@ -153,7 +182,10 @@ final class ProcessSearchLint {
     }
   }
 
-  /** The line without comments, quotes and messages, and with the values of plain variables. */
+  /**
+   * Removes comments, quotes and printed messages from a shell line, and substitutes the values of
+   * simple variables.
+   */
   private static String simplify(String text, Map<String, String> variables) {
     String line = COMMENT.matcher(truncate(text)).replaceFirst("");
     line = VARIABLE.matcher(line).replaceAll(m -> variables.getOrDefault(m.group(1), "?"));
@@ -168,39 +200,43 @@ final class ProcessSearchLint {
   }
 
   private static String truncate(String line) {
-    return line.substring(0, Math.min(line.length(), MAX_LINE));
+    return line.substring(0, Math.min(line.length(), MAX_LINE_LENGTH));
   }
 
-  /** The line itself is not quoted: it may hold a password. */
-  private void report(ScriptCommand command, String place, Way way, String tool, String name) {
-    String remedy = remedy(way, name);
+  /**
+   * Reports a search that misses this daemon. The message does not quote the line, because the line
+   * may contain a password.
+   */
+  private void report(
+      ScriptCommand command, String location, SearchMethod method, String tool, String name) {
+    String remedy = remedy(method, name);
     if (remedy != null) {
       diagnostics.lint(
-          command.word().at(),
+          command.token().at(),
           LoadResult.OWN_PROCESS,
-          place
+          location
               + " looks for "
               + name
               + " with "
               + (tool.startsWith("run/") ? "/" : "")
               + tool
-              + (way == Way.PROGRAM ? " by the path of its program" : "")
+              + (method == SearchMethod.PROGRAM ? " by the path of its program" : "")
               + ", which misses this daemon",
           "the script cannot stop the daemon to cause a failover, and takes the running daemon for dead",
           remedy);
     }
   }
 
-  /** Null: the daemon is found. */
-  private @Nullable String remedy(Way way, String name) {
+  /** Returns the fix to suggest, or null if the search does find this daemon. */
+  private @Nullable String remedy(SearchMethod method, String name) {
     boolean keepalived = name.equals(KeepalivedCompat.NAME);
     boolean started = keepalived && environment.startedAsKeepalived();
     boolean named = processName == null ? started : processName.equals(name);
     String rename = "write process_name " + name + " in global_defs";
     String byName =
         "use 'pgrep -x " + name + "' or 'pkill -x " + name + "'" + (named ? "" : ", and " + rename);
-    String orCompat = keepalived && !started ? "; or " + COMPAT : "";
-    return switch (way) {
+    String orCompat = keepalived && !started ? "; or " + COMPAT_REMEDY : "";
+    return switch (method) {
       case PROGRAM -> byName;
       case CHILD_PID_FILE -> "use " + (started ? "/run/keepalived.pid" : "/run/sluice/sluice.pid");
       case SERVICE -> started ? null : "use the service sluice" + orCompat;

@@ -1,20 +1,20 @@
 package dev.sluice.config.read.service;
 
 import dev.sluice.config.ConfigEnvironment;
-import dev.sluice.config.FileFacts;
+import dev.sluice.config.FileSecurityFacts;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.global.Cluster.Director;
 import dev.sluice.config.model.global.ConnectionSync;
 import dev.sluice.config.model.vrrp.UnicastPeer;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.config.read.address.LinkLocalLint;
-import dev.sluice.config.read.cluster.Member;
-import dev.sluice.config.table.Args;
-import dev.sluice.config.table.Block;
+import dev.sluice.config.read.cluster.LocalDirector;
 import dev.sluice.config.table.BlockValues;
-import dev.sluice.config.table.Context;
+import dev.sluice.config.table.KeywordTable;
+import dev.sluice.config.table.LineArguments;
+import dev.sluice.config.table.ParseContext;
 import dev.sluice.config.table.Setting;
-import dev.sluice.config.table.Types;
+import dev.sluice.config.table.ValueTypes;
 import dev.sluice.config.text.TextSpan;
 import dev.sluice.linux.Addresses;
 import java.net.InetAddress;
@@ -27,13 +27,21 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** {@code connection_sync} while it is read, and its table. */
+/**
+ * Declares the keywords of the {@code connection_sync} block, collects their values, and builds the
+ * {@link ConnectionSync} model. Connection sync copies connections to the other directors, so that
+ * they survive a failover.
+ *
+ * <p>Without {@code peer} lines, the peers are the other directors of the {@code cluster} block, or
+ * else the unicast peers of the VRRP instances.
+ */
 public final class ConnectionSyncBuilder extends BlockValues {
-  public static final Block<ConnectionSyncBuilder> TABLE = Block.named("connection_sync");
+  public static final KeywordTable<ConnectionSyncBuilder> TABLE =
+      KeywordTable.named("connection_sync");
 
   private static final Setting<Path> KEY =
       TABLE
-          .value("key", Types.file())
+          .value("key", ValueTypes.file())
           .absentIsError()
           .since("sluice")
           .meaning(
@@ -43,12 +51,12 @@ public final class ConnectionSyncBuilder extends BlockValues {
       TABLE
           .value(
               "peer",
-              Types.samples(
-                  Types.address(),
+              ValueTypes.withExamples(
+                  ValueTypes.address(),
                   List.of("192.0.2.11", "2001:db8::11"),
                   List.of("224.0.0.18", "x")),
               ConnectionSyncBuilder::peer)
-          .standard("each unicast_peer of the VRRP instances")
+          .defaultText("each unicast_peer of the VRRP instances")
           .absentIsError()
           .since("sluice")
           .meaning(
@@ -56,7 +64,7 @@ public final class ConnectionSyncBuilder extends BlockValues {
 
   private static final Setting<Integer> PORT =
       TABLE
-          .value("port", Types.integer(1, 65535))
+          .value("port", ValueTypes.integer(1, 65535))
           .byDefault(8849)
           .absentIsError()
           .since("sluice")
@@ -65,7 +73,7 @@ public final class ConnectionSyncBuilder extends BlockValues {
 
   private static final Setting<Duration> SYNC_WAIT =
       TABLE
-          .value("sync_wait", Types.seconds("0", "3600"))
+          .value("sync_wait", ValueTypes.seconds("0", "3600"))
           .byDefault(Duration.ofSeconds(10))
           .absentIsError()
           .since("sluice")
@@ -75,9 +83,9 @@ public final class ConnectionSyncBuilder extends BlockValues {
 
   private static final Setting<Boolean> SHARE_CHANGES =
       TABLE
-          .value("share_changes", Types.optionalBool())
+          .value("share_changes", ValueTypes.optionalBool())
           .byDefault(false)
-          .standard("")
+          .defaultText("")
           .absentIsError()
           .since("sluice")
           .meaning(
@@ -87,9 +95,16 @@ public final class ConnectionSyncBuilder extends BlockValues {
     super(null, at);
   }
 
-  /** Completes the block for a cluster, and returns the key that applies. */
+  /**
+   * Applies the defaults of the {@code cluster} block for the key, the peers and {@code
+   * share_changes}. Returns the path of the key file that applies.
+   */
   public Path applyDefaults(
-      Member member, List<Director> directors, Path key, TextSpan keyAt, Context context) {
+      LocalDirector member,
+      List<Director> directors,
+      Path key,
+      TextSpan keyAt,
+      ParseContext context) {
     if (!has(KEY) && context.useDefault(this, KEY.name(), "\"" + key + "\"")) {
       set(KEY, key, keyAt);
     }
@@ -110,11 +125,14 @@ public final class ConnectionSyncBuilder extends BlockValues {
     return Objects.requireNonNullElse(valueAt(PEER), at);
   }
 
-  /** A peer on another link of this machine may be a director's second address. */
-  private void lintOmitted(List<Director> directors, Member member, Context context) {
+  /**
+   * Reports directors that the {@code peer} lines omit. This is only an info if a peer is on
+   * another link of this host, because that peer may be a director's second address.
+   */
+  private void lintOmitted(List<Director> directors, LocalDirector member, ParseContext context) {
     List<InetAddress> peers = all(PEER);
     boolean ownNetwork =
-        context.environment().ownAddresses().stream()
+        context.environment().hostAddresses().stream()
             .filter(own -> !own.isOnLink(member.address()))
             .anyMatch(own -> peers.stream().anyMatch(own::isOnLink));
     List<Director> omitted =
@@ -142,8 +160,8 @@ public final class ConnectionSyncBuilder extends BlockValues {
     }
   }
 
-  /** What it says; null, with a warning, when it says too little to begin. */
-  public @Nullable ConnectionSync build(List<VrrpInstance> instances, Context context) {
+  /** Builds the model. Returns null, with a warning, if the block has no key. */
+  public @Nullable ConnectionSync build(List<VrrpInstance> instances, ParseContext context) {
     Path key = find(KEY);
     if (key == null) {
       context
@@ -157,7 +175,7 @@ public final class ConnectionSyncBuilder extends BlockValues {
                   + " director, and name it here: key /etc/sluice/sync.key");
       return null;
     }
-    judgeFile(key, context);
+    validateKeyFile(key, context);
     Set<InetAddress> others = new LinkedHashSet<>(all(PEER));
     if (others.isEmpty()) {
       for (VrrpInstance instance : instances) {
@@ -175,8 +193,9 @@ public final class ConnectionSyncBuilder extends BlockValues {
                   + ", and no VRRP instance has a unicast_peer",
               "no other director receives connections",
               "peer ADDRESS, for each of the other directors");
-    } else if (others.stream().allMatch(context.environment()::isOwn)) {
-      // With other peers it is left out: one file may serve all directors.
+    } else if (others.stream().allMatch(context.environment()::isHostAddress)) {
+      // This host's address is harmless among other peers, because one file may serve all
+      // directors.
       context
           .diagnostics()
           .lint(
@@ -191,9 +210,9 @@ public final class ConnectionSyncBuilder extends BlockValues {
         key, List.copyOf(others), get(PORT), get(SYNC_WAIT), get(SHARE_CHANGES));
   }
 
-  private void judgeFile(Path file, Context context) {
-    ConfigEnvironment machine = context.environment();
-    FileFacts facts = machine.file(file);
+  private void validateKeyFile(Path file, ParseContext context) {
+    ConfigEnvironment environment = context.environment();
+    FileSecurityFacts facts = environment.file(file);
     if (!facts.regular()) {
       context
           .diagnostics()
@@ -203,7 +222,7 @@ public final class ConnectionSyncBuilder extends BlockValues {
               facts.exists() ? file + " is not a file" : "there is no key file " + file,
               "no connection is shared",
               "on one director: sluice sync-key " + file + "; then copy it to the others");
-    } else if (machine.othersMayRead(file)) {
+    } else if (environment.othersMayRead(file)) {
       context
           .diagnostics()
           .lint(
@@ -215,16 +234,16 @@ public final class ConnectionSyncBuilder extends BlockValues {
     }
   }
 
-  private @Nullable InetAddress peer(InetAddress address, Args args) {
+  private @Nullable InetAddress peer(InetAddress address, LineArguments args) {
     if (address.isAnyLocalAddress() || address.isMulticastAddress()) {
       args.invalid(
-          args.words().get(1),
+          args.tokens().get(1),
           "not-a-host",
           Addresses.text(address) + " is not the address of one machine",
           "the address of another director");
       return null;
     }
-    LinkLocalLint.lint(args.diagnostics(), args.words().get(1).at(), "peer", address);
+    LinkLocalLint.lint(args.diagnostics(), args.tokens().get(1).at(), "peer", address);
     return address;
   }
 }

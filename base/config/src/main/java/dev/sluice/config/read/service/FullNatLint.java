@@ -4,8 +4,8 @@ import static dev.sluice.config.read.service.FullNatKeywords.LADDR_GROUP_NAME;
 import static dev.sluice.config.read.service.FullNatKeywords.LOCAL_ADDRESS;
 import static dev.sluice.config.read.service.FullNatKeywords.PROXY_PROTOCOL;
 
-import dev.sluice.config.OwnAddress;
-import dev.sluice.config.PortRange;
+import dev.sluice.config.FullNatPortRange;
+import dev.sluice.config.HostAddress;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.VipsOnServers;
 import dev.sluice.config.model.forwarding.Forwarding;
@@ -14,8 +14,8 @@ import dev.sluice.config.model.forwarding.FullNat.ClientAddress;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.config.table.Context;
-import dev.sluice.config.text.Diagnostics;
+import dev.sluice.config.table.ParseContext;
+import dev.sluice.config.text.DiagnosticCollector;
 import dev.sluice.linux.Addresses;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -27,33 +27,46 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Warnings about services with full NAT, as far as the file and this machine's devices tell. */
+/**
+ * Warns about full NAT settings that probably do not work as intended, based on the file and on
+ * this host's addresses.
+ *
+ * <p>Most checks concern the local address, from which the director connects to the real servers.
+ * It must exist on this host, must not also be on a server, and must move with the VIP if
+ * connections are to survive a failover. {@link ServiceLint} creates one instance for each load.
+ */
 final class FullNatLint {
-  private static final String MOVING_ADDRESS =
+  private static final String ADD_MOVING_ADDRESS_REMEDY =
       "add a free address of the servers' network to the vrrp_instance: virtual_ipaddress_excluded { ADDRESS dev DEVICE }";
 
   private final Configuration configuration;
-  private final Context context;
-  private final Diagnostics diagnostics;
+  private final ParseContext context;
+  private final DiagnosticCollector diagnostics;
 
-  /** Those that move with a VRRP instance, and those that are always here. */
-  private final Set<InetAddress> virtual = new HashSet<>();
+  /**
+   * The addresses that move with a VRRP instance. The static addresses are in {@link
+   * #staticAddresses}.
+   */
+  private final Set<InetAddress> vrrpAddresses = new HashSet<>();
 
-  private final Set<InetAddress> fixed = new HashSet<>();
+  private final Set<InetAddress> staticAddresses = new HashSet<>();
 
-  private final Map<Link, List<InetAddress>> virtualByLink = new HashMap<>();
+  private final Map<Link, List<InetAddress>> vrrpAddressesByLink = new HashMap<>();
 
-  /** This machine's addresses without the virtual ones; null: not read yet. */
-  private @Nullable List<OwnAddress> ownAddresses;
+  /** This host's addresses without those of VRRP instances, or null until they are first needed. */
+  private @Nullable List<HostAddress> hostAddresses;
 
-  /** Null: no service with full NAT has needed it yet. */
+  /**
+   * Knows which VIPs the real servers also have on their loopback. It is null until a full NAT
+   * service needs it.
+   */
   private @Nullable VipsOnServers vipsOnServers;
 
   private boolean portsChecked;
 
   private record Link(@Nullable String device, Class<?> family) {}
 
-  FullNatLint(Configuration configuration, Context context) {
+  FullNatLint(Configuration configuration, ParseContext context) {
     this.configuration = configuration;
     this.context = context;
     this.diagnostics = context.diagnostics();
@@ -63,34 +76,36 @@ final class FullNatLint {
             Stream.of(i.held().addresses(), i.held().excludedAddresses())
                 .flatMap(List::stream)
                 .forEach(a -> {
-                  virtual.add(a.address());
+                  vrrpAddresses.add(a.address());
                   String device = a.device() == null ? i.interfaceName() : a.device();
-                  virtualByLink
+                  vrrpAddressesByLink
                       .computeIfAbsent(
                           new Link(device, a.address().getClass()), _ -> new ArrayList<>())
                       .add(a.address());
                 }));
-    configuration.statics().addresses().forEach(a -> fixed.add(a.address()));
+    configuration.statics().addresses().forEach(a -> staticAddresses.add(a.address()));
   }
 
-  /** Judges a service; {@code b} is where it stands. */
-  void judge(VirtualServerBuilder b, VirtualServer service) {
-    Forwarding way = null;
+  /** Checks one service. The builder {@code b} supplies its location in the file. */
+  void check(VirtualServerBuilder b, VirtualServer service) {
+    Forwarding forwarding = null;
     InetAddress server = null;
-    for (RealServer real : service.writtenServers()) {
+    for (RealServer real : service.serversAndTemplates()) {
       if (real.forwarding().method() == ForwardingMethod.FULLNAT) {
-        way = real.forwarding();
+        forwarding = real.forwarding();
         server = real.address();
         break;
       }
     }
     VirtualServer.SorryServer sorry = service.pool().sorryServer();
-    if (way == null && sorry != null && sorry.forwarding().method() == ForwardingMethod.FULLNAT) {
-      way = sorry.forwarding();
+    if (forwarding == null
+        && sorry != null
+        && sorry.forwarding().method() == ForwardingMethod.FULLNAT) {
+      forwarding = sorry.forwarding();
       server = sorry.address();
     }
-    if (way == null || server == null) {
-      unused(b);
+    if (forwarding == null || server == null) {
+      warnOfUnusedSettings(b);
       return;
     }
     if (service.protocol() == Protocol.SCTP && service.mark() == 0) {
@@ -114,35 +129,43 @@ final class FullNatLint {
     }
     checkPortRange(b);
     checkToa(b, service);
-    List<InetAddress> local = way.fullNat().localAddresses();
-    if (!takeover(b, server, local) && !vipsOnItsServers(b, service, server, local)) {
-      stayingAddress(b, service);
+    List<InetAddress> local = forwarding.fullNat().localAddresses();
+    if (!warnIfNoMovingAddress(b, server, local)
+        && !reportVipsOnServers(b, service, server, local)) {
+      reportFixedLocalAddress(b, service);
     }
     local.stream()
-        .filter(a -> !virtual.contains(a) && !fixed.contains(a))
-        .filter(a -> !context.environment().isRemote() && !context.environment().isOwn(a))
+        .filter(a -> !vrrpAddresses.contains(a) && !staticAddresses.contains(a))
+        .filter(a -> !context.environment().isRemote() && !context.environment().isHostAddress(a))
         .findFirst()
-        .ifPresent(a -> absent(b, a));
+        .ifPresent(a -> reportMissingLocalAddress(b, a));
   }
 
-  /** Once per file, and no warning: the machine must not change the status of --strict. */
+  /**
+   * Reports a narrow range of local ports, once per file. This is only an info, because the host's
+   * settings must not change the exit status of --strict.
+   */
   private void checkPortRange(VirtualServerBuilder b) {
     if (portsChecked) {
       return;
     }
     portsChecked = true;
-    PortRange ports = context.environment().fullNatPorts();
+    FullNatPortRange ports = context.environment().fullNatPorts();
     if (ports.isNarrow()) {
       diagnostics.info(
           b.at,
           "few-local-ports",
           ports.describe(),
           "further connections are dropped",
-          PortRange.FIX);
+          FullNatPortRange.FIX);
     }
   }
 
-  /** laddr_group_name marks a file of DPVS, whose servers expect TOA. */
+  /**
+   * Reports a service that probably needs TOA, the TCP option that carries the client's address.
+   * The keyword {@code laddr_group_name} indicates a file written for the DPVS load balancer, which
+   * sends TOA by default.
+   */
   private void checkToa(VirtualServerBuilder b, VirtualServer service) {
     if (b.has(LADDR_GROUP_NAME)
         && b.get(PROXY_PROTOCOL) == ClientAddress.HIDDEN
@@ -159,7 +182,7 @@ final class FullNatLint {
     }
   }
 
-  private void unused(VirtualServerBuilder b) {
+  private void warnOfUnusedSettings(VirtualServerBuilder b) {
     if (b.get(PROXY_PROTOCOL) != ClientAddress.HIDDEN) {
       diagnostics.lint(
           b.at(PROXY_PROTOCOL),
@@ -178,16 +201,21 @@ final class FullNatLint {
     }
   }
 
-  /** Names a service whose shared connections are of no use to the other directors. */
-  private void stayingAddress(VirtualServerBuilder b, VirtualServer service) {
+  /**
+   * Reports a service whose local address does not move in a failover, so that its synced
+   * connections are useless to the other directors.
+   */
+  private void reportFixedLocalAddress(VirtualServerBuilder b, VirtualServer service) {
     if (configuration.connectionSync() == null
-        || (service.mark() == 0 ? !virtual.contains(service.address()) : virtual.isEmpty())) {
+        || (service.mark() == 0
+            ? !vrrpAddresses.contains(service.address())
+            : vrrpAddresses.isEmpty())) {
       return;
     }
-    service.writtenServers().stream()
+    service.serversAndTemplates().stream()
         .filter(real -> real.forwarding().method() == ForwardingMethod.FULLNAT)
-        .flatMap(real -> seenBy(service, real))
-        .filter(local -> !virtual.contains(local))
+        .flatMap(real -> sourceAddresses(service, real))
+        .filter(local -> !vrrpAddresses.contains(local))
         .findFirst()
         .ifPresent(local ->
             diagnostics.info(
@@ -196,29 +224,32 @@ final class FullNatLint {
                 "virtual_server %s connects to its servers from %s, which does not move to another director"
                     .formatted(b.label(), Addresses.text(local)),
                 "a takeover ends the connections of this service",
-                MOVING_ADDRESS));
+                ADD_MOVING_ADDRESS_REMEDY));
   }
 
-  /** The server's named local addresses, or ours on its link if no virtual one can be used. */
-  private Stream<InetAddress> seenBy(VirtualServer service, RealServer real) {
+  /**
+   * Returns the source addresses toward a server: the configured local addresses, or else this
+   * host's addresses on the server's link if that link has no usable VIP.
+   */
+  private Stream<InetAddress> sourceAddresses(VirtualServer service, RealServer real) {
     List<InetAddress> named = real.forwarding().fullNat().localAddresses();
     if (!named.isEmpty()) {
       return named.stream();
     }
-    if (ownAddresses == null) {
-      ownAddresses =
-          context.environment().ownAddresses().stream()
-              .filter(own -> !virtual.contains(own.address()))
+    if (hostAddresses == null) {
+      hostAddresses =
+          context.environment().hostAddresses().stream()
+              .filter(own -> !vrrpAddresses.contains(own.address()))
               .toList();
     }
-    return ownAddresses.stream()
+    return hostAddresses.stream()
         .filter(own -> own.isOnLink(real.address()))
         .filter(own ->
-            virtualByLink
+            vrrpAddressesByLink
                 .getOrDefault(new Link(own.interfaceName(), own.address().getClass()), List.of())
                 .stream()
                 .allMatch(vip -> isOnServerOf(service, vip)))
-        .map(OwnAddress::address);
+        .map(HostAddress::address);
   }
 
   private boolean isOnServerOf(VirtualServer service, InetAddress vip) {
@@ -229,9 +260,10 @@ final class FullNatLint {
   }
 
   /**
-   * Reports VIPs that cannot be local addresses because servers have them; returns whether it did.
+   * Reports VIPs that cannot be local addresses because the real servers have them too. Returns
+   * whether it reported anything.
    */
-  private boolean vipsOnItsServers(
+  private boolean reportVipsOnServers(
       VirtualServerBuilder b, VirtualServer service, InetAddress server, List<InetAddress> named) {
     for (InetAddress address : named) {
       if (isOnServerOf(service, address)) {
@@ -246,7 +278,7 @@ final class FullNatLint {
       }
     }
     List<InetAddress> vips =
-        virtual.stream().filter(a -> a.getClass() == server.getClass()).toList();
+        vrrpAddresses.stream().filter(a -> a.getClass() == server.getClass()).toList();
     boolean noneUsable =
         named.isEmpty()
             && configuration.connectionSync() != null
@@ -259,17 +291,21 @@ final class FullNatLint {
           "the servers of virtual_server %s have the VIP on their loopback for another service, so full NAT sends from the director's own address"
               .formatted(b.label()),
           "a takeover ends the connections of this service",
-          MOVING_ADDRESS);
+          ADD_MOVING_ADDRESS_REMEDY);
     }
     return noneUsable;
   }
 
-  /** Warns if no virtual address can be on the way to the server, and returns whether it did. */
-  private boolean takeover(VirtualServerBuilder b, InetAddress server, List<InetAddress> local) {
+  /**
+   * Warns if the service has no local address and no VRRP address has the server's IP version, so
+   * that the source address cannot move in a failover. Returns whether it warned.
+   */
+  private boolean warnIfNoMovingAddress(
+      VirtualServerBuilder b, InetAddress server, List<InetAddress> local) {
     boolean none =
         local.isEmpty()
             && !configuration.vrrpInstances().isEmpty()
-            && virtual.stream().noneMatch(a -> a.getClass() == server.getClass());
+            && vrrpAddresses.stream().noneMatch(a -> a.getClass() == server.getClass());
     if (none) {
       diagnostics.lint(
           b.at,
@@ -278,12 +314,12 @@ final class FullNatLint {
               + b.label()
               + " connects to its servers from an address that does not move to another director",
           "a takeover ends the connections of this service",
-          MOVING_ADDRESS);
+          ADD_MOVING_ADDRESS_REMEDY);
     }
     return none;
   }
 
-  private void absent(VirtualServerBuilder b, InetAddress address) {
+  private void reportMissingLocalAddress(VirtualServerBuilder b, InetAddress address) {
     String text = Addresses.text(address);
     diagnostics.lint(
         b.at,

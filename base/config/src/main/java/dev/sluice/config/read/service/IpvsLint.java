@@ -1,6 +1,6 @@
 package dev.sluice.config.read.service;
 
-import static dev.sluice.config.read.service.ServiceKeywords.MATCH;
+import static dev.sluice.config.read.service.BasicServiceKeywords.MATCH;
 
 import dev.sluice.config.Diagnostic;
 import dev.sluice.config.LoadResult;
@@ -12,9 +12,9 @@ import dev.sluice.config.model.service.PoolPolicy;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.config.read.ConfigurationBuilder;
-import dev.sluice.config.text.Diagnostics;
+import dev.sluice.config.text.ConfigToken;
+import dev.sluice.config.text.DiagnosticCollector;
 import dev.sluice.config.text.TextSpan;
-import dev.sluice.config.text.Word;
 import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.List;
@@ -22,46 +22,52 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a file asks for and the kernel's IPVS cannot do. A service that would serve the wrong
- * clients, or serve them wrongly, is left out; everything else runs without the line. See
- * docs/concepts/ipvs.md#what-ipvs-cannot-do.
+ * Finds the features of a configuration that the kernel's IPVS does not support. Its diagnostics
+ * are kept apart from the others, because they apply only if IPVS is the data plane.
+ *
+ * <p>A service that would serve the wrong clients, or serve them wrongly, is not served at all. Any
+ * other service runs without the unsupported line. See docs/concepts/ipvs.md#what-ipvs-cannot-do.
  */
 public final class IpvsLint {
-  private static final String OR_XDP = "; or switch to the eBPF data plane with 'lvs_plane xdp'";
+  private static final String OR_USE_EBPF =
+      "; or switch to the eBPF data plane with 'lvs_plane xdp'";
 
   private static final String NO_REDISPATCH =
       "clients of a failed server are not sent to another server, and fail until a regular check notices";
 
   private static final String LOG_BY_FIREWALL = "add a 'log' rule in the firewall's input chain";
 
-  private final Diagnostics found = new Diagnostics();
+  private final DiagnosticCollector found = new DiagnosticCollector();
 
   private IpvsLint() {}
 
-  /** The complaints, which hold only where IPVS forwards; asked when services are complete. */
+  /** Returns the diagnostics that apply if IPVS forwards. The services must have been completed. */
   public static List<Diagnostic> of(ConfigurationBuilder config, Configuration built) {
     var lint = new IpvsLint();
-    Map<InetAddress, String> refusing = refusing(built);
+    Map<InetAddress, String> noAcceptInstances = noAcceptInstancesByAddress(built);
     for (VirtualServerBuilder b : config.virtualServers) {
       VirtualServer server = b.server;
       if (server != null) {
-        lint.unserved(b, server);
-        lint.ignored(b, server);
-        lint.refused(b, refusing.get(server.address()));
+        lint.reportUnserved(b, server);
+        lint.reportIgnored(b, server);
+        lint.reportNoAccept(b, noAcceptInstances.get(server.address()));
       }
     }
     if (config.kubernetes != null && built.kubernetes() != null) {
-      lint.cluster(config.kubernetes.at, built.kubernetes());
+      lint.checkKubernetes(config.kubernetes.at, built.kubernetes());
     }
-    lint.settings(config, built);
-    lint.defaultRedispatch(config);
+    lint.checkSettings(config, built);
+    lint.reportDefaultRedispatch(config);
     return lint.found.list();
   }
 
-  /** The instances with {@code no_accept}, by address; strict mode has a warning of its own. */
-  private static Map<InetAddress, String> refusing(Configuration in) {
+  /**
+   * Maps each address of an instance with {@code no_accept} to the name of that instance. Instances
+   * in strict mode are omitted, because they get a separate warning.
+   */
+  private static Map<InetAddress, String> noAcceptInstancesByAddress(Configuration configuration) {
     Map<InetAddress, String> found = new HashMap<>();
-    for (VrrpInstance i : in.vrrpInstances()) {
+    for (VrrpInstance i : configuration.vrrpInstances()) {
       if (!i.held().accept() && !i.election().strict() && i.election().priority() != 255) {
         i.held().addresses().forEach(a -> found.put(a.address(), i.name()));
         i.held().excludedAddresses().forEach(a -> found.put(a.address(), i.name()));
@@ -70,9 +76,9 @@ public final class IpvsLint {
     return found;
   }
 
-  private void refused(VirtualServerBuilder b, @Nullable String instance) {
+  private void reportNoAccept(VirtualServerBuilder b, @Nullable String instance) {
     if (instance != null) {
-      ignored(
+      reportIgnored(
           b.at,
           "virtual_server "
               + b.label()
@@ -80,115 +86,120 @@ public final class IpvsLint {
               + instance
               + ", which has no_accept",
           LoadResult.DROPPED_BEFORE_IPVS,
-          "remove no_accept" + OR_XDP);
+          "remove no_accept" + OR_USE_EBPF);
     }
   }
 
-  private void unserved(VirtualServerBuilder b, VirtualServer server) {
+  private void reportUnserved(VirtualServerBuilder b, VirtualServer server) {
     if (server.scheduling().scheduler().equals("maglev")) {
-      unserved(b, "lb_algo maglev", "use 'lb_algo mh' with 'mh-fallback' on all directors");
+      reportUnserved(b, "lb_algo maglev", "use 'lb_algo mh' with 'mh-fallback' on all directors");
     }
     VirtualServer.SorryServer sorry = server.pool().sorryServer();
     if ((sorry != null && sorry.forwarding().method() == ForwardingMethod.FULLNAT)
-        || server.writtenServers().stream()
+        || server.serversAndTemplates().stream()
             .anyMatch(r -> r.forwarding().method() == ForwardingMethod.FULLNAT)) {
-      unserved(
+      reportUnserved(
           b,
           "lb_kind FNAT",
           "use 'lb_kind NAT', with 'conntrack 1' in lvs_settings and a masquerading rule in the firewall");
     }
     if (!server.limits().allow().isEmpty() || !server.limits().deny().isEmpty()) {
-      unserved(
+      reportUnserved(
           b, "allow or deny", "use rules in the firewall's input chain instead, which IPVS obeys");
     }
   }
 
-  /** What a single Service asks for is known only later, and the plane then names it. */
-  private void cluster(TextSpan at, Kubernetes cluster) {
+  /**
+   * Checks the defaults in the {@code kubernetes} block. The features that an individual Service
+   * requests are known only at runtime, and the data plane reports them then.
+   */
+  private void checkKubernetes(TextSpan at, Kubernetes cluster) {
     if (cluster.method() != Kubernetes.Method.DIRECT) {
-      unserved(at, "kubernetes has method " + cluster.method().word(), "use 'method direct'");
+      reportUnserved(
+          at, "kubernetes has method " + cluster.method().keyword(), "use 'method direct'");
     }
     if (cluster.scheduler().equals("maglev")) {
-      unserved(at, "kubernetes has lb_algo maglev", "use 'lb_algo mh' on all directors");
+      reportUnserved(at, "kubernetes has lb_algo maglev", "use 'lb_algo mh' on all directors");
     }
     if (cluster.connectionLog() != null) {
-      ignored(
+      reportIgnored(
           at,
           "kubernetes has connection_log, which the kernel's IPVS does not support",
           "the Services run without it",
-          LOG_BY_FIREWALL + OR_XDP);
+          LOG_BY_FIREWALL + OR_USE_EBPF);
     }
   }
 
-  private void unserved(VirtualServerBuilder b, String what, String remedy) {
-    unserved(b.at, "virtual_server " + b.label() + " has " + what, remedy);
+  private void reportUnserved(VirtualServerBuilder b, String what, String remedy) {
+    reportUnserved(b.at, "virtual_server " + b.label() + " has " + what, remedy);
   }
 
-  private void unserved(TextSpan at, String what, String remedy) {
+  private void reportUnserved(TextSpan at, String what, String remedy) {
     found.add(
         Diagnostic.Severity.ERROR,
-        Diagnostics.Effect.NONE,
+        DiagnosticCollector.Effect.NONE,
         LoadResult.UNSERVED_BY_IPVS,
         at,
         what + ", which the kernel's IPVS does not support",
         "nobody is served",
-        remedy + OR_XDP);
+        remedy + OR_USE_EBPF);
   }
 
-  private void ignored(VirtualServerBuilder b, VirtualServer server) {
+  private void reportIgnored(VirtualServerBuilder b, VirtualServer server) {
     ConnectionLimits limits = server.limits();
     if (limits.lostServer() != ConnectionLimits.LostServer.STANDARD
         && limits.lostServer() != ConnectionLimits.LostServer.GRACEFUL) {
-      ignored(
+      reportIgnored(
           b,
           "lost_server",
           "set expire_nodest_conn in lvs_settings, which applies to all services");
     }
     if (limits.tcpSeconds() + limits.tcpFinSeconds() + limits.udpSeconds() > 0) {
-      ignored(
+      reportIgnored(
           b,
           "its own connection timeouts",
           "move the timeouts to lvs_settings, where they apply to all services");
     }
     if (limits.newConnections() > 0) {
-      ignored(b, "max_new_connections", "add a 'limit rate' rule to the firewall's input chain");
+      reportIgnored(
+          b, "max_new_connections", "add a 'limit rate' rule to the firewall's input chain");
     }
     if (limits.newConnectionsPerClient() > 0) {
-      ignored(
+      reportIgnored(
           b,
           "max_new_connections_per_client",
           "add an nftables meter to the firewall's input chain");
     }
     if (limits.synProxy().wanted()) {
-      ignored(b, "syn_proxy", "turn on SYN cookies on the servers");
+      reportIgnored(b, "syn_proxy", "turn on SYN cookies on the servers");
     }
-    if (limits.redispatch() && PoolPolicyKeywords.isRedispatchWritten(b)) {
-      ignored(
+    if (limits.redispatch() && ServerFailureKeywords.isRedispatchExplicit(b)) {
+      reportIgnored(
           b.at,
           "virtual_server "
               + b.label()
               + " has redispatch, which the kernel's IPVS does not support",
           NO_REDISPATCH,
-          "write 'redispatch off' and a short delay_loop" + OR_XDP);
+          "write 'redispatch off' and a short delay_loop" + OR_USE_EBPF);
     }
     if (limits.connectionLog() != null) {
-      ignored(b, "connection_log", LOG_BY_FIREWALL);
+      reportIgnored(b, "connection_log", LOG_BY_FIREWALL);
     }
     PoolPolicy policy = server.pool().policy();
     if (policy != null && policy.passive() > 0) {
-      ignored(b, "passive_check", "add a health check to each real_server");
+      reportIgnored(b, "passive_check", "add a health check to each real_server");
     }
     if (b.has(MATCH)) {
-      ignored(
+      reportIgnored(
           b.at,
           "virtual_server " + b.label() + " has match, which the kernel's IPVS does not support",
           LoadResult.UNMARKED_FOR_IPVS,
-          "add an nftables or iptables rule that sets the mark" + OR_XDP);
+          "add an nftables or iptables rule that sets the mark" + OR_USE_EBPF);
     }
   }
 
-  private void ignored(VirtualServerBuilder b, String what, String remedy) {
-    ignored(
+  private void reportIgnored(VirtualServerBuilder b, String what, String remedy) {
+    reportIgnored(
         b.at,
         "virtual_server "
             + b.label()
@@ -196,38 +207,41 @@ public final class IpvsLint {
             + what
             + ", which the kernel's IPVS does not support",
         "the service runs without it",
-        remedy + OR_XDP);
+        remedy + OR_USE_EBPF);
   }
 
-  /** Nobody has asked for it, so it is said once, and is no problem of the daemon. */
-  private void defaultRedispatch(ConfigurationBuilder config) {
+  /**
+   * Reports once, as an info, that IPVS ignores the cluster's default {@code redispatch}. The file
+   * has not asked for it, so it is not one of the daemon's problems.
+   */
+  private void reportDefaultRedispatch(ConfigurationBuilder config) {
     config.virtualServers.stream()
         .filter(b ->
             b.server != null
                 && b.server.limits().redispatch()
-                && !PoolPolicyKeywords.isRedispatchWritten(b))
+                && !ServerFailureKeywords.isRedispatchExplicit(b))
         .findFirst()
         .ifPresent(b ->
             found.add(
                 Diagnostic.Severity.INFO,
-                Diagnostics.Effect.NONE,
+                DiagnosticCollector.Effect.NONE,
                 "ipvs-redispatch",
                 b.at,
                 "the kernel's IPVS does not support redispatch, which is the default in a cluster",
                 NO_REDISPATCH,
-                "write 'redispatch off' in each virtual_server" + OR_XDP));
+                "write 'redispatch off' in each virtual_server" + OR_USE_EBPF));
   }
 
-  private void settings(ConfigurationBuilder config, Configuration built) {
-    for (Word name : config.xdpSettings) {
-      ignored(
+  private void checkSettings(ConfigurationBuilder config, Configuration built) {
+    for (ConfigToken name : config.ebpfOnlySettings) {
+      reportIgnored(
           name.at(),
           "the kernel's IPVS has no setting '" + name.text() + "'",
           "it is ignored",
-          "remove the line" + OR_XDP);
+          "remove the line" + OR_USE_EBPF);
     }
-    for (Word name : config.sysctlsOnly) {
-      ignored(
+    for (ConfigToken name : config.nonNumericSettings) {
+      reportIgnored(
           name.at(),
           "'" + name.text() + "' has a value that is not passed to the kernel's IPVS",
           "it is ignored",
@@ -237,16 +251,16 @@ public final class IpvsLint {
         && !(config.cluster != null && built.hasSyncDaemon())
         && (built.kubernetes() != null
             || config.virtualServers.stream().anyMatch(b -> b.server != null))) {
-      ignored(
+      reportIgnored(
           config.connectionSync.at,
           "the kernel's IPVS cannot share its connections by connection_sync",
           (config.cluster == null ? "the block is ignored" : "a failover resets connections")
               + ", and 'sluice switchover' needs --force",
-          "add lvs_sync_daemon to global_defs on all directors" + OR_XDP);
+          "add lvs_sync_daemon to global_defs on all directors" + OR_USE_EBPF);
     }
   }
 
-  private void ignored(TextSpan at, String message, String consequence, String remedy) {
+  private void reportIgnored(TextSpan at, String message, String consequence, String remedy) {
     found.lint(at, LoadResult.IGNORED_BY_IPVS, message, consequence, remedy);
   }
 }

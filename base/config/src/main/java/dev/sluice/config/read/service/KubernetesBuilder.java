@@ -8,17 +8,17 @@ import dev.sluice.config.model.service.Kubernetes.Range;
 import dev.sluice.config.model.service.MarkMatch;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.config.table.AddressLiterals;
-import dev.sluice.config.table.Args;
-import dev.sluice.config.table.Block;
 import dev.sluice.config.table.BlockValues;
-import dev.sluice.config.table.Context;
+import dev.sluice.config.table.KeywordTable;
+import dev.sluice.config.table.LineArguments;
+import dev.sluice.config.table.ParseContext;
 import dev.sluice.config.table.Setting;
-import dev.sluice.config.table.Types;
 import dev.sluice.config.table.ValueType;
+import dev.sluice.config.table.ValueTypes;
+import dev.sluice.config.text.ConfigToken;
 import dev.sluice.config.text.TextSpan;
-import dev.sluice.config.text.Word;
 import dev.sluice.linux.ObjectNames;
-import dev.sluice.linux.Suggestion;
+import dev.sluice.linux.SpellingSuggestions;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -29,21 +29,25 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** {@code kubernetes} while it is read, its table, and its errors. */
+/**
+ * Declares the keywords of the {@code kubernetes} block, collects their values, and builds the
+ * {@link Kubernetes} model. The block configures how Services of type LoadBalancer get addresses
+ * from pools and how they are forwarded.
+ */
 public final class KubernetesBuilder extends BlockValues {
-  public static final Block<KubernetesBuilder> TABLE = Block.named("kubernetes");
+  public static final KeywordTable<KubernetesBuilder> TABLE = KeywordTable.named("kubernetes");
 
-  private static final Setting<Word> KUBECONFIG =
+  private static final Setting<ConfigToken> KUBECONFIG =
       TABLE
-          .value("kubeconfig", Types.word("FILE"))
+          .value("kubeconfig", ValueTypes.token("FILE"))
           .absentIsError()
           .since("sluice")
           .meaning(
               "The API server and the account, in kubectl's format; the file's current context applies.");
 
-  private static final Setting<Word> CARRIED_BY =
+  private static final Setting<ConfigToken> CARRIED_BY =
       TABLE
-          .value("carried_by", Types.word("INSTANCE|announce"))
+          .value("carried_by", ValueTypes.token("INSTANCE|announce"))
           .absentIsError()
           .since("sluice")
           .meaning(
@@ -51,7 +55,7 @@ public final class KubernetesBuilder extends BlockValues {
 
   private static final Setting<Pool> POOL =
       TABLE
-          .value("pool", new PoolLine(), KubernetesBuilder::distinctPool)
+          .value("pool", new PoolType(), KubernetesBuilder::rejectOverlappingPool)
           .absentIsError()
           .since("sluice")
           .meaning(
@@ -59,7 +63,7 @@ public final class KubernetesBuilder extends BlockValues {
 
   private static final Setting<String> LOAD_BALANCER_CLASS =
       TABLE
-          .value("load_balancer_class", Types.text("NAME"))
+          .value("load_balancer_class", ValueTypes.text("NAME"))
           .byDefault("sluice.dev/lb")
           .absentIsError()
           .since("sluice")
@@ -67,9 +71,9 @@ public final class KubernetesBuilder extends BlockValues {
 
   private static final Setting<Boolean> ALSO_WITHOUT_CLASS =
       TABLE
-          .value("also_without_class", Types.optionalBool())
+          .value("also_without_class", ValueTypes.optionalBool())
           .byDefault(false)
-          .standard("")
+          .defaultText("")
           .since("sluice")
           .meaning("Services without a loadBalancerClass are served, too.");
 
@@ -77,7 +81,7 @@ public final class KubernetesBuilder extends BlockValues {
       TABLE
           .value(
               "method",
-              Types.oneOf(
+              ValueTypes.oneOf(
                   Map.of(
                       "direct", Method.DIRECT, "nodeport", Method.NODEPORT, "pods", Method.PODS)))
           .byDefault(Method.DIRECT)
@@ -88,7 +92,9 @@ public final class KubernetesBuilder extends BlockValues {
 
   private static final Setting<String> SCHEDULER =
       TABLE
-          .value("lb_algo", Types.oneOf(Types.themselves(VirtualServer.Scheduling.SCHEDULERS)))
+          .value(
+              "lb_algo",
+              ValueTypes.oneOf(ValueTypes.identityMap(VirtualServer.Scheduling.SCHEDULERS)))
           .byDefault("wrr")
           .absentIsError()
           .since("sluice")
@@ -96,7 +102,7 @@ public final class KubernetesBuilder extends BlockValues {
 
   private static final Setting<List<Net>> POD_NETWORK =
       TABLE
-          .value("pod_network", new Networks())
+          .value("pod_network", new NetworkListType())
           .absentIsError()
           .since("sluice")
           .meaning(
@@ -104,15 +110,15 @@ public final class KubernetesBuilder extends BlockValues {
 
   private static final Setting<List<InetAddress>> SOURCE_ADDRESS =
       TABLE
-          .value("local_address", new LocalAddresses())
-          .standard("as in a virtual_server")
+          .value("local_address", new LocalAddressListType())
+          .defaultText("as in a virtual_server")
           .absentIsError()
           .since("sluice")
           .meaning("The source addresses that full NAT uses on this machine; may be repeated.");
 
   private static final Setting<Duration> CHECK_INTERVAL =
       TABLE
-          .value("delay_loop", Types.seconds("0.1", "3600"))
+          .value("delay_loop", ValueTypes.seconds("0.1", "3600"))
           .byDefault(Duration.ofSeconds(2))
           .absentIsError()
           .since("sluice")
@@ -120,7 +126,7 @@ public final class KubernetesBuilder extends BlockValues {
 
   private static final Setting<Integer> NODE_CHECK_PORT =
       TABLE
-          .value("node_check_port", Types.integer(0, 65535))
+          .value("node_check_port", ValueTypes.integer(0, 65535))
           .byDefault(10256)
           .absentIsError()
           .since("sluice")
@@ -129,7 +135,7 @@ public final class KubernetesBuilder extends BlockValues {
 
   private static final Setting<Path> CONNECTION_LOG =
       TABLE
-          .value("connection_log", AbsoluteFile.CONNECTION_LOG)
+          .value("connection_log", AbsolutePathType.CONNECTION_LOG)
           .absentIsError()
           .since("sluice")
           .meaning("File that gets a line of JSON for each new connection of any Service.");
@@ -140,52 +146,56 @@ public final class KubernetesBuilder extends BlockValues {
     super(null, at);
   }
 
-  /** Whether the block {@code announce} is to carry the addresses. */
+  /**
+   * Returns whether the Services' addresses are announced to routers, instead of being held by a
+   * VRRP instance.
+   */
   public boolean announces() {
     return has(CARRIED_BY) && get(CARRIED_BY).text().equals(ANNOUNCE);
   }
 
-  /** What it says; null, with an error, if something is missing. */
-  public @Nullable Kubernetes build(boolean hasAnnounce, Set<String> instances, Context context) {
-    Word kubeconfig = find(KUBECONFIG);
-    Word carrier = find(CARRIED_BY);
+  /** Builds the model. Returns null, with an error, if a required setting or block is missing. */
+  public @Nullable Kubernetes build(
+      boolean hasAnnounce, Set<String> instances, ParseContext context) {
+    ConfigToken kubeconfig = find(KUBECONFIG);
+    ConfigToken carrier = find(CARRIED_BY);
     List<Pool> pools = all(POOL);
     if (kubeconfig == null) {
-      return leftOut(
+      return dropBlock(
           context,
           at,
           "kubernetes" + context.hasNo(this, "kubeconfig"),
           "kubeconfig /etc/sluice/kubeconfig");
     }
     if (pools.isEmpty()) {
-      return leftOut(
+      return dropBlock(
           context,
           at,
           "kubernetes" + context.hasNo(this, "pool"),
           "pool public 192.0.2.100-192.0.2.199");
     }
     if (carrier == null) {
-      return leftOut(
+      return dropBlock(
           context,
           at,
           "kubernetes" + context.hasNo(this, "carried_by"),
           "carried_by INSTANCE, or carried_by announce");
     }
     if (announces() && !hasAnnounce) {
-      return leftOut(
+      return dropBlock(
           context, carrier.at(), "there is no announce block", "add one; it may be empty");
     }
     if (!announces() && !instances.contains(carrier.text())) {
-      return leftOut(
+      return dropBlock(
           context,
           carrier.at(),
-          context.thereIsNo("vrrp_instance", carrier.text(), ""),
-          Suggestion.inFile(carrier.text(), instances)
+          context.describeMissingBlock("vrrp_instance", carrier.text(), ""),
+          SpellingSuggestions.forConfigKeyword(carrier.text(), instances)
               .map(near -> "did you mean '" + near + "'?")
               .orElse("carried_by INSTANCE, or carried_by announce"));
     }
     if (get(METHOD) == Method.PODS && !has(POD_NETWORK)) {
-      return leftOut(
+      return dropBlock(
           context,
           at,
           "kubernetes has method pods, and no pod_network",
@@ -195,7 +205,7 @@ public final class KubernetesBuilder extends BlockValues {
       String device = pool.device();
       if (device != null
           && !announces()
-          && !context.interfacesMayCome()
+          && !context.allowsMissingInterfaces()
           && !context.interfaceExists(device)) {
         context
             .diagnostics()
@@ -233,22 +243,22 @@ public final class KubernetesBuilder extends BlockValues {
         find(CONNECTION_LOG));
   }
 
-  private static @Nullable Kubernetes leftOut(
-      Context context, TextSpan at, String message, String remedy) {
+  private static @Nullable Kubernetes dropBlock(
+      ParseContext context, TextSpan at, String message, String remedy) {
     context
         .diagnostics()
         .error(at, "kubernetes", message, "the kubernetes block is left out", remedy);
     return null;
   }
 
-  private @Nullable Pool distinctPool(Pool pool, Args args) {
+  private @Nullable Pool rejectOverlappingPool(Pool pool, LineArguments args) {
     for (Pool other : all(POOL)) {
       boolean overlaps =
           pool.ranges().stream().anyMatch(r -> other.contains(r.first()))
               || other.ranges().stream().anyMatch(r -> pool.contains(r.first()));
       if (overlaps || other.name().equals(pool.name())) {
         args.invalid(
-            args.words().get(1),
+            args.tokens().get(1),
             "pool-twice",
             overlaps
                 ? "pool " + pool.name() + " overlaps pool " + other.name()
@@ -260,8 +270,11 @@ public final class KubernetesBuilder extends BlockValues {
     return pool;
   }
 
-  /** A pool is read as a whole: with a part missing, Services would lose their addresses. */
-  private static final class PoolLine implements ValueType<Pool> {
+  /**
+   * Parses a {@code pool} line. Any error rejects the whole line, because Services would lose their
+   * addresses if only a part of the pool were kept.
+   */
+  private static final class PoolType implements ValueType<Pool> {
     private static final Set<String> OPTIONS = Set.of("on_request", "interface", "namespaces");
 
     @Override
@@ -270,14 +283,14 @@ public final class KubernetesBuilder extends BlockValues {
     }
 
     @Override
-    public @Nullable Pool read(Args args) {
-      Word name = args.require("a name");
+    public @Nullable Pool read(LineArguments args) {
+      ConfigToken name = args.require("a name");
       if (name == null) {
         return null;
       }
-      List<Word> words = new ArrayList<>(args.rest());
-      List<Word> device = takeOption(words, "interface");
-      List<Word> tenants = takeOption(words, "namespaces");
+      List<ConfigToken> words = new ArrayList<>(args.takeRemaining());
+      List<ConfigToken> device = takeOption(words, "interface");
+      List<ConfigToken> namespaceTokens = takeOption(words, "namespaces");
       boolean onRequest = words.removeIf(word -> word.text().equals("on_request"));
       if (!ObjectNames.isName(name.text()) || words.isEmpty()) {
         args.invalid(
@@ -288,7 +301,7 @@ public final class KubernetesBuilder extends BlockValues {
         return null;
       }
       List<Range> ranges = new ArrayList<>();
-      for (Word word : words) {
+      for (ConfigToken word : words) {
         Range range = range(word.text());
         if (range == null || !isUnicast(range.first()) || !isUnicast(range.last())) {
           args.invalid(
@@ -311,17 +324,17 @@ public final class KubernetesBuilder extends BlockValues {
         return null;
       }
       List<String> namespaces =
-          tenants.stream()
+          namespaceTokens.stream()
               .skip(1)
               .flatMap(word -> Stream.of(word.text().split(",", -1)))
               .filter(text -> !text.isEmpty())
               .toList();
-      if (!tenants.isEmpty()
+      if (!namespaceTokens.isEmpty()
           && (namespaces.isEmpty()
               || !namespaces.stream()
                   .allMatch(text -> text.matches("(?!on-request$)[a-z0-9-]{1,63}")))) {
         args.invalid(
-            tenants.getFirst(),
+            namespaceTokens.getFirst(),
             "not-a-pool",
             "namespaces needs names of lower-case letters, digits and dashes",
             "pool public 192.0.2.100-192.0.2.199 on_request namespaces shop blog");
@@ -335,13 +348,16 @@ public final class KubernetesBuilder extends BlockValues {
           namespaces);
     }
 
-    /** Removes an option with its values, and returns them; empty: the line does not have it. */
-    private static List<Word> takeOption(List<Word> words, String option) {
-      int start = words.stream().map(Word::text).toList().indexOf(option);
+    /**
+     * Removes an option and its values from the tokens, and returns them. Returns an empty list if
+     * the line lacks the option.
+     */
+    private static List<ConfigToken> takeOption(List<ConfigToken> words, String option) {
+      int start = words.stream().map(ConfigToken::text).toList().indexOf(option);
       if (start < 0) {
         return List.of();
       }
-      List<Word> taken = new ArrayList<>();
+      List<ConfigToken> taken = new ArrayList<>();
       do {
         taken.add(words.remove(start));
       } while (start < words.size() && !OPTIONS.contains(words.get(start).text()));
@@ -351,15 +367,15 @@ public final class KubernetesBuilder extends BlockValues {
     private static @Nullable Range range(String text) {
       int dash = text.indexOf('-');
       if (dash < 0) {
-        MarkMatch.Net net = MatchLine.net(text);
+        MarkMatch.Net net = MarkMatchParser.parseNetwork(text);
         Range range = net == null ? null : Range.of(new Net(net.address(), net.bits()));
-        // 192.0.2.100/24 is how an address is written elsewhere, and does not mean its whole
-        // network.
+        // Reject a prefix with host bits, such as 192.0.2.100/24. Elsewhere that notation means one
+        // address, not its whole network.
         return net != null && range != null && range.first().equals(net.address()) ? range : null;
       }
       InetAddress first = AddressLiterals.parse(text.substring(0, dash));
       InetAddress last =
-          first == null ? null : ServiceSyntax.rangeEnd(first, text.substring(dash + 1));
+          first == null ? null : PortAndRangeParser.parseRangeEnd(first, text.substring(dash + 1));
       Range range = first == null || last == null ? null : new Range(first, last, 0);
       return range != null && range.contains(range.last()) ? range : null;
     }
@@ -372,7 +388,7 @@ public final class KubernetesBuilder extends BlockValues {
     }
 
     @Override
-    public List<String> accepted() {
+    public List<String> validExamples() {
       return List.of(
           "a 192.0.2.100-192.0.2.199",
           "a 192.0.2.128/26 2001:db8::100/120 on_request",
@@ -380,7 +396,7 @@ public final class KubernetesBuilder extends BlockValues {
     }
 
     @Override
-    public List<String> refused() {
+    public List<String> invalidExamples() {
       return List.of(
           "a",
           "a 192.0.2.9-192.0.2.1",

@@ -1,32 +1,33 @@
 package dev.sluice.config.read.service;
 
 import dev.sluice.config.model.address.VirtualAddress;
-import dev.sluice.config.table.Args;
-import dev.sluice.config.text.Word;
+import dev.sluice.config.table.LineArguments;
+import dev.sluice.config.text.ConfigToken;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 
 /**
- * {@code local_address_group}, a block of Alibaba's LVS and of DPVS: addresses that the servers of
- * some services see.
+ * Collects the addresses of a {@code local_address_group} block, which comes from Alibaba's LVS and
+ * DPVS. A full NAT service that names the group uses these source addresses toward its real
+ * servers.
  */
 public final class LocalAddressGroup {
   final String name;
   final List<InetAddress> addresses = new ArrayList<>();
 
-  /** Those that have to be put on a device. */
+  /** The addresses whose line names a device, to which sluice must add them. */
   private final List<VirtualAddress> placed = new ArrayList<>();
 
   LocalAddressGroup(String name) {
     this.name = name;
   }
 
-  static void line(LocalAddressGroup group, Args args) {
-    Word word = args.poll();
-    List<InetAddress> all = word == null ? null : LocalAddresses.range(args, word);
-    Word device = args.poll();
+  static void parseLine(LocalAddressGroup group, LineArguments args) {
+    ConfigToken word = args.poll();
+    List<InetAddress> all = word == null ? null : LocalAddressListType.parseRange(args, word);
+    ConfigToken device = args.poll();
     if (all == null) {
       return;
     }
@@ -34,7 +35,8 @@ public final class LocalAddressGroup {
     if (device == null) {
       return;
     }
-    if (!args.context().interfaceExists(device.text()) && !args.context().interfacesMayCome()) {
+    if (!args.context().interfaceExists(device.text())
+        && !args.context().allowsMissingInterfaces()) {
       args.diagnostics()
           .error(
               device.at(),
@@ -49,7 +51,10 @@ public final class LocalAddressGroup {
             VirtualAddress.of(address, address.getAddress().length * 8).on(device.text())));
   }
 
-  /** The addresses that are always there, also by these groups: DPVS puts them on the device. */
+  /**
+   * Returns the static addresses, plus those group addresses that name a device. DPVS also adds
+   * them to that device.
+   */
   public static List<VirtualAddress> placed(
       List<VirtualAddress> statics, Collection<LocalAddressGroup> groups) {
     List<VirtualAddress> all = new ArrayList<>(statics);

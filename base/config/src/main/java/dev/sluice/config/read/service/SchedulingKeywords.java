@@ -1,14 +1,14 @@
 package dev.sluice.config.read.service;
 
-import static dev.sluice.config.read.service.ServiceKeywords.LB_ALGO;
+import static dev.sluice.config.read.service.BasicServiceKeywords.LB_ALGO;
 
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.config.table.AddressLiterals;
-import dev.sluice.config.table.Args;
-import dev.sluice.config.table.Block;
+import dev.sluice.config.table.KeywordTable;
+import dev.sluice.config.table.LineArguments;
+import dev.sluice.config.table.ParsedValues;
 import dev.sluice.config.table.Setting;
-import dev.sluice.config.table.Types;
-import dev.sluice.config.table.Values;
+import dev.sluice.config.table.ValueTypes;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -16,71 +16,84 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** {@code virtual_server}: persistence, and the flags of its scheduler. */
+/**
+ * Declares the keywords of {@code virtual_server} for persistence (sticky sessions), one-packet
+ * scheduling and the scheduler's flags, and builds their model.
+ */
 final class SchedulingKeywords {
-  /** Schedulers with flags of their own names. */
+  /** The schedulers that support named flags, such as {@code sh-port}. */
   private static final Set<String> HASHING = Set.of("sh", "mh", "maglev");
 
-  static final Block<Values> ROWS = Block.part();
+  static final KeywordTable<ParsedValues> KEYWORDS = KeywordTable.part();
 
   static final Setting<Duration> PERSISTENCE_TIMEOUT =
-      ROWS.value(
+      KEYWORDS
+          .value(
               "persistence_timeout",
-              Types.optional(
-                  Types.map(Types.integer(1, 2_678_400), Duration::ofSeconds),
+              ValueTypes.optional(
+                  ValueTypes.map(ValueTypes.integer(1, 2_678_400), Duration::ofSeconds),
                   Duration.ofMinutes(6)))
           .byDefault(Duration.ZERO)
-          .standard("off")
-          .fromOutside()
+          .defaultText("off")
+          .allowUntrusted()
           .meaning(
               "Seconds for which a client stays with its real server; 360 when no value is given.");
 
   private static final Setting<Integer> PERSISTENCE_GRANULARITY =
-      ROWS.value(
+      KEYWORDS
+          .value(
               "persistence_granularity",
-              Types.samples(
-                  Types.text("MASK|LENGTH"),
+              ValueTypes.withExamples(
+                  ValueTypes.text("MASK|LENGTH"),
                   List.of("255.255.255.0", "1", "128"),
                   List.of("0", "129", "x")),
               SchedulingKeywords::prefixLength)
           .byDefault(0)
-          .standard("one host")
-          .fromOutside()
+          .defaultText("one host")
+          .allowUntrusted()
           .meaning("Netmask of the clients that are treated as one for persistence.");
 
   static final Setting<String> PERSISTENCE_ENGINE =
-      ROWS.value("persistence_engine", Types.text("NAME"))
-          .fromOutside()
+      KEYWORDS
+          .value("persistence_engine", ValueTypes.text("NAME"))
+          .allowUntrusted()
           .meaning(
               "sip: a client stays with its server for each call (its Call-ID), over UDP; datagrams"
                   + " without a Call-ID are dropped.");
 
   static final Setting<Boolean> OPS =
-      ROWS.flag("ops").fromOutside().meaning("Schedule each UDP packet separately.");
+      KEYWORDS.flag("ops").allowUntrusted().meaning("Schedule each UDP packet separately.");
 
-  /** Each flag adds its name to this row. */
-  static final Setting<String> SCHEDULER_FLAGS = flag("flag-1");
+  /**
+   * Collects the names of all scheduler flags. Every flag keyword stores its name in this setting.
+   */
+  static final Setting<String> SCHEDULER_FLAGS = declareFlag("flag-1");
 
   static {
-    flag("flag-2").sameAs(SCHEDULER_FLAGS);
+    declareFlag("flag-2").sameAs(SCHEDULER_FLAGS);
     for (String flag : List.of("sh-port", "sh-fallback", "mh-port", "mh-fallback")) {
-      ROWS.value(flag, Types.flag(flag), SchedulingKeywords::namedFlag)
+      KEYWORDS
+          .value(flag, ValueTypes.flag(flag), SchedulingKeywords::validateNamedFlag)
           .sameAs(SCHEDULER_FLAGS)
-          .fromOutside()
+          .allowUntrusted()
           .meaning("Flag of the scheduler.");
     }
-    flag("flag-3").sameAs(SCHEDULER_FLAGS).noEffect().meaning("A flag that no scheduler reads.");
+    declareFlag("flag-3")
+        .sameAs(SCHEDULER_FLAGS)
+        .noEffect()
+        .meaning("A flag that no scheduler reads.");
   }
 
   private static final Setting<Boolean> HASHED =
-      ROWS.flag("hashed")
+      KEYWORDS
+          .flag("hashed")
           .noEffect()
-          .fromOutside()
+          .allowUntrusted()
           .meaning("A flag that IPVS sets by itself on every service.");
 
   private SchedulingKeywords() {}
 
-  static VirtualServer.Scheduling build(Values b) {
+  static VirtualServer.Scheduling build(ParsedValues b) {
     return new VirtualServer.Scheduling(
         b.get(LB_ALGO),
         b.all(SCHEDULER_FLAGS),
@@ -91,11 +104,14 @@ final class SchedulingKeywords {
         b.find(PERSISTENCE_ENGINE));
   }
 
-  private static Setting<String> flag(String name) {
-    return ROWS.value(name, Types.flag(name)).fromOutside().meaning("Flag of the scheduler.");
+  private static Setting<String> declareFlag(String name) {
+    return KEYWORDS
+        .value(name, ValueTypes.flag(name))
+        .allowUntrusted()
+        .meaning("Flag of the scheduler.");
   }
 
-  private static String namedFlag(Values b, String flag, Args args) {
+  private static String validateNamedFlag(ParsedValues b, String flag, LineArguments args) {
     String scheduler = flag.substring(0, flag.indexOf('-'));
     if (!HASHING.contains(b.get(LB_ALGO))) {
       args.diagnostics()
@@ -109,7 +125,7 @@ final class SchedulingKeywords {
     return flag;
   }
 
-  private static @Nullable Integer prefixLength(Values b, String text, Args args) {
+  private static @Nullable Integer prefixLength(ParsedValues b, String text, LineArguments args) {
     InetAddress mask = AddressLiterals.parse(text);
     if (mask != null && mask.getAddress().length == 4) {
       return Integer.bitCount(ByteBuffer.wrap(mask.getAddress()).getInt());
@@ -118,7 +134,7 @@ final class SchedulingKeywords {
       return Integer.parseInt(text);
     }
     args.invalid(
-        args.words().get(1),
+        args.tokens().get(1),
         "not-a-mask",
         "'" + text + "' is not a mask",
         "a dotted mask for IPv4, 255.255.255.0; a length for IPv6, 64");

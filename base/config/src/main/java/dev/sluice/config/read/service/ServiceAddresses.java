@@ -1,7 +1,7 @@
 package dev.sluice.config.read.service;
 
+import static dev.sluice.config.read.service.BasicServiceKeywords.IP_FAMILY;
 import static dev.sluice.config.read.service.RealServerKeywords.LVS_METHOD;
-import static dev.sluice.config.read.service.ServiceKeywords.IP_FAMILY;
 
 import dev.sluice.config.model.service.VirtualServerGroup;
 import dev.sluice.config.model.service.VirtualServerGroup.Entry;
@@ -12,13 +12,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The addresses and marks of a service, whether it is named by an address, a firewall mark, or a
- * group of both. The same rules hold for all of them.
+ * The addresses and firewall marks that select a service's packets. The record lets the same
+ * validation rules apply whether the service is defined by an address, a mark or a group.
  *
- * @param ranges addresses with their ports
- * @param marks whether firewall marks select it, too
- * @param ipv4 whether its servers have IPv4 addresses: as the address or ip_family says, else as
- *     the first server that is not behind a tunnel
+ * @param ranges the address ranges with their ports
+ * @param marks whether firewall marks select the service
+ * @param ipv4 whether the real servers have IPv4 addresses; this follows from the service's address
+ *     or {@code ip_family}, or else from the first server whose forwarding method cannot mix IP
+ *     versions
  */
 record ServiceAddresses(List<Entry.Range> ranges, boolean marks, boolean ipv4) {
   ServiceAddresses {
@@ -52,15 +53,18 @@ record ServiceAddresses(List<Entry.Range> ranges, boolean marks, boolean ipv4) {
     return new ServiceAddresses(ranges, marks, ipv4);
   }
 
-  boolean addresses() {
+  boolean hasAddresses() {
     return !ranges.isEmpty();
   }
 
-  boolean allPorts() {
+  boolean hasWildcardPort() {
     return ranges.stream().anyMatch(range -> range.port() == 0);
   }
 
-  /** The first port that clients ask for and a server's is not; null: they agree. */
+  /**
+   * Returns the first port of the service that differs from the given server port, or null if none
+   * differs.
+   */
   @Nullable Integer otherPort(int port) {
     for (Entry.Range range : ranges) {
       if (range.port() != port) {
@@ -70,8 +74,11 @@ record ServiceAddresses(List<Entry.Range> ranges, boolean marks, boolean ipv4) {
     return null;
   }
 
-  /** Whether some of the addresses are of the other family than the servers. */
-  boolean mixes() {
+  /**
+   * Returns whether any of the service's addresses has a different IP version from the real
+   * servers.
+   */
+  boolean mixesFamilies() {
     return ranges.stream().anyMatch(range -> range.first() instanceof Inet4Address != ipv4);
   }
 

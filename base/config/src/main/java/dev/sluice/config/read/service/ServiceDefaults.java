@@ -1,24 +1,29 @@
 package dev.sluice.config.read.service;
 
-import static dev.sluice.config.read.check.PaceKeywords.CONNECT_TIMEOUT;
-import static dev.sluice.config.read.check.PaceKeywords.DELAY_LOOP;
-import static dev.sluice.config.read.service.LimitKeywords.LOST_SERVER;
-import static dev.sluice.config.read.service.PoolPolicyKeywords.REDISPATCH;
+import static dev.sluice.config.read.check.CheckTimingKeywords.CONNECT_TIMEOUT;
+import static dev.sluice.config.read.check.CheckTimingKeywords.DELAY_LOOP;
+import static dev.sluice.config.read.service.BasicServiceKeywords.AUTO_CHECK;
+import static dev.sluice.config.read.service.BasicServiceKeywords.LB_ALGO;
+import static dev.sluice.config.read.service.BasicServiceKeywords.PROTOCOL;
+import static dev.sluice.config.read.service.ConnectionLimitKeywords.LOST_SERVER;
 import static dev.sluice.config.read.service.SchedulingKeywords.OPS;
 import static dev.sluice.config.read.service.SchedulingKeywords.PERSISTENCE_ENGINE;
-import static dev.sluice.config.read.service.ServiceKeywords.AUTO_CHECK;
-import static dev.sluice.config.read.service.ServiceKeywords.LB_ALGO;
-import static dev.sluice.config.read.service.ServiceKeywords.PROTOCOL;
+import static dev.sluice.config.read.service.ServerFailureKeywords.REDISPATCH;
 
 import dev.sluice.config.model.forwarding.ConnectionLimits.LostServer;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.read.ConfigurationBuilder;
-import dev.sluice.config.read.check.AutomaticChecks;
 import dev.sluice.config.read.check.CheckerBuilder;
-import dev.sluice.config.table.Context;
+import dev.sluice.config.read.check.DefaultHealthChecks;
+import dev.sluice.config.table.ParseContext;
 import java.time.Duration;
 
-/** The defaults of a {@code virtual_server} in a cluster, and {@code auto_check}. */
+/**
+ * Applies defaults to a parsed {@code virtual_server}, before {@link VirtualServerResolver}
+ * validates it. A file with a {@code cluster} block gets defaults for the protocol, the scheduler,
+ * failure handling and check timing. With {@code auto_check}, real servers without a health check
+ * get one.
+ */
 final class ServiceDefaults {
   private static final String SCHEDULER = "wlc";
   private static final Duration CHECK_TIME = Duration.ofSeconds(2);
@@ -27,21 +32,21 @@ final class ServiceDefaults {
 
   static void apply(
       VirtualServerBuilder b,
-      ServiceAddresses front,
+      ServiceAddresses serviceAddresses,
       ConfigurationBuilder config,
-      Context context) {
+      ParseContext context) {
     boolean inCluster = config.cluster != null;
     if (inCluster) {
-      // Both keywords work only with UDP.
+      // One-packet scheduling and the SIP persistence engine work only with UDP.
       boolean udpOnly = b.get(OPS) || b.has(PERSISTENCE_ENGINE);
-      if (front.addresses()) {
+      if (serviceAddresses.hasAddresses()) {
         context.useDefault(b, PROTOCOL, udpOnly ? Protocol.UDP : Protocol.TCP);
       }
       if (config.siteDefaults != null) {
-        config.siteDefaults.apply(b, front, context);
+        config.siteDefaults.apply(b, serviceAddresses, context);
       }
       context.useDefault(b, LB_ALGO, SCHEDULER);
-      boolean tcp = (b.has(PROTOCOL) || !front.addresses()) && b.carriesTcp();
+      boolean tcp = (b.has(PROTOCOL) || !serviceAddresses.hasAddresses()) && b.carriesTcp();
       if (tcp && !b.hasStandbys()) {
         context.useDefault(b, REDISPATCH, true);
       }
@@ -51,16 +56,18 @@ final class ServiceDefaults {
       context.useDefault(b, DELAY_LOOP, CHECK_TIME);
       context.useDefault(b, CONNECT_TIMEOUT, CHECK_TIME);
     }
-    Protocol protocol = b.written(PROTOCOL);
+    Protocol protocol = b.findConfigured(PROTOCOL);
     boolean udp = protocol == Protocol.UDP;
     if (b.get(AUTO_CHECK, inCluster)
         && (udp || protocol == Protocol.TCP)
-        && front.addresses()
-        && !front.allPorts()) {
+        && serviceAddresses.hasAddresses()
+        && !serviceAddresses.hasWildcardPort()) {
       for (RealServerBuilder real : b.reals) {
-        boolean hasPort = real.port != 0 || !front.marks();
+        boolean hasPort = real.port != 0 || !serviceAddresses.marks();
         CheckerBuilder check =
-            hasPort && !real.checked ? AutomaticChecks.ofServer(real, udp, context) : null;
+            hasPort && !real.hasHealthCheck
+                ? DefaultHealthChecks.ofServer(real, udp, context)
+                : null;
         if (check != null) {
           real.add(check);
         }
@@ -68,7 +75,10 @@ final class ServiceDefaults {
     }
   }
 
-  /** Whether the file itself says what becomes of a lost server's connections in all services. */
+  /**
+   * Returns whether {@code lvs_settings} sets {@code expire_nodest_conn}, which decides for all
+   * services what happens to the connections of a lost server.
+   */
   static boolean setsExpireNodest(ConfigurationBuilder config) {
     return config.lvsSettings.stream().anyMatch(s -> s.name().equals("expire_nodest_conn"));
   }

@@ -1,14 +1,14 @@
 package dev.sluice.config.read.service;
 
-import static dev.sluice.config.read.service.PoolKeywords.SORRY_SERVER;
-import static dev.sluice.config.read.service.PoolPolicyKeywords.REDISPATCH;
+import static dev.sluice.config.read.service.BasicServiceKeywords.AUTO_CHECK;
+import static dev.sluice.config.read.service.BasicServiceKeywords.LB_ALGO;
+import static dev.sluice.config.read.service.BasicServiceKeywords.LB_KIND;
+import static dev.sluice.config.read.service.QuorumKeywords.SORRY_SERVER;
 import static dev.sluice.config.read.service.RealServerKeywords.SERVER_WEIGHT;
 import static dev.sluice.config.read.service.SchedulingKeywords.OPS;
 import static dev.sluice.config.read.service.SchedulingKeywords.PERSISTENCE_TIMEOUT;
 import static dev.sluice.config.read.service.SchedulingKeywords.SCHEDULER_FLAGS;
-import static dev.sluice.config.read.service.ServiceKeywords.AUTO_CHECK;
-import static dev.sluice.config.read.service.ServiceKeywords.LB_ALGO;
-import static dev.sluice.config.read.service.ServiceKeywords.LB_KIND;
+import static dev.sluice.config.read.service.ServerFailureKeywords.REDISPATCH;
 
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.check.Checker;
@@ -18,8 +18,8 @@ import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.read.check.CheckKind;
-import dev.sluice.config.table.Context;
-import dev.sluice.config.text.Diagnostics;
+import dev.sluice.config.table.ParseContext;
+import dev.sluice.config.text.DiagnosticCollector;
 import dev.sluice.config.text.TextSpan;
 import dev.sluice.linux.Addresses;
 import java.util.Arrays;
@@ -30,29 +30,38 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Warnings about virtual servers that are legal and probably wrong; keepalived does not give them.
- * Each says what will happen and why; none changes the verdict.
+ * Warns about virtual servers that are valid but probably wrong, such as a service without health
+ * checks. keepalived gives none of these warnings. Each says what will happen and why, and none
+ * changes whether the file is accepted.
+ *
+ * <p>{@code ConfigurationLoader} runs it on the finished configuration. It also marks the services
+ * that caused no message, because only those may be reused by the next load.
  */
 public final class ServiceLint {
-  /** The keywords that ask for a check. */
-  private static final Set<String> CHECKS =
+  /** The keywords that open a health check block. */
+  private static final Set<String> HEALTH_CHECK_KEYWORDS =
       Arrays.stream(CheckKind.values())
           .filter(CheckKind::checksHealth)
           .map(kind -> kind.keyword)
           .collect(Collectors.toUnmodifiableSet());
 
-  /** HTTP/3, its usual alternative port, and DNS over QUIC. */
+  /**
+   * The ports on which UDP probably carries QUIC: HTTP/3, its usual alternative port, and DNS over
+   * QUIC.
+   */
   private static final Set<Integer> QUIC_PORTS = Set.of(443, 8443, 853);
 
-  /** These choose the same server for a client on every director. */
-  private static final Set<String> REPEATABLE_SCHEDULERS = Set.of("sh", "mh", "maglev", "dh", "fo");
+  /** The schedulers that choose the same server for a client on every director. */
+  private static final Set<String> DETERMINISTIC_SCHEDULERS =
+      Set.of("sh", "mh", "maglev", "dh", "fo");
 
   private final ConfigurationBuilder config;
   private final Configuration configuration;
-  private final Context context;
-  private final Diagnostics diagnostics;
+  private final ParseContext context;
+  private final DiagnosticCollector diagnostics;
 
-  public ServiceLint(ConfigurationBuilder config, Configuration configuration, Context context) {
+  public ServiceLint(
+      ConfigurationBuilder config, Configuration configuration, ParseContext context) {
     this.config = config;
     this.configuration = configuration;
     this.context = context;
@@ -60,58 +69,61 @@ public final class ServiceLint {
   }
 
   public void run() {
-    config.virtualServers.forEach(this::services);
-    forwardingMethods();
-    loops();
-    SharedAddressLint.run(config.virtualServers, diagnostics);
-    NameLint.run(config.virtualServers, diagnostics);
+    config.virtualServers.forEach(this::lintService);
+    checkForwardingMethods();
+    checkLoopsAndProtocols();
+    HiddenClientAddressLint.run(config.virtualServers, diagnostics);
+    RealServerNameLint.run(config.virtualServers, diagnostics);
   }
 
-  /** Looked at with each load: they depend on addresses elsewhere in the file. */
-  private void forwardingMethods() {
+  /**
+   * Checks the forwarding methods of all services, including cached ones, because the result
+   * depends on addresses elsewhere in the file.
+   */
+  private void checkForwardingMethods() {
     var lint = new FullNatLint(configuration, context);
-    var directors = new DirectorServerLint(configuration.cluster(), diagnostics);
+    var directors = new DirectorAsRealServerLint(configuration.cluster(), diagnostics);
     for (VirtualServerBuilder b : config.virtualServers) {
-      VirtualServer server = b.known != null ? b.known.server() : b.server;
+      VirtualServer server = b.cached != null ? b.cached.server() : b.server;
       if (server != null) {
-        long remarks = context.remarks();
-        lint.judge(b, server);
+        long diagnosticsBefore = context.remarkCount();
+        lint.check(b, server);
         directors.check(b, server);
-        b.unremarkable &= context.remarks() == remarks;
+        b.passedLint &= context.remarkCount() == diagnosticsBefore;
       }
     }
   }
 
-  private void services(VirtualServerBuilder b) {
-    if (b.known != null) {
-      b.unremarkable = true;
-      b.unchecked = b.known.unchecked();
+  private void lintService(VirtualServerBuilder b) {
+    if (b.cached != null) {
+      b.passedLint = true;
+      b.lacksHealthCheck = b.cached.unchecked();
     } else {
-      long remarks = context.remarks();
-      b.unchecked = judge(b);
-      b.unremarkable = context.remarks() == remarks;
+      long diagnosticsBefore = context.remarkCount();
+      b.lacksHealthCheck = checkService(b);
+      b.passedLint = context.remarkCount() == diagnosticsBefore;
     }
-    VirtualServer server = b.known != null ? b.known.server() : b.server;
-    if (b.unchecked) {
+    VirtualServer server = b.cached != null ? b.cached.server() : b.server;
+    if (b.lacksHealthCheck) {
       diagnostics.info(
           b.at,
           "no-check",
           "virtual_server " + b.label() + " has no health check",
           "a dead real server keeps its share of connections",
-          missingCheck(b, server));
+          suggestCheck(b, server));
     } else if (server != null
         && server.protocol() == Protocol.UDP
-        && server.writtenServers().stream().anyMatch(this::passesInSilence)) {
+        && server.serversAndTemplates().stream().anyMatch(this::passesWithoutReply)) {
       diagnostics.info(
           b.at,
           "silent-death",
           "the check of virtual_server " + b.label() + " passes when the server does not reply",
           "a server keeps its share if it hangs, if a firewall drops its ICMP errors, or if it"
               + " loses power behind a router",
-          "add " + checkOfUdp(server) + " in every real_server");
+          "add " + suggestUdpCheck(server) + " in every real_server");
     }
     if (server != null) {
-      AgentLint.check(b, server, diagnostics);
+      AgentWeightLint.check(b, server, diagnostics);
     }
     if (server != null && configuration.connectionSync() != null && losesIdleSessions(server)) {
       diagnostics.info(
@@ -127,7 +139,10 @@ public final class ServiceLint {
     }
   }
 
-  /** A QUIC session may begin with one short burst, and then stay silent for a long time. */
+  /**
+   * Returns whether idle QUIC sessions may lose their server in a takeover. A session may begin
+   * with one burst that is too short to be synced, and then stay idle for a long time.
+   */
   private static boolean losesIdleSessions(VirtualServer server) {
     VirtualServer.Scheduling scheduling = server.scheduling();
     return server.protocol() == Protocol.UDP
@@ -135,14 +150,17 @@ public final class ServiceLint {
         && server.realServers().size() != 1
         && scheduling.persistenceTimeout().isZero()
         && !scheduling.onePacket()
-        && !REPEATABLE_SCHEDULERS.contains(scheduling.scheduler());
+        && !DETERMINISTIC_SCHEDULERS.contains(scheduling.scheduler());
   }
 
-  /** Never a plain TCP_CHECK, for which MySQL blocks the director. */
-  private static String missingCheck(VirtualServerBuilder b, @Nullable VirtualServer server) {
+  /**
+   * Returns the advice for a service without a check. It never suggests a plain TCP_CHECK, because
+   * MySQL blocks a host that repeatedly connects without logging in.
+   */
+  private static String suggestCheck(VirtualServerBuilder b, @Nullable VirtualServer server) {
     if (server != null && server.port() != 0) {
       if (server.protocol() == Protocol.UDP) {
-        return "add " + checkOfUdp(server) + " in every real_server";
+        return "add " + suggestUdpCheck(server) + " in every real_server";
       }
       if (server.protocol() == Protocol.TCP
           && b.head instanceof VirtualServerBuilder.Head.Address) {
@@ -152,8 +170,12 @@ public final class ServiceLint {
     return "add TCP_CHECK { half_open } in every real_server";
   }
 
-  /** A file that keepalived could run gets no remark on its plain UDP_CHECK. */
-  private boolean passesInSilence(RealServer real) {
+  /**
+   * Returns whether all checks of a server are UDP checks that pass without a reply. A plain
+   * UDP_CHECK in a file without a {@code cluster} block does not count, because keepalived could
+   * run that file.
+   */
+  private boolean passesWithoutReply(RealServer real) {
     return !real.healthChecks().isEmpty()
         && real.bfdChecks().isEmpty()
         && real.healthChecks().stream()
@@ -163,8 +185,8 @@ public final class ServiceLint {
                     && !udp.requireReply());
   }
 
-  /** The check that sees a silent death, by the service's port. */
-  private static String checkOfUdp(VirtualServer server) {
+  /** Suggests a check that detects a silently failed server, based on the service's port. */
+  private static String suggestUdpCheck(VirtualServer server) {
     return switch (server.port()) {
       case 53 -> "DNS_CHECK { name NAME }";
       // Syslog, SNMP traps, NetFlow, IPFIX, sFlow and StatsD never reply.
@@ -173,20 +195,22 @@ public final class ServiceLint {
     };
   }
 
-  /** Says what is odd about one, and returns whether it lacks a health check. */
-  private boolean judge(VirtualServerBuilder b) {
+  /**
+   * Reports the suspicious settings of one service, and returns whether it lacks a health check.
+   */
+  private boolean checkService(VirtualServerBuilder b) {
     if (b.head instanceof VirtualServerBuilder.Head.Group(String name)
         && !config.serverGroups.containsKey(name)) {
-      return false; // It selects nothing, which has been reported.
+      return false; // The service's group does not exist, which has already been reported.
     }
     boolean checked = false;
-    boolean any = false;
+    boolean anyWeighted = false;
     boolean drained = false;
-    PoolKeywords.Sorry sorry = b.find(SORRY_SERVER);
+    QuorumKeywords.SorryServerLine sorry = b.find(SORRY_SERVER);
     for (RealServerBuilder real : b.reals) {
-      checked |= real.checked || context.hasFailed(real, CHECKS);
+      checked |= real.hasHealthCheck || context.hasFailed(real, HEALTH_CHECK_KEYWORDS);
       drained |= real.get(SERVER_WEIGHT) == 0;
-      any |= real.get(SERVER_WEIGHT) > 0;
+      anyWeighted |= real.get(SERVER_WEIGHT) > 0;
       if (sorry != null
           && real.address.equals(sorry.address())
           && (sorry.port() == 0 || real.port == 0 || real.port == sorry.port())) {
@@ -198,7 +222,7 @@ public final class ServiceLint {
             "name another machine as sorry_server");
       }
     }
-    if (!b.reals.isEmpty() && !any) {
+    if (!b.reals.isEmpty() && !anyWeighted) {
       diagnostics.lint(
           b.at,
           "all-weights-zero",
@@ -206,8 +230,8 @@ public final class ServiceLint {
           "the service accepts no new connections",
           "give at least one real_server a weight of 1 or more");
     }
-    if (drained && any) {
-      refusals(b);
+    if (drained && anyWeighted) {
+      warnIfHashRefusesClients(b);
     }
     if (b.get(OPS) && b.get(LB_KIND).method() == ForwardingMethod.NAT) {
       diagnostics.lint(
@@ -219,15 +243,15 @@ public final class ServiceLint {
           "use 'lb_kind DR', or remove 'ops'");
     }
     if (!checked) {
-      redispatchWithoutCheck(b);
+      warnOfRedispatchWithoutCheck(b);
     }
     return !b.reals.isEmpty() && !checked && b.get(AUTO_CHECK, true);
   }
 
-  private void redispatchWithoutCheck(VirtualServerBuilder b) {
+  private void warnOfRedispatchWithoutCheck(VirtualServerBuilder b) {
     VirtualServer server = b.server;
     if (server != null
-        && PoolPolicyKeywords.isRedispatchWritten(b)
+        && ServerFailureKeywords.isRedispatchExplicit(b)
         && server.limits().redispatch()
         && server.realServers().stream()
             .anyMatch(real ->
@@ -241,8 +265,8 @@ public final class ServiceLint {
     }
   }
 
-  /** The hash leads a client to its server, whether that takes new ones or not. */
-  private void refusals(VirtualServerBuilder b) {
+  /** Warns that sh and mh without fallback refuse the clients that hash to a server of weight 0. */
+  private void warnIfHashRefusesClients(VirtualServerBuilder b) {
     String scheduler = b.get(LB_ALGO);
     boolean hashes = scheduler.equals("sh") || scheduler.equals("mh");
     if (hashes
@@ -257,21 +281,25 @@ public final class ServiceLint {
     }
   }
 
-  private static boolean isWeb(RealServer real) {
+  private static boolean hasPlainHttpCheck(RealServer real) {
     return real.checkers().stream()
         .anyMatch(c ->
             c instanceof Checker.Http http
-                && http.tls() == null // HTTP/3 has TLS
+                // A check with TLS may belong to an HTTP/3 service, which does use UDP.
+                && http.tls() == null
                 && http.connection().port() == real.port());
   }
 
-  /** A real server that is the service itself, and a web service for UDP. */
-  private void loops() {
-    Map<String, TextSpan> places = new HashMap<>();
+  /**
+   * Warns about a real server with the service's own address and port, and about a UDP service
+   * whose servers are checked by HTTP.
+   */
+  private void checkLoopsAndProtocols() {
+    Map<String, TextSpan> locations = new HashMap<>();
     for (VirtualServer server : configuration.virtualServers()) {
       if (server.port() != 0
           && server.protocol() == Protocol.UDP
-          && server.realServers().stream().anyMatch(ServiceLint::isWeb)) {
+          && server.realServers().stream().anyMatch(ServiceLint::hasPlainHttpCheck)) {
         diagnostics.lint(
             config.virtualServers.stream()
                 .filter(b -> b.label().equals(server.key().toString()))
@@ -287,11 +315,11 @@ public final class ServiceLint {
       }
       for (RealServer real : server.realServers()) {
         if (real.port() == server.port() && real.address().equals(server.address())) {
-          if (places.isEmpty()) {
-            config.virtualServers.forEach(b -> places.putIfAbsent(b.label(), b.at));
+          if (locations.isEmpty()) {
+            config.virtualServers.forEach(b -> locations.putIfAbsent(b.label(), b.at));
           }
           diagnostics.lint(
-              places.get(server.key().toString()),
+              locations.get(server.key().toString()),
               "real-is-service",
               "virtual_server " + server.key() + " names itself as real_server",
               "packets would loop",

@@ -7,14 +7,14 @@ import dev.sluice.config.model.forwarding.PlaneWish;
 import dev.sluice.config.model.global.Cluster.Director;
 import dev.sluice.config.model.service.LvsSetting;
 import dev.sluice.config.model.service.Site;
-import dev.sluice.config.read.BlockNames;
+import dev.sluice.config.read.BlockNameReader;
 import dev.sluice.config.read.ConfigurationBuilder;
-import dev.sluice.config.table.Args;
-import dev.sluice.config.table.Block;
-import dev.sluice.config.table.Context;
-import dev.sluice.config.text.ExpandedText;
+import dev.sluice.config.table.KeywordTable;
+import dev.sluice.config.table.LineArguments;
+import dev.sluice.config.table.ParseContext;
+import dev.sluice.config.text.ConfigToken;
+import dev.sluice.config.text.ExpandedConfigRecorder;
 import dev.sluice.config.text.TextSpan;
-import dev.sluice.config.text.Word;
 import java.net.InetAddress;
 import java.util.Collection;
 import java.util.HashMap;
@@ -25,23 +25,33 @@ import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Decides which {@code site} block is this director's, and what follows from it in a cluster. */
+/**
+ * Declares the top-level {@code site} block, and selects the block that applies to this director. A
+ * site consists of the directors and real servers of one data center.
+ *
+ * <p>A cluster with sites may have one block for each site. After parsing, {@link #applyLocalSite}
+ * selects the local one, derives its networks if it lists none, and creates the {@link
+ * SiteDefaults} for the services. Any other file may have only one block.
+ */
 public final class SiteBlock {
-  /** With these, a director accepts the connections that routers move to it. */
+  /**
+   * The {@code lvs_settings} that let a director accept the established connections that routers
+   * move to it.
+   */
   private static final List<String> ANNOUNCED_SETTINGS = List.of("sloppy_tcp", "schedule_icmp");
 
   private SiteBlock() {}
 
-  /** Adds the block to those of the outermost level. */
-  public static void add(Block<ConfigurationBuilder> root) {
+  /** Adds the block to the table of top-level keywords. */
+  public static void add(KeywordTable<ConfigurationBuilder> root) {
     root.block("site", "NAME", SiteBuilder.TABLE, SiteBlock::open, SiteBlock::close)
         .since("sluice")
         .meaning(
             "The data centre of this director: its own servers, and when to use other sites. A cluster with sites may have one block for each.");
   }
 
-  private static @Nullable SiteBuilder open(ConfigurationBuilder config, Args args) {
-    Word name = BlockNames.claim(config.clusterSites.keySet(), args, "site");
+  private static @Nullable SiteBuilder open(ConfigurationBuilder config, LineArguments args) {
+    ConfigToken name = BlockNameReader.readUniqueName(config.clusterSites.keySet(), args, "site");
     if (name == null) {
       return null;
     }
@@ -52,7 +62,7 @@ public final class SiteBlock {
               "site-name",
               "'" + name.text() + "' is not a name of a site",
               "the block is skipped",
-              "up to " + Site.LONGEST_NAME + " letters, digits, dots, dashes and underscores");
+              "up to " + Site.MAX_NAME_CHARS + " letters, digits, dots, dashes and underscores");
       return null;
     }
     Collection<String> sites = args.context().reader().id().sites();
@@ -80,17 +90,19 @@ public final class SiteBlock {
   }
 
   /**
-   * Gives the configuration the {@code site} block and the settings of one director.
+   * Selects the {@code site} block of the local director, or creates one, and derives the defaults
+   * for services from it.
    *
-   * @param at the {@code cluster} block
+   * @param site the name of the local director's site
+   * @param at the location of the {@code cluster} block
    */
-  public static void expand(
+  public static void applyLocalSite(
       ConfigurationBuilder config,
       String site,
       List<Director> directors,
       TextSpan at,
-      Context context) {
-    ExpandedText text = context.reader().expanded();
+      ParseContext context) {
+    ExpandedConfigRecorder text = context.reader().expanded();
     Map<String, List<Net>> written = new HashMap<>();
     config.clusterSites.forEach((name, block) -> {
       written.put(name, block.networks());
@@ -128,7 +140,7 @@ public final class SiteBlock {
     }
   }
 
-  private static void addSettings(ConfigurationBuilder config, ExpandedText text) {
+  private static void addSettings(ConfigurationBuilder config, ExpandedConfigRecorder text) {
     List<String> missing =
         ANNOUNCED_SETTINGS.stream()
             .filter(name -> config.lvsSettings.stream().noneMatch(s -> s.name().equals(name)))
@@ -142,7 +154,7 @@ public final class SiteBlock {
     }
   }
 
-  private static void close(ConfigurationBuilder config, SiteBuilder block, Context context) {
+  private static void close(ConfigurationBuilder config, SiteBuilder block, ParseContext context) {
     if (context.reader().id().sites().isEmpty()) {
       apply(block, config);
     } else {
@@ -150,7 +162,7 @@ public final class SiteBlock {
     }
   }
 
-  /** Makes a block the director's site. */
+  /** Builds the block and stores the result as the local director's site. */
   private static Site apply(SiteBuilder block, ConfigurationBuilder config) {
     config.siteAt = block.at;
     config.site = block.build();

@@ -3,26 +3,31 @@ package dev.sluice.config.read.service;
 import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
 import dev.sluice.config.model.service.PoolPolicy.Share;
 import dev.sluice.config.model.service.Site;
-import dev.sluice.config.table.Args;
-import dev.sluice.config.table.Block;
 import dev.sluice.config.table.BlockValues;
-import dev.sluice.config.table.Context;
+import dev.sluice.config.table.KeywordTable;
+import dev.sluice.config.table.LineArguments;
+import dev.sluice.config.table.ParseContext;
 import dev.sluice.config.table.Setting;
 import dev.sluice.config.table.ValueType;
+import dev.sluice.config.text.ConfigToken;
 import dev.sluice.config.text.TextSpan;
-import dev.sluice.config.text.Word;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** {@code site} while it is read, and its table. */
+/**
+ * Declares the keywords of a {@code site} block, collects their values, and builds the {@link Site}
+ * model. The block says which real servers are in this data center, and when to use those of other
+ * sites.
+ */
 public final class SiteBuilder extends BlockValues {
-  static final Block<SiteBuilder> TABLE = Block.named("site");
+  static final KeywordTable<SiteBuilder> TABLE = KeywordTable.named("site");
 
   private static final Setting<List<Net>> NETWORK =
       TABLE
-          .value("network", new Networks())
-          .standard("all servers; in a cluster with several sites, the /16 or /24 of its directors")
+          .value("network", new NetworkListType())
+          .defaultText(
+              "all servers; in a cluster with several sites, the /16 or /24 of its directors")
           .since("sluice")
           .meaning(
               "Real servers in these networks are the site's own; the others are in reserve."
@@ -30,7 +35,7 @@ public final class SiteBuilder extends BlockValues {
 
   private static final Setting<Share> SITE_QUORUM =
       TABLE
-          .value("quorum", new Servers())
+          .value("quorum", new ServerCountType())
           .byDefault(new Share(1, false))
           .since("sluice")
           .meaning(
@@ -39,9 +44,9 @@ public final class SiteBuilder extends BlockValues {
 
   private static final Setting<Share> BORROW_BELOW =
       TABLE
-          .value("borrow_below", new Servers())
+          .value("borrow_below", new ServerCountType())
           .inherits(SITE_QUORUM)
-          .standard("the site's quorum")
+          .defaultText("the site's quorum")
           .since("sluice")
           .meaning("If a service has fewer own servers, servers of other sites also get clients.");
 
@@ -54,7 +59,7 @@ public final class SiteBuilder extends BlockValues {
 
   private static final Setting<Path> HEALTH_FILE =
       TABLE
-          .value("health_file", new AbsoluteFile("health_file", "/run/sluice-health"))
+          .value("health_file", new AbsolutePathType("health_file", "/run/sluice-health"))
           .absentIsError()
           .since("sluice")
           .meaning(
@@ -76,7 +81,7 @@ public final class SiteBuilder extends BlockValues {
     return concat(NETWORK);
   }
 
-  void useNetworks(List<Net> defaults, Context context) {
+  void useNetworks(List<Net> defaults, ParseContext context) {
     for (Net network : defaults) {
       if (context.useDefault(this, "network", network)) {
         set(NETWORK, List.of(network));
@@ -84,26 +89,26 @@ public final class SiteBuilder extends BlockValues {
     }
   }
 
-  /** A number of servers, or a percentage of them. */
-  private static final class Servers implements ValueType<Share> {
+  /** Parses a number of servers, or a percentage of them. */
+  private static final class ServerCountType implements ValueType<Share> {
     @Override
     public String syntax() {
       return "NUMBER|PERCENT%";
     }
 
     @Override
-    public @Nullable Share read(Args args) {
-      Word word = args.require("a number of servers, or a percentage");
-      return word == null ? null : FailOpenLine.share(args, word);
+    public @Nullable Share read(LineArguments args) {
+      ConfigToken word = args.require("a number of servers, or a percentage");
+      return word == null ? null : FailOpenType.parseThreshold(args, word);
     }
 
     @Override
-    public List<String> accepted() {
+    public List<String> validExamples() {
       return List.of("2", "50%");
     }
 
     @Override
-    public List<String> refused() {
+    public List<String> invalidExamples() {
       return List.of("0", "101%", "x");
     }
   }

@@ -6,7 +6,7 @@ import dev.sluice.config.model.service.PoolPolicy.Share;
 import dev.sluice.config.model.service.Site;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.config.read.ConfigurationBuilder;
-import dev.sluice.config.text.Diagnostics;
+import dev.sluice.config.text.DiagnosticCollector;
 import dev.sluice.config.text.TextSpan;
 import dev.sluice.linux.Addresses;
 import java.math.BigInteger;
@@ -14,17 +14,22 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Warnings about the block {@code site}. */
+/**
+ * Warns about a {@code site} block that does not fit the rest of the configuration. Examples are a
+ * quorum above the number of the site's servers, and servers that cannot be assigned to a site.
+ * {@code ConfigurationLoader} runs it on the finished configuration.
+ */
 public final class SiteLint {
   private SiteLint() {}
 
-  /** Warns of what the rest of the file means for the site. */
-  public static void run(ConfigurationBuilder config, Configuration in, Diagnostics diagnostics) {
-    Site site = in.site();
+  /** Checks the local site's settings against the services and the {@code announce} block. */
+  public static void run(
+      ConfigurationBuilder config, Configuration configuration, DiagnosticCollector diagnostics) {
+    Site site = configuration.site();
     if (site == null || config.siteAt == null) {
       return;
     }
-    if (site.backup() && in.announce() == null) {
+    if (site.backup() && configuration.announce() == null) {
       diagnostics.lint(
           config.siteAt,
           "site-backup",
@@ -46,16 +51,20 @@ public final class SiteLint {
     }
     List<VirtualServer> all =
         Stream.concat(
-                in.virtualServers().stream(), in.selectedServices().stream().map(s -> s.service()))
+                configuration.virtualServers().stream(),
+                configuration.selectedServices().stream().map(s -> s.service()))
             .toList();
     if (config.siteDefaults != null) {
-      lintUnplaced(config.siteDefaults, all, config.siteAt, diagnostics);
+      lintServersWithoutSite(config.siteDefaults, all, config.siteAt, diagnostics);
     }
     List<VirtualServer> written = all.stream().filter(s -> s.sources().isEmpty()).toList();
     Share quorum = site.tiers().quorum();
     List<VirtualServer> small =
         written.stream()
-            .filter(s -> !quorum.percent() && own(site, s) > 0 && own(site, s) < quorum.value())
+            .filter(s ->
+                !quorum.percent()
+                    && countLocalServers(site, s) > 0
+                    && countLocalServers(site, s) < quorum.value())
             .toList();
     if (!small.isEmpty()) {
       diagnostics.lint(
@@ -66,19 +75,20 @@ public final class SiteLint {
               + " of site "
               + site.name()
               + " is more than the number of its own servers, "
-              + own(site, small.getFirst())
+              + countLocalServers(site, small.getFirst())
               + ", in virtual_server "
-              + first(small),
+              + describeServices(small),
           "the site has its quorum for that service only while all of its own servers are up",
           "use a lower quorum, or a percentage");
     }
-    List<VirtualServer> foreign = written.stream().filter(s -> own(site, s) == 0).toList();
+    List<VirtualServer> foreign =
+        written.stream().filter(s -> countLocalServers(site, s) == 0).toList();
     if (!foreign.isEmpty()) {
       diagnostics.lint(
           config.siteAt,
           "site-without-servers",
           "no real_server of virtual_server "
-              + first(foreign)
+              + describeServices(foreign)
               + " is in a network of site "
               + site.name(),
           "the site never has its quorum for that service",
@@ -86,14 +96,17 @@ public final class SiteLint {
     }
   }
 
-  private static void lintUnplaced(
-      SiteDefaults defaults, List<VirtualServer> services, TextSpan at, Diagnostics diagnostics) {
+  private static void lintServersWithoutSite(
+      SiteDefaults defaults,
+      List<VirtualServer> services,
+      TextSpan at,
+      DiagnosticCollector diagnostics) {
     Site site = defaults.own();
     List<Net> own = site.tiers().networks();
     String overlap = defaults.overlap();
     services.stream()
         .flatMap(service -> service.realServers().stream())
-        .filter(real -> !defaults.isPlaced(real.address()))
+        .filter(real -> !defaults.hasKnownSite(real.address()))
         .findFirst()
         .ifPresent(real ->
             diagnostics.lint(
@@ -115,11 +128,11 @@ public final class SiteLint {
                     + " { network NET }"));
   }
 
-  private static long own(Site site, VirtualServer service) {
+  private static long countLocalServers(Site site, VirtualServer service) {
     return service.realServers().stream().filter(r -> site.tiers().owns(r.address())).count();
   }
 
-  private static String first(List<VirtualServer> services) {
+  private static String describeServices(List<VirtualServer> services) {
     return services.getFirst().key()
         + (services.size() == 1 ? "" : " (and " + (services.size() - 1) + " more)");
   }

@@ -12,8 +12,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The networks of a cluster's sites. They follow from the file alone, so every director, {@code
- * check --director} and the simulator place a server in the same site.
+ * Determines the networks of each site (data center) of a cluster, from its {@code network} lines
+ * or else from its directors' addresses. The result depends only on the file, so every director,
+ * {@code check --director} and the simulator assign a server to the same site.
  *
  * @param written the {@code network} lines, by site
  */
@@ -22,8 +23,9 @@ record SiteNetworks(List<Director> directors, Map<String, List<Net>> written) {
   private static final List<Integer> IPV6_LENGTHS = List.of(48, 64);
 
   /**
-   * The written networks, else the /16 of each of its directors, or the /24 where another site has
-   * a part of the /16. Empty: there is no other site, or the addresses do not tell them apart.
+   * Returns the networks of a site. These are its {@code network} lines, or else the /16 of each of
+   * its directors, or the /24 if another site uses a part of that /16. IPv6 uses /48 and /64. The
+   * list is empty if there is no other site, or if the addresses do not distinguish the sites.
    */
   List<Net> of(String site) {
     List<Net> own = written.getOrDefault(site, List.of());
@@ -39,14 +41,17 @@ record SiteNetworks(List<Director> directors, Map<String, List<Net>> written) {
     List<List<Net>> choices =
         directors.stream()
             .filter(d -> site.equals(d.site()))
-            .map(d -> free(d.address(), taken))
+            .map(d -> unclaimedNetworks(d.address(), taken))
             .toList();
     return taken.isEmpty() || choices.contains(List.<Net>of())
         ? List.of()
         : choices.stream().map(List::getFirst).distinct().toList();
   }
 
-  /** Two sites that cannot be told apart, as after a typo in a name, in words; null: none. */
+  /**
+   * Returns a message that names two sites whose directors share a network, as after a typo in a
+   * site's name, or null if there are none.
+   */
   @Nullable String overlap() {
     for (Director one : directors) {
       Net network = Net.around(one.address(), lengths(one.address()).getLast());
@@ -66,7 +71,7 @@ record SiteNetworks(List<Director> directors, Map<String, List<Net>> written) {
     return director instanceof Inet4Address ? IPV4_LENGTHS : IPV6_LENGTHS;
   }
 
-  private static List<Net> free(InetAddress director, List<Net> taken) {
+  private static List<Net> unclaimedNetworks(InetAddress director, List<Net> taken) {
     return lengths(director).stream()
         .map(bits -> Net.around(director, bits))
         .filter(network -> taken.stream().noneMatch(network::overlaps))

@@ -1,14 +1,14 @@
 package dev.sluice.config.read.service;
 
-import static dev.sluice.config.read.service.ServiceKeywords.LB_ALGO;
-import static dev.sluice.config.read.service.ServiceKeywords.MATCH;
-import static dev.sluice.config.read.service.ServiceKeywords.PROTOCOL;
+import static dev.sluice.config.read.service.BasicServiceKeywords.LB_ALGO;
+import static dev.sluice.config.read.service.BasicServiceKeywords.MATCH;
+import static dev.sluice.config.read.service.BasicServiceKeywords.PROTOCOL;
 
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.config.table.BlockValues;
-import dev.sluice.config.table.Values;
-import dev.sluice.config.text.BlockLines;
+import dev.sluice.config.table.ParsedValues;
+import dev.sluice.config.text.BlockSourceRange;
 import dev.sluice.config.text.TextSpan;
 import dev.sluice.linux.Addresses;
 import java.net.InetAddress;
@@ -16,7 +16,11 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** {@code virtual_server} while it is read. */
+/**
+ * Collects the parsed values and real servers of one {@code virtual_server} block. {@link
+ * VirtualServerResolver} turns it into the model, and stores the result here for the lint checks
+ * and for {@link ParsedServiceCache}. Only the loading thread uses it.
+ */
 public final class VirtualServerBuilder extends BlockValues {
   /** The address, mark or group that names the service. */
   sealed interface Head {
@@ -31,45 +35,58 @@ public final class VirtualServerBuilder extends BlockValues {
 
   final List<RealServerBuilder> reals = new ArrayList<>();
 
-  /** The lines of this service, where they do not depend on others. */
-  @Nullable BlockLines lines;
+  /**
+   * The source lines of this service, or null if it depends on other blocks and cannot be cached.
+   */
+  @Nullable BlockSourceRange lines;
 
-  /** The equal service of an earlier load; then nothing else of this builder is set. */
-  @Nullable KnownService known;
+  /**
+   * The identical service from an earlier load, or null. If it is set, the block's body was
+   * skipped, and this builder has no parsed values.
+   */
+  @Nullable CachedService cached;
 
   /** The finished service. */
   @Nullable VirtualServer server;
 
-  /** The same, where no message was due. */
-  @Nullable VirtualServer completed;
+  /** The finished service if completing it caused no diagnostic, or else null. */
+  @Nullable VirtualServer cacheableServer;
 
-  boolean unchecked;
-  boolean unremarkable;
+  boolean lacksHealthCheck;
 
-  VirtualServerBuilder(Values global, Head head, TextSpan at) {
+  /** Whether {@link ServiceLint} found nothing that prevents caching this service. */
+  boolean passedLint;
+
+  VirtualServerBuilder(ParsedValues global, Head head, TextSpan at) {
     super(global, at);
     this.head = head;
   }
 
-  /** With {@code fo} the other servers may be unfit for clients, so only a verdict may move any. */
+  /**
+   * Returns whether the scheduler is {@code fo} (failover). Its standby servers may be unable to
+   * serve clients, so only the result of a health check may send clients to them.
+   */
   boolean hasStandbys() {
     return get(LB_ALGO).equals("fo");
   }
 
-  /** A service by firewall mark needs no protocol. */
+  /**
+   * Returns whether the service may carry TCP. That includes a service without a {@code protocol}
+   * line, because one that is selected by a firewall mark needs none.
+   */
   boolean carriesTcp() {
     return get(PROTOCOL, Protocol.TCP) == Protocol.TCP;
   }
 
-  /** Whether a {@code match} line of a service by firewall mark names TCP. */
+  /** Returns whether one of the service's {@code match} lines selects TCP. */
   boolean matchesTcp() {
     return all(MATCH).stream().anyMatch(match -> match.protocol() == Protocol.TCP);
   }
 
-  /** keepalived's way to name it in messages. */
+  /** Returns the service's name for messages, in keepalived's format. */
   String label() {
-    if (known != null) {
-      return known.server().key().toString();
+    if (cached != null) {
+      return cached.server().key().toString();
     }
     return switch (head) {
       case Head.Address(InetAddress address, int port) ->

@@ -2,28 +2,32 @@ package dev.sluice.config.read.track;
 
 import dev.sluice.config.model.script.Secrecy;
 import dev.sluice.config.model.track.BfdInstance.Authentication;
-import dev.sluice.config.table.Args;
-import dev.sluice.config.table.Block;
 import dev.sluice.config.table.BlockValues;
+import dev.sluice.config.table.KeywordTable;
+import dev.sluice.config.table.LineArguments;
+import dev.sluice.config.table.ParsedValues;
 import dev.sluice.config.table.Setting;
-import dev.sluice.config.table.Types;
-import dev.sluice.config.table.Values;
-import dev.sluice.config.text.Diagnostics;
+import dev.sluice.config.table.ValueTypes;
+import dev.sluice.config.text.ConfigToken;
+import dev.sluice.config.text.DiagnosticCollector;
 import dev.sluice.config.text.TextSpan;
-import dev.sluice.config.text.Word;
-import dev.sluice.linux.ByteText;
+import dev.sluice.linux.LosslessUtf8;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** {@code auth_type} and {@code auth_pass} of a {@code bfd_instance}. */
+/**
+ * Declares and validates {@code auth_type} and {@code auth_pass} of a {@code bfd_instance}, and
+ * builds the BFD session's authentication settings from them.
+ */
 final class BfdAuthenticationKeywords {
-  static final Block<Values> ROWS = Block.part();
+  static final KeywordTable<ParsedValues> KEYWORDS = KeywordTable.part();
 
   private static final Setting<Authentication.Type> BFD_AUTH_TYPE =
-      ROWS.value(
+      KEYWORDS
+          .value(
               "auth_type",
-              Types.oneOf(
+              ValueTypes.oneOf(
                   Map.of(
                       "simple", Authentication.Type.SIMPLE,
                       "md5", Authentication.Type.MD5,
@@ -36,10 +40,11 @@ final class BfdAuthenticationKeywords {
                   + " password in clear text. Needs auth_pass.");
 
   private static final Setting<Key> BFD_AUTH_PASS =
-      ROWS.value(
+      KEYWORDS
+          .value(
               "auth_pass",
-              Types.samples(
-                  Types.text("PASSWORD"),
+              ValueTypes.withExamples(
+                  ValueTypes.text("PASSWORD"),
                   List.of("s3cret", "s3cret 0", "s3cret 255"),
                   List.of("s3cret 256", "s3cret x")),
               BfdAuthenticationKeywords::password)
@@ -53,9 +58,9 @@ final class BfdAuthenticationKeywords {
 
   private BfdAuthenticationKeywords() {}
 
-  private static @Nullable Key password(Values b, String password, Args args) {
+  private static @Nullable Key password(ParsedValues b, String password, LineArguments args) {
     int id = 1;
-    Word word = args.poll();
+    ConfigToken word = args.poll();
     if (word != null) {
       if (!word.text().matches("\\d{1,3}") || Integer.parseInt(word.text()) > 255) {
         args.invalid(word, "key-id", "the key ID is not within 0..255", "auth_pass PASSWORD 1");
@@ -66,8 +71,11 @@ final class BfdAuthenticationKeywords {
     return new Key(new Authentication.Key(id, password), args.line());
   }
 
-  /** Whether both lines are there and fit, or neither is. */
-  static boolean valid(BlockValues b, Diagnostics diagnostics) {
+  /**
+   * Returns true if the block has neither keyword, or has both with valid passwords and distinct
+   * key IDs. Otherwise reports an error.
+   */
+  static boolean validate(BlockValues b, DiagnosticCollector diagnostics) {
     String session = b.name;
     Authentication.Type kind = b.find(BFD_AUTH_TYPE);
     List<Key> keys = b.all(BFD_AUTH_PASS);
@@ -85,13 +93,13 @@ final class BfdAuthenticationKeywords {
     }
     for (int i = 0; i < keys.size(); i++) {
       Key key = keys.get(i);
-      int length = ByteText.bytes(key.key().password()).length;
-      if (length == 0 || length > kind.longestPassword()) {
+      int length = LosslessUtf8.bytes(key.key().password()).length;
+      if (length == 0 || length > kind.maxPasswordBytes()) {
         report(
             diagnostics,
             key.at(),
             session,
-            "the password has %d bytes, not 1 to %d".formatted(length, kind.longestPassword()),
+            "the password has %d bytes, not 1 to %d".formatted(length, kind.maxPasswordBytes()),
             "");
         return false;
       }
@@ -110,7 +118,7 @@ final class BfdAuthenticationKeywords {
   }
 
   private static void report(
-      Diagnostics diagnostics,
+      DiagnosticCollector diagnostics,
       @Nullable TextSpan at,
       String session,
       String message,
@@ -119,8 +127,11 @@ final class BfdAuthenticationKeywords {
         at, "authentication", message, "bfd_instance " + session + " is left out", remedy);
   }
 
-  /** Null: none. Only where {@link #valid}. */
-  static @Nullable Authentication build(Values b) {
+  /**
+   * Builds the settings, or returns null if the session has no authentication. Call this only if
+   * {@link #validate} has returned true.
+   */
+  static @Nullable Authentication build(ParsedValues b) {
     return b.has(BFD_AUTH_TYPE)
         ? new Authentication(
             b.get(BFD_AUTH_TYPE), b.all(BFD_AUTH_PASS).stream().map(Key::key).toList())

@@ -1,32 +1,36 @@
 package dev.sluice.config.read.track;
 
 import dev.sluice.config.model.track.TrackFile;
-import dev.sluice.config.table.Args;
-import dev.sluice.config.table.Block;
+import dev.sluice.config.table.KeywordTable;
+import dev.sluice.config.table.LineArguments;
 import dev.sluice.config.table.Setting;
-import dev.sluice.config.table.Types;
+import dev.sluice.config.table.ValueTypes;
+import dev.sluice.config.text.ConfigToken;
 import dev.sluice.config.text.TextSpan;
-import dev.sluice.config.text.Word;
 
-/** {@code track_file} while it is read, and its table. */
+/**
+ * Declares the keywords of a top-level {@code track_file} block, collects their values, and builds
+ * the {@link TrackFile} model. The file contains a number that changes a VRRP instance's priority
+ * or a real server's weight.
+ */
 public final class TrackFileBuilder extends TrackerBuilder {
-  static final Block<TrackFileBuilder> TABLE = Block.named("track_file");
+  static final KeywordTable<TrackFileBuilder> TABLE = KeywordTable.named("track_file");
 
   static final Setting<String> NUMBER_FILE =
       TABLE
-          .value("file", Types.text("PATH"))
+          .value("file", ValueTypes.text("PATH"))
           .absentIsError()
           .meaning("The file that holds the number. Required.");
 
-  private static final Setting<Types.Weight> WEIGHT =
+  private static final Setting<ValueTypes.Weight> WEIGHT =
       TABLE
-          .value("weight", Types.weight(254))
-          .byDefault(new Types.Weight(1, false))
+          .value("weight", ValueTypes.weight(254))
+          .byDefault(new ValueTypes.Weight(1, false))
           .meaning("Multiplier for the number; with 0, any number other than 0 is a failure.");
 
   private static final Setting<Initial> INIT_FILE =
       TABLE
-          .value("init_file", Types.flag(), (b, _, args) -> b.initial(args))
+          .value("init_file", ValueTypes.flag(), (b, _, args) -> b.parseInitFile(args))
           .meaning("[VALUE] [overwrite]: the file is created at the start.");
 
   private record Initial(int value, boolean overwrite) {}
@@ -36,7 +40,7 @@ public final class TrackFileBuilder extends TrackerBuilder {
   }
 
   @Override
-  Types.Weight weight() {
+  ValueTypes.Weight weight() {
     return get(WEIGHT);
   }
 
@@ -55,10 +59,10 @@ public final class TrackFileBuilder extends TrackerBuilder {
     return has(INIT_FILE) && get(INIT_FILE).overwrite();
   }
 
-  private Initial initial(Args args) {
+  private Initial parseInitFile(LineArguments args) {
     int value = 0;
     boolean overwrite = overwrites();
-    Word word;
+    ConfigToken word;
     while ((word = args.poll()) != null) {
       if (word.text().equals("overwrite")) {
         overwrite = true;

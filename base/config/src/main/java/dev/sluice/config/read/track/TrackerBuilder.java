@@ -1,20 +1,23 @@
 package dev.sluice.config.read.track;
 
 import dev.sluice.config.table.BlockValues;
-import dev.sluice.config.table.Types;
-import dev.sluice.config.table.Values;
+import dev.sluice.config.table.ParsedValues;
+import dev.sluice.config.table.ValueTypes;
 import dev.sluice.config.text.TextSpan;
 import org.jspecify.annotations.Nullable;
 
-/** A block that instances and checks follow by its name, while it is read. */
+/**
+ * The base class of the builders for named tracker blocks: scripts, files, processes, programs and
+ * BFD sessions. VRRP instances, sync groups and health checks refer to a tracker by its name.
+ */
 public abstract class TrackerBuilder extends BlockValues {
-  /** Whether a line of another block names it. */
+  /** Whether another block refers to this tracker. */
   public boolean used;
 
-  TrackerBuilder(@Nullable Values outer, String name, TextSpan at) {
+  TrackerBuilder(@Nullable ParsedValues outer, String name, TextSpan at) {
     super(outer, name, at);
   }
 
-  /** For the lines that name it without a weight of their own. */
-  abstract Types.Weight weight();
+  /** Returns the default weight, for lines that refer to this tracker without a weight. */
+  abstract ValueTypes.Weight weight();
 }

@@ -1,6 +1,6 @@
 package dev.sluice.config.read.vrrp;
 
-import static dev.sluice.config.read.vrrp.InstanceKeywords.PRIORITY;
+import static dev.sluice.config.read.vrrp.BasicInstanceKeywords.PRIORITY;
 
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.track.TrackedInterface;
@@ -11,9 +11,9 @@ import dev.sluice.config.model.vrrp.UnicastPeer;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.config.model.vrrp.VrrpSyncGroup;
 import dev.sluice.config.read.ConfigurationBuilder;
-import dev.sluice.config.read.track.Trackers;
-import dev.sluice.config.table.Context;
-import dev.sluice.config.text.Diagnostics;
+import dev.sluice.config.read.track.TrackerReferences;
+import dev.sluice.config.table.ParseContext;
+import dev.sluice.config.text.DiagnosticCollector;
 import dev.sluice.config.text.TextSpan;
 import dev.sluice.linux.Addresses;
 import java.net.InetAddress;
@@ -26,25 +26,26 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Warns of priorities and weights that spoil an election, by adding up every tracker of an instance
- * and of its sync group, up and down, in every combination.
+ * Warns about VRRP priorities and tracker weights that do not produce the intended failover, such
+ * as a weight that is too small to let a backup take over. It computes the effective priority for
+ * every up and down combination of the trackers of an instance and its sync group.
  *
- * <p>The other routers stand in other files. Where it matters, the assumption is that the other
- * router has the same trackers and that all is well there; the messages say so.
+ * <p>The other routers are configured in other files. Where it matters, the check assumes that they
+ * have the same trackers and that all of these are up, and the messages say so.
  */
 final class ElectionLint {
-  private static final int LEAST = 1;
-  private static final int MOST = 254;
-  private static final int OWNER = 255;
+  private static final int MIN_PRIORITY = 1;
+  private static final int MAX_PRIORITY = 254;
+  private static final int OWNER_PRIORITY = 255;
 
   private final ConfigurationBuilder config;
   private final Configuration configuration;
-  private final Context context;
-  private final Diagnostics diagnostics;
+  private final ParseContext context;
+  private final DiagnosticCollector diagnostics;
   private final Map<String, VrrpInstance> instances = new HashMap<>();
   private final Map<String, VrrpSyncGroup> groupOf = new HashMap<>();
 
-  ElectionLint(ConfigurationBuilder config, Configuration configuration, Context context) {
+  ElectionLint(ConfigurationBuilder config, Configuration configuration, ParseContext context) {
     this.config = config;
     this.configuration = configuration;
     this.context = context;
@@ -55,23 +56,28 @@ final class ElectionLint {
     }
   }
 
-  /** A tracker's share of the priority. */
+  /**
+   * A tracker's contribution to the effective priority.
+   *
+   * @param up the amount that is added while the tracker is up
+   * @param down the amount that is added while the tracker is down
+   */
   private record Term(String name, TextSpan at, int up, int down) {
-    static Term of(Trackers.Tracked tracked, int weight, boolean reverse) {
-      int well = Math.max(weight, 0);
+    static Term of(TrackerReferences.Tracked tracked, int weight, boolean reverse) {
+      int healthy = Math.max(weight, 0);
       int failed = Math.min(weight, 0);
       return reverse
-          ? new Term(tracked.name(), tracked.at(), failed, well)
-          : new Term(tracked.name(), tracked.at(), well, failed);
+          ? new Term(tracked.name(), tracked.at(), failed, healthy)
+          : new Term(tracked.name(), tracked.at(), healthy, failed);
     }
   }
 
   void run() {
     for (VrrpInstance instance : configuration.vrrpInstances()) {
-      InstanceBuilder builder = config.instances.get(instance.name());
+      VrrpInstanceBuilder builder = config.instances.get(instance.name());
       if (builder != null) {
         for (Term term : terms(builder.trackers, instance.tracking())) {
-          judge(term, List.of(instance));
+          checkWeight(term, List.of(instance));
         }
       }
     }
@@ -81,12 +87,12 @@ final class ElectionLint {
         List<VrrpInstance> members =
             group.members().stream().map(instances::get).filter(m -> m != null).toList();
         for (Term term : terms(builder.trackers, group.tracking())) {
-          judge(term, members);
+          checkWeight(term, members);
         }
       }
     }
-    withoutPriority();
-    equalInOneFile();
+    reportDefaultPriorities();
+    checkEqualPriorities();
   }
 
   private @Nullable VrrpSyncGroup group(String name) {
@@ -98,40 +104,47 @@ final class ElectionLint {
     return null;
   }
 
-  /** Those with a weight; what is tracked without is a FAULT, not a sum. */
-  private static List<Term> terms(Trackers places, Tracking tracking) {
+  /**
+   * Returns the terms of the trackers that have a weight. A tracker without a weight causes a FAULT
+   * instead of changing the priority.
+   */
+  private static List<Term> terms(TrackerReferences lines, Tracking tracking) {
     List<Term> terms = new ArrayList<>();
     for (TrackedScript s : tracking.scripts()) {
-      add(terms, places.scripts, s.script(), s.weight(), s.reverse());
+      add(terms, lines.scripts, s.script(), s.weight(), s.reverse());
     }
     for (TrackedInterface i : tracking.interfaces()) {
-      add(terms, places.interfaces, i.interfaceName(), i.weight(), i.reverse());
+      add(terms, lines.interfaces, i.interfaceName(), i.weight(), i.reverse());
     }
     for (TrackedObject p : tracking.processes()) {
-      add(terms, places.processes, p.name(), p.weight(), p.reverse());
+      add(terms, lines.processes, p.name(), p.weight(), p.reverse());
     }
     for (TrackedObject p : tracking.programs()) {
-      add(terms, places.programs, p.name(), p.weight(), p.reverse());
+      add(terms, lines.programs, p.name(), p.weight(), p.reverse());
     }
     for (TrackedObject b : tracking.bfds()) {
-      add(terms, places.bfds, b.name(), b.weight(), b.reverse());
+      add(terms, lines.bfds, b.name(), b.weight(), b.reverse());
     }
     return terms;
   }
 
   private static void add(
-      List<Term> to, List<Trackers.Tracked> places, String name, int weight, boolean reverse) {
-    for (Trackers.Tracked place : places) {
-      if (weight != 0 && place.name().equals(name)) {
-        to.add(Term.of(place, weight, reverse));
+      List<Term> to,
+      List<TrackerReferences.Tracked> lines,
+      String name,
+      int weight,
+      boolean reverse) {
+    for (TrackerReferences.Tracked line : lines) {
+      if (weight != 0 && line.name().equals(name)) {
+        to.add(Term.of(line, weight, reverse));
         return;
       }
     }
   }
 
-  /** Everything that counts for an instance: its own trackers and those of its group. */
-  private List<Term> all(VrrpInstance instance) {
-    InstanceBuilder builder = config.instances.get(instance.name());
+  /** Returns the terms of the instance's own trackers and of its sync group's trackers. */
+  private List<Term> allTerms(VrrpInstance instance) {
+    VrrpInstanceBuilder builder = config.instances.get(instance.name());
     List<Term> terms = new ArrayList<>();
     if (builder != null) {
       terms.addAll(terms(builder.trackers, instance.tracking()));
@@ -145,7 +158,10 @@ final class ElectionLint {
     return terms;
   }
 
-  /** The number in a file is unknown, so is every sum with it. */
+  /**
+   * Returns whether the instance or its group tracks a file. The file's number is unknown, so the
+   * priority cannot be computed.
+   */
   private boolean tracksFile(VrrpInstance instance) {
     VrrpSyncGroup group = groupOf.get(instance.name());
     return !instance.tracking().files().isEmpty()
@@ -153,11 +169,14 @@ final class ElectionLint {
   }
 
   private static int clamp(int priority) {
-    return Math.clamp(priority, LEAST, MOST);
+    return Math.clamp(priority, MIN_PRIORITY, MAX_PRIORITY);
   }
 
-  /** Whether the term ever moves the priority, whatever the others are. */
-  private static boolean matters(VrrpInstance instance, Term term, List<Term> all) {
+  /**
+   * Returns whether the tracker changes the effective priority for at least one combination of
+   * states of the other trackers.
+   */
+  private static boolean canChangePriority(VrrpInstance instance, Term term, List<Term> all) {
     Set<Integer> sums = new TreeSet<>(Set.of(0));
     for (Term other : all) {
       if (!other.equals(term)) {
@@ -178,21 +197,25 @@ final class ElectionLint {
     return false;
   }
 
-  /** Says the worst that can be said of a term of these instances, once. */
-  private void judge(Term term, List<VrrpInstance> members) {
+  /**
+   * Reports at most one warning, the most serious one, about a tracker's weight in these instances.
+   */
+  private void checkWeight(Term term, List<VrrpInstance> members) {
     List<VrrpInstance> elected =
-        members.stream().filter(m -> m.election().priority() != OWNER && !tracksFile(m)).toList();
+        members.stream()
+            .filter(m -> m.election().priority() != OWNER_PRIORITY && !tracksFile(m))
+            .toList();
     if (elected.isEmpty()) {
       return;
     }
     VrrpInstance first = elected.getFirst();
-    List<Term> all = all(first);
+    List<Term> all = allTerms(first);
     int sum = all.stream().mapToInt(Term::up).sum();
     int before = clamp(first.election().priority() + sum);
     int after = clamp(first.election().priority() + sum - term.up() + term.down());
     String name = term.name();
-    if (elected.stream().noneMatch(m -> matters(m, term, all(m)))) {
-      withoutEffect(term, first, before);
+    if (elected.stream().noneMatch(m -> canChangePriority(m, term, allTerms(m)))) {
+      reportIneffectiveWeight(term, first, before);
     } else if (after > before) {
       diagnostics.lint(
           term.at(),
@@ -225,7 +248,7 @@ final class ElectionLint {
                   : "leave the weight out")
               + ": then the failure is a FAULT, which causes a failover at once");
     } else if (after < before) {
-      tooSmall(term, elected);
+      warnIfWeightTooSmall(term, elected);
     }
   }
 
@@ -233,7 +256,7 @@ final class ElectionLint {
     return instance.election().preempt() && !instance.election().nopreemptStrict();
   }
 
-  private void withoutEffect(Term term, VrrpInstance instance, int before) {
+  private void reportIneffectiveWeight(Term term, VrrpInstance instance, int before) {
     diagnostics.lint(
         term.at(),
         "weight-without-effect",
@@ -249,21 +272,21 @@ final class ElectionLint {
   }
 
   /**
-   * A priority that falls by so little that no router of lower priority can pass it. Assumes that
-   * the other router has the same trackers, all well.
+   * Warns if a failure lowers the priority by so little that no router with a lower configured
+   * priority can win. The other router is assumed to have the same trackers, all of them up.
    */
-  private void tooSmall(Term term, List<VrrpInstance> members) {
+  private void warnIfWeightTooSmall(Term term, List<VrrpInstance> members) {
     for (VrrpInstance m : members) {
-      int sum = all(m).stream().mapToInt(Term::up).sum();
+      int sum = allTerms(m).stream().mapToInt(Term::up).sum();
       int after = clamp(m.election().priority() + sum - term.up() + term.down());
-      for (int other = LEAST; other < m.election().priority(); other++) {
+      for (int other = MIN_PRIORITY; other < m.election().priority(); other++) {
         if (clamp(other + sum) > after) {
           return;
         }
       }
     }
     VrrpInstance m = members.getFirst();
-    int sum = all(m).stream().mapToInt(Term::up).sum();
+    int sum = allTerms(m).stream().mapToInt(Term::up).sum();
     int before = clamp(m.election().priority() + sum);
     int after = clamp(m.election().priority() + sum - term.up() + term.down());
     diagnostics.lint(
@@ -286,17 +309,20 @@ final class ElectionLint {
         "choose a weight larger than the difference between the priorities of the routers");
   }
 
-  /** Equal priorities are decided by address; said once, for who leaves the priority out. */
-  private void withoutPriority() {
+  /**
+   * Reports once that instances use the default priority, because equal priorities are decided by
+   * address.
+   */
+  private void reportDefaultPriorities() {
     List<String> names = new ArrayList<>();
     TextSpan at = null;
     VrrpInstance first = null;
     for (VrrpInstance instance : configuration.vrrpInstances()) {
-      InstanceBuilder builder = config.instances.get(instance.name());
+      VrrpInstanceBuilder builder = config.instances.get(instance.name());
       if (builder != null
           && !builder.has(PRIORITY)
           && !context.hasFailed(builder, "priority")
-          && instance.election().priority() != OWNER) {
+          && instance.election().priority() != OWNER_PRIORITY) {
         names.add(instance.name());
         if (first == null) {
           first = instance;
@@ -318,12 +344,16 @@ final class ElectionLint {
                     + ") have no priority, so")
             + (names.size() == 1 ? "" : " they use the default of 100"),
         "if another router of the group leaves it out, too, the higher address wins"
-            + (names.size() == 1 ? winner(first) : ""),
+            + (names.size() == 1 ? describeWinner(first) : ""),
         "set a priority from 1 to 254 that is different on every router");
   }
 
-  /** With unicast the addresses are known, and who wins. */
-  private static String winner(VrrpInstance instance) {
+  /**
+   * Returns a message suffix that names the router with the highest address, which wins a tie. The
+   * suffix is empty unless the instance uses unicast with a source address, because only then are
+   * all addresses known.
+   */
+  private static String describeWinner(VrrpInstance instance) {
     InetAddress own = instance.transport().unicastSource();
     if (own == null || !instance.unicast()) {
       return "";
@@ -341,8 +371,11 @@ final class ElectionLint {
     return java.util.Arrays.compareUnsigned(a.getAddress(), b.getAddress());
   }
 
-  /** Two instances of one file that are each other's unicast peers: both priorities are known. */
-  private void equalInOneFile() {
+  /**
+   * Warns about two instances in this file that are each other's unicast peers and have the same
+   * virtual router ID and priority.
+   */
+  private void checkEqualPriorities() {
     Map<String, List<VrrpInstance>> byId = new HashMap<>();
     for (VrrpInstance instance : configuration.vrrpInstances()) {
       if (instance.unicast() && instance.transport().unicastSource() != null) {
@@ -355,23 +388,23 @@ final class ElectionLint {
     for (List<VrrpInstance> same : byId.values()) {
       for (int i = 1; i < same.size() && i < 50; i++) {
         for (int k = 0; k < i; k++) {
-          if (peers(same.get(i), same.get(k))) {
-            equal(same.get(k), same.get(i));
+          if (areMutualPeers(same.get(i), same.get(k))) {
+            reportEqualPriority(same.get(k), same.get(i));
           }
         }
       }
     }
   }
 
-  private static boolean peers(VrrpInstance a, VrrpInstance b) {
+  private static boolean areMutualPeers(VrrpInstance a, VrrpInstance b) {
     return a.transport().unicastPeers().stream()
             .anyMatch(p -> p.address().equals(b.transport().unicastSource()))
         && b.transport().unicastPeers().stream()
             .anyMatch(p -> p.address().equals(a.transport().unicastSource()));
   }
 
-  private void equal(VrrpInstance a, VrrpInstance b) {
-    InstanceBuilder builder = config.instances.get(b.name());
+  private void reportEqualPriority(VrrpInstance a, VrrpInstance b) {
+    VrrpInstanceBuilder builder = config.instances.get(b.name());
     diagnostics.lint(
         builder == null ? null : builder.at,
         "equal-priority",
@@ -381,7 +414,7 @@ final class ElectionLint {
             + b.name()
             + " are each other's peers with the same virtual_router_id and the same priority, "
             + a.election().priority(),
-        "the router with the higher address wins" + winner(a).replace("this router, ", ""),
+        "the router with the higher address wins" + describeWinner(a).replace("this router, ", ""),
         "give each a priority of its own");
   }
 }

@@ -1,17 +1,25 @@
 package dev.sluice.config.read.vrrp;
 
 import dev.sluice.config.read.track.DefinedTrackers;
-import dev.sluice.config.read.track.Trackers;
+import dev.sluice.config.read.track.TrackerReferences;
 import dev.sluice.config.table.BlockValues;
-import dev.sluice.config.table.Values;
+import dev.sluice.config.table.ParsedValues;
 import dev.sluice.config.text.TextSpan;
 
-/** {@code vrrp_sync_group} while it is read. */
+/**
+ * Collects the parsed values and trackers of one {@code vrrp_sync_group} block, a group of VRRP
+ * instances that fail over together. {@link SyncGroupKeywords} declares its keywords and builds the
+ * model.
+ */
 public final class SyncGroupBuilder extends BlockValues {
-  final Trackers trackers;
+  /**
+   * The group's {@code track_*} lines, which name the scripts, interfaces and other objects whose
+   * state affects all members.
+   */
+  final TrackerReferences trackers;
 
-  SyncGroupBuilder(Values global, DefinedTrackers defined, String name, TextSpan at) {
+  SyncGroupBuilder(ParsedValues global, DefinedTrackers defined, String name, TextSpan at) {
     super(global, name, at);
-    this.trackers = new Trackers(defined, name);
+    this.trackers = new TrackerReferences(defined, name);
   }
 }

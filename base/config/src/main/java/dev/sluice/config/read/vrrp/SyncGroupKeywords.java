@@ -10,23 +10,28 @@ import static dev.sluice.config.read.vrrp.NotifyKeywords.SMTP_ALERT;
 
 import dev.sluice.config.model.track.Tracking;
 import dev.sluice.config.model.vrrp.VrrpSyncGroup;
-import dev.sluice.config.read.script.Scripts;
-import dev.sluice.config.read.track.TrackRows;
-import dev.sluice.config.table.Args;
-import dev.sluice.config.table.Block;
+import dev.sluice.config.read.script.ScriptValidator;
+import dev.sluice.config.read.track.TrackBlockKeywords;
+import dev.sluice.config.table.KeywordTable;
+import dev.sluice.config.table.LineArguments;
 import dev.sluice.config.table.Setting;
-import dev.sluice.config.text.Word;
+import dev.sluice.config.text.ConfigToken;
 import java.util.List;
 
-/** {@code vrrp_sync_group}. */
+/**
+ * Declares the keywords of the {@code vrrp_sync_group} block, and builds the {@link VrrpSyncGroup}
+ * model. The instances of a sync group fail over together.
+ */
 public final class SyncGroupKeywords {
-  static final Block<SyncGroupBuilder> TABLE = Block.named("vrrp_sync_group");
+  static final KeywordTable<SyncGroupBuilder> TABLE = KeywordTable.named("vrrp_sync_group");
 
-  public static final Setting<List<Word>> MEMBERS =
-      TABLE.list("group", "INSTANCE", Args::rest).meaning("The instances that fail over together.");
+  public static final Setting<List<ConfigToken>> MEMBERS =
+      TABLE
+          .list("group", "INSTANCE", LineArguments::takeRemaining)
+          .meaning("The instances that fail over together.");
 
   static {
-    TrackRows.rows(TABLE, b -> b.trackers);
+    TrackBlockKeywords.addTo(TABLE, b -> b.trackers);
   }
 
   public static final Setting<Boolean> SYNC_GROUP_TRACKING_WEIGHT =
@@ -35,15 +40,18 @@ public final class SyncGroupKeywords {
           .meaning("Weighted trackers of the members still apply.");
 
   static {
-    TABLE.again(NOTIFY_MASTER).meaning("Script to run when the group becomes MASTER.");
-    TABLE.again(NOTIFY_BACKUP).meaning("Script to run when the group becomes BACKUP.");
-    TABLE.again(NOTIFY_FAULT).meaning("Script to run when the group becomes FAULT.");
-    TABLE.again(NOTIFY_STOP);
+    TABLE.addCopyOf(NOTIFY_MASTER).meaning("Script to run when the group becomes MASTER.");
+    TABLE.addCopyOf(NOTIFY_BACKUP).meaning("Script to run when the group becomes BACKUP.");
+    TABLE.addCopyOf(NOTIFY_FAULT).meaning("Script to run when the group becomes FAULT.");
+    TABLE.addCopyOf(NOTIFY_STOP);
     TABLE
-        .again(NOTIFY)
+        .addCopyOf(NOTIFY)
         .meaning("Script to run at every change of state, with GROUP, name, state and 0 appended.");
-    TABLE.again(SMTP_ALERT).standard("").meaning("Send mail when the group changes its state.");
-    TABLE.again(NOTIFY_PRIORITY_CHANGES).standard("");
+    TABLE
+        .addCopyOf(SMTP_ALERT)
+        .defaultText("")
+        .meaning("Send mail when the group changes its state.");
+    TABLE.addCopyOf(NOTIFY_PRIORITY_CHANGES).defaultText("");
     TABLE
         .flag("global_tracking")
         .sameAs(SYNC_GROUP_TRACKING_WEIGHT)
@@ -54,12 +62,12 @@ public final class SyncGroupKeywords {
   private SyncGroupKeywords() {}
 
   /**
-   * The group.
+   * Builds the group.
    *
-   * @param members those that run
+   * @param members the names of the members that are valid and will run
    */
   static VrrpSyncGroup build(
-      SyncGroupBuilder b, List<String> members, Tracking tracking, Scripts scripts) {
+      SyncGroupBuilder b, List<String> members, Tracking tracking, ScriptValidator scripts) {
     return new VrrpSyncGroup(
         b.name,
         members,

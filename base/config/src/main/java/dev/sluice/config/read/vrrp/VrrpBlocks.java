@@ -3,17 +3,20 @@ package dev.sluice.config.read.vrrp;
 import static dev.sluice.config.read.vrrp.GarpGroupBuilder.GARP_INTERVAL;
 import static dev.sluice.config.read.vrrp.GarpGroupBuilder.GNA_INTERVAL;
 
-import dev.sluice.config.read.BlockNames;
+import dev.sluice.config.read.BlockNameReader;
 import dev.sluice.config.read.ConfigurationBuilder;
-import dev.sluice.config.table.Block;
-import dev.sluice.config.table.Context;
-import dev.sluice.config.text.Word;
+import dev.sluice.config.table.KeywordTable;
+import dev.sluice.config.table.ParseContext;
+import dev.sluice.config.text.ConfigToken;
 
-/** Blocks of the outermost level that VRRP is made of. */
+/**
+ * Declares the top-level blocks for VRRP: {@code vrrp_instance}, {@code vrrp_sync_group} and {@code
+ * garp_group}. {@code TopLevelKeywords} adds them to the top-level keyword table.
+ */
 public final class VrrpBlocks {
   private VrrpBlocks() {}
 
-  public static void add(Block<ConfigurationBuilder> root) {
+  public static void add(KeywordTable<ConfigurationBuilder> root) {
     root.block(
             "garp_group",
             "",
@@ -26,8 +29,8 @@ public final class VrrpBlocks {
             "NAME",
             SyncGroupKeywords.TABLE,
             (b, args) -> {
-              Word name =
-                  BlockNames.claim(
+              ConfigToken name =
+                  BlockNameReader.readUniqueName(
                       b.syncGroups.stream().map(g -> g.name).toList(), args, "vrrp_sync_group");
               return name == null
                   ? null
@@ -38,14 +41,15 @@ public final class VrrpBlocks {
     root.block(
             "vrrp_instance",
             "NAME",
-            InstanceTable.TABLE,
+            VrrpInstanceKeywordTable.TABLE,
             (b, args) -> {
-              Word name = BlockNames.claim(b.instances.keySet(), args, "vrrp_instance");
+              ConfigToken name =
+                  BlockNameReader.readUniqueName(b.instances.keySet(), args, "vrrp_instance");
               if (name == null) {
                 return null;
               }
-              InstanceBuilder instance =
-                  new InstanceBuilder(b.global, b.trackers, name.text(), name.at());
+              VrrpInstanceBuilder instance =
+                  new VrrpInstanceBuilder(b.global, b.trackers, name.text(), name.at());
               b.instances.put(name.text(), instance);
               return instance;
             },
@@ -54,11 +58,12 @@ public final class VrrpBlocks {
   }
 
   private static void closeGarpGroup(
-      ConfigurationBuilder b, GarpGroupBuilder child, Context context) {
+      ConfigurationBuilder b, GarpGroupBuilder child, ParseContext context) {
     if (!child.has(GARP_INTERVAL) && !child.has(GNA_INTERVAL)) {
-      BlockNames.leftOut(context, child, child.at, "the garp_group", "garp_interval");
+      BlockNameReader.reportMissingKeyword(
+          context, child, child.at, "the garp_group", "garp_interval");
     } else if (child.interfaces.isEmpty()) {
-      BlockNames.leftOut(context, child, child.at, "the garp_group", "interface");
+      BlockNameReader.reportMissingKeyword(context, child, child.at, "the garp_group", "interface");
     } else {
       b.garpGroups.add(child);
     }

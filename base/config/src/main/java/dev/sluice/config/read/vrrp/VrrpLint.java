@@ -2,19 +2,22 @@ package dev.sluice.config.read.vrrp;
 
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.read.ConfigurationBuilder;
-import dev.sluice.config.table.Context;
+import dev.sluice.config.table.ParseContext;
 
-/** Warnings about VRRP instances, each alone and all together. */
+/**
+ * Runs all lint checks for VRRP, which warn about settings that are valid but probably wrong.
+ * {@code ConfigurationLoader} calls it on the finished configuration.
+ */
 public final class VrrpLint {
   private VrrpLint() {}
 
   public static void run(
-      ConfigurationBuilder config, Configuration configuration, Context context) {
+      ConfigurationBuilder config, Configuration configuration, ParseContext context) {
     new ElectionLint(config, configuration, context).run();
-    new InstanceLint(config, configuration, context).run();
-    OwnAddressLint.judge(configuration.vrrpInstances(), config, context);
-    DirectorNetworkLint.judge(config, configuration, context);
-    PeerLint.judge(
+    new VrrpInstanceLint(config, configuration, context).run();
+    PermanentAddressAsVipLint.run(configuration.vrrpInstances(), config, context);
+    CrossNetworkElectionLint.run(config, configuration, context);
+    UnicastPeerLint.run(
         configuration.vrrpInstances(), configuration.trackers().bfdInstances(), config, context);
   }
 }

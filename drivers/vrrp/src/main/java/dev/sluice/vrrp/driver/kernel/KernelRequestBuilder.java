@@ -6,15 +6,15 @@ import dev.sluice.config.model.address.RuleSpec;
 import dev.sluice.config.model.address.VirtualAddress;
 import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.linux.netlink.Link;
+import dev.sluice.linux.netlink.PolicyRoutingRule;
 import dev.sluice.linux.netlink.Route;
-import dev.sluice.linux.netlink.RouteBatch;
 import dev.sluice.linux.netlink.RouteEncapsulation;
 import dev.sluice.linux.netlink.RouteRequest;
 import dev.sluice.linux.netlink.RouteRequest.Metric;
-import dev.sluice.linux.netlink.RuleRequest;
-import dev.sluice.vrrp.driver.device.Interfaces;
+import dev.sluice.linux.netlink.RtnetlinkBatch;
+import dev.sluice.vrrp.driver.device.InterfaceTable;
+import dev.sluice.vrrp.objects.AddressLifetime;
 import dev.sluice.vrrp.objects.KernelObject;
-import dev.sluice.vrrp.objects.Lifetime;
 import dev.sluice.vrrp.objects.SubnetRoute;
 import java.net.Inet6Address;
 import java.util.Locale;
@@ -22,21 +22,29 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Translates configured addresses, routes and rules into requests to the kernel. An option that the
- * kernel's messages cannot express throws {@link IllegalArgumentException} with words for the
- * operator.
+ * Translates configured addresses, routes and rules into netlink requests. The configuration
+ * follows the syntax of iproute2, so this class also parses option values such as times, realms and
+ * port ranges.
+ *
+ * <p>The methods are static and do no I/O; {@link KernelRequestBatch} sends the results. An option
+ * that cannot be expressed in a request causes an {@link IllegalArgumentException} whose message is
+ * meant for the operator.
  */
 public final class KernelRequestBuilder {
   /**
-   * The mark of our addresses (IFA_PROTO), a number of our own: keepalived marks its addresses,
-   * too, and may run on the same machine.
+   * The protocol number (IFA_PROTO) that marks the addresses that sluice adds. It differs from
+   * keepalived's mark, because keepalived may run on the same host.
    */
-  public static final int MARK = InterfaceAddress.PROTOCOL_SLUICE;
+  public static final int ADDRESS_MARK = InterfaceAddress.PROTOCOL_SLUICE;
 
-  /** The metric that an IPv6 address's route has anyway; an IPv4 host address has no route. */
-  private static final int LOW_PRIORITY = 256;
+  /**
+   * The metric of a low-priority address, which makes FRR prefer the same address on another
+   * device. The route of an IPv6 address has this metric anyway, and an IPv4 host address has no
+   * route.
+   */
+  private static final int LOW_PRIORITY_METRIC = 256;
 
-  private static final Map<String, Integer> TYPES =
+  private static final Map<String, Integer> ROUTE_TYPES =
       Map.of(
           "unicast", Route.UNICAST,
           "local", Route.LOCAL,
@@ -48,7 +56,7 @@ public final class KernelRequestBuilder {
           "prohibit", Route.PROHIBIT,
           "throw", Route.THROW);
 
-  private static final Map<String, Integer> PROTOCOLS =
+  private static final Map<String, Integer> IP_PROTOCOLS =
       Map.of(
           "icmp",
           1,
@@ -73,47 +81,55 @@ public final class KernelRequestBuilder {
 
   private KernelRequestBuilder() {}
 
-  /** An address. IPv6 ones are usable at once: another holder has just left (V-83). */
-  static InterfaceAddress address(VirtualAddress va, int ifindex, Lifetime lifetime) {
-    boolean v6 = va.address() instanceof Inet6Address;
-    VirtualAddress.Flags own = va.flags();
+  /**
+   * Builds the request for an address. IPv6 addresses skip duplicate address detection and are
+   * usable immediately, because the previous master has only just given them up (V-83).
+   */
+  static InterfaceAddress address(VirtualAddress vip, int ifindex, AddressLifetime lifetime) {
+    boolean v6 = vip.address() instanceof Inet6Address;
+    VirtualAddress.Flags options = vip.flags();
     int flags =
-        own.noPrefixRoute() || SubnetRoute.replaces(va) ? InterfaceAddress.NOPREFIXROUTE : 0;
+        options.noPrefixRoute() || SubnetRoute.replacesPrefixRoute(vip)
+            ? InterfaceAddress.NOPREFIXROUTE
+            : 0;
     if (v6) {
       flags |= InterfaceAddress.NODAD;
-      flags |= own.home() ? InterfaceAddress.HOME : 0;
-      flags |= own.manageTemporary() ? InterfaceAddress.MANAGE_TEMPORARY : 0;
+      flags |= options.home() ? InterfaceAddress.HOME : 0;
+      flags |= options.manageTemporary() ? InterfaceAddress.MANAGE_TEMPORARY : 0;
     }
-    flags |= own.autoJoin() ? InterfaceAddress.AUTO_JOIN : 0;
+    flags |= options.autoJoin() ? InterfaceAddress.AUTO_JOIN : 0;
     return new InterfaceAddress(
         ifindex,
-        va.address(),
-        length(va),
-        v6 ? null : va.label(),
-        v6 ? null : va.broadcast(),
-        va.scope(),
+        vip.address(),
+        kernelPrefixLength(vip),
+        v6 ? null : vip.label(),
+        v6 ? null : vip.broadcast(),
+        vip.scope(),
         flags,
-        MARK,
-        va.peer().address(),
+        ADDRESS_MARK,
+        vip.peer().address(),
         lifetime.preferredSeconds(),
         lifetime.validSeconds(),
-        own.lowPriority() ? LOW_PRIORITY : 0);
+        options.lowPriority() ? LOW_PRIORITY_METRIC : 0);
   }
 
-  /** The length that the kernel reports for the address: that of the peer where there is one. */
-  public static int length(VirtualAddress va) {
-    return va.peer().address() == null ? va.prefixLength() : va.peer().prefixLength();
+  /**
+   * Returns the prefix length that the kernel reports for an address. If the address has a peer,
+   * that is the peer's prefix length.
+   */
+  public static int kernelPrefixLength(VirtualAddress vip) {
+    return vip.peer().address() == null ? vip.prefixLength() : vip.peer().prefixLength();
   }
 
-  /** A route; its devices must be there. */
-  static RouteRequest route(RouteSpec spec, Interfaces interfaces) {
-    RouteSpec.Identity own = spec.identity();
-    boolean ipv6 = own.ipVersion() == 6;
-    Integer type = TYPES.get(spec.type());
+  /** Builds the request for a route. The route's devices must exist. */
+  static RouteRequest route(RouteSpec spec, InterfaceTable interfaces) {
+    RouteSpec.Identity identity = spec.identity();
+    boolean ipv6 = identity.ipVersion() == 6;
+    Integer type = ROUTE_TYPES.get(spec.type());
     if (type == null) {
       throw new IllegalArgumentException("routes of type " + spec.type() + " are not known");
     }
-    Prefix destination = own.destination();
+    Prefix destination = identity.destination();
     RouteRequest.Builder route =
         destination == null
             ? RouteRequest.toDefault(ipv6)
@@ -123,23 +139,23 @@ public final class KernelRequestBuilder {
         .table(table(spec, interfaces))
         .protocol(spec.protocol())
         .scope(scope(spec, type, ipv6))
-        .tos(own.tos())
+        .tos(identity.tos())
         .source(spec.source())
-        .metric(own.metric() == null ? 0 : own.metric());
-    if (own.from() != null) {
-      route.from(own.from().address(), own.from().length());
+        .metric(identity.metric() == null ? 0 : identity.metric());
+    if (identity.from() != null) {
+      route.from(identity.from().address(), identity.from().length());
     }
-    spec.metrics().forEach((word, value) -> metric(route, word, value));
+    spec.metrics().forEach((keyword, value) -> applyRouteOption(route, keyword, value));
     for (RouteSpec.NextHop hop : spec.nextHops()) {
-      // A blackhole has no way to go; the configuration gives it an empty one.
+      // Skip the empty next hop that the configuration gives to routes such as blackholes.
       if (hop.gateway() != null || hop.device() != null) {
         route.hop(
             new RouteRequest.Hop(
                 hop.gateway(),
-                hop.device() == null ? 0 : index(hop.device(), interfaces),
+                hop.device() == null ? 0 : ifindexOf(hop.device(), interfaces),
                 hop.weight(),
                 hop.onLink(),
-                realms(hop.realms()),
+                parseRealms(hop.realms()),
                 hop.encapsulation().isEmpty()
                     ? null
                     : RouteEncapsulation.parse(hop.encapsulation())));
@@ -148,14 +164,17 @@ public final class KernelRequestBuilder {
     return route.build();
   }
 
-  private static int table(RouteSpec spec, Interfaces interfaces) {
+  private static int table(RouteSpec spec, InterfaceTable interfaces) {
     int table = spec.identity().table();
     return table == KernelObject.TABLE_OF_DEVICE
-        ? interfaces.table(index(spec.nextHops().getFirst().device(), interfaces))
+        ? interfaces.routingTable(ifindexOf(spec.nextHops().getFirst().device(), interfaces))
         : table;
   }
 
-  /** As ip-route(8): what needs no gateway is on the link, what is local ends here. */
+  /**
+   * Returns the route's scope, with the defaults of ip-route(8): host scope for a local route, and
+   * link scope for a route that needs no gateway.
+   */
   private static int scope(RouteSpec spec, int type, boolean ipv6) {
     if (ipv6 || spec.scope() != 0) {
       return ipv6 ? 0 : spec.scope();
@@ -170,141 +189,146 @@ public final class KernelRequestBuilder {
         : 0;
   }
 
-  private static int index(@Nullable String device, Interfaces interfaces) {
+  private static int ifindexOf(@Nullable String device, InterfaceTable interfaces) {
     Link link = device == null ? null : interfaces.byName(device).orElse(null);
     if (link == null) {
-      throw new IllegalArgumentException(missing(String.valueOf(device)));
+      throw new IllegalArgumentException(missingDeviceMessage(String.valueOf(device)));
     }
     return link.index();
   }
 
-  /** The message about an object on a device that does not exist. */
-  static String missing(String device) {
+  /** Returns the error message for an object whose device does not exist. */
+  static String missingDeviceMessage(String device) {
     return "interface " + device + " does not exist; it is added when the interface appears";
   }
 
-  private static void metric(RouteRequest.Builder route, String word, String text) {
+  private static void applyRouteOption(RouteRequest.Builder route, String keyword, String text) {
     boolean lock = text.startsWith("lock ");
     String value = lock ? text.substring(5) : text;
-    switch (word) {
+    switch (keyword) {
       case "congctl" -> route.congestionControl(value, lock);
       case "expires" -> route.expiresSeconds(Long.parseLong(value));
       case "pref" ->
           route.preference(RouteRequest.Preference.valueOf(value.toUpperCase(Locale.ROOT)));
       case "ttl-propagate" -> route.ttlPropagate(value.equals("enabled"));
       case "features" -> route.set(Metric.FEATURES, value.equals("ecn") ? 1 : 0, lock);
-      case "rtt" -> route.set(Metric.RTT, time(value, 8), lock);
-      case "rttvar" -> route.set(Metric.RTTVAR, time(value, 4), lock);
-      case "rto_min" -> route.set(Metric.RTO_MIN, time(value, 1), lock);
+      case "rtt" -> route.set(Metric.RTT, parseTime(value, 8), lock);
+      case "rttvar" -> route.set(Metric.RTTVAR, parseTime(value, 4), lock);
+      case "rto_min" -> route.set(Metric.RTO_MIN, parseTime(value, 1), lock);
       default ->
           route.set(
-              Metric.valueOf(word.toUpperCase(Locale.ROOT)), (int) Long.parseLong(value), lock);
+              Metric.valueOf(keyword.toUpperCase(Locale.ROOT)), (int) Long.parseLong(value), lock);
     }
   }
 
-  /** "100ms", "2s", or a number in the kernel's unit, of which a millisecond has so many. */
-  private static int time(String text, int perMillisecond) {
+  /**
+   * Parses a time such as "100ms" or "2s" into the kernel's unit. A plain number is already in that
+   * unit.
+   */
+  private static int parseTime(String text, int unitsPerMillisecond) {
     if (text.endsWith("ms")) {
-      return Integer.parseInt(text.substring(0, text.length() - 2)) * perMillisecond;
+      return Integer.parseInt(text.substring(0, text.length() - 2)) * unitsPerMillisecond;
     }
     if (text.endsWith("s")) {
-      return Integer.parseInt(text.substring(0, text.length() - 1)) * 1000 * perMillisecond;
+      return Integer.parseInt(text.substring(0, text.length() - 1)) * 1000 * unitsPerMillisecond;
     }
     return (int) Long.parseLong(text);
   }
 
-  private static int realms(@Nullable String text) {
+  private static int parseRealms(@Nullable String text) {
     if (text == null || text.isEmpty()) {
       return 0;
     }
     int slash = text.indexOf('/');
     return slash < 0
-        ? number("realm", text)
-        : number("realm", text.substring(0, slash)) << 16
-            | number("realm", text.substring(slash + 1));
+        ? parseNumber("realm", text)
+        : parseNumber("realm", text.substring(0, slash)) << 16
+            | parseNumber("realm", text.substring(slash + 1));
   }
 
-  private static int number(String what, String text) {
+  private static int parseNumber(String optionName, String text) {
     try {
       return Integer.decode(text);
     } catch (NumberFormatException e) {
       throw new IllegalArgumentException(
-          what + " " + text + " is not a number; names are unknown", e);
+          optionName + " " + text + " is not a number; names are unknown", e);
     }
   }
 
-  /** The place of a route among others of the same destination. */
-  static RouteBatch.Insertion insertion(RouteSpec spec) {
+  /** Returns how a route is inserted among other routes to the same destination. */
+  static RtnetlinkBatch.Insertion insertion(RouteSpec spec) {
     return switch (spec.insertion()) {
-      case "add" -> RouteBatch.Insertion.ADD;
-      case "append" -> RouteBatch.Insertion.APPEND;
-      default -> RouteBatch.Insertion.PREPEND;
+      case "add" -> RtnetlinkBatch.Insertion.ADD;
+      case "append" -> RtnetlinkBatch.Insertion.APPEND;
+      default -> RtnetlinkBatch.Insertion.PREPEND;
     };
   }
 
-  /** A rule; its devices need not be there. */
-  static RuleRequest rule(RuleSpec spec) {
-    RuleSpec.Selector packets = spec.selector();
-    Prefix from = packets.from();
-    Prefix to = packets.to();
-    RuleSpec.Mark mark = packets.mark();
+  /** Builds the request for a policy routing rule. The rule's devices need not exist. */
+  static PolicyRoutingRule rule(RuleSpec spec) {
+    RuleSpec.Selector selector = spec.selector();
+    Prefix from = selector.from();
+    Prefix to = selector.to();
+    RuleSpec.Mark mark = selector.mark();
     RuleSpec.Suppression suppression = spec.suppression();
-    return new RuleRequest(
+    return new PolicyRoutingRule(
         spec.ipVersion() == 6,
         spec.preference(),
         action(spec),
-        packets.not(),
+        selector.not(),
         from == null ? null : from.address(),
         from == null ? 0 : from.length(),
         to == null ? null : to.address(),
         to == null ? 0 : to.length(),
-        packets.tos() == null ? 0 : packets.tos(),
+        selector.tos() == null ? 0 : selector.tos(),
         mark == null ? null : mark.value(),
         mark == null ? null : mark.mask(),
-        packets.devices().in(),
-        packets.devices().out(),
-        packets.devices().l3mdev(),
-        range("uidrange", packets.uidRange()),
-        protocol(packets.ports().protocol()),
-        range("port", packets.ports().source()),
-        range("port", packets.ports().destination()),
-        packets.tunnelId() == null ? 0 : packets.tunnelId(),
-        realms(spec.realms()),
+        selector.devices().in(),
+        selector.devices().out(),
+        selector.devices().l3mdev(),
+        parseRange("uidrange", selector.uidRange()),
+        parseIpProtocol(selector.ports().protocol()),
+        parseRange("port", selector.ports().source()),
+        parseRange("port", selector.ports().destination()),
+        selector.tunnelId() == null ? 0 : selector.tunnelId(),
+        parseRealms(spec.realms()),
         suppression.prefixLength() == null ? -1 : suppression.prefixLength().intValue(),
-        group(suppression.interfaceGroup()),
+        parseGroup(suppression.interfaceGroup()),
         spec.protocol());
   }
 
-  private static RuleRequest.Action action(RuleSpec spec) {
+  private static PolicyRoutingRule.Action action(RuleSpec spec) {
     return switch (spec.action()) {
       case RuleSpec.Action.Table(int number) ->
-          new RuleRequest.Action.Table(spec.selector().devices().l3mdev() ? 0 : number);
-      case RuleSpec.Action.Goto(long preference) -> new RuleRequest.Action.Goto(preference);
-      case RuleSpec.Action.Plain(String word) ->
-          RuleRequest.Action.Plain.valueOf(word.toUpperCase(Locale.ROOT));
+          new PolicyRoutingRule.Action.Table(spec.selector().devices().l3mdev() ? 0 : number);
+      case RuleSpec.Action.Goto(long preference) -> new PolicyRoutingRule.Action.Goto(preference);
+      case RuleSpec.Action.Plain(String keyword) ->
+          PolicyRoutingRule.Action.Plain.valueOf(keyword.toUpperCase(Locale.ROOT));
     };
   }
 
-  private static RuleRequest.@Nullable Range range(String what, @Nullable String text) {
+  private static PolicyRoutingRule.@Nullable Range parseRange(
+      String optionName, @Nullable String text) {
     if (text == null) {
       return null;
     }
     int dash = text.indexOf('-');
     return dash < 0
-        ? new RuleRequest.Range(number(what, text), number(what, text))
-        : new RuleRequest.Range(
-            number(what, text.substring(0, dash)), number(what, text.substring(dash + 1)));
+        ? new PolicyRoutingRule.Range(parseNumber(optionName, text), parseNumber(optionName, text))
+        : new PolicyRoutingRule.Range(
+            parseNumber(optionName, text.substring(0, dash)),
+            parseNumber(optionName, text.substring(dash + 1)));
   }
 
-  private static int protocol(@Nullable String text) {
+  private static int parseIpProtocol(@Nullable String text) {
     if (text == null) {
       return 0;
     }
-    Integer known = PROTOCOLS.get(text);
-    return known == null ? number("ipproto", text) : known;
+    Integer known = IP_PROTOCOLS.get(text);
+    return known == null ? parseNumber("ipproto", text) : known;
   }
 
-  private static int group(@Nullable String text) {
-    return text == null ? -1 : text.equals("default") ? 0 : number("group", text);
+  private static int parseGroup(@Nullable String text) {
+    return text == null ? -1 : text.equals("default") ? 0 : parseNumber("group", text);
   }
 }

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.config.model.address.StaticObjects;
 import dev.sluice.config.model.address.VirtualAddress;
 import dev.sluice.linux.netlink.Link;
-import dev.sluice.vrrp.driver.device.Interfaces;
-import dev.sluice.vrrp.objects.DesiredObjects;
+import dev.sluice.vrrp.driver.device.InterfaceTable;
+import dev.sluice.vrrp.objects.DesiredKernelObjects;
 import dev.sluice.vrrp.objects.KernelObject;
 import java.net.InetAddress;
 import java.util.List;
@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 /** Interfaces of a VRF have their routes in a table of its own. */
 class VrfTest {
-  private final Interfaces interfaces = new Interfaces();
+  private final InterfaceTable interfaces = new InterfaceTable();
 
   private void link(int index, String name, int master, int table) {
     boolean _ =
@@ -31,7 +31,7 @@ class VrfTest {
   private int tableOfTheSubnet(String device) {
     VirtualAddress address = VirtualAddress.of(InetAddress.ofLiteral("2001:db8::10"), 64);
     StaticObjects statics = new StaticObjects(List.of(address), List.of(), List.of());
-    for (KernelObject object : DesiredObjects.of(statics, device)) {
+    for (KernelObject object : DesiredKernelObjects.of(statics, device)) {
       if (object instanceof KernelObject.Route(var spec)) {
         return KernelRequestBuilder.route(spec, interfaces).table();
       }

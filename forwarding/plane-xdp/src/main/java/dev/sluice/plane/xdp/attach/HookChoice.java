@@ -1,62 +1,76 @@
 package dev.sluice.plane.xdp.attach;
 
+import dev.sluice.linux.netlink.InterfaceTopology;
 import dev.sluice.linux.netlink.Link;
-import dev.sluice.linux.netlink.LinkStack;
 import dev.sluice.linux.netlink.XdpFeatures;
-import dev.sluice.lvs.Plane.Attachment;
+import dev.sluice.lvs.DataPlane.Attachment;
 import dev.sluice.plane.xdp.route.HeaderlessDevices;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The hook for a device, and the reason. */
-record HookChoice(Hook hook, String reason) {
+/**
+ * A hook to try on a network device, with the reason that {@code sluice status} shows for it.
+ * {@link HookPolicy} creates the preferred choice, and {@link #candidatesFor} expands it into a
+ * list with fallbacks.
+ */
+record HookChoice(BpfHook hook, String reason) {
   /**
-   * The questions to a device's driver; they are asked only where XDP is wanted.
+   * Queries the capabilities of a device's driver. The queries run only for devices on which XDP is
+   * wanted.
    *
-   * @param redirects whether a program on it can send frames out of other devices
-   * @param hidesTags whether it removes VLAN tags before XDP
+   * @param supportsRedirect whether an XDP program on the device can send frames out of other
+   *     devices
+   * @param stripsVlanTags whether the device removes VLAN tags before XDP sees the frame
    */
-  record Driver(Predicate<Link> redirects, Predicate<Link> hidesTags) {
-    static final Driver LIVE =
-        new Driver(link -> XdpFeatures.of(link).redirects(), XdpFeatures::hidesTags);
+  record DriverCapabilities(Predicate<Link> supportsRedirect, Predicate<Link> stripsVlanTags) {
+    static final DriverCapabilities FROM_KERNEL =
+        new DriverCapabilities(link -> XdpFeatures.of(link).redirects(), XdpFeatures::hidesTags);
   }
 
-  /** The hooks to try on a device for which this one is wanted, in order. */
-  List<HookChoice> on(Link link, LinkStack stack, Driver driver) {
-    if (HeaderlessDevices.is(link)) {
-      return byTc("it has no Ethernet header: tc adds one");
+  /**
+   * Returns the hooks to try on a device for which this choice is preferred, in order. If XDP is
+   * preferred but cannot work on the device, the list has only the tc hooks.
+   */
+  List<HookChoice> candidatesFor(Link link, InterfaceTopology stack, DriverCapabilities driver) {
+    if (HeaderlessDevices.isHeaderless(link)) {
+      return tcCandidates("it has no Ethernet header: tc adds one");
     }
     if (!hook.isXdp()) {
-      return byTc(reason);
+      return tcCandidates(reason);
     }
-    String instead = Attachment.INSTEAD_OF + hook.label();
-    String obstacle = obstacle(link, stack, driver);
-    if (obstacle != null) {
-      return byTc(instead + ", as " + obstacle);
+    String fallbackReason = Attachment.INSTEAD_OF + hook.label();
+    String blocker = xdpBlocker(link, stack, driver);
+    if (blocker != null) {
+      return tcCandidates(fallbackReason + ", as " + blocker);
     }
-    return hook == Hook.XDP_GENERIC
+    return hook == BpfHook.XDP_GENERIC
         ? List.of(this)
-        : List.of(this, new HookChoice(Hook.TCX, instead), new HookChoice(Hook.CLSACT, instead));
+        : List.of(
+            this,
+            new HookChoice(BpfHook.TCX, fallbackReason),
+            new HookChoice(BpfHook.CLSACT, fallbackReason));
   }
 
-  private @Nullable String obstacle(Link link, LinkStack stack, Driver driver) {
-    boolean inDriver = hook == Hook.XDP_NATIVE;
-    // Bonds and hv_netvsc pass the program to their members, the inactive ones too.
-    if (inDriver
+  /** Returns why XDP cannot forward on this device, or null if nothing speaks against it. */
+  private @Nullable String xdpBlocker(
+      Link link, InterfaceTopology stack, DriverCapabilities driver) {
+    boolean nativeMode = hook == BpfHook.XDP_NATIVE;
+    // Bonds and hv_netvsc pass the program on to their members, including the inactive ones.
+    if (nativeMode
         && ("bond".equals(link.kind()) || "bridge".equals(link.kind()) || stack.hasMembers(link))) {
       return "its frames arrive on member interfaces";
     }
-    if (stack.carriesVlans(link) && driver.hidesTags.test(link)) {
+    if (stack.carriesVlans(link) && driver.stripsVlanTags.test(link)) {
       return "it carries VLANs and hides their tags from XDP; 'ethtool -K %s rxvlan off' allows XDP for untagged frames"
           .formatted(link.name());
     }
-    return inDriver && !driver.redirects.test(link)
+    return nativeMode && !driver.supportsRedirect.test(link)
         ? "the driver cannot send to other devices from XDP"
         : null;
   }
 
-  private static List<HookChoice> byTc(String reason) {
-    return List.of(new HookChoice(Hook.TCX, reason), new HookChoice(Hook.CLSACT, reason));
+  private static List<HookChoice> tcCandidates(String reason) {
+    return List.of(new HookChoice(BpfHook.TCX, reason), new HookChoice(BpfHook.CLSACT, reason));
   }
 }

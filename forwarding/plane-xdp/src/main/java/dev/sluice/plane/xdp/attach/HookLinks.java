@@ -6,8 +6,8 @@ import dev.sluice.linux.bpf.BpfException;
 import dev.sluice.linux.bpf.BpfFs;
 import dev.sluice.linux.bpf.BpfLink;
 import dev.sluice.linux.bpf.BpfProgram;
-import dev.sluice.linux.bpf.Clsact;
-import dev.sluice.linux.bpf.Tcx;
+import dev.sluice.linux.bpf.ClsactFilter;
+import dev.sluice.linux.bpf.TcxChain;
 import dev.sluice.linux.netlink.TcFilters;
 import java.nio.file.Path;
 import java.util.Collection;
@@ -19,26 +19,38 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Attaches programs to the hooks of devices. Links are pinned and outlive the process; the next one
- * takes them over and exchanges the program without a gap.
+ * Creates, adopts and removes the BPF links that attach programs to the hooks of network devices.
+ *
+ * <p>Each link is pinned in the plane's directory, under a name made of a prefix, the hook and the
+ * interface index. A pinned link outlives the process. The next process adopts it and replaces its
+ * program atomically, so forwarding is not interrupted. The clsact hook has no links; it uses tc
+ * filters, which stay on their device without a pin.
+ *
+ * <p>{@link AttachmentManager}, {@link LocalTrafficHooks} and {@link SyncRecordHook} each have an
+ * instance with its own prefix, and use it on the thread that owns the plane.
  */
 final class HookLinks {
   private static final System.Logger LOG = System.getLogger("dev.sluice.plane.xdp");
 
-  /** The prefix of the files of pinned links. */
-  static final String LINK = "link-";
+  /** The file name prefix that all pinned links share. */
+  static final String PIN_PREFIX = "link-";
 
-  /** A program on a device; at clsact there is no link. */
-  record HookLink(int ifindex, Hook hook, @Nullable BpfLink link) {}
+  /**
+   * A program that is attached to a device. The link is null for the clsact hooks, which use a tc
+   * filter.
+   */
+  record HookLink(int ifindex, BpfHook hook, @Nullable BpfLink link) {}
 
   private final @Nullable BpfFs fs;
   private final Path directory;
   private final String prefix;
-  private Tcx.Place place = Tcx.Place.LAST;
+  private TcxChain.Position tcxPosition = TcxChain.Position.LAST;
 
   /**
-   * @param fs null: nothing is pinned
-   * @param prefix what these links' files begin with
+   * Creates a manager for the links with one file name prefix.
+   *
+   * @param fs the BPF file system, or null if links are not to be pinned
+   * @param prefix the beginning of the file names of these links
    */
   HookLinks(@Nullable BpfFs fs, Path directory, String prefix) {
     this.fs = fs;
@@ -46,39 +58,45 @@ final class HookLinks {
     this.prefix = prefix;
   }
 
-  private Path pin(int ifindex, Hook hook) {
+  private Path pinPath(int ifindex, BpfHook hook) {
     return directory.resolve(prefix + hook.label() + "-" + ifindex);
   }
 
-  /** Attaches a program, in place of a previous process's. */
-  HookLink attach(int ifindex, Hook hook, BpfProgram program) {
-    BpfLink kept = adoptPinned(ifindex, hook, program);
-    if (kept != null) {
-      return new HookLink(ifindex, hook, kept);
+  /**
+   * Attaches a program to a hook. If a previous process has pinned a link there, the method
+   * replaces that link's program.
+   */
+  HookLink attach(int ifindex, BpfHook hook, BpfProgram program) {
+    BpfLink adopted = adoptPinned(ifindex, hook, program);
+    if (adopted != null) {
+      return new HookLink(ifindex, hook, adopted);
     }
-    BpfLink made =
+    BpfLink created =
         switch (hook) {
           case XDP_NATIVE -> BpfLink.attachXdp(program, ifindex, BpfLink.Mode.NATIVE);
           case XDP_GENERIC -> BpfLink.attachXdp(program, ifindex, BpfLink.Mode.GENERIC);
-          case TCX -> new Tcx(ifindex, false).attach(program, place);
-          case TCX_OUT -> new Tcx(ifindex, true).attach(program, place);
+          case TCX -> new TcxChain(ifindex, false).attach(program, tcxPosition);
+          case TCX_OUT -> new TcxChain(ifindex, true).attach(program, tcxPosition);
           case CLSACT -> {
-            Clsact.attachIngress(program, ifindex);
+            ClsactFilter.attachIngress(program, ifindex);
             yield null;
           }
           case CLSACT_OUT -> {
-            Clsact.attachEgress(program, ifindex);
+            ClsactFilter.attachEgress(program, ifindex);
             yield null;
           }
         };
-    if (made != null && fs != null) {
-      fs.pin(made.fd(), pin(ifindex, hook));
+    if (created != null && fs != null) {
+      fs.pin(created.fd(), pinPath(ifindex, hook));
     }
-    return new HookLink(ifindex, hook, made);
+    return new HookLink(ifindex, hook, created);
   }
 
-  /** The same, at the older hook where the kernel lacks the newer one. */
-  HookLink attachEither(int ifindex, Hook newer, Hook older, BpfProgram program) {
+  /**
+   * Attaches a program to the newer hook, or to the older hook if the kernel does not support the
+   * newer one.
+   */
+  HookLink attachWithFallback(int ifindex, BpfHook newer, BpfHook older, BpfProgram program) {
     try {
       return attach(ifindex, newer, program);
     } catch (UnsupportedKernelException e) {
@@ -86,30 +104,34 @@ final class HookLinks {
     }
   }
 
-  /** Sets where new links go among other tcx programs. */
-  void place(Tcx.Place next) {
-    place = next;
+  /** Sets whether new tcx links run before or after the other tcx programs of a device. */
+  void tcxPosition(TcxChain.Position position) {
+    tcxPosition = position;
   }
 
-  /** Moves a link to that place without a gap, unless it is there; returns the one to keep. */
-  HookLink arrange(HookLink hookLink) {
+  /**
+   * Moves a tcx link to the configured position without interrupting traffic, unless it is already
+   * there. Returns the link that the caller must keep.
+   */
+  HookLink reposition(HookLink hookLink) {
     BpfLink old = hookLink.link;
     if (old == null || hookLink.hook.isXdp()) {
       return hookLink;
     }
-    var chain = new Tcx(hookLink.ifindex, hookLink.hook == Hook.TCX_OUT);
-    HookLink kept = hookLink;
+    var chain = new TcxChain(hookLink.ifindex, hookLink.hook == BpfHook.TCX_OUT);
+    HookLink result = hookLink;
     try {
       int id = old.info().programId();
-      List<Integer> ids = place == Tcx.Place.FIRST ? chain.programs() : chain.programs().reversed();
+      List<Integer> ids =
+          tcxPosition == TcxChain.Position.FIRST ? chain.programs() : chain.programs().reversed();
       try (BpfProgram program = ids.indexOf(id) > 0 ? BpfProgram.byId(id) : null) {
         if (program != null) {
-          BpfLink moved = chain.move(old, program, place);
-          kept = new HookLink(hookLink.ifindex, hookLink.hook, moved);
+          BpfLink moved = chain.move(old, program, tcxPosition);
+          result = new HookLink(hookLink.ifindex, hookLink.hook, moved);
           old.close();
           if (fs != null) {
-            boolean _ = fs.unpin(pin(hookLink.ifindex, hookLink.hook));
-            fs.pin(moved.fd(), pin(hookLink.ifindex, hookLink.hook));
+            boolean _ = fs.unpin(pinPath(hookLink.ifindex, hookLink.hook));
+            fs.pin(moved.fd(), pinPath(hookLink.ifindex, hookLink.hook));
           }
         }
       }
@@ -119,15 +141,18 @@ final class HookLinks {
           "cannot move the plane among other tcx programs: {0}",
           e.getMessage());
     }
-    return kept;
+    return result;
   }
 
-  /** A previous process's link, updated to this program; null: none. */
-  private @Nullable BpfLink adoptPinned(int ifindex, Hook hook, BpfProgram program) {
+  /**
+   * Adopts the pinned link of a previous process and makes it run this program. Returns null if
+   * there is no usable link.
+   */
+  private @Nullable BpfLink adoptPinned(int ifindex, BpfHook hook, BpfProgram program) {
     if (fs == null) {
       return null;
     }
-    OptionalInt fd = fs.get(pin(ifindex, hook));
+    OptionalInt fd = fs.get(pinPath(ifindex, hook));
     if (fd.isEmpty()) {
       return null;
     }
@@ -147,13 +172,16 @@ final class HookLinks {
           e.getMessage());
     }
     link.close();
-    boolean _ = fs.unpin(pin(ifindex, hook));
+    boolean _ = fs.unpin(pinPath(ifindex, hook));
     return null;
   }
 
-  /** Whether this program is attached to the device's hook, by whichever process. */
-  boolean has(int ifindex, Hook hook, BpfProgram.ProgramInfo program) {
-    OptionalInt fd = fs == null ? OptionalInt.empty() : fs.get(pin(ifindex, hook));
+  /**
+   * Returns whether the pinned link at the device's hook runs this program, whichever process
+   * created the link.
+   */
+  boolean isAttached(int ifindex, BpfHook hook, BpfProgram.ProgramInfo program) {
+    OptionalInt fd = fs == null ? OptionalInt.empty() : fs.get(pinPath(ifindex, hook));
     if (fd.isEmpty()) {
       return false;
     }
@@ -162,86 +190,90 @@ final class HookLinks {
     }
   }
 
-  /** The devices with a pinned link at this hook. */
-  Set<Integer> pinnedDevices(Hook hook) {
-    Set<Integer> found = new HashSet<>();
-    BpfFs pins = fs;
-    if (pins == null) {
-      return found;
+  /** Returns the interface indexes of the devices that have a pinned link at this hook. */
+  Set<Integer> pinnedDevices(BpfHook hook) {
+    Set<Integer> ifindexes = new HashSet<>();
+    BpfFs bpfFs = fs;
+    if (bpfFs == null) {
+      return ifindexes;
     }
-    for (String file : pins.list(directory)) {
+    for (String file : bpfFs.list(directory)) {
       if (file.matches(prefix + hook.label() + "-[0-9]+")) {
-        pins.get(directory.resolve(file))
+        bpfFs
+            .get(directory.resolve(file))
             .ifPresent(fd -> {
               try (BpfLink link = BpfLink.adopt(fd)) {
-                found.add(link.info().ifindex());
+                ifindexes.add(link.info().ifindex());
               }
             });
       }
     }
-    found.remove(0); // its device is gone
-    return found;
+    ifindexes.remove(0); // a link whose device is gone reports index 0
+    return ifindexes;
   }
 
-  /** Whether a device has a filter of ours at clsact. Those belong to it, and are not pinned. */
-  static boolean hasFilter(int ifindex) {
+  /**
+   * Returns whether a device has one of sluice's filters at its clsact ingress. Such filters belong
+   * to the device and have no pin.
+   */
+  static boolean hasClsactFilter(int ifindex) {
     try {
       return TcFilters.ingress(ifindex).stream().anyMatch(f -> f.name().startsWith("sluice_"));
     } catch (SyscallException _) {
-      return false; // the device has just gone
+      return false; // the device has just been removed
     }
   }
 
   void detach(HookLink hookLink) {
     if (fs != null) {
-      boolean _ = fs.unpin(pin(hookLink.ifindex, hookLink.hook));
+      boolean _ = fs.unpin(pinPath(hookLink.ifindex, hookLink.hook));
     }
     BpfLink link = hookLink.link;
     if (link != null) {
       detach(link, "the device with index " + hookLink.ifindex);
-    } else if (hookLink.hook == Hook.CLSACT_OUT) {
-      boolean _ = Clsact.detachEgress(hookLink.ifindex);
+    } else if (hookLink.hook == BpfHook.CLSACT_OUT) {
+      boolean _ = ClsactFilter.detachEgress(hookLink.ifindex);
     } else {
-      boolean _ = Clsact.detachIngress(hookLink.ifindex);
+      boolean _ = ClsactFilter.detachIngress(hookLink.ifindex);
     }
   }
 
-  private static void detach(BpfLink link, String from) {
+  private static void detach(BpfLink link, String description) {
     try (link) {
       if (link.info().ifindex() != 0) {
         link.detach();
       }
     } catch (SyscallException e) {
-      LOG.log(System.Logger.Level.DEBUG, "detach from {0}: {1}", from, e.getMessage());
+      LOG.log(System.Logger.Level.DEBUG, "detach from {0}: {1}", description, e.getMessage());
     }
   }
 
   /**
-   * Removes links of the process before us that this one does not use.
+   * Detaches and unpins the links of a previous process that this process does not use.
    *
-   * @param others files that are somebody else's matter
+   * @param isManagedElsewhere selects the file names that belong to another class and must be kept
    */
-  void removeStale(Collection<HookLink> used, Predicate<String> others) {
-    BpfFs pins = fs;
-    if (pins == null) {
+  void removeStale(Collection<HookLink> used, Predicate<String> isManagedElsewhere) {
+    BpfFs bpfFs = fs;
+    if (bpfFs == null) {
       return;
     }
-    for (String file : pins.list(directory)) {
-      Path at = directory.resolve(file);
+    for (String file : bpfFs.list(directory)) {
+      Path path = directory.resolve(file);
       if (!file.startsWith(prefix)
-          || others.test(file)
-          || used.stream().anyMatch(p -> pin(p.ifindex, p.hook).equals(at))) {
+          || isManagedElsewhere.test(file)
+          || used.stream().anyMatch(p -> pinPath(p.ifindex, p.hook).equals(path))) {
         continue;
       }
-      OptionalInt fd = pins.get(at);
-      boolean _ = pins.unpin(at);
+      OptionalInt fd = bpfFs.get(path);
+      boolean _ = bpfFs.unpin(path);
       if (fd.isPresent()) {
         detach(BpfLink.adopt(fd.getAsInt()), file);
       }
     }
   }
 
-  /** Closes descriptors; what is pinned stays attached. */
+  /** Closes the file descriptors. Pinned links stay attached. */
   static void close(Collection<HookLink> hookLinks) {
     for (HookLink hookLink : hookLinks) {
       BpfLink link = hookLink.link;

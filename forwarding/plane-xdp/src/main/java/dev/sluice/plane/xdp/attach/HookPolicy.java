@@ -1,10 +1,10 @@
 package dev.sluice.plane.xdp.attach;
 
+import dev.sluice.linux.netlink.InterfaceTopology;
 import dev.sluice.linux.netlink.Link;
-import dev.sluice.linux.netlink.LinkStack;
-import dev.sluice.lvs.Plane.Attachment;
-import dev.sluice.plane.xdp.maps.Programs.Part;
-import dev.sluice.plane.xdp.options.Options;
+import dev.sluice.lvs.DataPlane.Attachment;
+import dev.sluice.plane.xdp.maps.PlanePrograms.Part;
+import dev.sluice.plane.xdp.options.PlaneOptions;
 import dev.sluice.plane.xdp.options.XdpMode;
 import dev.sluice.plane.xdp.route.HeaderlessDevices;
 import java.util.EnumSet;
@@ -17,33 +17,52 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which devices get the plane, and at which hook. Attaching or detaching native XDP resets
- * most cards, so neither is done unless the operator has asked for it.
+ * Decides which network devices get the plane's BPF programs, and at which hook. {@link
+ * AttachmentManager} carries out the decisions, on the thread that owns the plane.
+ *
+ * <p>The default hook is tc. XDP is used where the option {@code --xdp-mode} or the setting {@code
+ * native_xdp} asks for it. Attaching or detaching native XDP resets most network cards, so neither
+ * is done unless the operator has asked for it. In the automatic mode, a device on which the
+ * previous daemon used native XDP therefore <em>inherits</em> that hook.
  */
 public final class HookPolicy {
-  private final Options options;
-  private final Set<Integer> inherited;
-  private final HookChoice.Driver driver;
+  private final PlaneOptions options;
+
+  /**
+   * The interface indexes of the devices that keep native XDP only because the previous daemon used
+   * it.
+   */
+  private final Set<Integer> inheritedNativeXdp;
+
+  private final HookChoice.DriverCapabilities driver;
+
+  /** The names of the interfaces for which the configuration chooses native XDP. */
   private List<String> nativeXdp;
 
   HookPolicy(
-      Options options, List<String> nativeXdp, Set<Integer> inherited, HookChoice.Driver driver) {
+      PlaneOptions options,
+      List<String> nativeXdp,
+      Set<Integer> inheritedNativeXdp,
+      HookChoice.DriverCapabilities driver) {
     this.options = options;
     this.nativeXdp = nativeXdp;
-    this.inherited = new HashSet<>(inherited);
+    this.inheritedNativeXdp = new HashSet<>(inheritedNativeXdp);
     this.driver = driver;
   }
 
   /**
-   * The policy of a plane that starts.
+   * Creates the policy for a plane that is starting.
    *
-   * @param nativeXdp the interfaces that the configuration names
-   * @param pins with the links of the plane before it, if any
+   * @param nativeXdp the interfaces for which the configuration chooses native XDP
+   * @param pins the directory with the pinned links of the previous plane, if there was one
    */
-  public static HookPolicy of(Options options, List<String> nativeXdp, PinDirectory pins) {
-    var links = new HookLinks(pins.fs(), pins.path(), HookLinks.LINK);
+  public static HookPolicy of(PlaneOptions options, List<String> nativeXdp, PinDirectory pins) {
+    var links = new HookLinks(pins.fs(), pins.path(), HookLinks.PIN_PREFIX);
     return new HookPolicy(
-        options, nativeXdp, links.pinnedDevices(Hook.XDP_NATIVE), HookChoice.Driver.LIVE);
+        options,
+        nativeXdp,
+        links.pinnedDevices(BpfHook.XDP_NATIVE),
+        HookChoice.DriverCapabilities.FROM_KERNEL);
   }
 
   List<String> nativeXdp() {
@@ -54,56 +73,65 @@ public final class HookPolicy {
     nativeXdp = names;
   }
 
-  /** Whether a device is to wait for another XDP program to go, instead of falling back to tc. */
-  boolean insistsOnXdp() {
+  /**
+   * Returns whether a device that has another XDP program should wait until that program is gone,
+   * instead of falling back to tc.
+   */
+  boolean requiresNativeXdp() {
     return options.mode() == XdpMode.NATIVE;
   }
 
-  /** Ends an inheritance once the hook is gone, or the configuration has taken charge of it. */
+  /**
+   * Stops treating a device's native XDP as inherited once the hook is gone, or once the
+   * configuration names the device.
+   */
   void onAttached(Link link, boolean hasNativeXdp) {
     if (!hasNativeXdp || nativeXdp.contains(link.name())) {
-      inherited.remove(link.index());
+      inheritedNativeXdp.remove(link.index());
     }
   }
 
-  /** Whether native XDP is chosen or inherited, even if it cannot forward on this device. */
+  /**
+   * Returns whether native XDP is configured or inherited for a device, even if it cannot forward
+   * there.
+   */
   boolean wantsNativeXdp(Link link) {
-    return wanted(link).hook() == Hook.XDP_NATIVE;
+    return preferredHook(link).hook() == BpfHook.XDP_NATIVE;
   }
 
-  /** The hooks to try, in order. */
-  List<HookChoice> choices(Link link, LinkStack stack) {
-    return wanted(link).on(link, stack, driver);
+  /** Returns the hooks to try on a device, in order. */
+  List<HookChoice> choices(Link link, InterfaceTopology stack) {
+    return preferredHook(link).candidatesFor(link, stack, driver);
   }
 
-  private HookChoice wanted(Link link) {
+  private HookChoice preferredHook(Link link) {
     return switch (options.mode()) {
-      case NATIVE -> new HookChoice(Hook.XDP_NATIVE, "chosen by --xdp-mode");
-      case GENERIC -> new HookChoice(Hook.XDP_GENERIC, "chosen by --xdp-mode");
-      case TC -> new HookChoice(Hook.TCX, "chosen by --xdp-mode");
+      case NATIVE -> new HookChoice(BpfHook.XDP_NATIVE, "chosen by --xdp-mode");
+      case GENERIC -> new HookChoice(BpfHook.XDP_GENERIC, "chosen by --xdp-mode");
+      case TC -> new HookChoice(BpfHook.TCX, "chosen by --xdp-mode");
       case AUTO -> {
         if (nativeXdp.contains(link.name())) {
-          yield new HookChoice(Hook.XDP_NATIVE, "chosen by native_xdp");
+          yield new HookChoice(BpfHook.XDP_NATIVE, "chosen by native_xdp");
         }
-        yield inherited.contains(link.index())
-            ? new HookChoice(Hook.XDP_NATIVE, Attachment.INHERITED + " from the previous daemon")
-            : new HookChoice(Hook.TCX, "the default");
+        yield inheritedNativeXdp.contains(link.index())
+            ? new HookChoice(BpfHook.XDP_NATIVE, Attachment.INHERITED + " from the previous daemon")
+            : new HookChoice(BpfHook.TCX, "the default");
       }
     };
   }
 
-  /** Why a device needs no program; null: it needs one. */
-  @Nullable String unsuitable(Link link, LinkStack stack) {
+  /** Returns why a device needs no program, or null if it needs one. */
+  @Nullable String skipReason(Link link, InterfaceTopology stack) {
     if (!options.interfaces().isEmpty() && !options.interfaces().contains(link.name())) {
       return "not among the requested interfaces";
     }
-    if (holdsAnnounced(link)) {
+    if (isAnnounceDevice(link)) {
       return "holds announced addresses, and receives no packets";
     }
     if (link.vrfTable() != 0) {
       return "a VRF: its members receive its packets";
     }
-    if (HeaderlessDevices.is(link)) {
+    if (HeaderlessDevices.isHeaderless(link)) {
       return link.up() ? null : "down; attached when it comes up";
     }
     if (link.loopback() || link.arpType() != Link.ETHERNET || link.mac() == null) {
@@ -113,7 +141,7 @@ public final class HookPolicy {
     if (("ipvlan".equals(link.kind()) || "macvlan".equals(link.kind()))
         && lower != null
         && Objects.equals(link.mac(), lower.mac())
-        && unsuitable(lower, stack) == null) {
+        && skipReason(lower, stack) == null) {
       return "has the MAC of " + lower.name() + ", which processes its frames";
     }
     return stack
@@ -122,17 +150,23 @@ public final class HookPolicy {
         .orElse(null);
   }
 
-  /** The daemon's own devices, one for each class (docs/reference/announce.md#route-classes). */
-  static boolean holdsAnnounced(Link link) {
+  /**
+   * Returns whether this is one of the devices on which the daemon keeps announced VIPs. There is
+   * one for each route class (docs/reference/announce.md#route-classes).
+   */
+  static boolean isAnnounceDevice(Link link) {
     return link.name().matches("sluice-(up|backup|drain|last)");
   }
 
-  /** The programs that these devices need first, so that they can be loaded ahead. */
-  public Set<Part> parts(List<Link> links) {
+  /**
+   * Returns the program groups that these devices need first, so that they can be loaded in
+   * advance.
+   */
+  public Set<Part> requiredParts(List<Link> links) {
     Set<Part> parts = EnumSet.noneOf(Part.class);
-    for (Link link : suitable(new LinkStack(links)).toList()) {
+    for (Link link : eligibleDevices(new InterfaceTopology(links)).toList()) {
       parts.add(Part.TC);
-      if (HeaderlessDevices.is(link)) {
+      if (HeaderlessDevices.isHeaderless(link)) {
         parts.add(Part.BARE);
       }
     }
@@ -142,16 +176,18 @@ public final class HookPolicy {
     return parts;
   }
 
-  /** The devices that get XDP, unless they refuse it. */
+  /**
+   * Returns the interface indexes of the devices that will get XDP, unless their drivers refuse it.
+   */
   Set<Integer> xdpDevices(List<Link> links) {
-    var stack = new LinkStack(links);
-    return suitable(stack)
+    var stack = new InterfaceTopology(links);
+    return eligibleDevices(stack)
         .filter(link -> choices(link, stack).getFirst().hook().isXdp())
         .map(Link::index)
         .collect(Collectors.toSet());
   }
 
-  private Stream<Link> suitable(LinkStack stack) {
-    return stack.links().stream().filter(link -> unsuitable(link, stack) == null);
+  private Stream<Link> eligibleDevices(InterfaceTopology stack) {
+    return stack.links().stream().filter(link -> skipReason(link, stack) == null);
   }
 }

@@ -3,8 +3,8 @@ package dev.sluice.plane.xdp.attach;
 import dev.sluice.linux.bpf.BpfException;
 import dev.sluice.linux.bpf.BpfFs;
 import dev.sluice.lvs.PlaneException;
-import dev.sluice.plane.xdp.maps.OldPlane;
 import dev.sluice.plane.xdp.maps.PlaneMaps;
+import dev.sluice.plane.xdp.maps.ReplacedPlaneReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -12,8 +12,14 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The directory of a plane's pins below {@code /sys/fs/bpf/sluice/}, named by network namespace and
- * instance. Pinned objects go on forwarding when the process dies.
+ * The directory in which a plane pins its BPF maps, programs and links. A <em>plane</em> is one
+ * loaded set of the BPF programs that forward packets, together with their maps. Pinned objects
+ * stay in the kernel, and keep forwarding, when the process dies.
+ *
+ * <p>The directory is below {@code /sys/fs/bpf/sluice/}. Its name consists of the network
+ * namespace's inode number and the instance name, so that several daemons on one host do not
+ * interfere. {@code XdpPlane} opens the directory and closes it with the plane. All methods do
+ * their I/O on the caller's thread.
  */
 public final class PinDirectory implements AutoCloseable {
   private static final Path ROOT = BpfFs.ROOT.resolve("sluice");
@@ -26,15 +32,15 @@ public final class PinDirectory implements AutoCloseable {
     this.path = path;
   }
 
-  /** Tests: a plane that is pinned nowhere. */
+  /** Returns a placeholder for a plane that pins nothing, as in tests. */
   public static PinDirectory none() {
     return new PinDirectory(null, ROOT);
   }
 
   /**
-   * Makes it where it is missing.
+   * Opens the directory of an instance, and creates it if it is missing.
    *
-   * @throws PlaneException when the kernel has no bpffs for it
+   * @throws PlaneException if the directory cannot be created in the BPF file system (bpffs)
    */
   public static PinDirectory open(String instance) {
     Path path = path(instance);
@@ -43,7 +49,7 @@ public final class PinDirectory implements AutoCloseable {
       fs.makeDirectories(path);
       return new PinDirectory(fs, path);
     } catch (UncheckedIOException e) {
-      // Somebody may have unmounted an empty bpffs in this moment: then the next one is ours.
+      // Another process may just have unmounted an empty bpffs. Retry once, with a new mount.
       fs.close();
     }
     fs = BpfFs.open();
@@ -56,25 +62,29 @@ public final class PinDirectory implements AutoCloseable {
     }
   }
 
-  /** Whether a plane forwards there whose daemon was killed, of this version or another. */
-  public static boolean isLeftBehind(String instance) {
+  /**
+   * Returns whether the plane of a killed daemon, of any version, is still forwarding for this
+   * instance: its programs must be attached to a device, and its tables must be readable.
+   */
+  public static boolean hasOrphanedPlane(String instance) {
     Path path = path(instance);
     try (BpfFs fs = BpfFs.open()) {
       return !fs.list(path).isEmpty()
-          && Attachments.isAttached(fs, path)
-          && OldPlane.isReadable(fs, path);
+          && AttachmentManager.isAttached(fs, path)
+          && ReplacedPlaneReader.isReadable(fs, path);
     } catch (BpfException | UncheckedIOException e) {
       return false;
     }
   }
 
   /**
-   * Whether a plane's objects are found there. Those of one that runs are not after somebody has
-   * mounted another bpffs over its own.
+   * Opens the directory of an instance only to call {@link #hasPinnedMaps}, and returns the result.
+   * The maps of a running plane are not found if another bpffs has been mounted over the one that
+   * has its pins.
    */
-  public static boolean holdsPlane(String instance) {
+  public static boolean containsPlane(String instance) {
     try (PinDirectory directory = open(instance)) {
-      boolean used = directory.isUsed();
+      boolean used = directory.hasPinnedMaps();
       if (!used) {
         directory.removeIfEmpty();
       }
@@ -95,7 +105,7 @@ public final class PinDirectory implements AutoCloseable {
     }
   }
 
-  /** Null: nothing is pinned. */
+  /** Returns the BPF file system, or null if this plane pins nothing. */
   public @Nullable BpfFs fs() {
     return fs;
   }
@@ -104,19 +114,22 @@ public final class PinDirectory implements AutoCloseable {
     return path;
   }
 
-  /** Whether a plane is pinned there. */
-  public boolean isUsed() {
+  /**
+   * Returns whether a plane's maps are pinned in this directory, whether or not its programs are
+   * attached.
+   */
+  public boolean hasPinnedMaps() {
     return fs != null && !PlaneMaps.pins(fs, path).isEmpty();
   }
 
-  /** Removes the pins, so that the plane forwards no longer than its daemon. */
+  /** Removes the pins of the maps and programs, so that they do not outlive the daemon. */
   public void unpin() {
     if (fs != null) {
       PlaneMaps.unpin(fs, path);
     }
   }
 
-  /** Unpins everything, and removes what directories are then empty. */
+  /** Removes the pins of the maps and programs, and then the directories that have become empty. */
   public void remove() {
     unpin();
     removeIfEmpty();

@@ -2,7 +2,7 @@ package dev.sluice.plane.xdp.flood;
 
 import dev.sluice.lvs.PlaneEvent;
 import dev.sluice.plane.xdp.layout.ServiceRecords;
-import dev.sluice.plane.xdp.service.Service;
+import dev.sluice.plane.xdp.service.PlaneService;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
@@ -10,74 +10,84 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code syn_proxy auto}: switches by the handshakes that stay half open. Runs once a second.
+ * Turns the SYN proxy of services with {@code syn_proxy auto} on and off, by the rate of handshakes
+ * that stay half open. The BPF programs count SYNs minus completed handshakes. This class samples
+ * that counter once per second, on the thread that owns the plane, and reports each switch as an
+ * event.
  *
  * <pre>
- * off -> on   more than the service's rate since the last look
- * on  -> off  at most half of it for a minute
+ *   off -> on    the rate since the last sample exceeds the service's threshold
+ *   on  -> off   the rate has been at most half of the threshold for a minute
  * </pre>
  */
 public final class SynProxySwitch {
-  private static final int CALM_SECONDS = 60;
+  private static final int QUIET_SECONDS = 60;
 
   /**
-   * A service at the last look.
+   * The state of a service at the last sample.
    *
-   * @param at jiffies
-   * @param flooded jiffies: when there were more than half of its rate, or it was first seen
+   * @param halfOpen the service's counter of SYNs minus completed handshakes
+   * @param sampledAt the time of the sample, in jiffies
+   * @param lastFloodedAt the time, in jiffies, at which the rate last exceeded half of the
+   *     threshold, or else the time of the service's first sample
    */
-  private record Look(int halfOpen, int at, int flooded) {}
+  private record Sample(int halfOpen, int sampledAt, int lastFloodedAt) {}
 
   private final ServiceRecords records;
-  private Map<Service, Look> looks = Map.of();
+  private Map<PlaneService, Sample> samples = Map.of();
   private Consumer<PlaneEvent> listener = _ -> {};
 
   public SynProxySwitch(ServiceRecords records) {
     this.records = records;
   }
 
-  public void listener(Consumer<PlaneEvent> next) {
-    listener = next;
-  }
-
-  /** Also where it is always on; false: no such service. */
-  public boolean isOn(@Nullable Service service) {
-    return service != null && !service.removed && records.isProxying(service.number);
+  public void listener(Consumer<PlaneEvent> newListener) {
+    listener = newListener;
   }
 
   /**
-   * Looks at all services.
-   *
-   * @param now jiffies
+   * Returns whether the service's SYN proxy is on, automatically or permanently. Returns false if
+   * the service is null or removed.
    */
-  public void tick(Collection<Service> all, int now, int jiffiesPerSecond) {
-    Map<Service, Look> next = new HashMap<>();
-    for (Service service : all) {
-      if (!service.removed && service.features.synProxy().above() > 0) {
-        Look before = looks.get(service);
-        next.put(
-            service,
-            before == null
-                ? new Look(records.halfOpen(service.number), now, now)
-                : look(service, before, now, jiffiesPerSecond));
-      }
-    }
-    looks = next;
+  public boolean isOn(@Nullable PlaneService service) {
+    return service != null && !service.removed && records.isProxying(service.index);
   }
 
-  private Look look(Service service, Look before, int now, int jiffiesPerSecond) {
-    int halfOpen = records.halfOpen(service.number);
-    // Of a look that comes early, a few handshakes under way would make a high rate.
-    int jiffies = Math.max(now - before.at, jiffiesPerSecond);
-    long rate = Math.max(0, (long) (halfOpen - before.halfOpen) * jiffiesPerSecond / jiffies);
-    int above = service.features.synProxy().above();
-    int flooded = 2 * rate > above ? now : before.flooded;
-    boolean was = records.isProxying(service.number);
-    boolean on = was ? now - flooded < CALM_SECONDS * jiffiesPerSecond : rate > above;
-    if (on != was) {
-      records.proxying(service.number, on);
+  /**
+   * Samples all services with an automatic SYN proxy, and switches those whose rate requires it.
+   *
+   * @param now the current time in jiffies
+   */
+  public void tick(Collection<PlaneService> services, int now, int jiffiesPerSecond) {
+    Map<PlaneService, Sample> newSamples = new HashMap<>();
+    for (PlaneService service : services) {
+      if (!service.removed && service.features.synProxy().above() > 0) {
+        Sample previous = samples.get(service);
+        newSamples.put(
+            service,
+            previous == null
+                ? new Sample(records.halfOpenCounter(service.index), now, now)
+                : evaluate(service, previous, now, jiffiesPerSecond));
+      }
+    }
+    samples = newSamples;
+  }
+
+  private Sample evaluate(PlaneService service, Sample previous, int now, int jiffiesPerSecond) {
+    int halfOpen = records.halfOpenCounter(service.index);
+    // Divide by at least one second. If a sample comes early, a few handshakes in progress would
+    // otherwise yield a high rate.
+    int elapsedJiffies = Math.max(now - previous.sampledAt, jiffiesPerSecond);
+    long rate =
+        Math.max(0, (long) (halfOpen - previous.halfOpen) * jiffiesPerSecond / elapsedJiffies);
+    int threshold = service.features.synProxy().above();
+    int lastFloodedAt = 2 * rate > threshold ? now : previous.lastFloodedAt;
+    boolean wasOn = records.isProxying(service.index);
+    boolean on = wasOn ? now - lastFloodedAt < QUIET_SECONDS * jiffiesPerSecond : rate > threshold;
+    if (on != wasOn) {
+      records.setProxying(service.index, on);
       listener.accept(new PlaneEvent.SynProxySwitched(service.key, on, rate));
     }
-    return new Look(halfOpen, now, flooded);
+    return new Sample(halfOpen, now, lastFloodedAt);
   }
 }

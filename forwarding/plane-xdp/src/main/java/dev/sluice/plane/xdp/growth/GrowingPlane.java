@@ -2,18 +2,18 @@ package dev.sluice.plane.xdp.growth;
 
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Diagnosis;
-import dev.sluice.lvs.Attempts;
+import dev.sluice.lvs.ConnectionAttempts;
+import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.LoggedConnection;
-import dev.sluice.lvs.Plane;
+import dev.sluice.lvs.PacketTraceBatch;
 import dev.sluice.lvs.PlaneEvent;
 import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.PlaneWarning;
-import dev.sluice.lvs.ServerChoice;
+import dev.sluice.lvs.PredictedServerChoice;
 import dev.sluice.lvs.ServiceTable;
-import dev.sluice.lvs.Trace;
 import dev.sluice.lvs.connection.ConnectionStore;
-import dev.sluice.lvs.connection.Recording;
+import dev.sluice.lvs.connection.PlaneSyncSettings;
 import dev.sluice.plane.xdp.XdpPlane;
 import dev.sluice.plane.xdp.options.PlaneSize;
 import java.net.InetAddress;
@@ -28,114 +28,135 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A plane that starts with room for ordinary sites. When that becomes too little, a larger plane
- * takes its place and all its contents, as that of a new version would.
+ * The eBPF plane as the daemon uses it: a wrapper that starts with an {@link XdpPlane} sized for an
+ * ordinary site, and replaces it with a larger one when it runs out of capacity. BPF maps cannot be
+ * resized, so the successor gets new maps and a copy of all connections, in the same way as in an
+ * upgrade to a new version. All other methods delegate to the current plane.
  *
  * <pre>
- *   idle    -> loading   a table is half as full as it may be, or too small for the configuration
- *                        or for the processors
- *   loading -> idle      the larger plane forwards, or there is no memory for it
+ *   idle    -> loading   the connection table is half full, the services do not fit,
+ *                        or CPUs have been added
+ *   loading -> idle      the larger plane forwards, or the attempt has failed, for
+ *                        example for lack of memory; then none is made for ten minutes
  * </pre>
  *
- * Owned by one thread, but for {@link #awaitConnections}, pages of connections and the connection
- * log. Programs are loaded and connections are copied on other threads.
+ * <p>While loading, a background thread creates the successor and loads its programs, and another
+ * copies the connections. The owner thread then applies the service table to the successor, which
+ * attaches it, and closes the old plane.
+ *
+ * <p>{@link XdpPlaneFactory} creates this object, and one thread owns it (in the daemon, the core
+ * thread). Other threads may call {@link #awaitConnections}, and read pages of connections and the
+ * connection log.
  */
-final class GrowingPlane implements Plane {
+final class GrowingPlane implements DataPlane {
   private static final System.Logger LOG = System.getLogger(GrowingPlane.class.getName());
 
-  /** After a refusal. */
-  private static final long PATIENCE_NANOS = 600_000_000_000L;
+  /** How long to wait before the next attempt after a larger plane could not be set up. */
+  private static final long RETRY_BACKOFF_NANOS = 600_000_000_000L;
 
-  /** Added CPUs forward at once and only share their counters, so there is no hurry. */
-  private static final int CPU_POLL_TICKS = 30;
+  /**
+   * Added CPUs forward at once and merely share their counters, so they need not be detected
+   * quickly.
+   */
+  private static final int CPU_POLL_INTERVAL_TICKS = 30;
 
-  private final Maker maker;
+  private final SuccessorFactory factory;
   private final Executor owner;
   private volatile XdpPlane plane;
 
-  /** The larger plane while it takes over; packets may reach either. */
+  /**
+   * The larger plane while it takes over, and otherwise null. During that time, packets may reach
+   * either plane.
+   */
   private volatile @Nullable XdpPlane successor;
 
   private volatile boolean awaitsConnections;
-  private Sizing sizing;
+  private PlaneSizing sizing;
 
-  /** Whether the plane is as large as the configuration demands; finding out reads files. */
-  private boolean sized;
+  /**
+   * Whether the connection table is known to be as large as the configuration demands. The result
+   * is cached, because computing it reads files.
+   */
+  private boolean hasConfiguredSize;
 
   private ServiceTable table = ServiceTable.empty();
   private Consumer<PlaneEvent> listener = _ -> {};
-  private @Nullable NetworkWatch watch;
+  private @Nullable PlaneFdWatcher watcher;
   private boolean loading;
   private int ticks;
 
-  /** Whether a table waits for the plane that is being loaded. */
+  /** Whether a service table did not fit, and waits for the plane that is being loaded. */
   private volatile boolean outgrown;
 
-  private boolean refused;
-  private long refusedAtNanos;
+  private boolean growthFailed;
+  private long failedAtNanos;
   private volatile boolean closed;
 
-  /** Held while a page or the log is read, so that its plane stays open. */
-  private final ReentrantLock reading = new ReentrantLock(true);
+  /**
+   * Held while a page of connections or the connection log is read, so that the plane is not closed
+   * meanwhile.
+   */
+  private final ReentrantLock readLock = new ReentrantLock(true);
 
-  /** Makes larger planes. */
+  /** Creates the larger planes. */
   @FunctionalInterface
-  interface Maker {
+  interface SuccessorFactory {
     /**
-     * Opens one.
+     * Opens a plane of the given size.
      *
-     * @throws PlaneException when this machine cannot carry it
+     * @throws PlaneException if this host cannot run such a plane
      */
-    XdpPlane make(Sizing sizing, PlaneSize size);
+    XdpPlane create(PlaneSizing sizing, PlaneSize size);
   }
 
-  GrowingPlane(XdpPlane first, Sizing sizing, Maker maker, Executor owner) {
+  GrowingPlane(XdpPlane first, PlaneSizing sizing, SuccessorFactory factory, Executor owner) {
     this.plane = first;
     this.sizing = sizing;
-    this.maker = maker;
+    this.factory = factory;
     this.owner = owner;
     first.sweepInBackground();
   }
 
   @Override
   public void configure(PlaneSpec spec) {
-    Sizing next = Sizing.of(spec);
-    if (!next.isReachableFrom(sizing)) {
+    PlaneSizing nextSizing = PlaneSizing.of(spec);
+    if (!nextSizing.hasSameFixedSettings(sizing)) {
       LOG.log(
           System.Logger.Level.WARNING,
           "lvs_settings: ipvs_order and udp_is_inactive take effect when the daemon restarts");
     }
-    sizing = next.within(sizing);
-    sized = false;
+    sizing = nextSizing.withFixedSettingsOf(sizing);
+    hasConfiguredSize = false;
     plane.configure(spec);
   }
 
   @Override
-  public void firewall(Translation translation) {
+  public void firewall(FirewallNat translation) {
     plane.firewall(translation);
   }
 
   @Override
-  public void listen(Consumer<PlaneEvent> to) {
-    listener = to;
-    follow(plane);
+  public void setListener(Consumer<PlaneEvent> newListener) {
+    listener = newListener;
+    startWatching(plane);
   }
 
-  private void follow(XdpPlane next) {
-    next.listen(listener);
-    watch = NetworkWatch.start(next, owner, () -> listener.accept(new PlaneEvent.NetworkChanged()));
+  private void startWatching(XdpPlane target) {
+    target.setListener(listener);
+    watcher =
+        PlaneFdWatcher.start(target, owner, () -> listener.accept(new PlaneEvent.NetworkChanged()));
   }
 
   @Override
   public ApplyResult apply(ServiceTable desired) {
     table = desired;
     ApplyResult result = plane.apply(desired);
-    if (!plane.outgrown()) {
+    if (!plane.isOutgrown()) {
       return result;
     }
-    PlaneSize now = plane.size();
-    PlaneSize next = Growth.forTable(now, desired, sizing.most());
-    if (!grow(next)) {
+    PlaneSize currentSize = plane.size();
+    PlaneSize nextSize = GrowthPolicy.forTable(currentSize, desired, sizing.maxSize());
+    if (!growTo(nextSize)) {
       return result;
     }
     outgrown = true;
@@ -144,19 +165,19 @@ final class GrowingPlane implements Plane {
         result.servicesChanged(),
         result.servicesRemoved(),
         result.leftOut().stream()
-            .map(left -> new LeftOut(left.service(), left.reals(), LeftOut.GROWING, true))
+            .map(leftOut -> new LeftOut(leftOut.service(), leftOut.reals(), LeftOut.GROWING, true))
             .toList());
   }
 
   @Override
-  public void inherit(Supplier<ServiceTable> expected) {
-    plane.inherit(expected);
+  public void inheritConnections(Supplier<ServiceTable> expected) {
+    plane.inheritConnections(expected);
   }
 
   @Override
-  public boolean reserve(PlaneSpec spec) {
-    return !grow(Growth.forSpec(plane.size(), spec, Sizing.of(spec).least()))
-        && plane.reserve(spec);
+  public boolean reserveCapacity(PlaneSpec spec) {
+    return !growTo(GrowthPolicy.forSpec(plane.size(), spec, PlaneSizing.of(spec).minSize()))
+        && plane.reserveCapacity(spec);
   }
 
   @Override
@@ -164,44 +185,50 @@ final class GrowingPlane implements Plane {
     return outgrown;
   }
 
-  /** Whether a larger plane is needed and on its way; perhaps one that was begun for less. */
-  private boolean grow(PlaneSize next) {
-    if (next.equals(plane.size())) {
+  /**
+   * Starts to replace the plane if it does not have this size, and returns whether a larger plane
+   * is on its way. That plane may have been started earlier, for a smaller size.
+   */
+  private boolean growTo(PlaneSize nextSize) {
+    if (nextSize.equals(plane.size())) {
       return false;
     }
-    replace(next);
+    startReplacement(nextSize);
     return loading;
   }
 
   @Override
   public void tick() {
     plane.tick();
-    PlaneSize now = plane.size();
-    // The table of local ports has as many slots as the plane has connections, and grows with it.
-    long entries = Math.max(plane.entries(), plane.pollPortsCrowded() ? now.connections() : 0);
-    PlaneSize next =
-        sized && !Growth.isCrowded(now.connections(), entries)
-            ? now
-            : Growth.forConnections(now, entries, sizing.least(), sizing.most());
-    sized = next.equals(now);
-    if (!next.equals(now) || (++ticks % CPU_POLL_TICKS == 0 && plane.lacksProcessors())) {
-      replace(next);
+    PlaneSize currentSize = plane.size();
+    // The table of local ports has one slot per connection and grows with the connection table, so
+    // a full port table counts as a full connection table.
+    long entries =
+        Math.max(plane.entries(), plane.pollPortTableFull() ? currentSize.connections() : 0);
+    PlaneSize nextSize =
+        hasConfiguredSize && !GrowthPolicy.isOverHalfFull(currentSize.connections(), entries)
+            ? currentSize
+            : GrowthPolicy.forConnections(currentSize, entries, sizing.minSize(), sizing.maxSize());
+    hasConfiguredSize = nextSize.equals(currentSize);
+    if (!nextSize.equals(currentSize)
+        || (++ticks % CPU_POLL_INTERVAL_TICKS == 0 && plane.hasUnprovisionedCpus())) {
+      startReplacement(nextSize);
     }
   }
 
-  private void replace(PlaneSize next) {
-    if (loading || isPatient()) {
+  private void startReplacement(PlaneSize nextSize) {
+    if (loading || isBackingOff()) {
       return;
     }
     loading = true;
-    Sizing wanted = sizing;
+    PlaneSizing wanted = sizing;
     inBackground(() -> {
-      XdpPlane made = null;
+      XdpPlane created = null;
       try {
-        made = make(wanted, next);
+        created = createSuccessor(wanted, nextSize);
       } finally {
-        XdpPlane larger = made;
-        owner.execute(() -> fill(larger));
+        XdpPlane larger = created;
+        owner.execute(() -> copyConnections(larger));
       }
     });
   }
@@ -210,33 +237,37 @@ final class GrowingPlane implements Plane {
     Thread _ = Thread.ofPlatform().name("sluice-plane").daemon().start(work);
   }
 
-  /** Has the connections copied to a larger plane, which then takes over. */
-  private void fill(@Nullable XdpPlane larger) {
+  /**
+   * Copies the connections to the larger plane on a background thread, after which that plane takes
+   * over. The argument is null if the plane could not be created.
+   */
+  private void copyConnections(@Nullable XdpPlane larger) {
     if (larger == null) {
-      refuse();
+      startBackoff();
       endLoading();
     } else if (closed) {
-      filled(larger, null);
+      onConnectionsCopied(larger, null);
     } else {
       try {
         var _ =
             CompletableFuture.runAsync(
                     larger.prepareToReplace(plane, table), GrowingPlane::inBackground)
-                .whenComplete((_, failure) -> owner.execute(() -> filled(larger, failure)));
+                .whenComplete(
+                    (_, failure) -> owner.execute(() -> onConnectionsCopied(larger, failure)));
       } catch (RuntimeException e) {
-        filled(larger, e);
+        onConnectionsCopied(larger, e);
       }
     }
   }
 
-  private void filled(XdpPlane larger, @Nullable Throwable failure) {
+  private void onConnectionsCopied(XdpPlane larger, @Nullable Throwable failure) {
     try {
       if (closed) {
         larger.close();
       } else if (failure != null) {
         abandon(larger, failure);
       } else {
-        exchange(larger);
+        switchTo(larger);
       }
     } finally {
       endLoading();
@@ -252,25 +283,29 @@ final class GrowingPlane implements Plane {
   }
 
   private void abandon(XdpPlane larger, Throwable failure) {
-    tell(failure);
-    refuse();
+    logFailure(failure);
+    startBackoff();
     larger.close();
     plane.resumeSweeps();
   }
 
-  private boolean isPatient() {
-    return refused && System.nanoTime() - refusedAtNanos < PATIENCE_NANOS;
+  private boolean isBackingOff() {
+    return growthFailed && System.nanoTime() - failedAtNanos < RETRY_BACKOFF_NANOS;
   }
 
-  /** A larger plane; null: there is none. Any thread may make it. */
-  private @Nullable XdpPlane make(Sizing of, PlaneSize size) {
+  /**
+   * Creates a larger plane and loads its programs, or returns null if that fails. May run on any
+   * thread.
+   */
+  private @Nullable XdpPlane createSuccessor(PlaneSizing wantedSizing, PlaneSize size) {
     XdpPlane larger = null;
     try {
-      larger = maker.make(of, size);
-      larger.loadProgramsLike(plane); // else the owner would wait for the verifier
+      larger = factory.create(wantedSizing, size);
+      // Load the programs here, so that the owner thread does not have to wait for the verifier.
+      larger.loadSameProgramsAs(plane);
       return larger;
     } catch (RuntimeException e) {
-      tell(e);
+      logFailure(e);
       if (larger != null) {
         larger.close();
       }
@@ -278,71 +313,74 @@ final class GrowingPlane implements Plane {
     }
   }
 
-  private static void tell(Throwable refusal) {
+  private static void logFailure(Throwable failure) {
     LOG.log(
         System.Logger.Level.WARNING,
         "the tables of the forwarding plane could not be enlarged: {0}",
-        refusal.getMessage());
+        failure.getMessage());
   }
 
-  private void refuse() {
-    refused = true;
-    refusedAtNanos = System.nanoTime();
+  private void startBackoff() {
+    growthFailed = true;
+    failedAtNanos = System.nanoTime();
   }
 
-  /** Lets a larger plane forward in place of the one that runs, with all that it holds. */
-  private void exchange(XdpPlane larger) {
-    XdpPlane before = plane;
-    if (!larger.size().covers(before.size())) {
+  /**
+   * Makes the larger plane forward in place of the current one, with the same configuration,
+   * services and counts, and closes the current one. If that fails, the current plane stays.
+   */
+  private void switchTo(XdpPlane larger) {
+    XdpPlane previous = plane;
+    if (!larger.size().covers(previous.size())) {
       abandon(larger, new PlaneException("the new one has less room"));
       return;
     }
-    before.pauseSweeps();
+    previous.pauseSweeps();
     larger.sweepInBackground();
     successor = larger;
-    publishAwaiting();
+    propagateAwaitFlag();
     try {
-      larger.configureLike(before);
+      larger.copyConfigurationFrom(previous);
       var _ = larger.apply(table);
     } catch (RuntimeException e) {
       successor = null;
       abandon(larger, e);
       return;
     }
-    unwatch();
-    larger.takeCountsOf(before);
+    stopWatching();
+    larger.takeUnreportedCountsFrom(previous);
     plane = larger;
     successor = null;
-    betweenPages(before::close);
-    follow(larger);
+    withReadLock(previous::close);
+    startWatching(larger);
   }
 
-  private void betweenPages(Runnable closing) {
-    reading.lock();
+  private void withReadLock(Runnable closing) {
+    readLock.lock();
     try {
       closing.run();
     } finally {
-      reading.unlock();
+      readLock.unlock();
     }
   }
 
-  private void unwatch() {
-    NetworkWatch running = watch;
+  private void stopWatching() {
+    PlaneFdWatcher running = watcher;
     if (running != null) {
       running.close();
-      watch = null;
+      watcher = null;
     }
   }
 
   @Override
-  public List<Unsupported> unsupported(ServiceTable desired) {
-    return plane.unsupported(desired);
+  public List<Unsupported> unsupportedServices(ServiceTable desired) {
+    return plane.unsupportedServices(desired);
   }
 
   @Override
-  public Map<ServiceTable.RealKey, Diagnosis> unusable(
+  public Map<ServiceTable.RealKey, Diagnosis> unusableServers(
       VirtualServer.Key service, List<ServiceTable.Real> reals) {
-    return plane.unusable(service, reals);
+    return plane.unusableServers(service, reals);
   }
 
   @Override
@@ -376,7 +414,7 @@ final class GrowingPlane implements Plane {
   }
 
   @Override
-  public Map<VirtualServer.Key, Attempts> attempts() {
+  public Map<VirtualServer.Key, ConnectionAttempts> attempts() {
     return plane.attempts();
   }
 
@@ -391,14 +429,14 @@ final class GrowingPlane implements Plane {
   }
 
   @Override
-  public void record(Recording recording) {
-    plane.record(recording);
+  public void configureSyncRecords(PlaneSyncSettings recording) {
+    plane.configureSyncRecords(recording);
   }
 
   @Override
   public void awaitConnections(boolean awaited) {
     awaitsConnections = awaited;
-    publishAwaiting();
+    propagateAwaitFlag();
   }
 
   @Override
@@ -406,12 +444,17 @@ final class GrowingPlane implements Plane {
     plane.virtualMacOverdueAt(nanos, holdResets);
   }
 
-  /** Without a lock: whoever may have overwritten a newer value writes again. */
-  private void publishAwaiting() {
+  /**
+   * Passes the flag of {@link #awaitConnections} to the current plane and to its successor. No lock
+   * is taken: a thread that may have overwritten a newer value notices that, and writes again.
+   */
+  private void propagateAwaitFlag() {
     boolean written;
     do {
       written = awaitsConnections;
-      XdpPlane next = successor; // first, as it is cleared after it has become the plane
+      // Read the successor before the plane: that field is cleared only after the successor has
+      // become the plane.
+      XdpPlane next = successor;
       if (next != null) {
         next.awaitConnections(written);
       }
@@ -461,21 +504,21 @@ final class GrowingPlane implements Plane {
 
   @Override
   public Page connections(long from, boolean templates) {
-    reading.lock();
+    readLock.lock();
     try {
       return closed ? new Page(List.of(), -1) : plane.connections(from, templates);
     } finally {
-      reading.unlock();
+      readLock.unlock();
     }
   }
 
   @Override
-  public List<LoggedConnection> takeLoggedConnections(int most) {
-    reading.lock();
+  public List<LoggedConnection> takeLoggedConnections(int maxCount) {
+    readLock.lock();
     try {
-      return closed ? List.of() : plane.takeLoggedConnections(most);
+      return closed ? List.of() : plane.takeLoggedConnections(maxCount);
     } finally {
-      reading.unlock();
+      readLock.unlock();
     }
   }
 
@@ -485,13 +528,13 @@ final class GrowingPlane implements Plane {
   }
 
   @Override
-  public Trace trace(Trace.Filter filter, int after) {
+  public PacketTraceBatch trace(PacketTraceBatch.Filter filter, int after) {
     return plane.trace(filter, after);
   }
 
   @Override
-  public ServerChoice choice(ServerChoice.Packet packet) {
-    return plane.choice(packet);
+  public PredictedServerChoice predictServer(PredictedServerChoice.Packet packet) {
+    return plane.predictServer(packet);
   }
 
   @Override
@@ -500,21 +543,21 @@ final class GrowingPlane implements Plane {
   }
 
   @Override
-  public Status placement() {
-    return plane.placement();
+  public Status attachmentStatus() {
+    return plane.attachmentStatus();
   }
 
   @Override
   public void remove() {
     closed = true;
-    unwatch();
-    betweenPages(plane::remove);
+    stopWatching();
+    withReadLock(plane::remove);
   }
 
   @Override
   public void close() {
     closed = true;
-    unwatch();
-    betweenPages(plane::close);
+    stopWatching();
+    withReadLock(plane::close);
   }
 }

@@ -3,14 +3,14 @@ package dev.sluice.plane.xdp.growth;
 import dev.sluice.linux.AvailableMemory;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.bpf.BpfException;
-import dev.sluice.lvs.Plane;
+import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.PlaneFactory;
 import dev.sluice.lvs.PlaneSpec;
-import dev.sluice.plane.xdp.Remains;
+import dev.sluice.plane.xdp.OrphanedPlane;
 import dev.sluice.plane.xdp.XdpPlane;
-import dev.sluice.plane.xdp.maps.StartRefusal;
-import dev.sluice.plane.xdp.options.Options;
+import dev.sluice.plane.xdp.maps.StartFailureAnalyzer;
+import dev.sluice.plane.xdp.options.PlaneOptions;
 import dev.sluice.plane.xdp.options.PlaneSize;
 import dev.sluice.plane.xdp.options.XdpMode;
 import java.nio.file.Path;
@@ -19,83 +19,100 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 
-/** Makes eBPF planes that grow with what they hold. */
+/**
+ * Creates the eBPF data plane for the daemon. Each plane is a {@link GrowingPlane}, which starts
+ * small and is replaced by a larger one when it fills up.
+ *
+ * <p>The daemon also uses the factory when it chooses between eBPF and IPVS: to test whether this
+ * kernel accepts the programs, and to remove what a killed daemon has left. The factory has no
+ * mutable state, and its methods block the calling thread.
+ */
 public final class XdpPlaneFactory implements PlaneFactory {
-  private final Options plain;
+  private final PlaneOptions baseOptions;
 
   /**
-   * Makes none yet.
+   * Creates the factory. Nothing is loaded yet.
    *
-   * @param runtimeDir tells planes of one network namespace apart
-   * @param mode {@code auto}, {@code native}, {@code generic} or {@code tc}
+   * @param runtimeDir the daemon's runtime directory, which distinguishes several planes in one
+   *     network namespace
+   * @param mode the hook to use: {@code auto}, {@code native}, {@code generic} or {@code tc}
    */
   public XdpPlaneFactory(Path runtimeDir, String mode) {
-    plain = Options.of(runtimeDir, XdpMode.valueOf(mode.toUpperCase(Locale.ROOT)), List.of());
+    baseOptions =
+        PlaneOptions.of(runtimeDir, XdpMode.valueOf(mode.toUpperCase(Locale.ROOT)), List.of());
   }
 
   @Override
-  public Plane open(PlaneSpec spec, Executor owner) {
-    Sizing sizing = Sizing.of(spec);
-    XdpPlane first = XdpPlane.open(sizing.over(plain, sizing.least()), spec);
-    return new GrowingPlane(first, sizing, this::larger, owner);
+  public DataPlane open(PlaneSpec spec, Executor owner) {
+    PlaneSizing sizing = PlaneSizing.of(spec);
+    XdpPlane first = XdpPlane.open(sizing.toOptions(baseOptions, sizing.minSize()), spec);
+    return new GrowingPlane(first, sizing, this::openLarger, owner);
   }
 
   @Override
-  public boolean isLeftBehind() {
-    return XdpPlane.isLeftBehind(plain);
-  }
-
-  /** Why this process can never have such a plane, in a few words; empty: it may. */
-  public static Optional<String> lacking() {
-    return XdpPlane.lacking();
-  }
-
-  /** Whether {@link #open} has failed because this kernel does not take the programs. */
-  public static boolean isRefusal(PlaneException failure) {
-    return StartRefusal.isOfPrograms(failure.getCause()) && lacking().isEmpty();
+  public boolean hasLeftoverPlane() {
+    return XdpPlane.isLeftBehind(baseOptions);
   }
 
   /**
-   * Loads the programs of a first plane, with the smallest tables, and drops them. That may take
-   * seconds.
+   * Returns a short reason why this process can never run an eBPF plane, or empty if it may be able
+   * to.
+   */
+  public static Optional<String> unavailableReason() {
+    return XdpPlane.unavailableReason();
+  }
+
+  /** Returns whether {@link #open} has failed because this kernel rejects the BPF programs. */
+  public static boolean isProgramRejection(PlaneException failure) {
+    return StartFailureAnalyzer.isProgramRejection(failure.getCause())
+        && unavailableReason().isEmpty();
+  }
+
+  /**
+   * Tests the kernel by loading the programs of a new plane, with the smallest tables, and closing
+   * them again. That may take seconds.
    *
-   * @return false: this kernel refuses them
-   * @throws PlaneException when the attempt shows nothing, for lack of memory or libbpf
+   * @return false if this kernel rejects the programs
+   * @throws PlaneException if the test is inconclusive, for lack of memory or of libbpf
    */
   public boolean tryPrograms(PlaneSpec spec) {
-    Sizing sizing = Sizing.of(PlaneSpec.NONE);
+    PlaneSizing sizing = PlaneSizing.of(PlaneSpec.NONE);
     try {
-      XdpPlane.tryPrograms(sizing.over(plain, sizing.least()).withIpv6(spec.ipv6()), spec);
+      XdpPlane.tryPrograms(
+          sizing.toOptions(baseOptions, sizing.minSize()).withIpv6(spec.ipv6()), spec);
       return true;
     } catch (BpfException | SyscallException | UnsatisfiedLinkError e) {
-      if (StartRefusal.isOfPrograms(e)) {
+      if (StartFailureAnalyzer.isProgramRejection(e)) {
         return false;
       }
       throw new PlaneException(String.valueOf(e.getMessage()).lines().findFirst().orElse(""), e);
     }
   }
 
-  /** Whether a killed daemon has left anything, even if it could not be taken over. */
-  public boolean hasRemains() {
-    return Remains.exist(plain);
+  /**
+   * Returns whether a killed daemon has left any pinned objects, even if they cannot be adopted.
+   */
+  public boolean hasOrphanedPlane() {
+    return OrphanedPlane.exists(baseOptions);
   }
 
-  /** Removes what a killed daemon has left; its connections are forgotten. */
+  /** Removes the plane that a killed daemon has left. Its connections are lost. */
   public void removeLeftBehind() {
-    Remains.remove(plain);
+    OrphanedPlane.remove(baseOptions);
   }
 
-  private XdpPlane larger(Sizing sizing, PlaneSize size) {
-    Options options = sizing.over(plain, size);
-    long needed = XdpPlane.bytes(options);
-    long there = AvailableMemory.bytes();
-    if (needed > there / 2) {
+  private XdpPlane openLarger(PlaneSizing sizing, PlaneSize size) {
+    PlaneOptions options = sizing.toOptions(baseOptions, size);
+    long needed = XdpPlane.memoryBytes(options);
+    long available = AvailableMemory.bytes();
+    if (needed > available / 2) {
       throw new PlaneException(
           "its tables take %,d MB, and this machine or container has %,d MB of memory left"
-              .formatted(needed >> 20, there >> 20));
+              .formatted(needed >> 20, available >> 20));
     }
     if (!XdpPlane.isReplaceable(options)) {
-      // A new one would stand behind it, and nothing that is changed would reach the packets.
+      // Without the pins, the new plane could not replace the old programs. It would be attached
+      // behind them, and no change would reach the packets.
       throw new PlaneException(
           "its files in /sys/fs/bpf cannot be found. If another bpffs was mounted over them,"
               + " 'umount /sys/fs/bpf' brings them back");

@@ -11,46 +11,50 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * Reads and writes addresses as the programs have them: 16 bytes, of which an IPv4 address fills
- * the first four.
+ * Converts IP addresses to and from the form that they have in the BPF maps: 16 bytes, of which an
+ * IPv4 address fills the first four. The class also has the Java versions of the programs' address
+ * hashes, which must give exactly the same results as the C code.
  */
 public final class AddressBytes {
-  /** Secret odd factors of the client hashes. */
+  /**
+   * The plane's secret odd multipliers for hashing. {@code flow} is for a connection's key, and
+   * {@code first} and {@code second} are for the two halves of an IPv6 client address.
+   */
   public record Secrets(long flow, long first, long second) {
     public static Secrets of(MemorySegment config) {
       return of(config, Layout.Config.HASH_FACTOR);
     }
 
-    /** Reads the secrets at another offset. */
-    public static Secrets of(MemorySegment config, long at) {
+    /** Reads the secrets at the given offset, for a plane with another layout. */
+    public static Secrets of(MemorySegment config, long offset) {
       return new Secrets(
-          config.get(JAVA_LONG, at),
-          config.get(JAVA_LONG, at + Long.BYTES),
-          config.get(JAVA_LONG, at + 2 * Long.BYTES));
+          config.get(JAVA_LONG, offset),
+          config.get(JAVA_LONG, offset + Long.BYTES),
+          config.get(JAVA_LONG, offset + 2 * Long.BYTES));
     }
   }
 
   private AddressBytes() {}
 
-  /** As {@code FAMILY_IPV4} or {@code FAMILY_IPV6}. */
+  /** Returns {@code FAMILY_IPV4} or {@code FAMILY_IPV6}. */
   public static int family(InetAddress address) {
     return address instanceof Inet6Address ? Layout.FAMILY_IPV6 : Layout.FAMILY_IPV4;
   }
 
-  /** Fills the 16 bytes there. */
-  public static void write(MemorySegment at, long offset, InetAddress address) {
-    MemorySegment field = at.asSlice(offset, Layout.Address.SIZE).fill((byte) 0);
+  /** Writes an address into the 16 bytes at the offset, padded with zeros. */
+  public static void write(MemorySegment segment, long offset, InetAddress address) {
+    MemorySegment field = segment.asSlice(offset, Layout.Address.SIZE).fill((byte) 0);
     byte[] bytes = address.getAddress();
     MemorySegment.copy(bytes, 0, field, JAVA_BYTE, 0, bytes.length);
   }
 
-  public static InetAddress read(MemorySegment at, long offset, int family) {
+  public static InetAddress read(MemorySegment segment, long offset, int family) {
     byte[] bytes = new byte[family == Layout.FAMILY_IPV6 ? 16 : 4];
-    MemorySegment.copy(at, JAVA_BYTE, offset, bytes, 0, bytes.length);
+    MemorySegment.copy(segment, JAVA_BYTE, offset, bytes, 0, bytes.length);
     return of(bytes);
   }
 
-  /** An IPv4 address that lies in memory as this little-endian number. */
+  /** Returns the IPv4 address whose four bytes, read as a little-endian number, give this value. */
   public static InetAddress ofInt(int raw) {
     return of(ByteBuffer.allocate(4).order(ByteOrder.LITTLE_ENDIAN).putInt(raw).array());
   }
@@ -65,64 +69,77 @@ public final class AddressBytes {
     }
   }
 
-  /** The first 64 bits of an IPv6 address as a number; of IPv4 0. */
+  /** Returns the first 64 bits of an IPv6 address as a number, or 0 for an IPv4 address. */
   public static long high(byte[] address) {
     return address.length == 16 ? ByteBuffer.wrap(address).getLong() : 0;
   }
 
-  /** The last 64 bits of an IPv6 address as a number, or an IPv4 address as one. */
+  /** Returns the last 64 bits of an IPv6 address, or a whole IPv4 address, as a number. */
   public static long low(byte[] address) {
     return address.length == 16
         ? ByteBuffer.wrap(address, 8, 8).getLong()
         : Integer.toUnsignedLong(ByteBuffer.wrap(address).getInt());
   }
 
-  /** The address of these two numbers, of the same family as another one. */
-  public static InetAddress of(long high, long low, InetAddress family) {
-    return family instanceof Inet6Address
+  /**
+   * Builds an address from the results of {@link #high} and {@link #low}, with the family of the
+   * third argument.
+   */
+  public static InetAddress of(long high, long low, InetAddress sameFamilyAs) {
+    return sameFamilyAs instanceof Inet6Address
         ? of(ByteBuffer.allocate(16).putLong(high).putLong(low).array())
         : of(ByteBuffer.allocate(4).putInt((int) low).array());
   }
 
-  /** The address's words as little-endian numbers; IPv4 has one. */
-  private static ByteBuffer words(byte[] address) {
+  /**
+   * Wraps an address so that its words are read as little-endian numbers, as the BPF programs read
+   * them.
+   */
+  private static ByteBuffer littleEndian(byte[] address) {
     return ByteBuffer.wrap(address).order(ByteOrder.LITTLE_ENDIAN);
   }
 
-  /** An IPv6 address in the key of a service or server: {@code addr_hash} of endpoint.h. */
+  /**
+   * Returns the hash that represents an IPv6 address in the key of a service or server, like {@code
+   * addr_hash} of endpoint_lookup.h.
+   */
   public static int endpointHash(byte[] address) {
-    ByteBuffer words = words(address);
+    ByteBuffer words = littleEndian(address);
     long sum = words.getLong() * Layout.SECOND_HASH + words.getLong() * Layout.SERVICE_HASH;
     return (int) (sum >>> 32);
   }
 
-  /** An IPv6 client in the key of a connection: {@code flow_client_hash6} of flow.h. */
+  /**
+   * Returns the hash that represents an IPv6 client in the key of a connection, like {@code
+   * flow_client_hash6} of flow.h.
+   */
   public static int clientHash(byte[] address, Secrets secrets) {
-    ByteBuffer words = words(address);
+    ByteBuffer words = littleEndian(address);
     return clientHash(words.getLong(), words.getLong(), secrets);
   }
 
-  /** The hash of a client whose address is given in two halves, as in memory. */
+  /** Returns the hash of an IPv6 client whose address is given as two little-endian halves. */
   public static int clientHash(long first, long second, Secrets secrets) {
     return (int) ((first * secrets.first() + second * secrets.second()) >>> 32);
   }
 
   /**
-   * The hash that places a connection's key: {@code flow_hash} of flow.h.
+   * Returns the hash that selects the sets of the connection table for a connection's key, like
+   * {@code flow_hash} of flow.h.
    *
-   * @param endpoint the service's key
+   * @param endpoint the key of the connection's service
    */
   public static long flowHash(long key, long endpoint, Secrets secrets) {
     return (key & 0xffff_ffff_ffffL) * secrets.flow() + endpoint * Layout.SERVICE_HASH;
   }
 
-  /** An address with all but its first bits set to 0. */
+  /** Returns a copy of an address in which all but the first {@code bits} bits are 0. */
   public static byte[] prefix(byte[] address, int bits) {
-    byte[] kept = address.clone();
-    for (int i = 0; i < kept.length; i++) {
-      int here = Math.clamp(bits - i * 8L, 0, 8);
-      kept[i] = (byte) (kept[i] & 0xff00 >> here);
+    byte[] masked = address.clone();
+    for (int i = 0; i < masked.length; i++) {
+      int bitsInByte = Math.clamp(bits - i * 8L, 0, 8);
+      masked[i] = (byte) (masked[i] & 0xff00 >> bitsInByte);
     }
-    return kept;
+    return masked;
   }
 }

@@ -1,56 +1,64 @@
 package dev.sluice.plane.xdp.layout;
 
 import dev.sluice.linux.bpf.BpfMap;
-import dev.sluice.linux.bpf.MapType;
+import dev.sluice.linux.bpf.BpfMapType;
 
 /**
- * A map as the programs declare it.
+ * The declaration of a BPF map, as the C code has it. {@code Layout.MAPS} lists the shapes of all
+ * shared maps. They are used to create and pin the maps, and to check whether the pinned maps of a
+ * running plane can be adopted.
  *
- * @param pin the name of the map's file
- * @param valueSize bytes of a value; for a table, of an entry
- * @param table whether all entries are one value of the map; if the kernel takes no large values,
- *     each is a value
+ * @param pin the name under which the map is pinned
+ * @param valueSize the bytes of one value; for a table, the bytes of one entry
+ * @param table whether the map is a table, which stores all entries in a single value. If the
+ *     kernel does not accept large values, each entry is a value ({@link BpfTableFactory})
  */
 public record MapShape(
-    String name, String pin, MapType type, int keySize, int valueSize, int flags, boolean table) {
-  static MapShape of(String name, MapType type, int keySize, int valueSize, int flags) {
+    String name,
+    String pin,
+    BpfMapType type,
+    int keySize,
+    int valueSize,
+    int flags,
+    boolean table) {
+  static MapShape of(String name, BpfMapType type, int keySize, int valueSize, int flags) {
     return new MapShape(name, name, type, keySize, valueSize, flags, false);
   }
 
   static MapShape table(String name, int entryBytes) {
-    return new MapShape(name, name, MapType.ARRAY, 4, entryBytes, BpfMap.MMAPABLE, true);
+    return new MapShape(name, name, BpfMapType.ARRAY, 4, entryBytes, BpfMap.MMAPABLE, true);
   }
 
-  /** A global variable in a section of its own, {@code .data.NAME}. */
+  /** Returns the shape of a global variable that has its own ELF section, {@code .data.NAME}. */
   static MapShape variable(String section, int bytes) {
     String pin = section.substring(".data.".length());
-    return new MapShape(section, pin, MapType.ARRAY, 4, bytes, BpfMap.MMAPABLE, false);
+    return new MapShape(section, pin, BpfMapType.ARRAY, 4, bytes, BpfMap.MMAPABLE, false);
   }
 
   public boolean matches(BpfMap.MapInfo info) {
     return info.type() == type.number()
         && info.keySize() == keySize
-        && (info.valueSize() == valueSize || isWhole(info))
+        && (info.valueSize() == valueSize || isSingleValue(info))
         && info.flags() == flags;
   }
 
-  /** Whether this map of the kernel's has the whole table in one value. */
-  public boolean isWhole(BpfMap.MapInfo info) {
+  /** Returns whether this map in the kernel stores the whole table in a single value. */
+  public boolean isSingleValue(BpfMap.MapInfo info) {
     return table && info.maxEntries() == 1 && info.valueSize() % valueSize == 0;
   }
 
   public int entries(BpfMap.MapInfo info) {
-    return isWhole(info) ? info.valueSize() / valueSize : info.maxEntries();
+    return isSingleValue(info) ? info.valueSize() / valueSize : info.maxEntries();
   }
 
   /**
-   * The map's name in libbpf: for a whole table the section's, in as many letters as the kernel
-   * takes.
+   * Returns the map's name in libbpf. A single-value table is named after its ELF section, cut to
+   * the length that the kernel allows.
    */
-  public String name(boolean whole) {
+  public String name(boolean singleValue) {
     String section = ".bss." + name;
-    return table && whole
-        ? section.substring(0, Math.min(section.length(), BpfMap.NAME_AT_MOST))
+    return table && singleValue
+        ? section.substring(0, Math.min(section.length(), BpfMap.MAX_NAME_LENGTH))
         : name;
   }
 }

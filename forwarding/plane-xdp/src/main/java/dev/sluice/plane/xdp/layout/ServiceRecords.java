@@ -8,8 +8,8 @@ import static java.lang.foreign.ValueLayout.JAVA_SHORT;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.bpf.Jiffies;
+import dev.sluice.lvs.ServiceTable.Activation;
 import dev.sluice.lvs.ServiceTable.Features;
-import dev.sluice.lvs.ServiceTable.Force;
 import dev.sluice.lvs.ServiceTable.Persistence;
 import dev.sluice.lvs.ServiceTable.Timeouts;
 import java.lang.foreign.MemorySegment;
@@ -18,8 +18,14 @@ import java.util.BitSet;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * The records of the services, as the programs read them, and their numbers. {@code ScheduleRings}
- * writes the rings in a record, {@code TrafficCounters} the counters.
+ * Reads and writes the records ({@code struct service}) in the BPF map of services, and allocates
+ * their indexes. The BPF programs and the connection entries refer to a service by its index in
+ * this map.
+ *
+ * <p>This class writes a service's key, flags, persistence, timeouts and rate limits. {@code
+ * ScheduleWriter} writes the schedules in the same record, and {@code TrafficCounters} its
+ * counters. Used on the thread that owns the plane, while the BPF programs read the records
+ * concurrently.
  */
 public final class ServiceRecords {
   private final MemorySegment services;
@@ -28,15 +34,17 @@ public final class ServiceRecords {
   private final BitSet used = new BitSet();
 
   /**
-   * @param limit lines, the one of number 0 included
+   * Wraps the mapped memory of the map.
+   *
+   * @param limit the number of records, including the unused one at index 0
    */
   public ServiceRecords(MemorySegment services, int limit) {
     this.services = services;
     this.limit = limit;
-    used.set(0); // 0 in a key means that there is none
+    used.set(0); // index 0 means "no service"
   }
 
-  private static long line(int service) {
+  private static long offsetOf(int service) {
     return (long) service * Layout.Service.SIZE;
   }
 
@@ -44,20 +52,23 @@ public final class ServiceRecords {
     return limit;
   }
 
-  public boolean full() {
+  public boolean isFull() {
     return used.cardinality() == limit;
   }
 
-  /** Takes a number for a new service, whose record has only its key yet. */
+  /**
+   * Allocates an index for a new service, and returns it. The service's record is empty except for
+   * its key.
+   */
   public int allocate(VirtualServer.Key key) {
     int service = used.nextClearBit(1);
     used.set(service);
-    services.asSlice(line(service), Layout.Service.SIZE).fill((byte) 0);
-    name(service, key);
+    services.asSlice(offsetOf(service), Layout.Service.SIZE).fill((byte) 0);
+    writeKey(service, key);
     return service;
   }
 
-  /** Takes the numbers that an adopted plane uses. */
+  /** Marks an index as allocated, because an adopted plane uses it. */
   public void adopt(int service) {
     used.set(service);
   }
@@ -67,117 +78,140 @@ public final class ServiceRecords {
     used.clear(service);
   }
 
-  private void name(int service, VirtualServer.Key key) {
-    long at = line(service);
-    services.set(JAVA_LONG, at + Layout.Service.KEY, ServiceIndex.key(key));
+  private void writeKey(int service, VirtualServer.Key key) {
+    long offset = offsetOf(service);
+    services.set(JAVA_LONG, offset + Layout.Service.KEY, EndpointHashTable.key(key));
     if (key.mark() != 0) {
-      services.set(JAVA_INT, at + Layout.Service.MARK, (int) key.mark());
+      services.set(JAVA_INT, offset + Layout.Service.MARK, (int) key.mark());
       services.set(
           JAVA_BYTE,
-          at + Layout.Service.FAMILY,
+          offset + Layout.Service.FAMILY,
           (byte) (key.ipv6() ? Layout.FAMILY_IPV6 : Layout.FAMILY_IPV4));
       return;
     }
-    AddressBytes.write(services, at + Layout.Service.ADDRESS, key.address());
-    services.set(JAVA_BYTE, at + Layout.Service.FAMILY, (byte) AddressBytes.family(key.address()));
-    services.set(JAVA_BYTE, at + Layout.Service.PROTOCOL, (byte) key.protocol().number());
-    services.set(JAVA_SHORT, at + Layout.Service.PORT, (short) ServiceIndex.port(key.port()));
+    AddressBytes.write(services, offset + Layout.Service.ADDRESS, key.address());
+    services.set(
+        JAVA_BYTE, offset + Layout.Service.FAMILY, (byte) AddressBytes.family(key.address()));
+    services.set(JAVA_BYTE, offset + Layout.Service.PROTOCOL, (byte) key.protocol().number());
+    services.set(
+        JAVA_SHORT,
+        offset + Layout.Service.PORT,
+        (short) EndpointHashTable.swapPortBytes(key.port()));
   }
 
-  /** The service's key. */
+  /** Reads the key of the service with this index. */
   public VirtualServer.Key key(int service) {
-    long at = line(service);
-    long key = services.get(JAVA_LONG, at + Layout.Service.KEY);
-    if (services.get(JAVA_INT, at + Layout.Service.MARK) != 0) {
-      return VirtualServer.Key.ofMark(key & 0xffffffffL, (key & ServiceIndex.MARK6) == 0 ? 4 : 6);
+    long offset = offsetOf(service);
+    long key = services.get(JAVA_LONG, offset + Layout.Service.KEY);
+    if (services.get(JAVA_INT, offset + Layout.Service.MARK) != 0) {
+      return VirtualServer.Key.ofMark(
+          key & 0xffffffffL, (key & EndpointHashTable.MARK_IPV6_BIT) == 0 ? 4 : 6);
     }
-    int protocol = services.get(JAVA_BYTE, at + Layout.Service.PROTOCOL) & 0xff;
+    int protocol = services.get(JAVA_BYTE, offset + Layout.Service.PROTOCOL) & 0xff;
     return new VirtualServer.Key(
         address(service),
-        ServiceIndex.port(services.get(JAVA_SHORT, at + Layout.Service.PORT) & 0xffff),
+        EndpointHashTable.swapPortBytes(
+            services.get(JAVA_SHORT, offset + Layout.Service.PORT) & 0xffff),
         Protocol.of(protocol));
   }
 
   public InetAddress address(int service) {
-    long at = line(service);
-    int family = services.get(JAVA_BYTE, at + Layout.Service.FAMILY);
-    return AddressBytes.read(services, at + Layout.Service.ADDRESS, family);
+    long offset = offsetOf(service);
+    int family = services.get(JAVA_BYTE, offset + Layout.Service.FAMILY);
+    return AddressBytes.read(services, offset + Layout.Service.ADDRESS, family);
   }
 
   public int flags(int service) {
-    return services.get(JAVA_INT, line(service) + Layout.Service.FLAGS);
+    return services.get(JAVA_INT, offsetOf(service) + Layout.Service.FLAGS);
   }
 
   private void flags(int service, int flags) {
-    SharedMemory.putInt(services, line(service) + Layout.Service.FLAGS, flags);
+    SharedMemory.putInt(services, offsetOf(service) + Layout.Service.FLAGS, flags);
   }
 
-  /** Marks the service as removed: its packets pass, and its record stays for its connections. */
-  public void removed(int service) {
+  /**
+   * Marks a service as removed. Its packets pass to the kernel, but its record stays for the sake
+   * of its connection entries.
+   */
+  public void markRemoved(int service) {
     flags(service, Layout.SERVICE_USED | Layout.SERVICE_REMOVED);
   }
 
-  /** Makes lblc and lblcr forget their destinations. */
-  public void newEpoch(int service, int now) {
-    SharedMemory.putInt(services, line(service) + Layout.Service.EPOCH_START, now);
+  /**
+   * Makes the schedulers lblc and lblcr forget which servers they have assigned to destinations.
+   */
+  public void startNewEpoch(int service, int now) {
+    SharedMemory.putInt(services, offsetOf(service) + Layout.Service.EPOCH_START, now);
     SharedMemory.putInt(
-        services, line(service) + Layout.Service.EPOCH, ThreadLocalRandom.current().nextInt());
+        services, offsetOf(service) + Layout.Service.EPOCH, ThreadLocalRandom.current().nextInt());
   }
 
-  public void persistence(int service, Persistence persistence) {
+  public void writePersistence(int service, Persistence persistence) {
     long jiffies = persistence.timeoutSeconds() * jiffiesPerSecond;
     int bits = persistence.clientPrefix();
     int mask = bits == 0 ? 0 : -1 << (32 - Math.min(32, bits));
-    long at = line(service);
-    services.set(JAVA_BYTE, at + Layout.Service.CLIENT_PREFIX, (byte) bits);
-    SharedMemory.putInt(services, at + Layout.Service.CLIENT_MASK, Integer.reverseBytes(mask));
+    long offset = offsetOf(service);
+    services.set(JAVA_BYTE, offset + Layout.Service.CLIENT_PREFIX, (byte) bits);
+    SharedMemory.putInt(services, offset + Layout.Service.CLIENT_MASK, Integer.reverseBytes(mask));
     SharedMemory.putInt(
-        services, at + Layout.Service.PERSISTENCE, (int) Math.min(Integer.MAX_VALUE / 2, jiffies));
+        services,
+        offset + Layout.Service.PERSISTENCE,
+        (int) Math.min(Integer.MAX_VALUE / 2, jiffies));
   }
 
-  /** Writes the features; the service no longer counts as removed. */
-  public void features(int service, Features features) {
-    long at = line(service);
-    Timeouts own = features.timeouts();
-    int[] seconds = {own.tcp(), own.tcpFin(), own.udp()};
+  /**
+   * Writes a service's timeouts, rate limits and feature flags. This also clears the mark of {@link
+   * #markRemoved}.
+   */
+  public void writeFeatures(int service, Features features) {
+    long offset = offsetOf(service);
+    Timeouts timeouts = features.timeouts();
+    int[] seconds = {timeouts.tcp(), timeouts.tcpFin(), timeouts.udp()};
     for (int i = 0; i < seconds.length; i++) {
       SharedMemory.putInt(
-          services, at + Layout.Service.TIMEOUT + i * 4L, seconds[i] * jiffiesPerSecond);
+          services, offset + Layout.Service.TIMEOUT + i * 4L, seconds[i] * jiffiesPerSecond);
     }
-    SharedMemory.putInt(services, at + Layout.Service.RATE_LIMIT, features.newConnections());
+    SharedMemory.putInt(services, offset + Layout.Service.RATE_LIMIT, features.newConnections());
     SharedMemory.putInt(
-        services, at + Layout.Service.CLIENT_RATE_LIMIT, features.newConnectionsPerClient());
-    // A SYN proxy that is on stays so, also for another daemon, until the flood is over.
-    boolean calm = features.synProxy().above() > 0 && !isProxying(service);
-    flags(service, flags(features) | (calm ? Layout.SERVICE_SYNPROXY_IDLE : 0));
+        services, offset + Layout.Service.CLIENT_RATE_LIMIT, features.newConnectionsPerClient());
+    // An automatic SYN proxy starts switched off. If it is already on, it stays on until the flood
+    // is over, even across a restart of the daemon.
+    boolean proxyIdle = features.synProxy().above() > 0 && !isProxying(service);
+    flags(service, flags(features) | (proxyIdle ? Layout.SERVICE_SYNPROXY_IDLE : 0));
   }
 
-  /** Until the next {@link #features}, only clients that its list allows may come. */
-  public void refuseStrangers(int service) {
+  /**
+   * Denies all clients that the service's access list does not explicitly allow, until the next
+   * call of {@link #writeFeatures}.
+   */
+  public void denyUnlistedClients(int service) {
 
     flags(service, (flags(service) | Layout.SERVICE_ACCESS_LIST) & ~Layout.SERVICE_DEFAULT_ALLOW);
   }
 
-  /** Whether the service's SYNs are answered with cookies now. */
+  /** Returns whether the service's SYNs are currently answered with SYN cookies. */
   public boolean isProxying(int service) {
-    int both = Layout.SERVICE_SYNPROXY | Layout.SERVICE_SYNPROXY_IDLE;
-    return (flags(service) & both) == Layout.SERVICE_SYNPROXY;
+    int proxyFlags = Layout.SERVICE_SYNPROXY | Layout.SERVICE_SYNPROXY_IDLE;
+    return (flags(service) & proxyFlags) == Layout.SERVICE_SYNPROXY;
   }
 
-  /** Switches the SYN proxy of a service that has one. */
-  public void proxying(int service, boolean on) {
+  /** Switches the SYN proxy of a service that has one on or off. */
+  public void setProxying(int service, boolean on) {
     flags(
         service,
         (flags(service) & ~Layout.SERVICE_SYNPROXY_IDLE) | (on ? 0 : Layout.SERVICE_SYNPROXY_IDLE));
   }
 
-  /** With a SYN proxy: SYNs less completed handshakes. Only differences mean something. */
-  public int halfOpen(int service) {
-    return SharedMemory.getInt(services, line(service) + Layout.Service.HALF_OPEN);
+  /**
+   * Returns the number of SYNs minus completed handshakes, for a service with a SYN proxy. Only the
+   * difference between two readings is meaningful.
+   */
+  public int halfOpenCounter(int service) {
+    return SharedMemory.getInt(services, offsetOf(service) + Layout.Service.HALF_OPEN);
   }
 
   private static int flags(Features features) {
-    int lost =
+    int lostServerFlags =
         switch (features.lostServer()) {
           case PLANE -> 0;
           case DROP -> Layout.SERVICE_LOST_DROP;
@@ -185,18 +219,22 @@ public final class ServiceRecords {
           case RESCHEDULE -> Layout.SERVICE_LOST_RESCHEDULE;
         };
     return Layout.SERVICE_USED
-        | lost
+        | lostServerFlags
         | (features.engine() == null ? 0 : Layout.SERVICE_SIP)
-        | (features.force() == Force.BY_ROUTE ? Layout.SERVICE_BY_ROUTE : 0)
-        | (features.force() == Force.EXCEPT_FROM_DIRECTORS ? Layout.SERVICE_LOCAL_SERVER : 0)
+        | (features.activation() == Activation.BY_ROUTE ? Layout.SERVICE_BY_ROUTE : 0)
+        | (features.activation() == Activation.EXCEPT_FROM_DIRECTORS
+            ? Layout.SERVICE_LOCAL_SERVER
+            : 0)
         | (features.redispatch() ? Layout.SERVICE_REDISPATCH : 0)
         | (features.mayRecover() ? Layout.SERVICE_MAY_RECOVER : 0)
-        | (features.probesIdle() ? Layout.SERVICE_PROBES_IDLE : 0)
+        | (features.probesIdleClients() ? Layout.SERVICE_PROBES_IDLE : 0)
         | (features.connectionLog() == null ? 0 : Layout.SERVICE_LOGGED)
         | (features.onePacket() ? Layout.SERVICE_ONE_PACKET : 0)
-        | (features.access().everybody() ? 0 : Layout.SERVICE_ACCESS_LIST)
+        | (features.access().allowsEverybody() ? 0 : Layout.SERVICE_ACCESS_LIST)
         | (features.access().allow().isEmpty() ? Layout.SERVICE_DEFAULT_ALLOW : 0)
         | (features.synProxy().wanted() ? Layout.SERVICE_SYNPROXY : 0)
-        | (features.timeouts().equals(Timeouts.PLANE) ? 0 : Layout.SERVICE_CUSTOM_TIMEOUTS);
+        | (features.timeouts().equals(Timeouts.PLANE_DEFAULTS)
+            ? 0
+            : Layout.SERVICE_CUSTOM_TIMEOUTS);
   }
 }

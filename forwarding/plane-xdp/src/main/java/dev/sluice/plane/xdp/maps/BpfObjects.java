@@ -1,34 +1,39 @@
 package dev.sluice.plane.xdp.maps;
 
-import dev.sluice.linux.bpf.BpfSpec;
+import dev.sluice.linux.bpf.BpfLoadSpec;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 
-/** The compiled programs in the jar. */
+/**
+ * Reads the compiled BPF object files, which the build packs into the jar as resources, and their
+ * SHA-256 digests. Nothing is loaded into the kernel here; {@link BpfObjectVariant} does that.
+ */
 public final class BpfObjects {
-  private static final String FOLDER = "/dev/sluice/plane/xdp/bpf/";
+  private static final String RESOURCE_DIRECTORY = "/dev/sluice/plane/xdp/bpf/";
 
   private BpfObjects() {}
 
   /**
-   * A compiled object.
+   * Reads a compiled object, and returns it ready to be configured and loaded.
    *
-   * @param name {@code sluice_xdp}, {@code sluice_tc}, or one of the benchmark's
-   * @throws IllegalStateException when the build did not make it
+   * @param name the object's name, such as {@code sluice_xdp}, {@code sluice_tc}, or that of a
+   *     benchmark's object
+   * @throws IllegalStateException if the build has not produced the object
    */
-  public static BpfSpec spec(String name) {
-    return BpfSpec.of(name, read(name, ".bpf.o"));
+  public static BpfLoadSpec spec(String name) {
+    return BpfLoadSpec.of(name, read(name, ".bpf.o"));
   }
 
-  /** The SHA-256 of a compiled object in hexadecimal digits, as the build stored it. */
+  /** Returns the SHA-256 digest of a compiled object in hexadecimal, as the build has stored it. */
   static String digest(String name) {
     return new String(read(name, ".sha256"), StandardCharsets.US_ASCII).strip();
   }
 
-  private static byte[] read(String name, String ending) {
-    try (InputStream in = BpfObjects.class.getResourceAsStream(FOLDER + name + ending)) {
+  private static byte[] read(String name, String extension) {
+    try (InputStream in =
+        BpfObjects.class.getResourceAsStream(RESOURCE_DIRECTORY + name + extension)) {
       if (in == null) {
         throw new IllegalStateException(
             "the build has no BPF object "

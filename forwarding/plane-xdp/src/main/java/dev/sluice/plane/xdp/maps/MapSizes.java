@@ -3,62 +3,84 @@ package dev.sluice.plane.xdp.maps;
 import dev.sluice.linux.bpf.BpfMap;
 import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.MapShape;
-import dev.sluice.plane.xdp.options.Options;
+import dev.sluice.plane.xdp.options.PlaneOptions;
 import dev.sluice.plane.xdp.options.PlaneSize;
 import java.util.Map;
 import java.util.function.ToIntFunction;
 
-/** Reads how much a plane's existing maps can hold. */
+/**
+ * Derives a plane's capacity from the sizes of its existing BPF maps. {@link PlaneMaps} uses it to
+ * decide whether a running plane is large enough to be adopted, and to make sure that a replacement
+ * is not smaller than the running plane.
+ */
 public final class MapSizes {
   private MapSizes() {}
 
   public static PlaneSize of(PlaneMaps maps) {
     return new PlaneSize(
-        // There are two places for each.
+        // The table has two slots for each connection of the nominal capacity.
         (int) (maps.connections.byteSize() / Layout.Conn.SIZE / 2),
         maps.serviceLimit() - 1,
         maps.realLimit() - 1,
-        (int) (maps.pool.byteSize() / Integer.BYTES),
+        (int) (maps.schedulePool.byteSize() / Integer.BYTES),
         maps.hasFullNat(),
         maps.hasIpv6());
   }
 
-  /** These options, with the room that a plane of another layout has grown to. */
-  static Options atLeast(Options wanted, Map<String, BpfMap> old) {
-    Map<String, Integer> entries = PlaneMaps.entries(old);
-    // Its records may have had another length.
-    ToIntFunction<String> had = name -> Integer.highestOneBit(entries.getOrDefault(name, 0));
+  /**
+   * Returns the wanted options, enlarged to the capacity to which a plane with another layout has
+   * grown.
+   */
+  static PlaneOptions enlargeToMatch(PlaneOptions wanted, Map<String, BpfMap> oldMaps) {
+    Map<String, Integer> entries = PlaneMaps.entries(oldMaps);
+    // The old records may have another size, so round the count down to a power of two.
+    ToIntFunction<String> oldEntries = name -> Integer.highestOneBit(entries.getOrDefault(name, 0));
     return wanted
         .withTables(
-            Math.max(wanted.connections(), had.applyAsInt(Layout.CONNS_MAP) * (Layout.WAYS / 2)),
-            Math.max(wanted.embryonic(), had.applyAsInt(Layout.EMBRYOS_MAP) * Layout.WAYS))
+            Math.max(
+                wanted.connectionCapacity(),
+                oldEntries.applyAsInt(Layout.CONNS_MAP) * (Layout.WAYS / 2)),
+            Math.max(
+                wanted.halfOpenCapacity(), oldEntries.applyAsInt(Layout.EMBRYOS_MAP) * Layout.WAYS))
         .withLimits(
             Math.clamp(
-                had.applyAsInt(Layout.SERVICES_MAP) - 1L, wanted.services(), Options.MOST_SERVICES),
-            Math.clamp(had.applyAsInt(Layout.REALS_MAP) - 1L, wanted.reals(), Options.MOST_REALS),
-            Math.max(wanted.poolPicks(), had.applyAsInt(Layout.POOL_MAP) * Layout.POOL_LINE),
-            wanted.ringPicks())
-        .withFullNat(wanted.fullNat() || had.applyAsInt(Layout.SOURCES_MAP) > PlaneMaps.UNUSED)
-        .withIpv6(wanted.ipv6() || had.applyAsInt(Layout.CLIENTS6_MAP) > PlaneMaps.UNUSED);
+                oldEntries.applyAsInt(Layout.SERVICES_MAP) - 1L,
+                wanted.maxServices(),
+                PlaneOptions.MAX_SERVICES),
+            Math.clamp(
+                oldEntries.applyAsInt(Layout.REALS_MAP) - 1L,
+                wanted.maxReals(),
+                PlaneOptions.MAX_REALS),
+            Math.max(
+                wanted.schedulePoolSlots(),
+                oldEntries.applyAsInt(Layout.POOL_MAP) * Layout.POOL_LINE),
+            wanted.maxSequenceLength())
+        .withFullNat(
+            wanted.fullNat()
+                || oldEntries.applyAsInt(Layout.SOURCES_MAP) > PlaneMaps.PLACEHOLDER_ENTRIES)
+        .withIpv6(
+            wanted.ipv6()
+                || oldEntries.applyAsInt(Layout.CLIENTS6_MAP) > PlaneMaps.PLACEHOLDER_ENTRIES);
   }
 
   /**
-   * Whether a plane's tables are large enough.
+   * Returns whether the tables of a running plane are large enough. If they are not, the wanted
+   * sizes are raised in place, so that no table of the replacement is smaller than in the running
+   * plane.
    *
-   * @param maps that plane's
-   * @param wanted entries by table; where one is too small, none of the others becomes smaller than
-   *     it is there
+   * @param maps the maps of the running plane
+   * @param wanted the wanted number of entries of each table, by name
    */
-  static boolean suffices(Map<String, BpfMap> maps, Map<String, Integer> wanted) {
-    boolean suffices = true;
+  static boolean isLargeEnough(Map<String, BpfMap> maps, Map<String, Integer> wanted) {
+    boolean largeEnough = true;
     for (MapShape shape : Layout.MAPS) {
       BpfMap map = maps.get(shape.name());
       Integer entries = wanted.get(shape.name());
       if (map != null && entries != null) {
-        suffices &= entries <= shape.entries(map.info());
+        largeEnough &= entries <= shape.entries(map.info());
       }
     }
-    if (!suffices) {
+    if (!largeEnough) {
       for (MapShape shape : Layout.MAPS) {
         BpfMap map = maps.get(shape.name());
         if (map != null) {
@@ -66,11 +88,12 @@ public final class MapSizes {
               shape.name(), (_, entries) -> Math.max(entries, shape.entries(map.info())));
         }
       }
-      PlaneMaps.matchFullNat(wanted);
-      PlaneMaps.matchIpv6(wanted, wanted.getOrDefault(Layout.CLIENTS6_MAP, 0) > PlaneMaps.UNUSED);
-      PlaneMaps.matchProcessors(
+      PlaneMaps.sizeFullNatTables(wanted);
+      PlaneMaps.sizeIpv6Tables(
+          wanted, wanted.getOrDefault(Layout.CLIENTS6_MAP, 0) > PlaneMaps.PLACEHOLDER_ENTRIES);
+      PlaneMaps.sizePerCpuTables(
           wanted, wanted.getOrDefault(Layout.OWNS_MAP, 0) / Layout.PERCPU_SLOTS);
     }
-    return suffices;
+    return largeEnough;
   }
 }

@@ -8,15 +8,23 @@ import dev.sluice.plane.xdp.layout.Layout;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 
-/** The time that the programs go by: the kernel's jiffies, or in tests what {@link #set} says. */
+/**
+ * The clock that the BPF programs use for connection timeouts: the kernel's jiffies (clock ticks),
+ * or in tests the time given to {@link #set}.
+ *
+ * <p>To read exactly the value that the programs see, {@link #now} runs a tiny BPF program through
+ * the kernel's test run. Each reading is therefore a system call. Any thread may read the clock.
+ */
 public final class PlaneClock {
   private final PlaneMaps maps;
   private final BpfProgram program;
   private final boolean manual;
-  private final int perSecond = Jiffies.perSecond();
+  private final int jiffiesPerSecond = Jiffies.perSecond();
 
   /**
-   * @param manual time stands still between two {@link #set}
+   * Creates the clock.
+   *
+   * @param manual whether time advances only by {@link #set}
    */
   public PlaneClock(PlaneMaps maps, boolean manual) {
     this.maps = maps;
@@ -24,7 +32,9 @@ public final class PlaneClock {
     program = maps.program("sluice_clock");
   }
 
-  /** In jiffies; goes round. */
+  /**
+   * Returns the time in jiffies. The value wraps around, so compare times only by their difference.
+   */
   public int now() {
     if (manual) {
       return (int) maps.config.get(JAVA_LONG, Layout.Config.CLOCK);
@@ -36,13 +46,12 @@ public final class PlaneClock {
     }
   }
 
-  /** Jiffies in a second. */
-  public int perSecond() {
-    return perSecond;
+  public int jiffiesPerSecond() {
+    return jiffiesPerSecond;
   }
 
-  /** Tests: the time in seconds. */
+  /** Sets the time of a manual clock in seconds, for tests. */
   public void set(double seconds) {
-    maps.config.set(JAVA_LONG, Layout.Config.CLOCK, Math.round(seconds * perSecond));
+    maps.config.set(JAVA_LONG, Layout.Config.CLOCK, Math.round(seconds * jiffiesPerSecond));
   }
 }

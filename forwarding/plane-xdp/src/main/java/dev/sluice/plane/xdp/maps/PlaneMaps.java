@@ -6,18 +6,18 @@ import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import dev.sluice.linux.KernelVersion;
 import dev.sluice.linux.bpf.BpfException;
 import dev.sluice.linux.bpf.BpfFs;
+import dev.sluice.linux.bpf.BpfLoadSpec;
 import dev.sluice.linux.bpf.BpfMap;
 import dev.sluice.linux.bpf.BpfObject;
 import dev.sluice.linux.bpf.BpfProgram;
-import dev.sluice.linux.bpf.BpfSpec;
 import dev.sluice.linux.bpf.OnlineCpus;
-import dev.sluice.plane.xdp.layout.KernelTables;
+import dev.sluice.plane.xdp.layout.BpfTableFactory;
+import dev.sluice.plane.xdp.layout.EndpointHashTable;
 import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.MapShape;
-import dev.sluice.plane.xdp.layout.ServiceIndex;
 import dev.sluice.plane.xdp.layout.TableDescription;
-import dev.sluice.plane.xdp.maps.Programs.Part;
-import dev.sluice.plane.xdp.options.Options;
+import dev.sluice.plane.xdp.maps.PlanePrograms.Part;
+import dev.sluice.plane.xdp.options.PlaneOptions;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Path;
 import java.util.EnumSet;
@@ -30,51 +30,114 @@ import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
-/** The plane's maps and programs, newly made or taken over from the pins of a running plane. */
+/**
+ * Holds the BPF maps and programs of one plane, and exposes the frequently used maps as memory
+ * segments that are shared with the programs.
+ *
+ * <p>{@link #open} has three outcomes:
+ *
+ * <ul>
+ *   <li>If no plane is pinned, it creates and pins new maps.
+ *   <li>If the pinned plane has this version's layout and is large enough, it <em>adopts</em> those
+ *       maps, with their connections ({@link #adopted}).
+ *   <li>Otherwise it creates new maps that will <em>replace</em> the pinned plane ({@link
+ *       #replaces}). The old plane keeps forwarding and stays pinned until its connections have
+ *       been copied.
+ * </ul>
+ *
+ * <p>The static methods compute the size of each map, and the masks that are patched into the
+ * programs for those sizes. {@code XdpPlane} opens and closes the object. The segments may be
+ * accessed from any thread, while the BPF programs change them concurrently.
+ */
 public final class PlaneMaps implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger("dev.sluice.plane.xdp");
 
-  /** The prefix of the files of pinned maps. */
-  static final String PIN = "map-";
+  /** The file name prefix of pinned maps. */
+  static final String PIN_PREFIX = "map-";
 
-  /** Entries of the tables of full NAT and IPv6 where no service needs them. */
-  static final int UNUSED = 16;
+  /** The number of entries that the tables of full NAT and IPv6 have when no service needs them. */
+  static final int PLACEHOLDER_ENTRIES = 16;
 
-  /** So a lock is as seldom taken with many processors as with few. */
-  private static final int LOCKS_PER_PROCESSOR = 2048;
+  /**
+   * The number of locks grows with the number of CPUs, so that contention is as rare with many CPUs
+   * as with few.
+   */
+  private static final int LOCKS_PER_CPU = 2048;
 
-  /** By the names of {@link Layout#MAPS}. */
+  /** The maps, by their names in {@link Layout#MAPS}. */
   private final Map<String, BpfMap> maps;
 
-  private final Programs programs;
+  private final PlanePrograms programs;
   private final boolean adopted;
   private final boolean replaces;
 
+  /** The hash table that finds a service by its address, port and protocol. */
   public final MemorySegment serviceTable;
+
+  /** The hash table that finds the NAT server from which a reply comes. */
   public final MemorySegment natTable;
+
+  /** The record of each service, by service index. */
   public final MemorySegment services;
+
+  /** The dropped packets of each service, by verdict. */
   public final MemorySegment drops;
-  public final MemorySegment pool;
+
+  /** The memory for the schedules of all services, which consist of server indexes. */
+  public final MemorySegment schedulePool;
+
+  /** The address, flags and next hop of each real server, by server index. */
   public final MemorySegment reals;
+
   public final MemorySegment tunnels;
+
+  /** The current connection counts and thresholds of each real server. */
   public final MemorySegment loads;
-  public final MemorySegment owns;
+
+  /** The slots in which busy CPUs keep their pending counts and their own cursors. */
+  public final MemorySegment perCpuSlots;
+
+  /** The connection, packet and byte totals of each real server, with one row per CPU. */
   public final MemorySegment traffic;
+
+  /** The main connection table. */
   public final MemorySegment connections;
-  public final MemorySegment embryos;
-  public final MemorySegment presence;
+
+  /** The table of half-open connections. */
+  public final MemorySegment halfOpenConnections;
+
+  /** The two Bloom filters of the connection tables. */
+  public final MemorySegment connectionFilters;
+
+  /** The full IPv6 client address of each entry of the main table. */
   public final MemorySegment clients6;
-  public final MemorySegment embryos6;
+
+  /** The full IPv6 client address of each half-open entry. */
+  public final MemorySegment halfOpenClients6;
+
   public final MemorySegment devices;
-  public final MemorySegment sources;
+
+  /**
+   * For each server with full NAT, its local addresses, its port cursor, and how it gets the
+   * client's address.
+   */
+  public final MemorySegment fullNatSources;
+
   public final MemorySegment localAddresses;
+
+  /** The rules that say which packets belong to the services of firewall marks. */
   public final MemorySegment rules;
-  public final MemorySegment recording;
+
+  /** The peers that get sync records for new connections, and the counts of those records. */
+  public final MemorySegment syncRecordConfig;
+
+  /** The global settings and state of the BPF programs ({@code struct config}). */
   public final MemorySegment config;
-  public final ChangeFlags changes;
+
+  public final ConnectionDirtyBits changeFlags;
 
   private PlaneMaps(
-      Map<String, BpfMap> maps, Programs programs, boolean adopted, boolean replaces) {
+      Map<String, BpfMap> maps, PlanePrograms programs, boolean adopted, boolean replaces) {
     this.maps = maps;
     this.programs = programs;
     this.adopted = adopted;
@@ -83,64 +146,70 @@ public final class PlaneMaps implements AutoCloseable {
     natTable = map(Layout.NAT_TABLE_MAP).mmap();
     services = map(Layout.SERVICES_MAP).mmap();
     drops = map(Layout.DROPS_MAP).mmap();
-    pool = map(Layout.POOL_MAP).mmap();
+    schedulePool = map(Layout.POOL_MAP).mmap();
     reals = map(Layout.REALS_MAP).mmap();
     tunnels = map(Layout.TUNNELS_MAP).mmap();
     loads = map(Layout.LOADS_MAP).mmap();
-    owns = map(Layout.OWNS_MAP).mmap();
+    perCpuSlots = map(Layout.OWNS_MAP).mmap();
     traffic = map(Layout.TRAFFIC_MAP).mmap();
     connections = map(Layout.CONNS_MAP).mmap();
-    embryos = map(Layout.EMBRYOS_MAP).mmap();
-    presence = map(Layout.PRESENCE_MAP).mmap();
+    halfOpenConnections = map(Layout.EMBRYOS_MAP).mmap();
+    connectionFilters = map(Layout.PRESENCE_MAP).mmap();
     clients6 = map(Layout.CLIENTS6_MAP).mmap();
-    embryos6 = map(Layout.EMBRYOS6_MAP).mmap();
+    halfOpenClients6 = map(Layout.EMBRYOS6_MAP).mmap();
     devices = map(Layout.DEVICES_MAP).mmap();
-    sources = map(Layout.SOURCES_MAP).mmap();
+    fullNatSources = map(Layout.SOURCES_MAP).mmap();
     localAddresses = map(Layout.LOCAL_ADDRESSES_MAP).mmap();
     rules = map(Layout.RULES_MAP).mmap();
-    recording = map(Layout.RECORDING_MAP).mmap();
+    syncRecordConfig = map(Layout.RECORDING_MAP).mmap();
     config = map(Layout.CONFIG_MAP).mmap();
-    changes =
-        new ChangeFlags(
+    changeFlags =
+        new ConnectionDirtyBits(
             map(Layout.WAY_FLAGS_MAP).mmap(), map(Layout.BLOCK_FLAGS_MAP).mmap(), config);
   }
 
-  /** Makes new tables, as {@link #load} does. Tests bring some whose programs are loaded. */
-  public interface Maker {
-    PlaneMaps make(
-        Map<String, Integer> sizes, ProgramSource source, Set<Part> needed, boolean replaces);
+  /**
+   * Creates new maps, as {@link #load} does. Tests substitute a factory whose programs are already
+   * loaded.
+   */
+  public interface Factory {
+    PlaneMaps create(
+        Map<String, Integer> sizes, BpfObjectVariant source, Set<Part> needed, boolean replaces);
   }
 
   /**
-   * Takes over the plane that runs here, or makes one.
+   * Adopts the maps of the plane that is running on this host, or creates new ones.
    *
-   * @param fs null: nothing is pinned
-   * @param parts what is needed at once; all else is loaded when it is asked for
+   * @param fs the BPF file system, or null if nothing is pinned
+   * @param parts the program groups that are needed at once; all others are loaded on demand
    */
   public static PlaneMaps open(
-      Options options,
+      PlaneOptions options,
       boolean testClock,
       @Nullable BpfFs fs,
       Path directory,
       Set<Part> parts,
-      Maker maker) {
+      Factory factory) {
     Map<String, Integer> sizes = sizes(options);
     if (fs != null) {
-      Map<String, BpfMap> pinned = pinned(fs, directory, options, sizes);
+      Map<String, BpfMap> pinned = findAdoptableMaps(fs, directory, options, sizes);
       if (!pinned.isEmpty()) {
         return adopt(pinned, testClock, fs, directory, parts);
       }
     }
-    ProgramSource small = new ProgramSource(Machine.here(), false, testClock);
-    if (!KernelTables.canBeWhole(sizes)) {
-      return make(sizes, small, fs, directory, parts, maker);
+    BpfObjectVariant arraySource =
+        new BpfObjectVariant(CpuArchitecture.current(), false, testClock);
+    if (!BpfTableFactory.canUseSingleValues(sizes)) {
+      return create(sizes, arraySource, fs, directory, parts, factory);
     }
     try {
-      ProgramSource whole = new ProgramSource(Machine.here(), true, testClock);
-      return make(sizes, whole, fs, directory, withDoubtful(parts), maker);
+      BpfObjectVariant singleValueSource =
+          new BpfObjectVariant(CpuArchitecture.current(), true, testClock);
+      return create(sizes, singleValueSource, fs, directory, withPossiblyRejected(parts), factory);
     } catch (BpfException e) {
-      // Before Linux 6.9 the verifier counts the stack in larger steps, and may find it too small.
-      PlaneMaps slower = make(sizes, small, fs, directory, parts, maker);
+      // Before Linux 6.9, the verifier rounds stack usage up in larger steps, and may reject the
+      // faster programs for exceeding the stack limit.
+      PlaneMaps slower = create(sizes, arraySource, fs, directory, parts, factory);
       LOG.log(
           System.Logger.Level.WARNING,
           "the plane forwards with its slower programs, as this kernel refuses the others: {0};"
@@ -151,125 +220,138 @@ public final class PlaneMaps implements AutoCloseable {
   }
 
   /**
-   * Programs that the kernel may refuse have to be tried while the tables can still become others.
+   * Adds the programs that a kernel before 6.9 may reject. They must be tried now, while the plane
+   * can still fall back to the other form of tables.
    */
-  private static Set<Part> withDoubtful(Set<Part> parts) {
-    return KernelVersion.current().atLeast(6, 9) ? parts : Part.everywhere();
+  private static Set<Part> withPossiblyRejected(Set<Part> parts) {
+    return KernelVersion.current().atLeast(6, 9) ? parts : Part.portableParts();
   }
 
   private static PlaneMaps adopt(
       Map<String, BpfMap> pinned, boolean testClock, BpfFs fs, Path directory, Set<Part> parts) {
-    ProgramSource source =
-        new ProgramSource(Machine.here(), KernelTables.areWhole(pinned), testClock);
-    PlaneMaps made =
+    BpfObjectVariant source =
+        new BpfObjectVariant(
+            CpuArchitecture.current(), BpfTableFactory.areSingleValues(pinned), testClock);
+    PlaneMaps created =
         new PlaneMaps(
-            pinned, new Programs(source, pinned), /* adopted= */ true, /* replaces= */ false);
+            pinned, new PlanePrograms(source, pinned), /* adopted= */ true, /* replaces= */ false);
     try {
-      made.programs.pinnedIn(fs, directory);
-      made.programs.adoptIpv6();
-      made.programs.need(parts);
-      return made;
+      created.programs.setPinDirectory(fs, directory);
+      created.programs.adoptIpv6();
+      created.programs.ensureLoaded(parts);
+      return created;
     } catch (RuntimeException e) {
-      made.close();
+      created.close();
       throw e;
     }
   }
 
   /**
-   * Makes new tables.
+   * Creates new maps and loads the first programs. The maps are pinned, unless they are to replace
+   * a pinned plane.
    *
-   * @param sizes their entries by name
-   * @param source how they and their programs are made
+   * @param sizes the number of entries of each table, by name
+   * @param source the variant of the tables and programs
    */
-  private static PlaneMaps make(
+  private static PlaneMaps create(
       Map<String, Integer> sizes,
-      ProgramSource source,
+      BpfObjectVariant source,
       @Nullable BpfFs fs,
       Path directory,
       Set<Part> parts,
-      Maker maker) {
+      Factory factory) {
     boolean replaces = fs != null && !pins(fs, directory).isEmpty();
-    // Every plane needs the mover, and a load of its own would read the whole object again.
+    // Every plane needs the program that moves entries. Loading it separately later would parse the
+    // whole object again.
     Set<Part> needed = EnumSet.of(Part.CLOCK, Part.MOVER);
     needed.addAll(parts);
     if (replaces) {
       needed.add(Part.MIGRATION);
       needed.add(Part.TOTALS);
     }
-    PlaneMaps made = maker.make(sizes, source, needed, replaces);
+    PlaneMaps created = factory.create(sizes, source, needed, replaces);
     try {
-      made.programs.need(needed);
+      created.programs.ensureLoaded(needed);
       if (fs != null && !replaces) {
-        made.pin(fs, directory);
+        created.pin(fs, directory);
       } else if (fs != null) {
-        OldPlane.copySecrets(fs, directory, made);
+        ReplacedPlaneReader.copySecrets(fs, directory, created);
       }
-      return made;
+      return created;
     } catch (RuntimeException e) {
-      made.close();
+      created.close();
       throw e;
     }
   }
 
   /**
-   * Makes tables that are pinned nowhere. The first object makes all maps but the large tables, so
-   * it has what is needed of it, which is at least {@link Part#CLOCK}.
+   * Creates maps that are not pinned. Loading the first BPF object creates all maps except the
+   * large tables. That load includes those needed programs that are in the same object, which must
+   * include {@link Part#CLOCK}.
    */
   public static PlaneMaps load(
-      Map<String, Integer> sizes, ProgramSource source, Set<Part> needed, boolean replaces) {
-    Map<String, BpfMap> tables = source.whole() ? KernelTables.create(sizes) : Map.of();
+      Map<String, Integer> sizes, BpfObjectVariant source, Set<Part> needed, boolean replaces) {
+    Map<String, BpfMap> tables =
+        source.singleValueTables() ? BpfTableFactory.create(sizes) : Map.of();
     try {
-      BpfSpec spec = withMaps(source.spec(Part.CLOCK.object), tables);
+      BpfLoadSpec spec = withMaps(source.spec(Part.CLOCK.object), tables);
       for (var size : sizes.entrySet()) {
         if (!tables.containsKey(size.getKey())) {
           spec = spec.withMaxEntries(size.getKey(), size.getValue());
         }
       }
-      List<Part> first =
+      List<Part> firstParts =
           needed.stream().filter(part -> part.object.equals(Part.CLOCK.object)).toList();
-      BpfObject object = masks(spec, sizes).withPrograms(ProgramSource.names(first)).load();
+      BpfObject object =
+          withSizeConstants(spec, sizes)
+              .withPrograms(BpfObjectVariant.programNames(firstParts))
+              .load();
       Map<String, BpfMap> maps = new HashMap<>();
       for (MapShape shape : Layout.MAPS) {
         maps.put(shape.name(), object.map(shape.name()).duplicate());
       }
-      Programs programs = new Programs(source, maps);
-      programs.add(object, first);
-      return new PlaneMaps(maps, programs, false, replaces).initialise();
+      PlanePrograms programs = new PlanePrograms(source, maps);
+      programs.add(object, firstParts);
+      return new PlaneMaps(maps, programs, false, replaces).initialize();
     } finally {
       tables.values().forEach(BpfMap::close);
     }
   }
 
-  /** Tests: the same maps, once they are emptied, for a new plane that borrows our programs. */
-  public PlaneMaps again(boolean replacing) {
-    Map<String, BpfMap> same = new HashMap<>();
-    maps.forEach((name, map) -> same.put(name, map.duplicate()));
-    return new PlaneMaps(same, programs.borrower(same), false, replacing).initialise();
+  /**
+   * Reuses these maps for a new plane that borrows the programs of this one, for tests. The caller
+   * must have emptied the maps.
+   */
+  public PlaneMaps reuseForNewPlane(boolean replacing) {
+    Map<String, BpfMap> duplicates = new HashMap<>();
+    maps.forEach((name, map) -> duplicates.put(name, map.duplicate()));
+    return new PlaneMaps(duplicates, programs.newBorrower(duplicates), false, replacing)
+        .initialize();
   }
 
-  /** Programs for tables that exist. */
-  static BpfSpec reuse(BpfSpec spec, Map<String, BpfMap> existing) {
-    return masks(withMaps(spec, existing), entries(existing));
+  /** Configures a BPF object so that its programs use these existing maps and their sizes. */
+  static BpfLoadSpec bindToMaps(BpfLoadSpec spec, Map<String, BpfMap> existing) {
+    return withSizeConstants(withMaps(spec, existing), entries(existing));
   }
 
-  /** With existing maps in place of new ones. */
-  private static BpfSpec withMaps(BpfSpec spec, Map<String, BpfMap> existing) {
-    BpfSpec result = spec;
+  /** Configures a BPF object to use the existing maps instead of creating new ones. */
+  private static BpfLoadSpec withMaps(BpfLoadSpec spec, Map<String, BpfMap> existing) {
+    BpfLoadSpec result = spec;
     for (MapShape shape : Layout.MAPS) {
       BpfMap map = existing.get(shape.name());
-      if (map != null && has(spec, shape)) {
-        result = result.withMap(shape.name(shape.isWhole(map.info())), map);
+      if (map != null && declaresMap(spec, shape)) {
+        result = result.withMap(shape.name(shape.isSingleValue(map.info())), map);
       }
     }
     return result;
   }
 
-  private static boolean has(BpfSpec spec, MapShape shape) {
-    // The variable in the section of the settings has a name of its own.
+  private static boolean declaresMap(BpfLoadSpec spec, MapShape shape) {
+    // The settings are a global variable, whose name differs from that of its map.
     return spec.hasMap(shape.name()) || shape.name().equals(Layout.CONFIG_MAP);
   }
 
-  /** How many entries tables have, by name. */
+  /** Returns the number of entries of each map, by name. */
   static Map<String, Integer> entries(Map<String, BpfMap> maps) {
     Map<String, Integer> entries = new HashMap<>();
     for (MapShape shape : Layout.MAPS) {
@@ -281,27 +363,31 @@ public final class PlaneMaps implements AutoCloseable {
     return entries;
   }
 
-  /** Programs that work on this plane's tables, where they have maps of the same names. */
-  public BpfSpec share(BpfSpec spec) {
-    BpfSpec result = spec;
+  /**
+   * Configures another BPF object, such as a benchmark's, to use this plane's maps wherever it
+   * declares a map of the same name.
+   */
+  public BpfLoadSpec share(BpfLoadSpec spec) {
+    BpfLoadSpec result = spec;
     Map<String, Integer> sizes = new HashMap<>();
     for (MapShape shape : Layout.MAPS) {
-      if (has(spec, shape)) {
+      if (declaresMap(spec, shape)) {
         BpfMap map = map(shape.name());
-        result = result.withMap(shape.name(shape.isWhole(map.info())), map);
+        result = result.withMap(shape.name(shape.isSingleValue(map.info())), map);
         sizes.put(shape.name(), shape.entries(map.info()));
       }
     }
-    return masks(result, sizes);
+    return withSizeConstants(result, sizes);
   }
 
   /**
-   * The tables' sizes for the programs; of those that are not named the least. An object gets only
-   * the constants that it has.
+   * Sets the constants by which the programs of an object know the sizes of the tables. Tables that
+   * are not in {@code sizes} get the minimum size. Constants that the object does not have are
+   * skipped.
    */
-  public static BpfSpec masks(BpfSpec spec, Map<String, Integer> sizes) {
-    BpfSpec result = spec;
-    for (var constant : constants(sizes).entrySet()) {
+  public static BpfLoadSpec withSizeConstants(BpfLoadSpec spec, Map<String, Integer> sizes) {
+    BpfLoadSpec result = spec;
+    for (var constant : sizeConstants(sizes).entrySet()) {
       if (spec.hasMap(constant.getKey())) {
         result = result.withConstant(constant.getKey(), constant.getValue());
       }
@@ -309,8 +395,8 @@ public final class PlaneMaps implements AutoCloseable {
     return result;
   }
 
-  /** The constants by their names in {@code include/maps.h}. */
-  static Map<String, Long> constants(Map<String, Integer> sizes) {
+  /** Returns the size constants, by their names in {@code include/maps.h}. */
+  static Map<String, Long> sizeConstants(Map<String, Integer> sizes) {
     int reals = sizes.getOrDefault(Layout.REALS_MAP, 16);
     Map<String, Long> constants = new HashMap<>();
     constants.put("service_mask", sizes.getOrDefault(Layout.SERVICE_TABLE_MAP, 16) - 1L);
@@ -335,77 +421,96 @@ public final class PlaneMaps implements AutoCloseable {
     return constants;
   }
 
-  /** Entries of the tables by name. */
-  public static Map<String, Integer> sizes(Options o) {
+  /** Returns the number of entries that each table needs for these options, by name. */
+  public static Map<String, Integer> sizes(PlaneOptions options) {
     Map<String, Integer> sizes = new LinkedHashMap<>();
-    sizes.put(Layout.SERVICE_TABLE_MAP, ServiceIndex.bucketsFor(o.services()));
-    sizes.put(Layout.NAT_TABLE_MAP, ServiceIndex.bucketsFor(o.reals()));
-    int reals = KernelTables.power(o.reals() + 1);
-    sizes.put(Layout.SERVICES_MAP, KernelTables.power(o.services() + 1));
-    sizes.put(Layout.DROPS_MAP, KernelTables.power(o.services() + 1));
-    sizes.put(Layout.POOL_MAP, KernelTables.power(o.poolPicks() / Layout.POOL_LINE));
+    sizes.put(Layout.SERVICE_TABLE_MAP, EndpointHashTable.bucketsFor(options.maxServices()));
+    sizes.put(Layout.NAT_TABLE_MAP, EndpointHashTable.bucketsFor(options.maxReals()));
+    int reals = BpfTableFactory.roundUpToPowerOfTwo(options.maxReals() + 1);
+    sizes.put(Layout.SERVICES_MAP, BpfTableFactory.roundUpToPowerOfTwo(options.maxServices() + 1));
+    sizes.put(Layout.DROPS_MAP, BpfTableFactory.roundUpToPowerOfTwo(options.maxServices() + 1));
+    sizes.put(
+        Layout.POOL_MAP,
+        BpfTableFactory.roundUpToPowerOfTwo(options.schedulePoolSlots() / Layout.POOL_LINE));
     sizes.put(Layout.REALS_MAP, reals);
     sizes.put(Layout.TUNNELS_MAP, reals);
     sizes.put(Layout.LOADS_MAP, reals);
     sizes.put(Layout.STREAKS_MAP, reals);
     sizes.put(Layout.HANDSHAKES_MAP, Layout.HANDSHAKES);
     sizes.put(Layout.BUSY_MARKS_MAP, Layout.PERCPU_SLOTS);
-    matchProcessors(sizes, Integer.highestOneBit(2 * OnlineCpus.limit() - 1));
-    // Two places for each connection: then hardly any finds both of its sets full.
-    sizes.put(Layout.CONNS_MAP, 2 * o.connections() / Layout.WAYS);
-    sizes.put(Layout.EMBRYOS_MAP, o.embryonic() / Layout.WAYS);
-    // Two filters, a byte for each set, in words.
-    sizes.put(Layout.PRESENCE_MAP, 2 * (2 * o.connections() / Layout.WAYS) / Long.BYTES);
-    sizes.put(Layout.WAY_FLAGS_MAP, KernelTables.power(2 * o.connections() / Long.SIZE));
+    sizePerCpuTables(sizes, Integer.highestOneBit(2 * OnlineCpus.limit() - 1));
+    // Two slots per connection, so that hardly any connection finds both of its sets full.
+    sizes.put(Layout.CONNS_MAP, 2 * options.connectionCapacity() / Layout.WAYS);
+    sizes.put(Layout.EMBRYOS_MAP, options.halfOpenCapacity() / Layout.WAYS);
+    // Two Bloom filters with one byte per set, counted in 64-bit words.
+    sizes.put(
+        Layout.PRESENCE_MAP, 2 * (2 * options.connectionCapacity() / Layout.WAYS) / Long.BYTES);
+    sizes.put(
+        Layout.WAY_FLAGS_MAP,
+        BpfTableFactory.roundUpToPowerOfTwo(2 * options.connectionCapacity() / Long.SIZE));
     sizes.put(Layout.BLOCK_FLAGS_MAP, Layout.BLOCK_WORDS);
-    sizes.put(Layout.HINTS_MAP, o.connections() / Layout.WAYS);
-    matchIpv6(sizes, o.ipv6());
+    sizes.put(Layout.HINTS_MAP, options.connectionCapacity() / Layout.WAYS);
+    sizeIpv6Tables(sizes, options.ipv6());
     sizes.put(Layout.USED_HOPS_MAP, Layout.USED_HOPS);
     sizes.put(Layout.DEVICES_MAP, Layout.DEVICES);
-    sizes.put(Layout.SOURCES_MAP, o.fullNat() ? reals : UNUSED);
+    sizes.put(Layout.SOURCES_MAP, options.fullNat() ? reals : PLACEHOLDER_ENTRIES);
     sizes.put(Layout.LOCAL_ADDRESSES_MAP, Layout.MAX_LOCAL_ADDRS);
-    matchFullNat(sizes);
+    sizeFullNatTables(sizes);
     return sizes;
   }
 
   /**
-   * Sizes the tables that have a row for each processor.
+   * Sets the sizes of the tables that have a row for each CPU.
    *
-   * @param processors a power of two; any that are added later share one more row of the totals
+   * @param cpus the number of CPUs, rounded up to a power of two. CPUs that are added later share
+   *     one additional row of the traffic totals
    */
-  public static void matchProcessors(Map<String, Integer> sizes, int processors) {
+  public static void sizePerCpuTables(Map<String, Integer> sizes, int cpus) {
     sizes.put(
-        Layout.TRAFFIC_MAP,
-        Math.multiplyExact(sizes.getOrDefault(Layout.REALS_MAP, 16), processors + 1));
-    sizes.put(Layout.OWNS_MAP, Layout.PERCPU_SLOTS * processors);
-    sizes.put(Layout.LOCKS_MAP, LOCKS_PER_PROCESSOR * processors);
+        Layout.TRAFFIC_MAP, Math.multiplyExact(sizes.getOrDefault(Layout.REALS_MAP, 16), cpus + 1));
+    sizes.put(Layout.OWNS_MAP, Layout.PERCPU_SLOTS * cpus);
+    sizes.put(Layout.LOCKS_MAP, LOCKS_PER_CPU * cpus);
   }
 
-  /** How many processors have rows of their own. */
-  public int processors() {
-    return (int) (owns.byteSize() / Layout.PercpuSlot.SIZE / Layout.PERCPU_SLOTS);
+  /** Returns how many CPUs have rows of their own in the per-CPU tables. */
+  public int cpuCount() {
+    return (int) (perCpuSlots.byteSize() / Layout.PercpuSlot.SIZE / Layout.PERCPU_SLOTS);
   }
 
-  /** Gives the tables of full NAT the sizes that belong to the others', if there is any. */
-  static void matchFullNat(Map<String, Integer> sizes) {
-    boolean any = sizes.getOrDefault(Layout.SOURCES_MAP, 0) > UNUSED;
+  /**
+   * Sets the sizes of the full NAT tables to match the tables of connections and servers, or to
+   * placeholders if the plane has no full NAT.
+   */
+  static void sizeFullNatTables(Map<String, Integer> sizes) {
+    boolean enabled = sizes.getOrDefault(Layout.SOURCES_MAP, 0) > PLACEHOLDER_ENTRIES;
     int sets = sizes.getOrDefault(Layout.CONNS_MAP, 16);
-    sizes.put(Layout.SOURCES_MAP, any ? sizes.getOrDefault(Layout.REALS_MAP, 16) : UNUSED);
-    sizes.put(Layout.GIVEN_PORTS_MAP, any ? sets : UNUSED);
-    sizes.put(Layout.GIVEN_EMBRYOS_MAP, any ? sizes.getOrDefault(Layout.EMBRYOS_MAP, 16) : UNUSED);
-    int ports = any ? sets * Layout.WAYS / 2 : UNUSED;
+    sizes.put(
+        Layout.SOURCES_MAP,
+        enabled ? sizes.getOrDefault(Layout.REALS_MAP, 16) : PLACEHOLDER_ENTRIES);
+    sizes.put(Layout.GIVEN_PORTS_MAP, enabled ? sets : PLACEHOLDER_ENTRIES);
+    sizes.put(
+        Layout.GIVEN_EMBRYOS_MAP,
+        enabled ? sizes.getOrDefault(Layout.EMBRYOS_MAP, 16) : PLACEHOLDER_ENTRIES);
+    int ports = enabled ? sets * Layout.WAYS / 2 : PLACEHOLDER_ENTRIES;
     sizes.put(Layout.LOCAL_PORTS_MAP, ports);
     sizes.put(Layout.PROXIED_PORTS_MAP, ports);
   }
 
-  /** Sizes the tables of IPv6 clients, which have an entry beside each of a connection. */
-  static void matchIpv6(Map<String, Integer> sizes, boolean any) {
-    sizes.put(Layout.CLIENTS6_MAP, any ? sizes.getOrDefault(Layout.CONNS_MAP, 16) : UNUSED);
-    sizes.put(Layout.EMBRYOS6_MAP, any ? sizes.getOrDefault(Layout.EMBRYOS_MAP, 16) : UNUSED);
+  /**
+   * Sets the sizes of the tables of IPv6 clients, which have one address for each slot of the
+   * connection tables.
+   */
+  static void sizeIpv6Tables(Map<String, Integer> sizes, boolean enabled) {
+    sizes.put(
+        Layout.CLIENTS6_MAP,
+        enabled ? sizes.getOrDefault(Layout.CONNS_MAP, 16) : PLACEHOLDER_ENTRIES);
+    sizes.put(
+        Layout.EMBRYOS6_MAP,
+        enabled ? sizes.getOrDefault(Layout.EMBRYOS_MAP, 16) : PLACEHOLDER_ENTRIES);
   }
 
-  /** The memory that the tables of such a plane take. */
-  public static long bytes(Options options) {
+  /** Returns the memory, in bytes, that the tables of a plane with these options take. */
+  public static long memoryBytes(PlaneOptions options) {
     Map<String, Integer> sizes = sizes(options);
     return Layout.MAPS.stream()
         .mapToLong(shape -> (long) sizes.getOrDefault(shape.name(), 0) * shape.valueSize())
@@ -413,69 +518,70 @@ public final class PlaneMaps implements AutoCloseable {
   }
 
   /**
-   * The maps of a running plane that our programs can work with; empty: there is none, or it has
-   * other tables, or smaller ones. Then it stays pinned until ours replaces it.
+   * Returns the pinned maps of a running plane if this version's programs can use them. Returns an
+   * empty map if no plane is pinned, or if its tables have another layout or are too small. Such a
+   * plane stays pinned until the new one replaces it.
    *
-   * @param sizes what ours need; where it has to be replaced for one of them, no other becomes
-   *     smaller than it is there
+   * @param sizes the required sizes. If the running plane has to be replaced, they are raised in
+   *     place, so that no table becomes smaller than it is there
    */
-  private static Map<String, BpfMap> pinned(
-      BpfFs fs, Path directory, Options options, Map<String, Integer> sizes) {
+  private static Map<String, BpfMap> findAdoptableMaps(
+      BpfFs fs, Path directory, PlaneOptions options, Map<String, Integer> sizes) {
     Map<String, BpfMap> found = new LinkedHashMap<>();
-    String obstacle = null;
+    String mismatch = null;
     for (MapShape shape : Layout.MAPS) {
       OptionalInt fd = fs.get(pin(directory, shape.pin()));
       if (fd.isPresent()) {
         BpfMap map = BpfMap.adopt(fd.getAsInt());
         found.put(shape.name(), map);
         if (!shape.matches(map.info())) {
-          obstacle = "its map " + shape.name() + " has a different layout";
+          mismatch = "its map " + shape.name() + " has a different layout";
         }
       } else {
-        obstacle = "its map " + shape.name() + " is missing";
+        mismatch = "its map " + shape.name() + " is missing";
       }
     }
     if (found.isEmpty()) {
       return found;
     }
     BpfMap config = found.get(Layout.CONFIG_MAP);
-    if (obstacle == null && config != null) {
-      MemorySegment c = config.mmap();
-      int version = c.get(JAVA_INT, Layout.Config.LAYOUT);
-      if (c.get(JAVA_INT, Layout.Config.MAGIC) != Layout.SLUICE_MAGIC
+    if (mismatch == null && config != null) {
+      MemorySegment settings = config.mmap();
+      int version = settings.get(JAVA_INT, Layout.Config.LAYOUT);
+      if (settings.get(JAVA_INT, Layout.Config.MAGIC) != Layout.SLUICE_MAGIC
           || version != Layout.SLUICE_LAYOUT) {
-        obstacle = "its tables have layout " + version + ", ours have " + Layout.SLUICE_LAYOUT;
+        mismatch = "its tables have layout " + version + ", ours have " + Layout.SLUICE_LAYOUT;
       }
     }
-    if (obstacle == null && MapSizes.suffices(found, sizes)) {
+    if (mismatch == null && MapSizes.isLargeEnough(found, sizes)) {
       return found;
     }
-    if (obstacle != null) {
-      sizes.putAll(sizes(MapSizes.atLeast(options, found)));
+    if (mismatch != null) {
+      sizes.putAll(sizes(MapSizes.enlargeToMatch(options, found)));
     }
     found.values().forEach(BpfMap::close);
-    if (obstacle == null) {
+    if (mismatch == null) {
       LOG.log(System.Logger.Level.DEBUG, "the running plane is replaced by a larger one");
-    } else if (OldPlane.isReadable(fs, directory)) {
+    } else if (ReplacedPlaneReader.isReadable(fs, directory)) {
       LOG.log(
           System.Logger.Level.INFO,
           "the running plane will be replaced when the services are first loaded: {0}",
-          obstacle);
+          mismatch);
     } else {
       LOG.log(
           System.Logger.Level.WARNING,
           "the running plane cannot be adopted and is replaced: {0}; its connections are" + " lost",
-          obstacle);
+          mismatch);
     }
     return Map.of();
   }
 
   public static Path pin(Path directory, String name) {
-    return directory.resolve(PIN + name);
+    return directory.resolve(PIN_PREFIX + name);
   }
 
-  /** Takes the place of the plane that is pinned there. */
-  public void pinInPlace(BpfFs fs, Path directory) {
+  /** Removes the pins of the plane in this directory, and pins these maps and programs instead. */
+  public void replacePins(BpfFs fs, Path directory) {
     unpin(fs, directory);
     pin(fs, directory);
   }
@@ -484,57 +590,68 @@ public final class PlaneMaps implements AutoCloseable {
     for (MapShape shape : Layout.MAPS) {
       fs.pin(map(shape.name()).fd(), pin(directory, shape.pin()));
     }
-    programs.pinnedIn(fs, directory);
+    programs.setPinDirectory(fs, directory);
   }
 
-  /** Removes the pins of maps and programs, also of those that only another version has. */
+  /** Removes the pins of all maps and programs, including those that only another version has. */
   public static void unpin(BpfFs fs, Path directory) {
     for (Path pin : pins(fs, directory)) {
       boolean _ = fs.unpin(pin);
     }
   }
 
-  /** The files of pinned maps, from any version. */
+  /** Returns the files of the pinned maps and programs, of any version. */
   public static List<Path> pins(BpfFs fs, Path directory) {
     return fs.list(directory).stream()
-        .filter(file -> file.startsWith(PIN))
+        .filter(file -> file.startsWith(PIN_PREFIX))
         .map(directory::resolve)
         .toList();
   }
 
-  private PlaneMaps initialise() {
+  private PlaneMaps initialize() {
     config.set(JAVA_INT, Layout.Config.MAGIC, Layout.SLUICE_MAGIC);
     config.set(JAVA_INT, Layout.Config.LAYOUT, Layout.SLUICE_LAYOUT);
     config.set(JAVA_LONG, Layout.Config.SEED, ThreadLocalRandom.current().nextLong());
-    drawFactors();
-    TableResizer.begin(this, 0);
-    TableDescription.ours().write(map(Layout.PORTRAIT_MAP).mmap());
+    randomizeHashSecrets();
+    ConnectionTableResizer.initialize(this, 0);
+    TableDescription.current().write(map(Layout.PORTRAIT_MAP).mmap());
     return this;
   }
 
-  /** Draws the factors for the hashes of clients, which decide where connections lie. */
-  public void drawFactors() {
-    for (long at = Layout.Config.HASH_FACTOR; at < Layout.Config.SETS_IN_USE; at += Long.BYTES) {
-      config.set(JAVA_LONG, at, ThreadLocalRandom.current().nextLong() | 1);
+  /**
+   * Picks new random multipliers for the hashes that decide where a client's connection is stored
+   * in the table.
+   */
+  public void randomizeHashSecrets() {
+    for (long offset = Layout.Config.HASH_FACTOR;
+        offset < Layout.Config.SETS_IN_USE;
+        offset += Long.BYTES) {
+      config.set(JAVA_LONG, offset, ThreadLocalRandom.current().nextLong() | 1);
     }
   }
 
-  /** Whether a running plane was taken over. */
+  /** Returns whether the maps were adopted from a running plane. */
   public boolean adopted() {
     return adopted;
   }
 
-  /** Whether another plane is pinned in our place, until ours has its first table. */
+  /**
+   * Returns whether these maps were created to replace another plane. That plane stays pinned until
+   * this one gets its first service table.
+   */
   public boolean replaces() {
     return replaces;
   }
 
-  /** A program; one that nobody needed before is loaded now, which may take a second. */
+  /**
+   * Returns a program by name. If it has not been needed before, it is loaded now, which may take a
+   * second.
+   */
   public BpfProgram program(String name) {
     return programs.get(name);
   }
 
-  public Programs programs() {
+  public PlanePrograms programs() {
     return programs;
   }
 
@@ -546,12 +663,18 @@ public final class PlaneMaps implements AutoCloseable {
     return map;
   }
 
-  /** Whether there is room for the ports of full NAT. */
+  /**
+   * Returns whether the tables for the local ports of full NAT have their real size, and are not
+   * placeholders.
+   */
   public boolean hasFullNat() {
-    return sources.byteSize() == (long) realLimit() * Layout.FnatSource.SIZE;
+    return fullNatSources.byteSize() == (long) realLimit() * Layout.FnatSource.SIZE;
   }
 
-  /** Whether there is room for the addresses of IPv6 clients. */
+  /**
+   * Returns whether the tables for the addresses of IPv6 clients have their real size, and are not
+   * placeholders.
+   */
   public boolean hasIpv6() {
     return clients6.byteSize() / Layout.ClientSet.SIZE
         == connections.byteSize() / Layout.ConnSet.SIZE;

@@ -11,23 +11,28 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The kernel's {@code net.ipv4.vs.*} settings that the plane has, by their names. Their effects:
- * docs/development/ipvs.md.
+ * The values of those {@code net.ipv4.vs.*} sysctls of the kernel's IPVS that the eBPF data plane
+ * implements. They come from the configuration block {@code lvs_settings}, under the kernel's
+ * names. See docs/development/ipvs.md for their effects.
  *
- * @param connReuseMode what a SYN on an old entry does: 0 keeps its server, 1 chooses again after
- *     TIME_WAIT, and after CLOSE if the server's weight is 0, 2 also after FIN_WAIT where answers
- *     go past the director
- * @param sloppyTcp entries begin with any packet but RST
- * @param expireNodestConn entries end with their server, so that clients are reset or served by
- *     another one; else their packets are dropped until they expire
- * @param expireQuiescentTemplate clients leave a server whose weight is 0; else they stay with it
- * @param lblcExpirationSeconds an unused destination is forgotten after so long
- * @param lblcrExpirationSeconds an unused destination is forgotten after so long, and a set without
- *     change loses a member
- * @param defence what is done under attack
- * @param pmtuDisc tunnels keep a packet's prohibition of fragments, and clients are told what is
- *     too long; else outer headers allow fragments
- * @param switches what else is on
+ * @param connReuseMode what happens when a SYN matches an old connection entry. With 0 the
+ *     connection keeps the entry's server. With 1 it is scheduled again if the entry is in
+ *     TIME_WAIT, or in CLOSE with a server of weight 0. With 2 it is also scheduled again in
+ *     FIN_WAIT, if replies bypass the director
+ * @param sloppyTcp whether any TCP segment except RST may create an entry, and not only a SYN
+ * @param expireNodestConn whether the entries of a removed server end, so that their clients are
+ *     reset or served by another server; otherwise their packets are dropped until the entries
+ *     expire
+ * @param expireQuiescentTemplate whether persistent clients leave a server whose weight is 0;
+ *     otherwise they stay with that server
+ * @param lblcExpirationSeconds the time after which the scheduler lblc forgets an unused
+ *     destination
+ * @param lblcrExpirationSeconds the time after which the scheduler lblcr forgets an unused
+ *     destination, and removes one member from a destination's unchanged set of servers
+ * @param defense the settings of the defenses against denial of service
+ * @param pmtuDisc whether tunnels copy a packet's Don't Fragment flag and send the client an ICMP
+ *     error for a packet that is too long; otherwise the outer header allows fragmentation
+ * @param switches the remaining boolean sysctls that are turned on
  */
 public record IpvsSysctls(
     int connReuseMode,
@@ -36,21 +41,24 @@ public record IpvsSysctls(
     boolean expireQuiescentTemplate,
     int lblcExpirationSeconds,
     int lblcrExpirationSeconds,
-    Defence.Settings defence,
+    DosDefenseState.Settings defense,
     boolean pmtuDisc,
     Set<Switch> switches) {
-  private static final int DAY = 86_400;
+  private static final int DAY_SECONDS = 86_400;
 
-  /** The defaults, as operators expect them. */
+  /**
+   * The defaults of sluice. They differ from the kernel's only in that {@code expire_nodest_conn}
+   * is on, as operators expect.
+   */
   public static final IpvsSysctls SLUICE =
       new IpvsSysctls(
           1,
           /* sloppyTcp= */ false,
           /* expireNodestConn= */ true,
           /* expireQuiescentTemplate= */ false,
-          DAY,
-          DAY,
-          Defence.Settings.OFF,
+          DAY_SECONDS,
+          DAY_SECONDS,
+          DosDefenseState.Settings.OFF,
           /* pmtuDisc= */ true,
           Set.of());
 
@@ -61,21 +69,33 @@ public record IpvsSysctls(
           /* sloppyTcp= */ false,
           /* expireNodestConn= */ false,
           /* expireQuiescentTemplate= */ false,
-          DAY,
-          DAY,
-          Defence.Settings.OFF,
+          DAY_SECONDS,
+          DAY_SECONDS,
+          DosDefenseState.Settings.OFF,
           /* pmtuDisc= */ true,
           Set.of());
 
-  /** Settings that are on or off; off is the kernel's default and ours. */
+  /**
+   * The boolean sysctls that are off by default, both in the kernel and in sluice. A constant's
+   * name in lower case is the name of the sysctl.
+   */
   public enum Switch {
     /** Any SCTP packet except ABORT creates an entry. */
     SLOPPY_SCTP(Layout.KNOB_SLOPPY_SCTP),
-    /** Packets of a firewall mark without usable servers go on to their own destination. */
+    /**
+     * If a firewall-mark service has no usable server, its packets continue to their original
+     * destination.
+     */
     CACHE_BYPASS(Layout.KNOB_CACHE_BYPASS),
-    /** A NAT server's packet without an entry gets an ICMP error; else it passes unchanged. */
+    /**
+     * A packet from a NAT server that matches no connection entry is answered with an ICMP error,
+     * instead of passing unchanged.
+     */
     NAT_ICMP_SEND(Layout.KNOB_NAT_ICMP_SEND),
-    /** An ICMP error about an unknown connection creates its entry, as the quoted packet would. */
+    /**
+     * An ICMP error about an unknown connection creates the connection's entry, as the packet
+     * quoted in the error would.
+     */
     SCHEDULE_ICMP(Layout.KNOB_SCHEDULE_ICMP);
 
     private final int flag;
@@ -84,7 +104,7 @@ public record IpvsSysctls(
       this.flag = flag;
     }
 
-    private static Optional<Switch> named(String name) {
+    private static Optional<Switch> forName(String name) {
       return Stream.of(values())
           .filter(s -> s.name().toLowerCase(Locale.ROOT).equals(name))
           .findFirst();
@@ -98,16 +118,17 @@ public record IpvsSysctls(
     }
   }
 
-  /** Ours, but for what a configuration says by the kernel's names. */
+  /** Returns the defaults of sluice, overridden by the configured settings. */
   public static IpvsSysctls of(List<LvsSetting> settings) {
-    Builder knobs = SLUICE.with();
+    Builder builder = SLUICE.toBuilder();
     for (LvsSetting s : settings) {
-      boolean _ = knobs.set(s.name(), s.value()); // timeouts and sizes are no knobs
+      // Settings that are not sysctls, such as timeouts and table sizes, are ignored.
+      boolean _ = builder.set(s.name(), s.value());
     }
-    return knobs.build();
+    return builder.build();
   }
 
-  /** The timeouts that a configuration says; 0 where it says none. */
+  /** Extracts the connection timeouts from the settings. A timeout that is not configured is 0. */
   public static ServiceTable.Timeouts timeouts(List<LvsSetting> settings) {
     int tcp = 0;
     int fin = 0;
@@ -118,19 +139,19 @@ public record IpvsSysctls(
         case "timeout_tcpfin" -> fin = s.value();
         case "timeout_udp" -> udp = s.value();
         default -> {
-          // a knob
+          // Not a timeout.
         }
       }
     }
     return new ServiceTable.Timeouts(tcp, fin, udp);
   }
 
-  /** A builder that begins with these settings. */
-  public Builder with() {
+  /** Returns a builder that starts from these values. */
+  public Builder toBuilder() {
     return new Builder(this);
   }
 
-  /** The settings as the programs' bits. */
+  /** Returns the boolean sysctls as the flag bits that the BPF programs read. */
   public int flags() {
     return (sloppyTcp ? Layout.KNOB_SLOPPY_TCP : 0)
         | (expireNodestConn ? Layout.KNOB_EXPIRE_NODEST : 0)
@@ -139,52 +160,61 @@ public record IpvsSysctls(
         | switches.stream().mapToInt(s -> s.flag).sum();
   }
 
-  /** Changes settings by the kernel's names. */
+  /** Changes individual sysctls, which are identified by their names in the kernel. */
   public static final class Builder {
-    private IpvsSysctls knobs;
+    private IpvsSysctls sysctls;
 
-    private Builder(IpvsSysctls knobs) {
-      this.knobs = knobs;
+    private Builder(IpvsSysctls sysctls) {
+      this.sysctls = sysctls;
     }
 
     /**
-     * Sets one.
+     * Sets the sysctl with the given name.
      *
-     * @return false: the plane has none of this name
-     * @throws IllegalArgumentException when it cannot have this value
+     * @return false if the data plane implements no sysctl of this name
+     * @throws IllegalArgumentException if the value is not valid for the sysctl
      */
     public boolean set(String name, int value) {
-      IpvsSysctls k = knobs;
+      IpvsSysctls current = sysctls;
       boolean on = value != 0;
-      Defence.Settings d = k.defence;
+      DosDefenseState.Settings defense = current.defense;
       switch (name) {
-        case "conn_reuse_mode" -> knobs = k.connReuse(value);
+        case "conn_reuse_mode" -> sysctls = current.withConnReuseMode(value);
         case "sloppy_tcp" ->
-            knobs = k.of(k.connReuseMode, on, k.expireNodestConn, k.expireQuiescentTemplate);
+            sysctls =
+                current.of(
+                    current.connReuseMode,
+                    on,
+                    current.expireNodestConn,
+                    current.expireQuiescentTemplate);
         case "expire_nodest_conn" ->
-            knobs = k.of(k.connReuseMode, k.sloppyTcp, on, k.expireQuiescentTemplate);
+            sysctls =
+                current.of(
+                    current.connReuseMode, current.sloppyTcp, on, current.expireQuiescentTemplate);
         case "expire_quiescent_template" ->
-            knobs = k.of(k.connReuseMode, k.sloppyTcp, k.expireNodestConn, on);
-        case "lblc_expiration" -> knobs = k.expirations(value, k.lblcrExpirationSeconds);
-        case "lblcr_expiration" -> knobs = k.expirations(k.lblcExpirationSeconds, value);
-        case "pmtu_disc" -> knobs = k.pmtuDisc(on);
-        case "drop_entry" -> knobs = k.defence(d.dropEntry(value));
-        case "drop_packet" -> knobs = k.defence(d.dropPacket(value));
-        case "secure_tcp" -> knobs = k.defence(d.secureTcp(value));
-        case "am_droprate" -> knobs = k.defence(d.dropRate(value));
-        case "amemthresh" -> knobs = k.defence(d.threshold(value));
+            sysctls =
+                current.of(current.connReuseMode, current.sloppyTcp, current.expireNodestConn, on);
+        case "lblc_expiration" ->
+            sysctls = current.withExpirations(value, current.lblcrExpirationSeconds);
+        case "lblcr_expiration" ->
+            sysctls = current.withExpirations(current.lblcExpirationSeconds, value);
+        case "pmtu_disc" -> sysctls = current.pmtuDisc(on);
+        case "drop_entry" -> sysctls = current.defense(defense.dropEntry(value));
+        case "drop_packet" -> sysctls = current.defense(defense.dropPacket(value));
+        case "secure_tcp" -> sysctls = current.defense(defense.secureTcp(value));
+        case "am_droprate" -> sysctls = current.defense(defense.dropRate(value));
+        case "amemthresh" -> sysctls = current.defense(defense.threshold(value));
         default -> {
-          Optional<Switch> known = Switch.named(name);
-          known.ifPresent(s -> knobs = k.turn(s, on));
-          return known.isPresent();
+          Optional<Switch> matchingSwitch = Switch.forName(name);
+          matchingSwitch.ifPresent(s -> sysctls = current.withSwitch(s, on));
+          return matchingSwitch.isPresent();
         }
       }
       return true;
     }
 
-    /** The settings. */
     public IpvsSysctls build() {
-      return knobs;
+      return sysctls;
     }
   }
 
@@ -196,14 +226,14 @@ public record IpvsSysctls(
         quiescent,
         lblcExpirationSeconds,
         lblcrExpirationSeconds,
-        defence,
+        defense,
         pmtuDisc,
         switches);
   }
 
-  private IpvsSysctls turn(Switch which, boolean on) {
+  private IpvsSysctls withSwitch(Switch setting, boolean on) {
     Set<Switch> next = new HashSet<>(switches);
-    boolean _ = on ? next.add(which) : next.remove(which);
+    boolean _ = on ? next.add(setting) : next.remove(setting);
     return new IpvsSysctls(
         connReuseMode,
         sloppyTcp,
@@ -211,16 +241,16 @@ public record IpvsSysctls(
         expireQuiescentTemplate,
         lblcExpirationSeconds,
         lblcrExpirationSeconds,
-        defence,
+        defense,
         pmtuDisc,
         next);
   }
 
-  private IpvsSysctls connReuse(int mode) {
+  private IpvsSysctls withConnReuseMode(int mode) {
     return of(mode, sloppyTcp, expireNodestConn, expireQuiescentTemplate);
   }
 
-  private IpvsSysctls expirations(int lblc, int lblcr) {
+  private IpvsSysctls withExpirations(int lblc, int lblcr) {
     return new IpvsSysctls(
         connReuseMode,
         sloppyTcp,
@@ -228,7 +258,7 @@ public record IpvsSysctls(
         expireQuiescentTemplate,
         lblc,
         lblcr,
-        defence,
+        defense,
         pmtuDisc,
         switches);
   }
@@ -241,12 +271,12 @@ public record IpvsSysctls(
         expireQuiescentTemplate,
         lblcExpirationSeconds,
         lblcrExpirationSeconds,
-        defence,
+        defense,
         on,
         switches);
   }
 
-  private IpvsSysctls defence(Defence.Settings next) {
+  private IpvsSysctls defense(DosDefenseState.Settings next) {
     return new IpvsSysctls(
         connReuseMode,
         sloppyTcp,

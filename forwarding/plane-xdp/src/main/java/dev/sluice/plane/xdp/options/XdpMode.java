@@ -1,8 +1,11 @@
 package dev.sluice.plane.xdp.options;
 
-/** {@code --xdp-mode}: which hook to take. */
+/**
+ * The values of the option {@code --xdp-mode}, which selects the kernel hook for the BPF programs:
+ * XDP in the network driver ({@code NATIVE}), XDP in the kernel's stack ({@code GENERIC}), or tc.
+ */
 public enum XdpMode {
-  /** tc, except where native XDP is configured or already attached. */
+  /** Uses tc, except on interfaces for which native XDP is configured or already attached. */
   AUTO,
   NATIVE,
   GENERIC,

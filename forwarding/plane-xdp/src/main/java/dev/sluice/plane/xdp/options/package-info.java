@@ -1,4 +1,8 @@
-/** What a caller chooses for a plane: its size, its hook, and its compatibility with IPVS. */
+/**
+ * Immutable settings that a caller chooses for the eBPF data plane. {@link PlaneOptions} holds the
+ * table sizes and the kernel hook with which a plane is created. {@link IpvsSysctls} and {@link
+ * IpvsCompatibility} say how closely the plane follows the kernel's IPVS.
+ */
 @NullMarked
 package dev.sluice.plane.xdp.options;
 

@@ -1,4 +1,13 @@
-/** Resolves the next hops of real servers, and matches packets against IPsec policies. */
+/**
+ * Gives the BPF programs the routing information that the kernel's network stack would otherwise
+ * look up for each packet.
+ *
+ * <p>{@link NextHopResolver} follows netlink notifications and keeps the device, gateway and MAC
+ * addresses for each real server current. {@link DefaultRoutePublisher} lets replies to most
+ * clients share one route lookup, and {@link UsedNextHopTracker} finds the stale neighbors that
+ * need a probe. {@link IpsecPolicyMatcher} determines which packets the kernel may have to encrypt.
+ * {@code XdpPlane} calls these classes on the core thread.
+ */
 @NullMarked
 package dev.sluice.plane.xdp.route;
 

@@ -2,12 +2,12 @@ package dev.sluice.plane.xdp.service;
 
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.lvs.Plane.LeftOut;
+import dev.sluice.lvs.DataPlane.LeftOut;
 import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.scheduler.HashSchedulerTable;
 import dev.sluice.lvs.scheduler.SchedulerKind;
-import dev.sluice.lvs.scheduler.SlotTable;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -15,155 +15,178 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks which part of a desired service table fits into the plane's tables, whose sizes are fixed.
- * Existing services keep their place, removals always succeed, and additions wait while a table is
- * full: one server too many must not keep the others from being updated.
+ * Determines which part of a desired service table fits into the data plane's fixed-size BPF maps,
+ * and collects what had to be left out, with the reasons.
+ *
+ * <p>Existing services keep their entries, and removals always succeed. Only additions are left out
+ * while a map is full, so one server too many does not keep the other servers from being updated.
+ * {@link ServiceMapWriter} uses the check on the core thread while it applies a table.
  */
 final class CapacityCheck {
-  static final String SCHEDULES =
+  static final String SCHEDULES_FULL_REASON =
       "the scheduler tables are full: an mh or maglev service uses 4,093 slots, any"
           + " other at least one per server";
 
-  private static final String AGAIN =
+  private static final String FREED_LATER_HINT =
       "; removed entries are freed two minutes after their last connection";
 
-  private static final String FULL_NAT =
+  private static final String NO_FULL_NAT_REASON =
       "this plane has no room for the ports of lb_kind FNAT, and the log says why it could not be enlarged; restart the daemon to create a larger one";
 
-  static final String IPV6 =
+  static final String NO_IPV6_REASON =
       "this plane has no room for IPv6 clients, and the log says why it could not be enlarged; restart the daemon to create a larger one";
 
-  private final RealServerRecords lines;
-  private final ScheduleMemory pool;
+  private final RealServerRecords realRecords;
+  private final ScheduleSlotAllocator pool;
   private final List<LeftOut> leftOut = new ArrayList<>();
-  private final boolean fullNat;
+  private final boolean supportsFullNat;
+
+  /** The value that {@link #lacksCapacity} had for the last completely applied table. */
   private boolean outgrown;
 
-  /** Whether a full table is the cause of something in {@link #leftOut}. */
-  private boolean lacksRoom;
+  /** Whether something in {@link #leftOut} was left out because a map is full or missing. */
+  private boolean lacksCapacity;
 
-  /** Checks against these tables; fullNat: whether they have room for it. */
-  CapacityCheck(RealServerRecords lines, ScheduleMemory pool, boolean fullNat) {
-    this.fullNat = fullNat;
-    this.lines = lines;
+  /**
+   * Creates a check for the given server records and schedule pool.
+   *
+   * @param supportsFullNat whether the plane has the tables for full NAT
+   */
+  CapacityCheck(
+      RealServerRecords realRecords, ScheduleSlotAllocator pool, boolean supportsFullNat) {
+    this.supportsFullNat = supportsFullNat;
+    this.realRecords = realRecords;
     this.pool = pool;
   }
 
-  /** Everything that was left out since the last call. */
+  /** Returns everything that was left out since the last call, and starts a new collection. */
   List<LeftOut> leftOut() {
     List<LeftOut> all = List.copyOf(leftOut);
-    outgrown = lacksRoom;
-    lacksRoom = false;
+    outgrown = lacksCapacity;
+    lacksCapacity = false;
     leftOut.clear();
     return all;
   }
 
-  /** Whether some of that would fit into a plane with larger tables. */
+  /**
+   * Returns whether a plane with larger maps would accept some of what the last {@link #leftOut}
+   * returned.
+   */
   boolean outgrown() {
     return outgrown;
   }
 
-  /** Adds a service that is not in force as desired. */
+  /** Records that a service could not be applied as desired. */
   void leaveOut(VirtualServer.Key service, String reason) {
     leftOut.add(new LeftOut(service, List.of(), reason));
   }
 
-  /** Adds a service whose change has failed. */
+  /** Records that the change of a service has failed. */
   void leaveOut(VirtualServer.Key service, PlaneException failure) {
-    lacksRoom |= failure.isTableFull();
+    lacksCapacity |= failure.isTableFull();
     leaveOut(service, String.valueOf(failure.getMessage()));
   }
 
-  /** Adds a service that would fit into a plane with larger tables. */
-  void noRoomFor(VirtualServer.Key service, String reason) {
-    lacksRoom = true;
+  /** Records that a service was left out, and would fit into a plane with larger maps. */
+  void leaveOutForCapacity(VirtualServer.Key service, String reason) {
+    lacksCapacity = true;
     leaveOut(service, reason);
   }
 
-  /** Leaves out a service, as the plane has its maximum. */
-  void noNumberFor(VirtualServer.Key service, int most) {
-    noRoomFor(service, "a plane holds %,d services".formatted(most) + AGAIN);
+  /** Records that a service was left out because the plane has its maximum number of services. */
+  void leaveOutForServiceLimit(VirtualServer.Key service, int maxServices) {
+    leaveOutForCapacity(
+        service, "a plane holds %,d services".formatted(maxServices) + FREED_LATER_HINT);
   }
 
   /**
-   * The service as far as it fits: without new servers that do not, and with its present scheduler
-   * if there is no room for another one.
+   * Returns the desired service, reduced to what fits. New servers that do not fit are left out,
+   * and the service keeps its current scheduler if the pool has no space for the new scheduler's
+   * schedule.
    *
-   * @param known null: it is new
+   * @param existing the service as the plane has it, or null if the service is new
    */
-  ServiceTable.Service fitting(@Nullable Service known, ServiceTable.Service desired) {
-    if (!fullNat) {
-      List<RealKey> without =
+  ServiceTable.Service trimToFit(@Nullable PlaneService existing, ServiceTable.Service desired) {
+    if (!supportsFullNat) {
+      List<RealKey> fullNatServers =
           desired.reals().stream()
               .filter(r -> r.method() == ForwardingMethod.FULLNAT)
               .map(ServiceTable.Real::key)
               .toList();
-      if (!without.isEmpty()) {
-        return withoutSurplus(desired, without, FULL_NAT);
+      if (!fullNatServers.isEmpty()) {
+        return leaveOutServersForCapacity(desired, fullNatServers, NO_FULL_NAT_REASON);
       }
     }
-    if (known == null && desired.reals().size() <= lines.free() && pool.hasRoom(least(desired))) {
+    if (existing == null
+        && desired.reals().size() <= realRecords.free()
+        && pool.canAllocate(minScheduleSlots(desired))) {
       return desired;
     }
-    List<RealKey> newcomers = new ArrayList<>();
+    List<RealKey> newServers = new ArrayList<>();
     for (ServiceTable.Real r : desired.reals()) {
-      if (known == null || !known.reals.containsKey(r.key())) {
-        newcomers.add(r.key());
+      if (existing == null || !existing.reals.containsKey(r.key())) {
+        newServers.add(r.key());
       }
     }
-    boolean rescheduled =
-        known != null
-            && !known.scheduling.name().isEmpty() // taken over: nobody knows what it was
-            && !known.scheduling.name().equals(desired.scheduler());
-    if (newcomers.isEmpty() && !rescheduled) {
+    boolean schedulerChanged =
+        existing != null
+            // An adopted service has no scheduler name, because the maps do not store it.
+            && !existing.scheduling.name().isEmpty()
+            && !existing.scheduling.name().equals(desired.scheduler());
+    if (newServers.isEmpty() && !schedulerChanged) {
       return desired;
     }
-    int places = least(desired);
-    int has = known == null ? 0 : known.extents[known.activeRing].length();
-    if (places > has && !pool.hasRoom(places)) {
+    int slotsNeeded = minScheduleSlots(desired);
+    int slotsHeld = existing == null ? 0 : existing.extents[existing.activeRing].length();
+    if (slotsNeeded > slotsHeld && !pool.canAllocate(slotsNeeded)) {
       ServiceTable.Service kept = desired;
-      if (known != null && rescheduled) {
-        noRoomFor(desired.key(), SCHEDULES);
-        kept = with(desired, known.scheduling, desired.reals());
+      if (existing != null && schedulerChanged) {
+        leaveOutForCapacity(desired.key(), SCHEDULES_FULL_REASON);
+        kept = copyWith(desired, existing.scheduling, desired.reals());
       }
-      return withoutSurplus(kept, newcomers, SCHEDULES);
+      return leaveOutServersForCapacity(kept, newServers, SCHEDULES_FULL_REASON);
     }
-    int free = lines.free();
+    int freeRecords = realRecords.free();
     List<RealKey> surplus = new ArrayList<>();
-    for (RealKey key : newcomers) {
-      boolean remembered = known != null && known.trash.containsKey(key);
-      if (!remembered && free-- <= 0) {
+    for (RealKey key : newServers) {
+      boolean inTrash = existing != null && existing.trash.containsKey(key);
+      if (!inTrash && freeRecords-- <= 0) {
         surplus.add(key);
       }
     }
     return surplus.isEmpty()
         ? desired
-        : withoutSurplus(
+        : leaveOutServersForCapacity(
             desired,
             surplus,
-            "this plane holds %,d real servers".formatted(lines.limit() - 1) + AGAIN);
+            "this plane holds %,d real servers".formatted(realRecords.limit() - 1)
+                + FREED_LATER_HINT);
   }
 
-  private ServiceTable.Service withoutSurplus(
+  private ServiceTable.Service leaveOutServersForCapacity(
       ServiceTable.Service service, List<RealKey> surplus, String reason) {
-    lacksRoom |= !surplus.isEmpty();
-    return without(service, surplus, reason);
+    lacksCapacity |= !surplus.isEmpty();
+    return leaveOutServers(service, surplus, reason);
   }
 
-  /** Leaves out these servers, and returns the service with its others. */
-  ServiceTable.Service without(ServiceTable.Service service, List<RealKey> surplus, String reason) {
+  /**
+   * Records that the given servers were left out, and returns the service with its remaining
+   * servers.
+   */
+  ServiceTable.Service leaveOutServers(
+      ServiceTable.Service service, List<RealKey> surplus, String reason) {
     if (surplus.isEmpty()) {
       return service;
     }
     leftOut.add(new LeftOut(service.key(), surplus, reason));
-    Set<RealKey> out = new HashSet<>(surplus);
-    return with(
+    Set<RealKey> excluded = new HashSet<>(surplus);
+    return copyWith(
         service,
         service.scheduling(),
-        service.reals().stream().filter(r -> !out.contains(r.key())).toList());
+        service.reals().stream().filter(r -> !excluded.contains(r.key())).toList());
   }
 
-  private static ServiceTable.Service with(
+  private static ServiceTable.Service copyWith(
       ServiceTable.Service service,
       ServiceTable.Scheduling scheduling,
       List<ServiceTable.Real> reals) {
@@ -171,13 +194,15 @@ final class CapacityCheck {
         service.key(), scheduling, service.persistence(), service.features(), reals);
   }
 
-  /** Places in the pool without which its scheduler cannot work. */
-  private static int least(ServiceTable.Service service) {
+  /**
+   * Returns the minimum number of slots in the schedule pool that the service's scheduler needs.
+   */
+  private static int minScheduleSlots(ServiceTable.Service service) {
     int servers = service.reals().size();
     return switch (SchedulerKind.named(service.scheduler()).orElse(SchedulerKind.LC)) {
       case RR, WRR, LC, WLC, SED, NQ, FO, OVF, LBLC, LBLCR, TWOS -> servers;
-      case SH, DH -> servers == 0 ? 0 : SlotTable.SMALL;
-      case MH, MAGLEV -> servers == 0 ? 0 : SlotTable.MAGLEV;
+      case SH, DH -> servers == 0 ? 0 : HashSchedulerTable.SH_DH_SLOTS;
+      case MH, MAGLEV -> servers == 0 ? 0 : HashSchedulerTable.MAGLEV_SLOTS;
     };
   }
 }

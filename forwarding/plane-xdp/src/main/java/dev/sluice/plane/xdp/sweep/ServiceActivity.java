@@ -1,16 +1,16 @@
 package dev.sluice.plane.xdp.sweep;
 
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.lvs.Attempts;
-import dev.sluice.lvs.Plane.Counters;
-import dev.sluice.lvs.Plane.Handshakes;
-import dev.sluice.plane.xdp.connection.ServerCounts;
-import dev.sluice.plane.xdp.connection.ServerCounts.Counts;
-import dev.sluice.plane.xdp.inspect.TableReader;
+import dev.sluice.lvs.ConnectionAttempts;
+import dev.sluice.lvs.DataPlane.Counters;
+import dev.sluice.lvs.DataPlane.Handshakes;
+import dev.sluice.plane.xdp.connection.PerServerConnectionCounts;
+import dev.sluice.plane.xdp.connection.PerServerConnectionCounts.Counts;
+import dev.sluice.plane.xdp.inspect.MapReportReader;
 import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.SharedMemory;
 import dev.sluice.plane.xdp.maps.PlaneMaps;
-import dev.sluice.plane.xdp.service.ActiveServices;
+import dev.sluice.plane.xdp.service.ActiveServiceTracker;
 import dev.sluice.plane.xdp.service.ServiceSnapshot;
 import dev.sluice.plane.xdp.service.ServiceSnapshot.RealView;
 import dev.sluice.plane.xdp.service.TrafficCounters;
@@ -26,195 +26,251 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which services were used, and what became of their handshakes. The public methods are for the
- * plane's owner, and answer as of the last published sweep.
+ * Collects the statistics that a sweep yields: which services had activity, how their handshakes
+ * went, and how many connection entries each server has. The daemon uses them for passive health
+ * checks and reports, and the plane uses them to free removed servers.
+ *
+ * <p>The state exists twice. {@link ConnectionTableSweep} updates the working state on the sweep
+ * thread, through {@link #pollServices}, {@link #beginSweep} and {@link #endSweep}. Between two
+ * sweeps, the core thread calls {@link #publish} to copy the results. The public methods are for
+ * the core thread, and return the results of the last published sweep.
  */
 public final class ServiceActivity {
-  private final TableReader readings;
-  private final TrafficCounters counting;
-  private final ServerCounts main;
-  private final ServerCounts embryonic;
-  private final MemorySegment streaks;
+  private final MapReportReader tableReader;
+  private final TrafficCounters trafficCounters;
+  private final PerServerConnectionCounts mainCounts;
+  private final PerServerConnectionCounts halfOpenCounts;
+  private final MemorySegment handshakeStats;
 
-  // The sweep's state.
-  private final ActiveServices active = new ActiveServices();
-  private final AttemptCounter attemptCounter;
-  private final @Nullable ServiceSnapshot[] byNumber;
-  private final long[] opening;
-  private final long[] receiving;
-  private final long[] packets;
+  // The working state of the sweep thread begins here.
+  private final ActiveServiceTracker activeTracker = new ActiveServiceTracker();
+  private final ConnectionAttemptCounter attemptCounter;
+  private final @Nullable ServiceSnapshot[] servicesByIndex;
+
+  /**
+   * The total of opened connections when the sweep began, by server index, or -1 if it was not
+   * sampled.
+   */
+  private final long[] sampledConnections;
+
+  /** The total of packets from clients when the sweep began, by server index. */
+  private final long[] sampledInPackets;
+
+  private final long[] lastActivityCounts;
   private boolean forwarded;
-  private List<ServiceSnapshot> all = List.of();
-  private List<ServiceSnapshot> examined = List.of();
+  private List<ServiceSnapshot> allServices = List.of();
+
+  /** The services whose counters the current sweep reads. */
+  private List<ServiceSnapshot> examinedServices = List.of();
+
   private boolean servicesChanged;
 
-  /** By server: the connections that clients have opened; -1: no sweep has seen the server. */
-  private final long[] opened;
+  /**
+   * The published total of opened connections, by server index, or -1 if no sweep has seen the
+   * server.
+   */
+  private final long[] publishedConnections;
 
-  /** Their packets until then. Those of later connections would look like a routing loop. */
-  private final long[] received;
+  /**
+   * The published total of packets from clients, by server index. It is sampled together with the
+   * connections, because the packets of later connections would look like a routing loop.
+   */
+  private final long[] publishedInPackets;
 
-  private Set<VirtualServer.Key> changed = Set.of();
-  private Map<VirtualServer.Key, Attempts> attempts = Map.of();
+  private Set<VirtualServer.Key> publishedChangedServices = Set.of();
+  private Map<VirtualServer.Key, ConnectionAttempts> attempts = Map.of();
 
   ServiceActivity(
       PlaneMaps maps,
-      TableReader readings,
-      TrafficCounters counting,
-      ServerCounts main,
-      ServerCounts embryonic) {
-    this.readings = readings;
-    this.counting = counting;
-    this.main = main;
-    this.embryonic = embryonic;
-    streaks = maps.map(Layout.STREAKS_MAP).mmap();
-    attemptCounter = new AttemptCounter(counting, embryonic, maps.realLimit());
-    byNumber = new ServiceSnapshot[maps.serviceLimit()];
-    opened = new long[maps.realLimit()];
-    Arrays.fill(opened, -1);
-    opening = opened.clone();
-    packets = new long[maps.realLimit()];
-    receiving = new long[maps.realLimit()];
-    received = new long[maps.realLimit()];
+      MapReportReader tableReader,
+      TrafficCounters trafficCounters,
+      PerServerConnectionCounts mainCounts,
+      PerServerConnectionCounts halfOpenCounts) {
+    this.tableReader = tableReader;
+    this.trafficCounters = trafficCounters;
+    this.mainCounts = mainCounts;
+    this.halfOpenCounts = halfOpenCounts;
+    handshakeStats = maps.map(Layout.STREAKS_MAP).mmap();
+    attemptCounter =
+        new ConnectionAttemptCounter(trafficCounters, halfOpenCounts, maps.realLimit());
+    servicesByIndex = new ServiceSnapshot[maps.serviceLimit()];
+    publishedConnections = new long[maps.realLimit()];
+    Arrays.fill(publishedConnections, -1);
+    sampledConnections = publishedConnections.clone();
+    lastActivityCounts = new long[maps.realLimit()];
+    sampledInPackets = new long[maps.realLimit()];
+    publishedInPackets = new long[maps.realLimit()];
   }
 
-  /** Takes the present services; returns whether services or servers have come or gone. */
-  @SuppressWarnings("ReferenceEquality") // the list is exchanged, never changed
+  /**
+   * Fetches the plane's current services. Returns whether services or servers were added or removed
+   * since the last {@link #publish}.
+   */
+  @SuppressWarnings("ReferenceEquality") // The list is replaced, and never modified.
   boolean pollServices() {
-    List<ServiceSnapshot> now = readings.services();
-    if (now != all) {
-      all = now;
+    List<ServiceSnapshot> current = tableReader.services();
+    if (current != allServices) {
+      allServices = current;
       servicesChanged = true;
-      attemptCounter.retain(all);
-      Arrays.fill(opening, -1);
-      Arrays.fill(byNumber, null);
-      all.forEach(service -> byNumber[service.number()] = service);
+      attemptCounter.retain(allServices);
+      Arrays.fill(sampledConnections, -1);
+      Arrays.fill(servicesByIndex, null);
+      allServices.forEach(service -> servicesByIndex[service.index()] = service);
     }
     return servicesChanged;
   }
 
-  /** Before half-open connections are counted: what begins meanwhile must not look established. */
+  /**
+   * Selects the services to examine, and samples their servers' counters. Call it before the
+   * half-open table is swept. Established connections are computed as opened minus half-open ones,
+   * so a connection that opens during the sweep would otherwise look established.
+   */
   void beginSweep(BitSet candidates) {
-    examined =
+    examinedServices =
         servicesChanged
-            ? all
+            ? allServices
             : candidates.stream()
-                .mapToObj(number -> byNumber[number])
+                .mapToObj(serviceIndex -> servicesByIndex[serviceIndex])
                 .filter(Objects::nonNull)
                 .toList();
-    for (ServiceSnapshot service : examined) {
-      for (RealView real : service.current()) {
-        receiving[real.number()] = counting.inPackets(real.number());
-        opening[real.number()] = counting.connections(real.number());
+    for (ServiceSnapshot service : examinedServices) {
+      for (RealView real : service.realsInUse()) {
+        sampledInPackets[real.index()] = trafficCounters.inPackets(real.index());
+        sampledConnections[real.index()] = trafficCounters.connections(real.index());
       }
     }
   }
 
-  /** Whether one of the examined servers has got a connection since the last published sweep. */
-  boolean hasOpened() {
-    return examined.stream()
-        .flatMap(service -> service.current().stream())
-        .anyMatch(real -> opening[real.number()] > Math.max(0, opened[real.number()]));
+  /**
+   * Returns whether a server of the examined services has received a new connection since the last
+   * published sweep.
+   */
+  boolean hasNewConnections() {
+    return examinedServices.stream()
+        .flatMap(service -> service.realsInUse().stream())
+        .anyMatch(real ->
+            sampledConnections[real.index()] > Math.max(0, publishedConnections[real.index()]));
   }
 
-  /** After {@link #endSweep}: whether a server has had packets since the sweep before. */
+  /**
+   * Returns whether any server has had packets since the previous sweep. The result is valid after
+   * {@link #endSweep}.
+   */
   boolean hasForwarded() {
     return forwarded;
   }
 
+  /**
+   * Determines which of the examined services had activity, and counts their connection attempts.
+   */
   void endSweep() {
-    Map<VirtualServer.Key, AttemptCounter.Moves> moves = new HashMap<>();
-    for (ServiceSnapshot service : examined) {
-      AttemptCounter.Moves its = takeAbandoned(service);
-      if (!its.equals(AttemptCounter.Moves.NONE)) {
-        moves.put(service.key(), its);
+    Map<VirtualServer.Key, ConnectionAttemptCounter.RedispatchCounts> redispatched =
+        new HashMap<>();
+    for (ServiceSnapshot service : examinedServices) {
+      ConnectionAttemptCounter.RedispatchCounts counts = takeRedispatched(service);
+      if (!counts.equals(ConnectionAttemptCounter.RedispatchCounts.NONE)) {
+        redispatched.put(service.key(), counts);
       }
     }
     forwarded = false;
     if (servicesChanged) {
-      active.look(all, counting::dropped, this::movement);
+      activeTracker.poll(allServices, trafficCounters::dropped, this::activityHash);
     } else {
-      active.lookOnlyAt(examined, counting::dropped, this::movement);
+      activeTracker.pollOnly(examinedServices, trafficCounters::dropped, this::activityHash);
     }
-    for (ServiceSnapshot service : examined) {
-      if (active.active().contains(service.key())) {
+    for (ServiceSnapshot service : examinedServices) {
+      if (activeTracker.active().contains(service.key())) {
         attemptCounter.count(
             service,
-            moves.getOrDefault(service.key(), AttemptCounter.Moves.NONE),
-            real -> opening[real]);
+            redispatched.getOrDefault(
+                service.key(), ConnectionAttemptCounter.RedispatchCounts.NONE),
+            real -> sampledConnections[real]);
       }
     }
   }
 
-  /** After the half-open entries were counted, so that none that moves meanwhile is missed. */
-  private AttemptCounter.Moves takeAbandoned(ServiceSnapshot service) {
+  /**
+   * Reads and clears the counts of handshakes that redispatch has moved away from the service's
+   * servers. Call it after the half-open table was swept, so that a handshake that moves during the
+   * sweep is not missed.
+   */
+  private ConnectionAttemptCounter.RedispatchCounts takeRedispatched(ServiceSnapshot service) {
     long moved = 0;
     long refused = 0;
-    for (RealView real : service.all()) {
-      long at = (long) real.number() * Layout.HandshakeStats.SIZE;
-      if (SharedMemory.getInt(streaks, at + Layout.HandshakeStats.ABANDONED) != 0) {
-        int left = SharedMemory.exchangeInt(streaks, at + Layout.HandshakeStats.ABANDONED, 0);
-        int leftRefused = SharedMemory.exchangeInt(streaks, at + Layout.HandshakeStats.REFUSED, 0);
-        embryonic.abandoned(real.number(), left, leftRefused);
-        moved += left;
-        refused += leftRefused;
+    for (RealView real : service.allReals()) {
+      long offset = (long) real.index() * Layout.HandshakeStats.SIZE;
+      if (SharedMemory.getInt(handshakeStats, offset + Layout.HandshakeStats.ABANDONED) != 0) {
+        int serverMoved =
+            SharedMemory.exchangeInt(handshakeStats, offset + Layout.HandshakeStats.ABANDONED, 0);
+        int serverRefused =
+            SharedMemory.exchangeInt(handshakeStats, offset + Layout.HandshakeStats.REFUSED, 0);
+        halfOpenCounts.addRedispatched(real.index(), serverMoved, serverRefused);
+        moved += serverMoved;
+        refused += serverRefused;
       }
     }
-    return new AttemptCounter.Moves(moved, refused);
+    return new ConnectionAttemptCounter.RedispatchCounts(moved, refused);
   }
 
-  private long movement(int real) {
-    Counts halfOpen = embryonic.latest(real);
-    long before = packets[real];
-    packets[real] = counting.movement(real);
-    forwarded |= packets[real] > before;
-    long sum = (packets[real] * 31 + halfOpen.unanswered()) * 31 + halfOpen.refused();
-    // A peer's connections come without packets, and perhaps seconds before the next sweep.
-    sum = (sum * 31 + counting.active(real)) * 31 + counting.inactive(real);
-    return sum * 31 + main.latest(real).lasting();
+  /**
+   * Returns a hash that changes whenever the server's packet or connection counts change, and notes
+   * whether the server has had packets.
+   */
+  private long activityHash(int real) {
+    Counts halfOpen = halfOpenCounts.latest(real);
+    long before = lastActivityCounts[real];
+    lastActivityCounts[real] = trafficCounters.activityCount(real);
+    forwarded |= lastActivityCounts[real] > before;
+    long hash = (lastActivityCounts[real] * 31 + halfOpen.unanswered()) * 31 + halfOpen.refused();
+    // Include the live connection counts: a peer's connections arrive without packets, possibly
+    // seconds before the next sweep of the main table.
+    hash = (hash * 31 + trafficCounters.active(real)) * 31 + trafficCounters.inactive(real);
+    return hash * 31 + mainCounts.latest(real).established();
   }
 
-  /** To be called by the plane's owner while no sweep runs. */
+  /**
+   * Publishes the results of the last sweep. The core thread calls it while no sweep is running.
+   */
   void publish() {
-    main.publish();
-    embryonic.publish();
-    changed = active.active();
+    mainCounts.publish();
+    halfOpenCounts.publish();
+    publishedChangedServices = activeTracker.active();
     attempts = attemptCounter.take();
     if (servicesChanged) {
       servicesChanged = false;
-      System.arraycopy(opening, 0, opened, 0, opened.length);
-      System.arraycopy(receiving, 0, received, 0, received.length);
+      System.arraycopy(sampledConnections, 0, publishedConnections, 0, publishedConnections.length);
+      System.arraycopy(sampledInPackets, 0, publishedInPackets, 0, publishedInPackets.length);
       return;
     }
-    for (ServiceSnapshot service : examined) {
-      for (RealView real : service.current()) {
-        opened[real.number()] = opening[real.number()];
-        received[real.number()] = receiving[real.number()];
+    for (ServiceSnapshot service : examinedServices) {
+      for (RealView real : service.realsInUse()) {
+        publishedConnections[real.index()] = sampledConnections[real.index()];
+        publishedInPackets[real.index()] = sampledInPackets[real.index()];
       }
     }
   }
 
-  /** Services of which something moved between the last two sweeps. */
+  /** Returns the services whose counters changed between the last two sweeps. */
   public Set<VirtualServer.Key> changedServices() {
-    return changed;
+    return publishedChangedServices;
   }
 
-  /** The attempts between the last two sweeps. */
-  public Map<VirtualServer.Key, Attempts> attempts() {
+  /** Returns the connection attempts of each service between the last two sweeps. */
+  public Map<VirtualServer.Key, ConnectionAttempts> attempts() {
     return attempts;
   }
 
-  /** As {@link Plane#handshakes}. */
+  /** Implements {@link DataPlane#handshakes}. */
   public Map<VirtualServer.Key, List<Handshakes>> handshakes(Set<VirtualServer.Key> services) {
     Map<VirtualServer.Key, List<Handshakes>> found = new HashMap<>();
     for (VirtualServer.Key key : services) {
-      ServiceSnapshot service = readings.names().snapshot(key);
+      ServiceSnapshot service = tableReader.keyLookup().snapshot(key);
       if (service != null) {
-        long noPort = counting.droppedWithoutPort(service.number());
+        long noPort = trafficCounters.droppedWithoutPort(service.index());
         found.put(
             key,
-            service.current().stream()
-                .filter(real -> opened[real.number()] >= 0)
+            service.realsInUse().stream()
+                .filter(real -> publishedConnections[real.index()] >= 0)
                 .map(real -> handshakes(real, noPort))
                 .toList());
       }
@@ -223,27 +279,28 @@ public final class ServiceActivity {
   }
 
   private Handshakes handshakes(RealView real, long noPort) {
-    long began = opened[real.number()];
-    Counters counters = counting.ofReal(real.number());
-    Counts halfOpen = embryonic.of(real.number());
+    long opened = publishedConnections[real.index()];
+    Counters counters = trafficCounters.ofReal(real.index());
+    Counts halfOpen = halfOpenCounts.of(real.index());
     return new Handshakes(
         real.key(),
-        began,
-        began - halfOpen.unanswered(),
+        opened,
+        opened - halfOpen.unanswered(),
         halfOpen.refused(),
-        received[real.number()],
+        publishedInPackets[real.index()],
         counters.outPackets(),
-        // Connections of another director say nothing about our own way to the server.
-        Math.min(main.of(real.number()).lasting(), began),
+        // Limit the count to the connections opened here: synced connections say nothing about this
+        // director's path to the server.
+        Math.min(mainCounts.of(real.index()).established(), opened),
         halfOpen.retries(),
         noPort);
   }
 
-  /** A client of the service whose connection was half open; null: none is known. */
+  /** Returns a client that had a half-open connection to the service, or null if none is known. */
   public @Nullable InetAddress waitingClient(VirtualServer.Key key) {
-    ServiceSnapshot service = readings.names().snapshot(key);
-    for (RealView real : service == null ? List.<RealView>of() : service.all()) {
-      InetAddress client = embryonic.of(real.number()).waiting();
+    ServiceSnapshot service = tableReader.keyLookup().snapshot(key);
+    for (RealView real : service == null ? List.<RealView>of() : service.allReals()) {
+      InetAddress client = halfOpenCounts.of(real.index()).waitingClient();
       if (client != null && !client.isAnyLocalAddress()) {
         return client;
       }
@@ -251,13 +308,13 @@ public final class ServiceActivity {
     return null;
   }
 
-  /** A server's entries in both tables. */
+  /** Returns the number of a server's entries in the main and the half-open table together. */
   public int entries(int real) {
-    return main.of(real).entries() + embryonic.of(real).entries();
+    return mainCounts.of(real).entries() + halfOpenCounts.of(real).entries();
   }
 
-  /** A server's connections of which one side has sent a FIN. */
+  /** Returns the number of a server's connections in which one side has sent a FIN. */
   public int halfClosed(int real) {
-    return main.of(real).halfClosed() + embryonic.of(real).halfClosed();
+    return mainCounts.of(real).halfClosed() + halfOpenCounts.of(real).halfClosed();
   }
 }

@@ -6,11 +6,11 @@ import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static java.lang.foreign.ValueLayout.JAVA_SHORT;
 
 import dev.sluice.lvs.connection.ConnectionState;
-import dev.sluice.lvs.connection.SharedConnection.LocalPort;
+import dev.sluice.lvs.connection.SyncedConnection.LocalPort;
+import dev.sluice.plane.xdp.layout.EndpointHashTable;
 import dev.sluice.plane.xdp.layout.Layout;
-import dev.sluice.plane.xdp.layout.ServiceIndex;
 import dev.sluice.plane.xdp.maps.PlaneMaps;
-import dev.sluice.plane.xdp.service.ServiceTables;
+import dev.sluice.plane.xdp.service.ServiceMapWriter;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
@@ -18,48 +18,64 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes connections of another plane into the tables: the plane's own programs do it ({@code
- * datapath/sync/migrate.h} and {@code migrate_port.h}), for a packet full of them at a time.
+ * Writes connections from a peer or a replaced plane into the connection tables.
+ *
+ * <p>Java does not insert the entries itself. It packs a batch of them into a buffer, and passes
+ * the buffer as the "packet" of a test run (BPF_PROG_TEST_RUN) to one of the plane's BPF programs
+ * ({@code datapath/sync/migrate.h}, or {@code migrate_port.h} for connections with a local port).
+ * The program inserts the entries by the same rules and locks as for live traffic.
+ *
+ * <p>{@link ConnectionImporter} and {@link ConnectionMigration} create a writer for one batch or
+ * pass, use it on one thread, and call {@link #flush} at the end.
  */
 final class ConnectionWriter {
-  /** A connection whose local port another one has here; the fields are as in memory. */
+  /**
+   * A full-NAT connection that was rejected because another connection has its local port here.
+   * Addresses and ports are in network byte order.
+   */
   record Clash(long client, long clientRest, short port, int service, short localPort) {}
 
-  /** The kind of an entry. */
+  /**
+   * The origin of an entry, which determines the table and the rules by which it is inserted. The
+   * first two constants are for the entries of a replaced plane.
+   */
   enum Kind {
     ESTABLISHED(Layout.MIGRATED_ESTABLISHED),
     HALF_OPEN(Layout.MIGRATED_HALF_OPEN),
-    /** Another director's, whose clock runs a little differently. */
-    FOREIGN(Layout.MIGRATED_FROM_PEER),
-    /** The same from a director that does not send its clock. */
-    UNDATED(Layout.MIGRATED_UNDATED),
-    /** Another director's handshake, or the template that it implies. */
-    RECORDED(Layout.MIGRATED_RECORDED);
+    /** An entry of another director, whose timestamps are slightly inexact. */
+    REMOTE(Layout.MIGRATED_FROM_PEER),
+    /**
+     * An entry of another director that does not send its clock, so that the time in transit is
+     * unknown.
+     */
+    REMOTE_UNDATED(Layout.MIGRATED_UNDATED),
+    /** Another director's handshake, or the persistence template that the handshake implies. */
+    REMOTE_HANDSHAKE(Layout.MIGRATED_RECORDED);
 
-    private final int number;
+    private final int code;
 
-    Kind(int number) {
-      this.number = number;
+    Kind(int code) {
+      this.code = code;
     }
   }
 
-  /** Connections that go into the tables together. */
+  /** A buffer of connections that one run of a BPF program inserts. */
   private final class Batch {
     private final String program;
     private final int entryBytes;
-    private final int atOnce;
+    private final int capacity;
     private final MemorySegment packet;
     private int count;
 
-    Batch(String program, int entryBytes, int atOnce, Arena arena) {
+    Batch(String program, int entryBytes, int capacity, Arena arena) {
       this.program = program;
       this.entryBytes = entryBytes;
-      this.atOnce = atOnce;
-      packet = arena.allocate((long) atOnce * entryBytes, 8);
+      this.capacity = capacity;
+      packet = arena.allocate((long) capacity * entryBytes, 8);
     }
 
-    long next() {
-      if (count == atOnce) {
+    long nextOffset() {
+      if (count == capacity) {
         flush();
       }
       return (long) count++ * entryBytes;
@@ -69,13 +85,14 @@ final class ConnectionWriter {
       if (count == 0) {
         return;
       }
-      int homelessBefore = homeless;
+      int tableFullBefore = tableFullCount;
       int clashesBefore = clashes.size();
       run();
-      // In a table that was never full, the cause may be a lock that another processor held.
-      if (homeless > homelessBefore
+      // If the table has never been full, an insertion may have failed only because another CPU
+      // held a lock. Run the batch once more.
+      if (tableFullCount > tableFullBefore
           && maps.config.get(JAVA_INT, Layout.Config.TABLE_FULL_AT) == 0) {
-        homeless = homelessBefore;
+        tableFullCount = tableFullBefore;
         clashes.subList(clashesBefore, clashes.size()).clear();
         run();
       }
@@ -83,67 +100,69 @@ final class ConnectionWriter {
     }
 
     private void run() {
-      MemorySegment full = packet.asSlice(0, (long) count * entryBytes);
-      if (this == withPorts) {
-        var _ = maps.program(program).testRun(full, full, MemorySegment.NULL, 1);
+      MemorySegment filled = packet.asSlice(0, (long) count * entryBytes);
+      if (this == localPortBatch) {
+        var _ = maps.program(program).testRun(filled, filled, MemorySegment.NULL, 1);
         readOutcomes();
       } else {
-        int sum =
+        int packedCounts =
             maps.program(program)
-                .testRun(full, MemorySegment.NULL, MemorySegment.NULL, 1)
+                .testRun(filled, MemorySegment.NULL, MemorySegment.NULL, 1)
                 .returned();
-        homeless += sum % Layout.MIGRATE_ONE_RECYCLED;
-        recycled += sum / Layout.MIGRATE_ONE_RECYCLED;
+        tableFullCount += packedCounts % Layout.MIGRATE_ONE_RECYCLED;
+        recycled += packedCounts / Layout.MIGRATE_ONE_RECYCLED;
       }
     }
 
     private void readOutcomes() {
-      for (long at = 0; at < (long) count * entryBytes; at += entryBytes) {
-        int outcome = packet.get(JAVA_BYTE, at + Layout.MigratedPort.OUTCOME);
+      for (long offset = 0; offset < (long) count * entryBytes; offset += entryBytes) {
+        int outcome = packet.get(JAVA_BYTE, offset + Layout.MigratedPort.OUTCOME);
         if (outcome == Layout.OUTCOME_TABLE_FULL) {
-          homeless++;
+          tableFullCount++;
         } else if (outcome == Layout.OUTCOME_RECYCLED) {
           recycled++;
         } else if (outcome == Layout.OUTCOME_CLASHED) {
           clashes.add(
               new Clash(
-                  packet.get(JAVA_LONG, at + Layout.MigratedConn.CLIENT),
-                  packet.get(JAVA_LONG, at + Layout.MigratedConn.CLIENT + Long.BYTES),
-                  packet.get(JAVA_SHORT, at + Layout.MigratedConn.PORT),
-                  packet.get(JAVA_INT, at + Layout.MigratedConn.SERVICE_IDX),
-                  packet.get(JAVA_SHORT, at + Layout.MigratedPort.PORT)));
+                  packet.get(JAVA_LONG, offset + Layout.MigratedConn.CLIENT),
+                  packet.get(JAVA_LONG, offset + Layout.MigratedConn.CLIENT + Long.BYTES),
+                  packet.get(JAVA_SHORT, offset + Layout.MigratedConn.PORT),
+                  packet.get(JAVA_INT, offset + Layout.MigratedConn.SERVICE_IDX),
+                  packet.get(JAVA_SHORT, offset + Layout.MigratedPort.PORT)));
         }
       }
     }
   }
 
   private final PlaneMaps maps;
-  private final ServiceTables tables;
-  private final Batch plain;
-  private final Batch withPorts;
+  private final ServiceMapWriter tables;
+  private final Batch plainBatch;
+  private final Batch localPortBatch;
   private final List<Clash> clashes = new ArrayList<>();
-  private int homeless;
+  private int tableFullCount;
   private int recycled;
 
-  ConnectionWriter(PlaneMaps maps, ServiceTables tables, Arena arena) {
+  ConnectionWriter(PlaneMaps maps, ServiceMapWriter tables, Arena arena) {
     this.maps = maps;
     this.tables = tables;
-    plain = new Batch("sluice_inherit", Layout.MigratedConn.SIZE, Layout.MIGRATE_CONN_BATCH, arena);
-    withPorts =
+    plainBatch =
+        new Batch("sluice_inherit", Layout.MigratedConn.SIZE, Layout.MIGRATE_CONN_BATCH, arena);
+    localPortBatch =
         new Batch(
             "sluice_inherit_ports", Layout.MigratedPort.SIZE, Layout.MIGRATE_PORT_BATCH, arena);
   }
 
   /**
-   * Writes an entry, now or with the next ones.
+   * Adds an entry to the current batch, and writes the batch first if it is full.
    *
-   * @param client the address's first eight bytes as in memory; with IPv4 only four of them
-   * @param clientRest the others
-   * @param port as in memory
-   * @param service the service's number here
-   * @param real the server's number here
-   * @param seen jiffies
-   * @param local from where its server sees it; null: from the client
+   * @param client the first eight bytes of the client's address, in network byte order; an IPv4
+   *     address uses only four of them
+   * @param clientRest the remaining eight bytes of the address
+   * @param port the client's port, in network byte order
+   * @param service the index of the service in this plane
+   * @param real the index of the server in this plane
+   * @param seen the time of the last packet, in jiffies
+   * @param local the connection's local address and port with full NAT, or null if it has none
    */
   void add(
       long client,
@@ -155,58 +174,65 @@ final class ConnectionWriter {
       int seen,
       Kind kind,
       @Nullable LocalPort local) {
-    int address = local == null || !maps.hasFullNat() ? 0 : tables.localAddress(local.address());
-    Batch batch = address == 0 ? plain : withPorts;
-    long at = batch.next();
+    int localAddressIndex =
+        local == null || !maps.hasFullNat() ? 0 : tables.localAddressIndex(local.address());
+    Batch batch = localAddressIndex == 0 ? plainBatch : localPortBatch;
+    long offset = batch.nextOffset();
     MemorySegment packet = batch.packet;
-    packet.set(JAVA_LONG, at + Layout.MigratedConn.CLIENT, client);
-    packet.set(JAVA_LONG, at + Layout.MigratedConn.CLIENT + Long.BYTES, clientRest);
-    packet.set(JAVA_INT, at + Layout.MigratedConn.SERVICE_IDX, service);
-    packet.set(JAVA_INT, at + Layout.MigratedConn.REAL_IDX, real);
-    packet.set(JAVA_INT, at + Layout.MigratedConn.LAST_SEEN, seen);
-    packet.set(JAVA_SHORT, at + Layout.MigratedConn.PORT, port);
-    packet.set(JAVA_BYTE, at + Layout.MigratedConn.STATE, (byte) state.number());
-    packet.set(JAVA_BYTE, at + Layout.MigratedConn.KIND, (byte) kind.number);
-    if (address != 0 && local != null) {
-      var numbers = local.numbers();
-      packet.set(JAVA_INT, at + Layout.MigratedPort.SEQ_DELTA, numbers.sequence());
-      packet.set(JAVA_INT, at + Layout.MigratedPort.TSVAL_DELTA, numbers.timestamp());
-      packet.set(JAVA_INT, at + Layout.MigratedPort.REPLY_SEQ_DELTA, numbers.answer());
-      packet.set(JAVA_INT, at + Layout.MigratedPort.CLOSE_INFO, numbers.nextSequence());
-      packet.set(JAVA_INT, at + Layout.MigratedPort.LAST_TSVAL, numbers.nextTimestamp());
-      packet.set(
-          JAVA_SHORT, at + Layout.MigratedPort.PORT, (short) ServiceIndex.port(local.port()));
-      packet.set(JAVA_SHORT, at + Layout.MigratedPort.ADDR_IDX, (short) address);
+    packet.set(JAVA_LONG, offset + Layout.MigratedConn.CLIENT, client);
+    packet.set(JAVA_LONG, offset + Layout.MigratedConn.CLIENT + Long.BYTES, clientRest);
+    packet.set(JAVA_INT, offset + Layout.MigratedConn.SERVICE_IDX, service);
+    packet.set(JAVA_INT, offset + Layout.MigratedConn.REAL_IDX, real);
+    packet.set(JAVA_INT, offset + Layout.MigratedConn.LAST_SEEN, seen);
+    packet.set(JAVA_SHORT, offset + Layout.MigratedConn.PORT, port);
+    packet.set(JAVA_BYTE, offset + Layout.MigratedConn.STATE, (byte) state.number());
+    packet.set(JAVA_BYTE, offset + Layout.MigratedConn.KIND, (byte) kind.code);
+    if (localAddressIndex != 0 && local != null) {
+      var numbers = local.offsets();
+      packet.set(JAVA_INT, offset + Layout.MigratedPort.SEQ_DELTA, numbers.clientSequence());
+      packet.set(JAVA_INT, offset + Layout.MigratedPort.TSVAL_DELTA, numbers.clientTimestamp());
+      packet.set(JAVA_INT, offset + Layout.MigratedPort.REPLY_SEQ_DELTA, numbers.replySequence());
+      packet.set(JAVA_INT, offset + Layout.MigratedPort.CLOSE_INFO, numbers.nextSequence());
+      packet.set(JAVA_INT, offset + Layout.MigratedPort.LAST_TSVAL, numbers.nextTimestamp());
       packet.set(
           JAVA_SHORT,
-          at + Layout.MigratedPort.SERVER_PORT,
-          (short) ServiceIndex.port(local.serverPort()));
-      packet.set(JAVA_BYTE, at + Layout.MigratedPort.PROTOCOL, (byte) local.protocol().number());
-      packet.set(JAVA_BYTE, at + Layout.MigratedPort.SYNPROXY_STATE, (byte) numbers.proxied());
-      packet.set(JAVA_INT, at + Layout.MigratedPort.REPLY_TSVAL_DELTA, numbers.answerTimestamp());
-      packet.set(JAVA_INT, at + Layout.MigratedPort.FIRST_SEQ, numbers.first());
-      packet.set(JAVA_SHORT, at + Layout.MigratedPort.DELIVERY_BITS, (short) numbers.told());
-      packet.set(JAVA_BYTE, at + Layout.MigratedPort.HEADER_LEN, (byte) numbers.told());
+          offset + Layout.MigratedPort.PORT,
+          (short) EndpointHashTable.swapPortBytes(local.port()));
+      packet.set(JAVA_SHORT, offset + Layout.MigratedPort.ADDR_IDX, (short) localAddressIndex);
+      packet.set(
+          JAVA_SHORT,
+          offset + Layout.MigratedPort.SERVER_PORT,
+          (short) EndpointHashTable.swapPortBytes(local.serverPort()));
+      packet.set(
+          JAVA_BYTE, offset + Layout.MigratedPort.PROTOCOL, (byte) local.protocol().number());
+      packet.set(
+          JAVA_BYTE, offset + Layout.MigratedPort.SYNPROXY_STATE, (byte) numbers.synProxyState());
+      packet.set(
+          JAVA_INT, offset + Layout.MigratedPort.REPLY_TSVAL_DELTA, numbers.replyTimestamp());
+      packet.set(JAVA_INT, offset + Layout.MigratedPort.FIRST_SEQ, numbers.headerSequence());
+      packet.set(
+          JAVA_SHORT, offset + Layout.MigratedPort.DELIVERY_BITS, (short) numbers.headerState());
+      packet.set(JAVA_BYTE, offset + Layout.MigratedPort.HEADER_LEN, (byte) numbers.headerState());
     }
   }
 
-  /** Writes those that still wait. */
+  /** Writes the entries that are still buffered. */
   void flush() {
-    plain.flush();
-    withPorts.flush();
+    plainBatch.flush();
+    localPortBatch.flush();
   }
 
-  /** How many found no room. */
-  int homeless() {
-    return homeless;
+  /** Returns the number of entries for which the table had no free slot. */
+  int tableFullCount() {
+    return tableFullCount;
   }
 
-  /** How many took the slot of a long idle UDP flow or template. */
+  /** Returns the number of entries that have evicted a long-idle UDP flow or template. */
   int recycled() {
     return recycled;
   }
 
-  /** Those that were not entered because their local port is in use. */
+  /** Returns the connections that were rejected because their local port is in use. */
   List<Clash> clashes() {
     return clashes;
   }

@@ -6,7 +6,7 @@ import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.bpf.BpfProgram;
-import dev.sluice.lvs.Plane;
+import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.PlaneEvent;
 import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.PlaneSpec;
@@ -17,8 +17,8 @@ import dev.sluice.plane.xdp.DetachedPlane;
 import dev.sluice.plane.xdp.Lane;
 import dev.sluice.plane.xdp.PlaneLender;
 import dev.sluice.plane.xdp.XdpPlane;
-import dev.sluice.plane.xdp.options.Compatibility;
-import dev.sluice.plane.xdp.options.Options;
+import dev.sluice.plane.xdp.options.IpvsCompatibility;
+import dev.sluice.plane.xdp.options.PlaneOptions;
 import dev.sluice.plane.xdp.options.XdpMode;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -54,8 +54,8 @@ class AwaitingPlaneTest {
                   + "450000281234400040060000c6336401c000020a"
                   + "9c4000500000000100000001501003e800000000");
 
-  private final Options small =
-      new Options(
+  private final PlaneOptions small =
+      new PlaneOptions(
           "await" + ProcessHandle.current().pid(),
           XdpMode.AUTO,
           List.of(),
@@ -65,7 +65,7 @@ class AwaitingPlaneTest {
           100,
           1 << 14,
           16384,
-          Compatibility.IPVS);
+          IpvsCompatibility.IPVS);
 
   private final BlockingQueue<Runnable> owner = new LinkedBlockingQueue<>();
 
@@ -73,7 +73,7 @@ class AwaitingPlaneTest {
 
   @BeforeEach
   void needs() {
-    Assumptions.assumeTrue(XdpPlane.lacking().isEmpty(), "needs BPF");
+    Assumptions.assumeTrue(XdpPlane.unavailableReason().isEmpty(), "needs BPF");
   }
 
   private static ServiceTable table(ForwardingMethod method) {
@@ -95,7 +95,7 @@ class AwaitingPlaneTest {
     var plane =
         new GrowingPlane(
             planes.getFirst().plane(),
-            Sizing.of(PlaneSpec.NONE),
+            PlaneSizing.of(PlaneSpec.NONE),
             (_, _) -> {
               planes.add(lender.pinned(small.withFullNat(true)));
               return planes.getLast().plane();
@@ -121,8 +121,8 @@ class AwaitingPlaneTest {
       assertThat(dropsUnknown(planes.getLast().xdp())).isTrue();
 
       assertThat(plane.apply(table(ForwardingMethod.FULLNAT)).leftOut())
-          .extracting(Plane.LeftOut::reason)
-          .containsExactly(Plane.LeftOut.GROWING);
+          .extracting(DataPlane.LeftOut::reason)
+          .containsExactly(DataPlane.LeftOut.GROWING);
       runOwnerUntil(() -> !plane.isGrowing());
       assertThat(plane.apply(table(ForwardingMethod.FULLNAT)).leftOut()).isEmpty();
       assertThat(planes).hasSize(2);
@@ -146,19 +146,19 @@ class AwaitingPlaneTest {
     var plane =
         new GrowingPlane(
             lender.pinned(small).plane(),
-            Sizing.of(PlaneSpec.NONE),
+            PlaneSizing.of(PlaneSpec.NONE),
             (_, _) -> {
               throw new PlaneException("no memory");
             },
             owner::add);
     try {
       List<PlaneEvent> events = new ArrayList<>();
-      plane.listen(events::add);
+      plane.setListener(events::add);
       var fullNat = new PlaneSpec(List.of(), 1, 1, 16, true, false, List.of(), List.of());
-      assertThat(plane.reserve(fullNat)).isFalse();
-      assertThat(plane.reserve(PlaneSpec.NONE)).isTrue();
+      assertThat(plane.reserveCapacity(fullNat)).isFalse();
+      assertThat(plane.reserveCapacity(PlaneSpec.NONE)).isTrue();
       var _ = plane.apply(table(ForwardingMethod.FULLNAT));
-      runOwnerUntil(() -> plane.reserve(fullNat));
+      runOwnerUntil(() -> plane.reserveCapacity(fullNat));
       assertThat(events).contains(new PlaneEvent.GrowthEnded());
       assertThat(plane.apply(table(ForwardingMethod.FULLNAT)).leftOut().getFirst().reason())
           .contains("no room for the ports");

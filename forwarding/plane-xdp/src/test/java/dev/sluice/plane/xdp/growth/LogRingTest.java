@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.lvs.Plane;
+import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Features;
@@ -15,8 +15,8 @@ import dev.sluice.plane.xdp.DetachedPlane;
 import dev.sluice.plane.xdp.Lane;
 import dev.sluice.plane.xdp.PlaneLender;
 import dev.sluice.plane.xdp.XdpPlane;
-import dev.sluice.plane.xdp.options.Compatibility;
-import dev.sluice.plane.xdp.options.Options;
+import dev.sluice.plane.xdp.options.IpvsCompatibility;
+import dev.sluice.plane.xdp.options.PlaneOptions;
 import dev.sluice.plane.xdp.options.XdpMode;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -53,8 +53,8 @@ class LogRingTest {
                   + "450000281234400040110000c6336401c000020a"
                   + "9c40003500140000000000000000000000000000");
 
-  private final Options small =
-      new Options(
+  private final PlaneOptions small =
+      new PlaneOptions(
           "log" + ProcessHandle.current().pid(),
           XdpMode.AUTO,
           List.of(),
@@ -64,13 +64,13 @@ class LogRingTest {
           100,
           1 << 14,
           16384,
-          Compatibility.IPVS);
+          IpvsCompatibility.IPVS);
 
   @AutoClose private final PlaneLender lender = new PlaneLender();
 
   @BeforeEach
   void needs() {
-    Assumptions.assumeTrue(XdpPlane.lacking().isEmpty(), "needs BPF");
+    Assumptions.assumeTrue(XdpPlane.unavailableReason().isEmpty(), "needs BPF");
   }
 
   /** Each datagram is a connection. */
@@ -80,7 +80,7 @@ class LogRingTest {
         new Real(new RealKey(InetAddress.ofLiteral("10.2.0.11"), 53), 1, ForwardingMethod.DR);
     Features logged = Features.of(true, null).withConnectionLog(Path.of("/unused"));
     return new ServiceTable(
-        List.of(new ServiceTable.Service(key, "rr", List.of(server)).with(logged)));
+        List.of(new ServiceTable.Service(key, "rr", List.of(server)).withFeatures(logged)));
   }
 
   private static void send(DetachedPlane to, int port, int datagrams) {
@@ -96,7 +96,7 @@ class LogRingTest {
     assertThat(forwarded).isEqualTo(datagrams);
   }
 
-  private static List<Integer> clientPorts(Plane plane, int most) {
+  private static List<Integer> clientPorts(DataPlane plane, int most) {
     return plane.takeLoggedConnections(most).stream().map(c -> c.client().getPort()).toList();
   }
 
@@ -104,14 +104,15 @@ class LogRingTest {
   void recordsAndLossesSurviveGrowthAndARestart() throws InterruptedException {
     BlockingQueue<Runnable> owner = new LinkedBlockingQueue<>();
     List<DetachedPlane> planes = new ArrayList<>(List.of(lender.pinned(small)));
-    GrowingPlane.Maker larger =
+    GrowingPlane.SuccessorFactory larger =
         (_, _) -> {
           planes.add(lender.pinned(small.withFullNat(true)));
           return planes.getLast().plane();
         };
     var growing =
-        new GrowingPlane(planes.getFirst().plane(), Sizing.of(PlaneSpec.NONE), larger, owner::add);
-    Plane plane = growing;
+        new GrowingPlane(
+            planes.getFirst().plane(), PlaneSizing.of(PlaneSpec.NONE), larger, owner::add);
+    DataPlane plane = growing;
     try {
       var _ = plane.apply(table());
       planes.getLast().apply(table());
@@ -119,7 +120,7 @@ class LogRingTest {
       assertThat(clientPorts(plane, ROOM - 1)).hasSize(ROOM - 1);
 
       var fullNat = new PlaneSpec(List.of(), 1, 1, 16, true, false, List.of(), List.of());
-      while (!plane.reserve(fullNat)) {
+      while (!plane.reserveCapacity(fullNat)) {
         Objects.requireNonNull(owner.poll(5, TimeUnit.MINUTES), "the growth hangs").run();
       }
       assertThat(planes).hasSize(2);

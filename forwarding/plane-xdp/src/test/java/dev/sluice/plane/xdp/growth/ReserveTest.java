@@ -8,7 +8,7 @@ import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.plane.xdp.DetachedPlane;
 import dev.sluice.plane.xdp.Lane;
 import dev.sluice.plane.xdp.XdpPlane;
-import dev.sluice.plane.xdp.options.Options;
+import dev.sluice.plane.xdp.options.PlaneOptions;
 import dev.sluice.plane.xdp.options.XdpMode;
 import java.nio.file.Path;
 import java.util.List;
@@ -21,18 +21,19 @@ import org.junit.jupiter.api.Test;
 @Lane.Apart
 class ReserveTest {
   @Test
-  void aPlaneWithRoomForIpv6OnlyLoadsItsPrograms() {
-    Assumptions.assumeTrue(XdpPlane.lacking().isEmpty(), "needs BPF");
-    Options options =
-        Options.of(Path.of("/reserve"), XdpMode.TC, List.of()).withTables(1 << 12, 1 << 10);
+  void aPlaneWithCapacityForIpv6OnlyLoadsItsPrograms() {
+    Assumptions.assumeTrue(XdpPlane.unavailableReason().isEmpty(), "needs BPF");
+    PlaneOptions options =
+        PlaneOptions.of(Path.of("/reserve"), XdpMode.TC, List.of()).withTables(1 << 12, 1 << 10);
     DetachedPlane first = DetachedPlane.open(options);
-    GrowingPlane.Maker none =
+    GrowingPlane.SuccessorFactory none =
         (_, _) -> {
           throw new AssertionError("a larger plane");
         };
-    try (var plane = new GrowingPlane(first.plane(), Sizing.of(PlaneSpec.NONE), none, _ -> {})) {
+    try (var plane =
+        new GrowingPlane(first.plane(), PlaneSizing.of(PlaneSpec.NONE), none, _ -> {})) {
       var ipv6 = new PlaneSpec(List.of(), 1, 1, 16, false, true, List.of(), List.of());
-      assertThat(plane.reserve(ipv6)).isTrue();
+      assertThat(plane.reserveCapacity(ipv6)).isTrue();
       BpfProgram _ = first.tc();
       assertThat(first.plane().programs()).extracting(ProgramInfo::name).contains("sluice_tc6");
     }

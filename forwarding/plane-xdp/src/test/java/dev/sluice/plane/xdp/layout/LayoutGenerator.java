@@ -93,7 +93,9 @@ final class LayoutGenerator {
         .formatted(
             target.name().substring(0, dot),
             target.name().substring(dot + 1),
-            target.maps() ? "\nimport dev.sluice.linux.bpf.MapType;\nimport java.util.List;\n" : "",
+            target.maps()
+                ? "\nimport dev.sluice.linux.bpf.BpfMapType;\nimport java.util.List;\n"
+                : "",
             constants,
             target.maps() ? maps : "",
             structs);
@@ -183,7 +185,7 @@ final class LayoutGenerator {
         switch (section) {
           case ".bss." -> "          MapShape.table(%s, %s)".formatted(constant, numbers);
           case ".maps" ->
-              "          MapShape.of(%s, MapType.%s, %s)".formatted(constant, type, numbers);
+              "          MapShape.of(%s, BpfMapType.%s, %s)".formatted(constant, type, numbers);
           default -> "          MapShape.variable(%s, %s)".formatted(constant, numbers);
         });
   }

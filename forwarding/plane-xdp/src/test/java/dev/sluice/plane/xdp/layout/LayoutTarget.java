@@ -34,7 +34,7 @@ record LayoutTarget(
               "plane-xdp",
               "dev.sluice.plane.xdp.PacketSenderLayout",
               "bench/reference.bpf.c",
-              "bench/plan.h",
+              "bench/packet_generator.h",
               "",
               false),
           new LayoutTarget(

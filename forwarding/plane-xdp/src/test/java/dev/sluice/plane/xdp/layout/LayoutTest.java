@@ -2,7 +2,7 @@ package dev.sluice.plane.xdp.layout;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.lab.Command;
+import dev.sluice.lab.ExternalCommand;
 import dev.sluice.lvs.connection.ConnectionState;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -26,7 +26,7 @@ class LayoutTest {
 
   @Test
   void theGeneratedFilesAreCurrent() throws IOException, InterruptedException {
-    Assumptions.assumeTrue(Command.find("clang").isPresent(), "needs clang");
+    Assumptions.assumeTrue(ExternalCommand.find("clang").isPresent(), "needs clang");
     for (LayoutTarget target : LayoutTarget.ALL) {
       assertThat(target.file(ROOT))
           .as("%s differs from the C: run ./dev layout", target.name())
@@ -42,7 +42,7 @@ class LayoutTest {
   @Test
   void thePinnedDescriptionHasTheNamesOfReleases() throws IOException {
     MemorySegment map = MemorySegment.ofArray(new byte[Layout.TableDescription.SIZE]);
-    TableDescription.ours().write(map);
+    TableDescription.current().write(map);
     assertThat(released("description")).isNotEmpty().allMatch(TableDescription.read(map)::has);
   }
 

@@ -12,10 +12,10 @@ class HeaderlessDevicesTest {
 
   @Test
   void tunnelsHaveNoFramesAndSomeSwitchByDestination() {
-    assertThat(HeaderlessDevices.is(link("wireguard", 0xfffe))).isTrue();
-    assertThat(HeaderlessDevices.needsDestination(link("wireguard", 0xfffe))).isTrue();
-    assertThat(HeaderlessDevices.is(link("ipip", 768))).isTrue();
-    assertThat(HeaderlessDevices.needsDestination(link("ipip", 768))).as("one other end").isFalse();
-    assertThat(HeaderlessDevices.is(link("ipoib", 32))).as("InfiniBand").isFalse();
+    assertThat(HeaderlessDevices.isHeaderless(link("wireguard", 0xfffe))).isTrue();
+    assertThat(HeaderlessDevices.isMultipoint(link("wireguard", 0xfffe))).isTrue();
+    assertThat(HeaderlessDevices.isHeaderless(link("ipip", 768))).isTrue();
+    assertThat(HeaderlessDevices.isMultipoint(link("ipip", 768))).as("one other end").isFalse();
+    assertThat(HeaderlessDevices.isHeaderless(link("ipoib", 32))).as("InfiniBand").isFalse();
   }
 }

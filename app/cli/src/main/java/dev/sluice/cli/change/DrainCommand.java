@@ -1,0 +1,215 @@
+package dev.sluice.cli.change;
+
+import dev.sluice.api.ExitCode;
+import dev.sluice.api.maintenance.ServerWait;
+import dev.sluice.api.override.ServiceChange;
+import dev.sluice.api.override.ServiceChange.Then;
+import dev.sluice.api.request.Request;
+import dev.sluice.api.status.ServerCondition;
+import dev.sluice.api.status.StatusReport;
+import dev.sluice.cli.command.CommandException;
+import dev.sluice.cli.command.DaemonClient;
+import dev.sluice.cli.command.DurationParser;
+import dev.sluice.cli.command.Subcommand;
+import dev.sluice.cli.handover.DirectorDrainCall;
+import dev.sluice.cli.handover.RestartDrainCall;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.ParseResult;
+
+/**
+ * Implements {@code sluice drain server|service|director|machine|site [NAME] [--deadline 10m]
+ * [--then reset] [--wait]}, which takes something out of service gracefully.
+ *
+ * <p>A drained server gets no new connections while its existing connections finish; this class
+ * sends that change through {@link ServiceChangeCall}. A drained director or site hands its VIPs to
+ * others, which {@link DirectorDrainCall} requests. {@link HostDrainCall} combines both for a
+ * director that is also a real server.
+ */
+public final class DrainCommand implements Subcommand {
+  private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+
+  @Override
+  public void declare(CommandSpec spec) {
+    ServiceChangeCall.declareWithDirector(
+        spec,
+        "'drain server NAME' stops new connections to a real server, even from"
+            + " persistent clients. Existing connections continue. 'drain service NAME'"
+            + " drains all servers of a service. The drain lasts until 'sluice undrain', even"
+            + " across restarts. With --wait, the exit status is 3 if connections are left at"
+            + " the deadline.",
+        "'drain director' moves the VIPs of all VRRP instances from this director to"
+            + " the others, as 'sluice switchover' does for one instance. It asks the other"
+            + " directors first: if one instance cannot be moved, none is moved. This"
+            + " director stays drained until 'sluice undrain director', or until no other"
+            + " director is MASTER. Announced VIPs get the route class 'drain', so routers"
+            + " prefer any other director. Connections that end on this machine, such as"
+            + " those of a proxy, break. With track_program they are reset, and --dry-run"
+            + " counts them.",
+        "'drain machine' is for a director that is also a real server. It drains both,"
+            + " and waits until the server has no connection left. The command is refused if"
+            + " a service would have no healthy server. The drain lasts until 'sluice undrain"
+            + " machine', even across reboots.",
+        "'drain site NAME' drains the announced VIPs on all directors of that site, and"
+            + " reports the site's addresses as down to name servers. You can run it on a"
+            + " director of any site. The drain lasts until 'sluice undrain site NAME'.");
+    ServiceChangeCall.declareOption(
+        spec,
+        "TIME",
+        "how long existing connections may last, such as 10m; for a director or site:"
+            + " how long to retry while the other directors are not ready; for a site also"
+            + " the timeout of --wait (default there: 2m)",
+        "--deadline");
+    ServiceChangeCall.declareOption(
+        spec,
+        "ACTION",
+        "what happens to the remaining connections at the deadline: keep, reset or drop"
+            + " (default: keep)",
+        "--then");
+    ServiceChangeCall.declareKeep(spec);
+    spec.addOption(
+        OptionSpec.builder(RestartDrainCall.OPTION)
+            .type(boolean.class)
+            .description(
+                "for a director: wait until the daemon can be killed safely; the drain ends"
+                    + " automatically after the daemon's restart")
+            .build());
+    spec.addOption(
+        OptionSpec.builder("--wait")
+            .type(boolean.class)
+            .description(
+                "wait until the server has no connection left on any director, or until the"
+                    + " deadline; for a director: wait until the other directors have all VIPs, and"
+                    + " no more traffic arrives for announced VIPs")
+            .build());
+  }
+
+  @Override
+  public List<Example> examples() {
+    return List.of(
+        new Example(
+            "Take a server out of service, and wait up to 10 minutes for its connections to"
+                + " end",
+            "sluice drain server 192.0.2.21 --wait --deadline 10m"),
+        new Example("Move all VIPs from this director to the others", "sluice drain director"),
+        new Example(
+            "Prepare a director that is also a real server for a reboot", "sluice drain machine"));
+  }
+
+  @Override
+  public int run(ParseResult line, Context context) {
+    String deadline = line.matchedOptionValue("--deadline", (String) null);
+    Long nanos = deadline == null ? null : DurationParser.nanos("drain: --deadline", deadline);
+    boolean waits = line.hasMatchedOption("--wait");
+    if (HostDrainCall.isRequested(line)) {
+      return new HostDrainCall("drain", line, context)
+          .drain(nanos, parseDeadlineAction(line, nanos));
+    }
+    boolean director =
+        DirectorDrainCall.isRequested(
+            "drain", line, context, "--then", "--service", "--keep", ServiceChangeCall.LOCAL);
+    if (line.hasMatchedOption(RestartDrainCall.OPTION)) {
+      return RestartDrainCall.run(line, context);
+    }
+    if (director) {
+      return DirectorDrainCall.send(line, context, false, waits, nanos);
+    }
+    var call = new ServiceChangeCall("drain", line);
+    call.requireName();
+    Then then = parseDeadlineAction(line, nanos);
+    int code =
+        call.send(
+            context,
+            new ServiceChange(
+                    ServiceChange.Operation.DRAIN,
+                    call.service(),
+                    call.real(),
+                    null,
+                    nanos == null ? null : Math.max(1, Duration.ofNanos(nanos).toSeconds()),
+                    then,
+                    null)
+                .keeping(call.keep()));
+    if (code != ExitCode.OK || call.dryRun() || !waits) {
+      return code;
+    }
+    return ServerWaitCall.await(ServerWait.Until.DRAINED, call, context, nanos)
+        .orElseGet(() -> pollUntilDrained(call, context, nanos));
+  }
+
+  private static @Nullable Then parseDeadlineAction(ParseResult line, @Nullable Long nanos) {
+    Then then = parseDeadlineAction(line.matchedOptionValue("--then", (String) null));
+    if (then != null && nanos == null) {
+      throw CommandException.usage("drain: --then needs a --deadline");
+    }
+    return then;
+  }
+
+  private static @Nullable Then parseDeadlineAction(@Nullable String word) {
+    if (word == null) {
+      return null;
+    }
+    for (Then then : Then.values()) {
+      if (then.wireName().equals(word.toLowerCase(Locale.ROOT))) {
+        return then;
+      }
+    }
+    throw CommandException.usage("drain: --then '" + word + "': expected keep, reset or drop");
+  }
+
+  /**
+   * Polls the status until the drained servers have no connections. This is the fallback for an
+   * older daemon, which has no wait request and knows only its own connections.
+   */
+  private static int pollUntilDrained(
+      ServiceChangeCall call, Context context, @Nullable Long nanos) {
+    long begun = System.nanoTime();
+    long before = -1;
+    while (true) {
+      long left =
+          remainingConnections(
+              DaemonClient.request(
+                  context.runtime(), new Request.Status(call.name()), StatusReport.class),
+              call);
+      // The daemon's clock counts whole seconds, so the deadline is taken one second early. After
+      // its deadline the daemon may have reset the last connections, which must not count as
+      // success.
+      boolean late = nanos != null && System.nanoTime() - begun >= nanos - POLL_INTERVAL.toNanos();
+      if (late && Math.max(left, before) > 0) {
+        context.terminal().printError(formatRemaining(Math.max(left, before)) + " at the deadline");
+        return ExitCode.NO;
+      }
+      if (left == 0) {
+        context.terminal().err().println("no connection is left");
+        return ExitCode.OK;
+      }
+      if (left != before) {
+        context.terminal().err().println(formatRemaining(left));
+        before = left;
+      }
+      LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+    }
+  }
+
+  private static String formatRemaining(long left) {
+    return left == 1 ? "1 connection is left" : left + " connections are left";
+  }
+
+  /** Returns the number of active connections of the drained servers. */
+  static long remainingConnections(StatusReport report, ServiceChangeCall call) {
+    String real = call.real();
+    long left = 0;
+    for (StatusReport.Service s : report.services()) {
+      for (StatusReport.Real r : s.reals()) {
+        boolean selected = real == null || r.isCalled(real);
+        left +=
+            selected && r.state() == ServerCondition.DRAINING && !r.drainsItself() ? r.active() : 0;
+      }
+    }
+    return left;
+  }
+}

@@ -1,0 +1,103 @@
+package dev.sluice.cli.config;
+
+import dev.sluice.announce.router.RoutingDaemonConfigGenerator;
+import dev.sluice.api.ExitCode;
+import dev.sluice.cli.command.CommandException;
+import dev.sluice.cli.command.Subcommand;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Model.PositionalParamSpec;
+import picocli.CommandLine.ParseResult;
+
+/**
+ * Implements {@code sluice announce-config bird|frr}, which prints the configuration that BIRD or
+ * FRR needs to export the VIPs of sluice's {@code announce} block as routes. It needs no running
+ * daemon.
+ */
+public final class AnnounceConfigCommand implements Subcommand {
+  private static final List<String> DAEMONS = List.of("bird", "frr");
+
+  /** The highest usable AS number. The last 32-bit number is reserved (RFC 7300). */
+  private static final long MAX_AS_NUMBER = 0xffff_fffeL;
+
+  @Override
+  public void declare(CommandSpec spec) {
+    spec.usageMessage()
+        .description(
+            "Prints the part of bird.conf or frr.conf that exports the addresses of the"
+                + " 'announce' block, with an example BGP or OSPF session as a comment. The"
+                + " output is the same for every director and address, and needs no running daemon.");
+    spec.addPositional(
+        PositionalParamSpec.builder()
+            .index("0")
+            .arity("1")
+            .required(true)
+            .paramLabel(String.join("|", DAEMONS))
+            .completionCandidates(DAEMONS)
+            .type(String.class)
+            .description("the routing daemon")
+            .build());
+    spec.addOption(
+        OptionSpec.builder("--as")
+            .paramLabel("NUMBER")
+            .type(String.class)
+            .description("for frr: the directors' AS number, as in 'router bgp NUMBER'")
+            .build());
+    spec.addOption(
+        OptionSpec.builder("--ospf")
+            .type(boolean.class)
+            .description("use OSPF instead of BGP")
+            .build());
+  }
+
+  @Override
+  public List<Example> examples() {
+    return List.of(
+        new Example("Print the lines for bird.conf", "sluice announce-config bird"),
+        new Example("Print the lines for frr.conf", "sluice announce-config frr --as 65001"));
+  }
+
+  @Override
+  public int run(ParseResult line, Context context) {
+    String daemon = line.matchedPositionalValue(0, "");
+    String as = line.matchedOptionValue("--as", (String) null);
+    if (daemon.equals("bird") && as != null) {
+      throw CommandException.usage(
+          "announce-config: the configuration for BIRD needs no AS number; omit --as");
+    }
+    boolean ospf = line.hasMatchedOption("--ospf");
+    if (ospf && as != null) {
+      throw CommandException.usage("announce-config: OSPF needs no AS number; omit --as");
+    }
+    String text =
+        switch (daemon) {
+          case "bird" ->
+              ospf ? RoutingDaemonConfigGenerator.birdOspf() : RoutingDaemonConfigGenerator.bird();
+          case "frr" ->
+              ospf
+                  ? RoutingDaemonConfigGenerator.frrOspf()
+                  : RoutingDaemonConfigGenerator.frr(parseAsNumber(as));
+          default ->
+              throw CommandException.usage(
+                  "announce-config: there is no routing daemon '"
+                      + daemon
+                      + "'; expected bird or frr");
+        };
+    context.terminal().out().print(text);
+    context.terminal().out().flush();
+    return ExitCode.OK;
+  }
+
+  private static long parseAsNumber(@Nullable String as) {
+    long number = as != null && as.matches("[0-9]{1,10}") ? Long.parseLong(as) : 0;
+    if (number < 1 || number > MAX_AS_NUMBER) {
+      throw CommandException.usage(
+          "announce-config: frr needs --as with the number from 'router bgp' in frr.conf,"
+              + " from 1 to "
+              + MAX_AS_NUMBER);
+    }
+    return number;
+  }
+}

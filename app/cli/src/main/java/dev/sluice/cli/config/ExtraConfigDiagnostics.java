@@ -1,0 +1,96 @@
+package dev.sluice.cli.config;
+
+import dev.sluice.config.ConfigEnvironment;
+import dev.sluice.config.ConfigLoader;
+import dev.sluice.config.Diagnostic;
+import dev.sluice.config.LoadResult;
+import dev.sluice.config.SourcePosition;
+import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.service.SelectedService;
+import dev.sluice.config.model.service.VirtualServerGroup;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Adds the diagnostics that {@code sluice check} reports in addition to those of the configuration
+ * parser: an empty file, a firewall-mark service without a {@code match} line, and tracker weights
+ * that are too small. The warnings make {@code --strict} fail.
+ */
+final class ExtraConfigDiagnostics {
+  private ExtraConfigDiagnostics() {}
+
+  /**
+   * Returns the result with the additional diagnostics.
+   *
+   * @param ipvs whether the kernel's IPVS forwards, which sees the firewall's marks
+   */
+  static LoadResult addTo(LoadResult loaded, Path file, boolean ipvs) {
+    List<Diagnostic> all = new ArrayList<>(loaded.diagnostics());
+    if (all.isEmpty() && loaded.text().blocksWith("", 1).lines().isEmpty()) {
+      all.add(
+          diagnostic(
+              Diagnostic.Severity.INFO, // not a warning, because the package installs an empty file
+              "empty-file",
+              null,
+              "the file is empty, or has only comments",
+              "the daemon has no address and no service",
+              "check the file's name, or write one with 'sluice init'"));
+    }
+    for (SelectedService service : loaded.configuration().selectedServices()) {
+      String label = markLabel(service, loaded.configuration());
+      if (!ipvs && label != null && service.matches().isEmpty()) {
+        all.add(
+            diagnostic(
+                Diagnostic.Severity.WARNING,
+                "fwmark-without-match",
+                loaded.positions().of("virtual_server " + label).orElse(null),
+                "virtual_server " + label + " has no match line",
+                "the service gets no traffic, because the eBPF data plane sees packets before"
+                    + " the firewall marks them",
+                "repeat the firewall's rule as 'match destination ADDRESS port N'; or 'lvs_plane"
+                    + " ipvs'"));
+      }
+    }
+    // This check loads the file again, which is impossible with a pipe.
+    if (Files.isRegularFile(file)) {
+      all.addAll(
+          ClusterWeightCheck.of(
+              loaded,
+              name -> ConfigLoader.load(file, ConfigEnvironment.ofDirector(name)).configuration()));
+    }
+    return new LoadResult(
+        loaded.configuration(),
+        all,
+        loaded.verdict(),
+        loaded.positions(),
+        loaded.onIpvs(),
+        loaded.text());
+  }
+
+  /** Returns the label of a service that a firewall mark selects, or null for any other service. */
+  private static @Nullable String markLabel(SelectedService service, Configuration in) {
+    return switch (service.selector()) {
+      case SelectedService.Selector.Mark(long mark, int _) -> "fwmark " + mark;
+      case SelectedService.Selector.Group(String name) ->
+          in.lvs().groups().stream()
+                  .filter(group -> group.name().equals(name))
+                  .flatMap(group -> group.entries().stream())
+                  .anyMatch(VirtualServerGroup.Entry.Mark.class::isInstance)
+              ? "group " + name
+              : null;
+    };
+  }
+
+  private static Diagnostic diagnostic(
+      Diagnostic.Severity severity,
+      String code,
+      @Nullable SourcePosition at,
+      String message,
+      String consequence,
+      String remedy) {
+    return new Diagnostic(severity, code, at, null, message, consequence, remedy, false, List.of());
+  }
+}

@@ -1,0 +1,197 @@
+package dev.sluice.cli.config;
+
+import dev.sluice.api.ApiJson;
+import dev.sluice.api.ExitCode;
+import dev.sluice.api.config.ReloadAnswer;
+import dev.sluice.api.config.ReloadOutcome;
+import dev.sluice.api.request.Request;
+import dev.sluice.api.rollout.RunningFiles;
+import dev.sluice.cli.command.CommandException;
+import dev.sluice.cli.command.DaemonClient;
+import dev.sluice.cli.command.OutputFormat;
+import dev.sluice.cli.command.Subcommand;
+import dev.sluice.daemon.process.DaemonSignal;
+import java.io.PrintStream;
+import java.util.List;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.ParseResult;
+
+/**
+ * Implements {@code sluice reload}, which makes the local daemon read its configuration file again,
+ * and prints what has changed. {@link ApplyCommand} and {@link RollbackCommand} print their results
+ * with the static methods of this class.
+ */
+public final class ReloadCommand implements Subcommand {
+  private static final int MAX_FAULTS_SHOWN = 5;
+
+  @Override
+  public void declare(CommandSpec spec) {
+    spec.usageMessage()
+        .description(
+            "Makes the daemon on this director read its configuration file again, as SIGHUP"
+                + " does. The command waits until the file is active, and prints what has"
+                + " changed. Unchanged parts keep running undisturbed.",
+            "To change all directors of a cluster block, use 'sluice apply FILE --all'"
+                + " instead.")
+        .footer(
+            "The exit status is 1 if the file was refused. The previous configuration then"
+                + " stays active.");
+    spec.addOption(
+        OptionSpec.builder("--force")
+            .type(boolean.class)
+            .description(
+                "apply the file even if an error in it would remove a running instance, service"
+                    + " or server, or if nothing would be left running")
+            .build());
+    spec.addOption(
+        OptionSpec.builder("--dry-run")
+            .type(boolean.class)
+            .description("only report whether the daemon would accept the file")
+            .build());
+    OutputFormat.declare(spec);
+  }
+
+  @Override
+  public List<Example> examples() {
+    return List.of(
+        new Example(
+            "Test whether the daemon would accept its edited file, and then activate the" + " file",
+            "sluice reload --dry-run",
+            "sluice reload"));
+  }
+
+  @Override
+  public int run(ParseResult line, Context context) {
+    OutputFormat output = OutputFormat.of(line);
+    var request = new Request.Reload(line.hasMatchedOption("--force"));
+    if (line.hasMatchedOption("--dry-run")) {
+      return dryRun(request, output, context);
+    }
+    String text =
+        DaemonClient.request(
+            context.runtime(), d -> DaemonClient.sendCommand(d, request, DaemonSignal.HUP));
+    ReloadAnswer answer = ApiJson.from(ReloadAnswer.class, text);
+    return printResult(answer, output, context);
+  }
+
+  private static int dryRun(Request.Reload reload, OutputFormat output, Context context) {
+    ReloadAnswer answer =
+        DaemonClient.request(
+            context.runtime(),
+            daemon -> {
+              // An old daemon would ignore dry_run and really reload. Such a daemon refuses this
+              // newer request, which ends the command first.
+              var _ = daemon.send(new Request.ListFiles());
+              return daemon.send(Request.Guarded.of(reload, true, null), ReloadAnswer.class);
+            });
+    boolean possible = answer.result() == ReloadOutcome.POSSIBLE;
+    PrintStream out = context.terminal().out();
+    if (output == OutputFormat.JSON) {
+      out.println(ApiJson.toJson(answer));
+    } else if (possible) {
+      out.println(
+          answer.configFile() + " would be accepted: " + ReloadAnswer.summarize(answer.changes()));
+    } else {
+      throw CommandException.failed(
+          answer.configFile().isEmpty()
+              ? failureMessage(answer)
+              : answer.configFile() + " would be refused: " + answer.reason());
+    }
+    return possible ? ExitCode.OK : ExitCode.FAILED;
+  }
+
+  /** Prints the daemon's response and returns the exit status. */
+  static int printResult(ReloadAnswer answer, OutputFormat output, Context context) {
+    if (output == OutputFormat.JSON) {
+      context.terminal().out().println(ApiJson.toJson(answer));
+      return answer.isApplied() ? ExitCode.OK : ExitCode.FAILED;
+    }
+    if (!answer.isApplied()) {
+      throw CommandException.failed(failureMessage(answer));
+    }
+    context.terminal().out().println(successMessage(answer, output == OutputFormat.WIDE));
+    if (!answer.changes().isEmpty() && hasOtherDirectors(context)) {
+      context
+          .terminal()
+          .err()
+          .println(
+              "only this director was changed; for the others: sluice apply "
+                  + answer.configFile()
+                  + " --all");
+    }
+    return ExitCode.OK;
+  }
+
+  private static boolean hasOtherDirectors(Context context) {
+    try {
+      return DaemonClient.request(context.runtime(), new Request.ListFiles(), RunningFiles.class)
+              .members()
+              .size()
+          > 1;
+    } catch (CommandException _) {
+      return false; // An older daemon knows neither this request nor the cluster block.
+    }
+  }
+
+  /**
+   * Returns the message for an accepted file: a summary line, followed by the faults that keep
+   * parts of the file from running.
+   *
+   * @param all whether to list every change and every fault, and not only the first few
+   */
+  public static String successMessage(ReloadAnswer answer, boolean all) {
+    List<String> changes = answer.changes();
+    boolean list = all && !changes.isEmpty();
+    int complaints = answer.complaints();
+    int errors = answer.errors();
+    return "generation "
+        + answer.generation()
+        + " of "
+        + answer.configFile()
+        + " is active: "
+        + (list ? count(changes.size()) : ReloadAnswer.summarize(changes))
+        + (complaints == 0
+            ? ""
+            : "; "
+                + complaints
+                + (complaints == 1 ? " complaint" : " complaints")
+                + (errors == 0 ? "" : " (" + errors + (errors == 1 ? " error)" : " errors)"))
+                + ", see 'sluice check "
+                + answer.configFile()
+                + "'")
+        + (list ? lines(changes, changes.size()) : "")
+        + faults(answer.fileFaults(), all ? Integer.MAX_VALUE : MAX_FAULTS_SHOWN);
+  }
+
+  private static String count(int changes) {
+    return changes == 1 ? "1 change" : changes + " changes";
+  }
+
+  private static String lines(List<String> all, int maxLines) {
+    return all.stream().limit(maxLines).map(f -> "\n  " + f).collect(Collectors.joining());
+  }
+
+  private static String faults(List<String> all, int maxLines) {
+    int more = all.size() - maxLines;
+    return lines(all, maxLines)
+        + (more > 0 ? "\n  and " + more + " more, see 'sluice status'" : "");
+  }
+
+  /** Returns the one-line message for a file that was refused or only partly applied. */
+  static String failureMessage(ReloadAnswer answer) {
+    if (answer.result() == ReloadOutcome.REFUSED) {
+      return (answer.configFile().isEmpty()
+              ? "nothing to reload, generation "
+              : answer.configFile() + " was refused, generation ")
+          + answer.generation()
+          + " stays active: "
+          + answer.reason();
+    }
+    return answer.configFile()
+        + " could only be applied in part: "
+        + answer.reason()
+        + "; 'sluice status' shows what is running";
+  }
+}

@@ -1,0 +1,112 @@
+package dev.sluice.cli.rollout;
+
+import dev.sluice.api.rollout.FileText;
+import dev.sluice.api.rollout.RolloutAnswer;
+import dev.sluice.api.rollout.RunningFiles;
+import dev.sluice.api.rollout.SideEffects;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * Describes what a rollout would change on each director: settings, files, the sync key, and the
+ * connections that would break. {@link RolloutCoordinator} prints the description before any
+ * director is changed, and includes it in the JSON result.
+ */
+final class RolloutChangeFormatter {
+  private static final int MAX_SERVERS_SHOWN = 10;
+
+  private RolloutChangeFormatter() {}
+
+  static RolloutAnswer.Director of(RolloutParticipant director) {
+    List<String> changes = new ArrayList<>(director.preview().changes());
+    SideEffects effects = director.offered().effects();
+    for (String file : director.offered().replaced()) {
+      if (director.preview().strays().contains(file)) {
+        changes.add(director.path(file) + " removed");
+      } else if (effects != null && effects.restricted().contains(file)) {
+        changes.add(director.path(file) + " gets stricter permissions, like your file");
+      } else if (!file.equals(FileText.MAIN) || changes.isEmpty()) {
+        changes.add(director.path(file) + " differs");
+      }
+    }
+    if (director.lacksKey()) {
+      changes.add(director.preview().keyFile() + " added");
+    } else if (director.getsNewKey()) {
+      changes.add(director.preview().keyFile() + " is replaced by a newer one");
+    }
+    List<String> remarks = new ArrayList<>(director.preview().remarks());
+    if (director.lacksKey()) {
+      // An older daemon warns about the missing key, which this command is about to send.
+      remarks.removeIf(remark -> remark.contains("there is no key file "));
+    }
+    if (director.state().running().trial() == RunningFiles.Trial.ROLLOUT) {
+      remarks.add("this compares with the trial of an interrupted command, which still runs there");
+    }
+    if (effects == null && director.hasChanges()) {
+      remarks.add(
+          "not verified: an older sluice runs there, which does not restrict the permissions of existing files");
+    }
+    List<SideEffects.Broken> broken = effects == null ? null : effects.broken();
+    if (broken == null) {
+      return new RolloutAnswer.Director(director.name(), changes, remarks, null);
+    }
+    broken.stream().limit(MAX_SERVERS_SHOWN).forEach(server -> remarks.add(describe(server)));
+    long total = broken.stream().mapToLong(SideEffects.Broken::connections).sum();
+    if (total > 0) {
+      remarks.add(
+          connections(total)
+              + " would break; to let them end first, use 'sluice drain real ADDRESS'");
+    }
+    return new RolloutAnswer.Director(director.name(), changes, remarks, total);
+  }
+
+  private static String describe(SideEffects.Broken broken) {
+    return broken.server()
+        + " in "
+        + broken.service()
+        + " has "
+        + connections(broken.connections());
+  }
+
+  private static String connections(long number) {
+    return number + (number == 1 ? " connection" : " connections");
+  }
+
+  /**
+   * Returns a caveat for "no connection would break" if VRRP settings change. Only forwarded
+   * connections are counted, but a local proxy loses its connections when its VIP goes away.
+   */
+  private static String exceptionForProxies(List<String> changes) {
+    return changes.stream().anyMatch(change -> change.startsWith("vrrp_"))
+        ? ", except those of a proxy on the director if its VIP moves or is removed"
+        : "";
+  }
+
+  /**
+   * Prints the changes. Directors with the same lines share a heading.
+   *
+   * @param dryRun whether to mention connections even if none would break
+   */
+  static void print(List<RolloutAnswer.Director> directors, boolean dryRun, Consumer<String> out) {
+    Map<List<String>, List<String>> directorsByLines = new LinkedHashMap<>();
+    for (RolloutAnswer.Director director : directors) {
+      List<String> lines = new ArrayList<>(director.changes());
+      lines.addAll(director.remarks());
+      Long breaking = director.breakingConnections();
+      if (dryRun && !director.changes().isEmpty() && (breaking == null || breaking == 0)) {
+        lines.add(
+            breaking == null
+                ? "not verified: its older sluice does not count the connections that would break"
+                : "no connection would break" + exceptionForProxies(director.changes()));
+      }
+      directorsByLines.computeIfAbsent(lines, _ -> new ArrayList<>()).add(director.name());
+    }
+    directorsByLines.forEach((lines, names) -> {
+      out.accept(String.join(", ", names) + (lines.isEmpty() ? ": no difference" : ":"));
+      lines.forEach(line -> out.accept("  " + line));
+    });
+  }
+}

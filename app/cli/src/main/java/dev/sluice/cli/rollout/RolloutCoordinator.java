@@ -1,0 +1,423 @@
+package dev.sluice.cli.rollout;
+
+import dev.sluice.api.config.ReloadAnswer;
+import dev.sluice.api.rollout.Member;
+import dev.sluice.api.rollout.RolloutAnswer;
+import dev.sluice.api.rollout.RolloutResult;
+import dev.sluice.api.rollout.Step;
+import dev.sluice.cli.command.CommandException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Coordinates one configuration change on all directors, for {@code sluice apply --all} and {@code
+ * rollback --all}. It resembles a two-phase commit, with a {@link RolloutAgent} on each director:
+ *
+ * <ol>
+ *   <li>{@link RolloutPreflight} locks the directors, and lets each validate the files.
+ *   <li>Further checks collect {@link RolloutBlockers}, and {@link RolloutOrderPlanner} chooses a
+ *       safe order.
+ *   <li>{@link RolloutTrialRunner} activates the files on trial, one director after the other and
+ *       site by site. On trial, the files serve clients but are not installed.
+ *   <li>If all trials pass, every director installs the files. Otherwise all trials are reverted.
+ * </ol>
+ *
+ * <p>The command may be killed at any point. Until the first confirmation no file is replaced, the
+ * rollback records are unchanged, and the trials end with the sessions. From the first confirmation
+ * until the last, every director has a stored warning that the change is incomplete.
+ *
+ * <p>{@link RolloutCall} runs an instance once, on the main thread.
+ */
+final class RolloutCoordinator {
+  /**
+   * The advice for undoing a single manual edit. It is limited to the main file, because a plain
+   * {@code sluice rollback} leaves included files alone.
+   */
+  private static final String UNDO_ONE_EDIT =
+      "if the only edit is the latest change of the main file (not of an included file), 'sluice"
+          + " rollback' on that director undoes it and reloads";
+
+  private final RolloutGoal goal;
+  private final List<Member> members;
+  private final DirectorSiteMap sites;
+  private final RolloutOptions options;
+  private final RolloutBlockers blockers;
+  private final Consumer<String> changeOutput;
+  private final Consumer<String> progress;
+  private final RolloutSessionPool directors;
+  private final ClientLossRules clients;
+  private final RolloutTrialRunner trials;
+  private final List<RolloutParticipant> all = new ArrayList<>();
+  private final List<String> leftOutNames = new ArrayList<>();
+
+  /** The directors that a rollback leaves alone, because the last change never reached them. */
+  private final List<Member> untouched = new ArrayList<>();
+
+  private final List<RolloutAnswer.Director> differences = new ArrayList<>();
+
+  /** The names of the directors on which the new files are in effect. */
+  private final List<String> active = new ArrayList<>();
+
+  private final Set<String> tried = new HashSet<>();
+  private final Set<String> passedSites = new HashSet<>();
+  private volatile String interruptionMessage = "interrupted; no director was changed";
+
+  RolloutCoordinator(
+      RolloutGoal goal,
+      List<Member> members,
+      DirectorSiteMap sites,
+      Function<Member, RolloutAgentSession> connect,
+      RolloutClock ticker,
+      RolloutOptions options,
+      Consumer<String> changeOutput,
+      Consumer<String> progress) {
+    this.goal = goal;
+    this.members = members;
+    this.sites = sites;
+    this.directors = new RolloutSessionPool(connect);
+    this.options = options;
+    this.blockers = new RolloutBlockers(options.force());
+    this.changeOutput = changeOutput;
+    this.progress = progress;
+    this.clients = new ClientLossRules(goal, options, directors, blockers);
+    this.trials = new RolloutTrialRunner(directors, blockers, clients, ticker, progress);
+  }
+
+  RolloutAnswer run() {
+    try (directors) {
+      RolloutPreflight.Result checked =
+          new RolloutPreflight(goal, members, sites, directors, blockers, options).run();
+      var keys = new SyncKeyDistribution(checked.all(), goal, directors);
+      all.addAll(keys.check(blockers));
+      leftOutNames.addAll(checked.left());
+      untouched.addAll(checked.untouched());
+      all.forEach(director -> differences.add(RolloutChangeFormatter.of(director)));
+      RolloutChangeFormatter.print(differences, options.dryRun(), changeOutput);
+      var rules = new RolloutSafetyRules(all, members, sites);
+      check(rules);
+      List<RolloutParticipant> order =
+          RolloutOrderPlanner.choose(
+              all,
+              rules.order(),
+              sites,
+              goal instanceof RolloutGoal.Rollback,
+              blockers,
+              changeOutput);
+      if (!blockers.refusals().isEmpty()) {
+        return outcome(RolloutResult.REFUSED, blockers.refusals());
+      }
+      if (!sites.names().isEmpty() && !order.isEmpty()) {
+        changeOutput.accept("site by site: " + sites.describe(order));
+      }
+      if (options.dryRun()) {
+        all.stream().filter(p -> !p.hasChanges()).forEach(p -> active.add(p.name()));
+        return outcome(success(order, RolloutResult.POSSIBLE), blockers.overridden());
+      }
+      interruptionMessage =
+          "interrupted; the trial is rolled back, within 30 s on a director that cannot be reached";
+      List<String> failures = runTrials(order, keys);
+      return failures.isEmpty()
+          ? confirm(order, new Step.Begin(checked.number(), members))
+          : abort(order, Stream.concat(failures.stream(), keys.undo().stream()).toList());
+    } catch (CommandException e) {
+      blockers.refuseIfAny(List.of(reason(e)));
+      return outcome(RolloutResult.REFUSED, blockers.refusals());
+    }
+  }
+
+  /**
+   * Returns a message about the state in which the directors are left if the command ends now. Any
+   * thread may call this.
+   */
+  String interruptionMessage() {
+    return interruptionMessage;
+  }
+
+  /**
+   * Collects the blockers of the change. No director is changed, because a dry run performs these
+   * checks too.
+   */
+  private void check(RolloutSafetyRules rules) {
+    clients.check(all, changeOutput);
+    new RolloutInspectionCheck(goal, all, sites).check(directors, blockers, changeOutput);
+    blockers.refuseIfAny(rules.splitBrain(goal.command()));
+    new AddressChangeCheck(all, members, directors).check(blockers, changeOutput);
+    if (goal instanceof RolloutGoal.Apply) {
+      new RolloutSyncCheck(all, members).check(blockers);
+    }
+    new RolloutRevisionRules(goal, all).check(blockers);
+    blockers.refuseUnlessForced(rules.handEdits(goal), remedyForHandEdits());
+  }
+
+  /**
+   * Returns the advice for manual edits that the change would overwrite. It does not suggest
+   * applying the edited director's own file, because that is refused too if another director has
+   * different edits.
+   */
+  private String remedyForHandEdits() {
+    if (goal instanceof RolloutGoal.Apply apply && apply.origin().peer() == null) {
+      return "to keep the edits: first make the same edits in "
+          + goal.name()
+          + " or in the files that it includes; then replace each edited file on its director with"
+          + " your version; then repeat this command\n"
+          + "to drop the edits, undo them on that director, run 'sluice reload' there, and repeat"
+          + " this command\n"
+          + UNDO_ONE_EDIT;
+    }
+    return "save the edits if you need them; then undo them on that director, run 'sluice reload'"
+        + " there, and repeat this command\n"
+        + UNDO_ONE_EDIT;
+  }
+
+  /** Runs all trials, and returns the reasons why the change must not be confirmed. */
+  private List<String> runTrials(List<RolloutParticipant> order, SyncKeyDistribution keys) {
+    int seconds = RolloutTrialRunner.maxSeconds(order, options);
+    try {
+      for (List<RolloutParticipant> site : sites.groupBySite(order)) {
+        Member first = site.getFirst().member();
+        trials.beginSite(sites.siteOf(first), sites.inSameSite(first, all));
+        for (RolloutParticipant director : site) {
+          sendKey(director, keys);
+          tried.add(director.name());
+          trials.run(director, seconds);
+        }
+        trials.finishSite(site.contains(order.getFirst()) ? options.watch() : Duration.ZERO);
+        if (!site.contains(order.getLast())) {
+          verifySite(first);
+        }
+      }
+      if (goal instanceof RolloutGoal.Apply && !order.isEmpty()) {
+        new RolloutSyncCheck(all, members).verify(directors, blockers);
+      }
+      // Verify again, because the first directors passed while the others still ran the old
+      // configuration.
+      trials.verifyDirectorsAgain();
+      trials.verifyClientsAgain();
+      if (!order.isEmpty() || !leftOutNames.isEmpty()) {
+        all.forEach(director ->
+            sendOrAdviseSkip(
+                director, new Step.Warn(unfinishedWarning(director, !director.hasChanges()))));
+      }
+      return List.of();
+    } catch (CommandException e) {
+      return reason(e).lines().toList();
+    }
+  }
+
+  private void sendKey(RolloutParticipant director, SyncKeyDistribution keys) {
+    Optional<Step> key = keys.stepFor(director);
+    if (key.isPresent()) {
+      sendOrAdviseSkip(director, key.get());
+      progress.accept(director.name() + ": received the key " + director.preview().keyFile());
+    }
+  }
+
+  /**
+   * Verifies a finished site. Faults that show only when a whole site runs the file must be found
+   * before the next site gets it.
+   */
+  private void verifySite(Member of) {
+    if (goal instanceof RolloutGoal.Apply) {
+      new RolloutSyncCheck(all, members)
+          .verifyAmong(sites.inSameSite(of, all), directors, blockers);
+    }
+    trials.verifyDirectorsAgain();
+    passedSites.add(sites.siteOf(of));
+  }
+
+  /**
+   * Sends a step that can fail only because of the director's disk or connection, and adds the
+   * advice to skip that director.
+   */
+  private void sendOrAdviseSkip(RolloutParticipant director, Step step) {
+    try {
+      send(director, step);
+    } catch (CommandException e) {
+      throw CommandException.failed(
+          reason(e)
+              + "\nfix that, or change only the others with "
+              + RolloutOptions.formatSkipOptions(List.of(director.name())));
+    }
+  }
+
+  private RolloutAnswer abort(List<RolloutParticipant> order, List<String> failures) {
+    List<String> reasons = new ArrayList<>(failures);
+    for (RolloutParticipant director :
+        Stream.concat(order.reversed().stream(), all.stream().filter(p -> !p.hasChanges()))
+            .toList()) {
+      try {
+        directors
+            .request(director.member(), Step.Plain.ABORT, Step.Aborted.class)
+            .notes()
+            .forEach(note -> reasons.add(director.name() + ": " + note));
+      } catch (CommandException e) {
+        reasons.add(reason(e));
+        reasons.add(
+            director.name() + ": a trial ends by itself; verify with 'sluice status' there");
+      }
+    }
+    for (List<RolloutParticipant> site : sites.groupBySite(order)) {
+      String name = sites.siteOf(site.getFirst());
+      if (passedSites.contains(name)) {
+        reasons.add("site " + name + " had passed, and is rolled back too");
+      } else if (!name.isEmpty() && site.stream().noneMatch(p -> tried.contains(p.name()))) {
+        reasons.add("site " + name + " never ran the file");
+      } else {
+        site.stream()
+            .filter(p -> p.state().serves() && !tried.contains(p.name()))
+            .forEach(p -> reasons.add(p.name() + " serves clients, and never ran the file"));
+      }
+    }
+    return outcome(RolloutResult.ROLLED_BACK, reasons.stream().distinct().toList());
+  }
+
+  /**
+   * Installs the files on all directors. The decision is final, so the failure of one director does
+   * not stop the others.
+   */
+  private RolloutAnswer confirm(List<RolloutParticipant> order, Step.Begin begin) {
+    interruptionMessage =
+        "interrupted while the file was being installed; repeat '" + goal.command() + "'";
+    List<String> failures = new ArrayList<>();
+    var revise =
+        new Step.Revise(new RolloutRevisionRules(goal, all).next(System.currentTimeMillis()));
+    for (RolloutParticipant director : order) {
+      try {
+        if (goal instanceof RolloutGoal.Apply) {
+          send(director, begin);
+        }
+        send(director, Step.Plain.CONFIRM);
+        active.add(director.name());
+        sendRevision(director, revise, failures);
+        send(director, new Step.Warn(unfinishedWarning(director, true)));
+      } catch (CommandException e) {
+        failures.add(reason(e));
+        if (!active.contains(director.name())) {
+          leftOutNames.add(director.name());
+        }
+      }
+    }
+    boolean tookEffect = order.isEmpty() || !active.isEmpty();
+    if (!tookEffect) {
+      order.forEach(director -> restoreRollbackRecord(director, failures));
+    }
+    for (RolloutParticipant director : all.stream().filter(p -> !p.hasChanges()).toList()) {
+      active.add(director.name());
+      if (tookEffect && goal instanceof RolloutGoal.Apply) {
+        trySend(director.member(), begin, failures);
+      }
+      if (tookEffect) {
+        sendRevision(director, revise, failures);
+      }
+    }
+    String warning =
+        leftOutNames.isEmpty()
+            ? ""
+            : "'"
+                + goal.command()
+                + "' has changed this director, but not "
+                + String.join(", ", leftOutNames)
+                + summarizeChanges();
+    all.stream()
+        .filter(p -> active.contains(p.name()))
+        .forEach(p -> trySend(p.member(), new Step.Warn(warning), failures));
+    if (leftOutNames.isEmpty()) {
+      untouched.forEach(member -> trySend(member, new Step.Warn(""), failures));
+    }
+    return failures.isEmpty()
+        ? outcome(success(order, RolloutResult.DONE), blockers.overridden())
+        : outcome(RolloutResult.INCOMPLETE, failures.stream().distinct().toList());
+  }
+
+  /**
+   * Restores a director's previous rollback record. An older agent stores the new record at once,
+   * and keeps it even if it can install nothing.
+   */
+  private void restoreRollbackRecord(RolloutParticipant director, List<String> failures) {
+    if (director.offered().effects() == null) {
+      try {
+        directors
+            .request(director.member(), Step.Plain.ABORT, Step.Aborted.class)
+            .notes()
+            .forEach(note -> failures.add(director.name() + ": " + note));
+        send(director, new Step.Warn(unfinishedWarning(director, false)));
+      } catch (CommandException e) {
+        failures.add(reason(e));
+      }
+    }
+  }
+
+  private void sendRevision(RolloutParticipant director, Step.Revise step, List<String> failures) {
+    if (director.state().revisions() != null) {
+      trySend(director.member(), step, failures);
+    }
+  }
+
+  private void trySend(Member member, Step step, List<String> failures) {
+    try {
+      var _ = directors.request(member, step, Step.Done.class);
+    } catch (CommandException e) {
+      failures.add(reason(e));
+    }
+  }
+
+  private RolloutResult success(List<RolloutParticipant> order, RolloutResult usual) {
+    return order.isEmpty() && goal instanceof RolloutGoal.Rollback
+        ? RolloutResult.NOTHING_TO_ROLL_BACK
+        : usual;
+  }
+
+  private String unfinishedWarning(RolloutParticipant director, boolean installed) {
+    String others =
+        members.stream()
+            .map(Member::name)
+            .filter(name -> !name.equals(director.name()))
+            .collect(Collectors.joining(", "));
+    return "'"
+        + goal.command()
+        + "' did not finish: "
+        + (installed
+            ? "this director has the change, and " + others + " may lack it"
+            : "the change is not confirmed on this director, and " + others + " may have it")
+        + summarizeChanges();
+  }
+
+  private String summarizeChanges() {
+    return all.stream()
+        .filter(RolloutParticipant::hasChanges)
+        .findFirst()
+        .map(p ->
+            p.preview().changes().isEmpty()
+                ? p.offered().replaced().stream().map(p::path).toList()
+                : p.preview().changes())
+        .map(changes -> ": " + ReloadAnswer.summarize(changes))
+        .orElse("");
+  }
+
+  private void send(RolloutParticipant director, Step step) {
+    var _ = directors.request(director.member(), step, Step.Done.class);
+  }
+
+  private static String reason(CommandException e) {
+    return String.valueOf(e.getMessage());
+  }
+
+  private RolloutAnswer outcome(RolloutResult result, List<String> reasons) {
+    return new RolloutAnswer(
+        result,
+        members.stream().map(Member::name).filter(active::contains).toList(),
+        List.copyOf(leftOutNames),
+        reasons,
+        List.copyOf(differences),
+        clients.removed(),
+        trials.unverified());
+  }
+}

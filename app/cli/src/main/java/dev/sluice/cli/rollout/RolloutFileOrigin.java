@@ -1,0 +1,43 @@
+package dev.sluice.cli.rollout;
+
+import dev.sluice.api.rollout.FileSet;
+import dev.sluice.api.rollout.FileText;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Where the files of a rollout come from. A file does not record the revision on which it is based,
+ * so {@link RolloutRevisionRules} uses these facts to detect a stale copy.
+ *
+ * @param local the name of the director that runs the command, or null if another host runs it
+ * @param peer the name of the director from which the files were fetched, or null if they are the
+ *     operator's
+ * @param writtenMillis the latest modification time of the files, or {@code Long.MAX_VALUE} if it
+ *     is unknown
+ */
+record RolloutFileOrigin(@Nullable String local, @Nullable String peer, long writtenMillis) {
+  static final RolloutFileOrigin UNKNOWN = new RolloutFileOrigin(null, null, Long.MAX_VALUE);
+
+  static RolloutFileOrigin ofFiles(@Nullable String local, Path main, FileSet files) {
+    long newest = 0;
+    for (FileText text : files.files()) {
+      Path file = text.name().equals(FileText.MAIN) ? main : main.resolveSibling(text.name());
+      try {
+        newest = Math.max(newest, Files.getLastModifiedTime(file).toMillis());
+      } catch (IOException _) {
+        newest = Long.MAX_VALUE;
+      }
+    }
+    return new RolloutFileOrigin(local, null, newest);
+  }
+
+  /**
+   * Returns whether the operator has asked, with {@code --from}, for this director's files to be
+   * replaced by a peer's.
+   */
+  boolean replaces(RolloutParticipant director) {
+    return peer != null && director.name().equals(local);
+  }
+}

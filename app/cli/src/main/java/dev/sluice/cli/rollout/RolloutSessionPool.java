@@ -1,0 +1,70 @@
+package dev.sluice.cli.rollout;
+
+import dev.sluice.api.rollout.Member;
+import dev.sluice.api.rollout.Step;
+import dev.sluice.cli.command.CommandException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * The {@link RolloutAgentSession}s of one rollout, one for each director's {@link RolloutAgent}. A
+ * session is opened on first use, and the message of a failed request is prefixed with the
+ * director's name. Closing the sessions releases the directors' locks and reverts unconfirmed
+ * configurations. Only the command's main thread uses this class.
+ */
+final class RolloutSessionPool implements AutoCloseable {
+  private final Function<Member, RolloutAgentSession> connect;
+  private final Map<Member, RolloutAgentSession> sessions = new LinkedHashMap<>();
+
+  RolloutSessionPool(Function<Member, RolloutAgentSession> connect) {
+    this.connect = connect;
+  }
+
+  /**
+   * Starts connecting to all given directors, so that the timeouts of unreachable directors run
+   * concurrently. No director is locked yet.
+   */
+  void connectAll(List<Member> members) {
+    for (Member member : members) {
+      try {
+        sessions.computeIfAbsent(member, connect);
+      } catch (CommandException _) {
+        // The first request tries again, and reports the failure with the director's name.
+      }
+    }
+  }
+
+  <T> T request(Member member, Step step, Class<T> responseType) {
+    try {
+      return sessions.computeIfAbsent(member, connect).request(step, responseType);
+    } catch (CommandException e) {
+      throw new CommandException(e.exitCode(), member.name() + ": " + e.getMessage());
+    }
+  }
+
+  /** Sends a step, and returns empty if the director's agent is too old to know it. */
+  <T> Optional<T> requestIfSupported(Member member, Step step, Class<T> responseType) {
+    try {
+      return Optional.of(request(member, step, responseType));
+    } catch (CommandException e) {
+      if (String.valueOf(e.getMessage()).endsWith(RolloutProtocolCodec.NOT_UNDERSTOOD)) {
+        return Optional.empty();
+      }
+      throw e;
+    }
+  }
+
+  /** Locks a director that will not be changed, and returns its state. */
+  Step.State openReadOnly(Member member) {
+    return requestIfSupported(member, Step.Plain.LOOK, Step.State.class)
+        .orElseGet(() -> request(member, Step.Plain.OPEN, Step.State.class));
+  }
+
+  @Override
+  public void close() {
+    sessions.values().forEach(RolloutAgentSession::close);
+  }
+}

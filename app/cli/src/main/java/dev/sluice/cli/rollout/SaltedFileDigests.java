@@ -1,0 +1,43 @@
+package dev.sluice.cli.rollout;
+
+import dev.sluice.cli.command.CommandException;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Computes salted SHA-256 digests of files that a rollout does not copy, such as certificates, so
+ * that {@link RolloutInspectionCheck} can warn if they differ between directors. The salt is random
+ * for each command, which makes the digests useless afterwards. They are never printed or stored.
+ */
+final class SaltedFileDigests {
+  private SaltedFileDigests() {}
+
+  /** Returns the digest of each file, by path. Files that cannot be read are omitted. */
+  static Map<String, String> of(RolloutAgentHost host, List<String> paths, String salt) {
+    Map<String, String> all = new TreeMap<>();
+    for (String path : paths) {
+      try {
+        host.read(path).ifPresent(file -> all.put(path, digest(salt, file.bytes())));
+      } catch (CommandException _) {
+        // The agent cannot read the file. The daemon could, and compares the file with its peers
+        // itself.
+      }
+    }
+    return all;
+  }
+
+  private static String digest(String salt, byte[] contents) {
+    try {
+      MessageDigest sha = MessageDigest.getInstance("SHA-256");
+      sha.update(salt.getBytes(StandardCharsets.UTF_8));
+      return HexFormat.of().formatHex(sha.digest(contents), 0, 8);
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every JDK has SHA-256", e);
+    }
+  }
+}

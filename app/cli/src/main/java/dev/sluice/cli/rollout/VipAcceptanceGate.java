@@ -1,0 +1,171 @@
+package dev.sluice.cli.rollout;
+
+import dev.sluice.api.rollout.Inspection.VipUse;
+import dev.sluice.api.rollout.Step.Verdict;
+import dev.sluice.api.rollout.VipProbe;
+import dev.sluice.api.rollout.VipProbe.Result;
+import dev.sluice.api.status.StatusReport.Real;
+import dev.sluice.api.status.StatusReport.Service;
+import dev.sluice.diagnose.symptom.HiddenVipRemedy;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * Verifies during a rollout that new direct-routing servers accept packets for the VIP. Health
+ * checks cannot show that, because they go to the servers' own addresses.
+ *
+ * <p>{@link TrialHealthGate} polls this class in the agent's {@code VERIFY} step. Each poll lets
+ * the daemon probe the undecided servers, and a server fails after three unsuccessful probes. A
+ * server is reported as not verified instead if the probe proves nothing, for example because the
+ * service's existing servers ignore it too.
+ */
+final class VipAcceptanceGate {
+  /**
+   * How often a server is probed before it fails. A probe may be lost, or the server's MAC address
+   * may not be known yet.
+   */
+  private static final int MAX_ATTEMPTS = 3;
+
+  /** The VIPs to verify, each with the servers that must accept it. */
+  private final List<VipUse> uses;
+
+  private final HealthBaseline before;
+  private final Function<List<VipProbe>, List<Result>> send;
+  private final Map<VipProbe, VipUse> undecided = new LinkedHashMap<>();
+  private final List<Verdict> decided = new ArrayList<>();
+  private int attempts;
+
+  VipAcceptanceGate(
+      List<VipUse> uses, HealthBaseline before, Function<List<VipProbe>, List<Result>> send) {
+    this.uses = uses;
+    this.before = before;
+    this.send = send;
+  }
+
+  /**
+   * Probes the servers that are still undecided, and returns the results so far. Call this once
+   * their health checks have passed.
+   */
+  List<Verdict> poll(DirectorHealth health) {
+    Map<String, Service> services = new HashMap<>();
+    health.services().forEach(service -> services.put(DirectorHealth.nameOf(service), service));
+    Function<VipUse, List<Real>> reals =
+        use ->
+            Stream.ofNullable(services.get(use.pool())).flatMap(s -> s.reals().stream()).toList();
+    if (attempts++ == 0) {
+      uses.forEach(use -> begin(use, reals.apply(use)));
+    }
+    List<VipProbe> probes = List.copyOf(undecided.keySet());
+    List<Result> results = probes.isEmpty() ? List.of() : send.apply(probes);
+    Map<VipUse, List<Result>> existingServerResults = new HashMap<>();
+    for (int i = 0; i < probes.size(); i++) {
+      Result result = results.get(i);
+      VipUse use =
+          result == Result.ACCEPTED || attempts >= MAX_ATTEMPTS
+              ? undecided.remove(probes.get(i))
+              : null;
+      if (use != null && result != Result.ACCEPTED) {
+        List<Result> others =
+            existingServerResults.computeIfAbsent(
+                use, u -> probeExistingServers(u, reals.apply(u)));
+        decided.add(evaluate(use, probes.get(i).server(), result, others));
+      }
+    }
+    List<Verdict> all = new ArrayList<>(decided);
+    undecided.forEach((probe, use) ->
+        all.add(of(Verdict.Result.WAITING, probe.server() + " has not accepted " + use.service())));
+    return all;
+  }
+
+  private void begin(VipUse use, List<Real> reals) {
+    Set<String> servers = new LinkedHashSet<>(use.servers());
+    if (use.discovers()) {
+      reals.forEach(real -> servers.add(real.address()));
+    }
+    Set<String> out = outOfService(reals);
+    for (String server : servers) {
+      if (use.obstacle() != null) {
+        decided.add(notVerified(use, server, use.obstacle()));
+      } else if (out.contains(server)) {
+        decided.add(notVerified(use, server, "it is down or in maintenance"));
+      } else if (undecided.size() >= VipProbe.MAX_PROBES) {
+        decided.add(
+            notVerified(use, server, "only " + VipProbe.MAX_PROBES + " servers are probed"));
+      } else {
+        undecided.put(new VipProbe(server, use.vip(), use.port()), use);
+      }
+    }
+  }
+
+  private static Set<String> outOfService(List<Real> reals) {
+    return Set.copyOf(
+        reals.stream()
+            .filter(real ->
+                HealthBaseline.isFailing(real) || real.displayState().endsWith("maintenance"))
+            .map(Real::address)
+            .toList());
+  }
+
+  /** Probes the servers that had the service's clients before the change, for comparison. */
+  private List<Result> probeExistingServers(VipUse use, List<Real> reals) {
+    Set<String> out = outOfService(reals);
+    List<VipProbe> probes =
+        use.witnesses().stream()
+            .filter(s -> !out.contains(s) && reals.stream().anyMatch(r -> r.address().equals(s)))
+            .map(server -> new VipProbe(server, use.vip(), use.port()))
+            .toList();
+    return probes.isEmpty() ? List.of() : send.apply(probes);
+  }
+
+  private Verdict evaluate(VipUse use, String server, Result result, List<Result> witnesses) {
+    // If the existing servers ignore the probe too, it proves nothing. For example, their firewall
+    // may admit only the clients.
+    if (result == Result.SILENT && Set.copyOf(witnesses).equals(Set.of(result))) {
+      return notVerified(use, server, "the service's other servers ignore the probe, too");
+    }
+    if (result != Result.ROUTED && before.runsElsewhere(use)) {
+      return notVerified(use, server, "it fails the probe, but other directors use it already");
+    }
+    String lacks = server + " does not accept " + use.service();
+    return switch (result) {
+      case ACCEPTED -> new Verdict(Verdict.Result.PASSED, List.of());
+      case NOT_SENT ->
+          notVerified(
+              use, server, "the server is this director itself, or was not found on the link");
+      case SILENT ->
+          of(
+              Verdict.Result.FAILED,
+              lacks
+                  + ": it lacks the VIP, or its firewall drops it; remedy: "
+                  + HiddenVipRemedy.addVip(server, use.vip()));
+      case REFUSED ->
+          of(
+              Verdict.Result.FAILED,
+              lacks
+                  + ": it refuses the connection; remedy: let its service listen on all addresses");
+      case ROUTED ->
+          of(
+              Verdict.Result.FAILED,
+              lacks
+                  + ": it is behind a router, and direct routing needs it on this director's link;"
+                  + " remedy: correct its address, or use lb_kind TUN or NAT");
+    };
+  }
+
+  private static Verdict notVerified(VipUse use, String server, String why) {
+    return of(
+        Verdict.Result.PASSED,
+        "it is not verified that " + server + " accepts " + use.service() + ": " + why);
+  }
+
+  private static Verdict of(Verdict.Result result, String reason) {
+    return new Verdict(result, List.of(reason));
+  }
+}

@@ -1,0 +1,40 @@
+package dev.sluice.cli.status;
+
+import dev.sluice.api.ExitCode;
+import dev.sluice.api.request.Request;
+import dev.sluice.cli.command.DaemonClient;
+import dev.sluice.cli.command.Subcommand;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.ParseResult;
+
+/**
+ * Implements {@code sluice metrics}. The daemon renders its metrics in the Prometheus text format,
+ * and this command copies the text from the control socket to standard output.
+ */
+public final class MetricsCommand implements Subcommand {
+  private static final String EXPORTER_NAMES = "--exporter-names";
+
+  @Override
+  public void declare(CommandSpec spec) {
+    spec.usageMessage()
+        .description("Prints the running daemon's metrics in the Prometheus text format.");
+    spec.addOption(
+        OptionSpec.builder(EXPORTER_NAMES)
+            .description(
+                "also use the metric names of keepalived-exporter, keepalived_exporter and"
+                    + " node_exporter's IPVS collector, for existing dashboards")
+            .build());
+  }
+
+  @Override
+  public int run(ParseResult line, Context context) {
+    return DaemonClient.request(
+        context.runtime(),
+        daemon -> {
+          boolean exporterNames = line.hasMatchedOption(EXPORTER_NAMES);
+          daemon.copyText(Request.Metrics.of(exporterNames), context.terminal().out());
+          return ExitCode.OK;
+        });
+  }
+}

@@ -1,0 +1,82 @@
+package dev.sluice.cli.top;
+
+import dev.sluice.api.override.ServiceChange;
+import dev.sluice.api.override.ServiceChange.Operation;
+import dev.sluice.api.override.ServiceOverride;
+import dev.sluice.api.status.StatusReport.Real;
+import dev.sluice.cli.top.ScrollableServiceList.Row;
+import dev.sluice.cli.top.TopRateCalculator.RowKey;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The logic behind the drain key of {@code sluice top}. A drained server or service gets no new
+ * connections. This class finds out whether the selected row is drained, builds the change that
+ * toggles the drain, and words the warnings for the confirmation prompt.
+ */
+final class TopDrainToggle {
+  private TopDrainToggle() {}
+
+  /**
+   * Returns the change that drains the row's server or service, or undrains it if it is drained.
+   */
+  static ServiceChange change(Row row, DaemonStatusSample sample) {
+    RowKey rowKey = row.key();
+    boolean drained = findDrain(rowKey.service(), rowKey.server(), sample) != null;
+    return ServiceChange.of(
+        drained ? Operation.UNDRAIN : Operation.DRAIN,
+        rowKey.server() == null ? rowKey.service() : null,
+        rowKey.server());
+  }
+
+  /**
+   * Returns the runtime override that drains a server or a whole service. The server may also be
+   * down. An override of the server takes precedence over one of its service.
+   *
+   * @param server the server's address and port, or null for the service itself
+   * @return the override, or null if there is none
+   */
+  static @Nullable ServiceOverride findDrain(
+      String service, @Nullable String server, DaemonStatusSample sample) {
+    ServiceOverride serviceDrain = null;
+    for (ServiceOverride o : sample.status().overrides()) {
+      if (o.admin() != null && o.service().equals(service)) {
+        if (o.real() == null) {
+          serviceDrain = o;
+        } else if (o.real().equals(server)) {
+          return o;
+        }
+      }
+    }
+    return serviceDrain;
+  }
+
+  /**
+   * Returns a warning for each service that the drain would leave without a server for new clients.
+   */
+  static List<String> consequences(
+      ServiceChange change, @Nullable Row row, DaemonStatusSample sample) {
+    var sentences = new ArrayList<String>();
+    if (change.operation() != Operation.DRAIN) {
+      return sentences;
+    }
+    String server = change.real();
+    // For services other than the selected one, the sample shows only how many servers are up, not
+    // which.
+    String here =
+        row instanceof Row.OfServer(String service, Real real) && real.carriesTraffic()
+            ? service
+            : "";
+    for (TopServiceSummary s : sample.services()) {
+      boolean alone =
+          server == null
+              ? s.name().equals(change.service())
+              : s.servers().equals(server) || (s.up() == 1 && s.name().equals(here));
+      if (alone && s.up() > 0) {
+        sentences.add("! no server is left for new clients of " + s.label());
+      }
+    }
+    return sentences;
+  }
+}

@@ -1,0 +1,250 @@
+package dev.sluice.cli.rollout;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.api.ApiJson;
+import dev.sluice.api.OpenEnum;
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
+import dev.sluice.api.rollout.ChangePreview;
+import dev.sluice.api.rollout.Step.Verdict.Result;
+import dev.sluice.api.status.CheckState;
+import dev.sluice.api.status.ServerCondition;
+import dev.sluice.api.status.ServiceCondition;
+import dev.sluice.api.status.Serving;
+import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.testing.Samples;
+import java.time.Instant;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class TrialHealthGateTest {
+  private static final Problem FAULT =
+      ProblemCode.INSTANCE_FAULT.of(Subject.DIRECTOR, "web is FAULT");
+
+  private static Instant at(int second) {
+    return Instant.ofEpochSecond(100L + second);
+  }
+
+  private static TrialHealthGate gate(boolean inherits, Problem... before) {
+    return gate(inherits, new HealthBaseline(health("up", -1, before), List.of()));
+  }
+
+  private static TrialHealthGate gate(boolean inherits, HealthBaseline before) {
+    var server = new ChangePreview.Server("192.0.2.10:80/tcp", "192.0.2.21:80", 1, inherits, false);
+    var change =
+        new ChangePreview(
+            null,
+            "lb1",
+            List.of(),
+            List.of(),
+            List.of(),
+            List.of(),
+            true,
+            null,
+            List.of(),
+            List.of(),
+            List.of(),
+            List.of(server),
+            5,
+            null,
+            null,
+            null,
+            null);
+    return new TrialHealthGate(
+        change, before, new VipAcceptanceGate(List.of(), before, _ -> List.of()), at(0));
+  }
+
+  static DirectorHealth health(String phase, int tried, Problem... problems) {
+    return health("192.0.2.21", 80, phase, tried, problems);
+  }
+
+  /** One server, behind a service with its port. */
+  static DirectorHealth health(
+      String server, int port, String phase, int tried, Problem... problems) {
+    var detail =
+        new StatusReport.CheckDetail(
+            "TCP_CHECK",
+            "",
+            OpenEnum.of(CheckState.class, phase),
+            phase.equals("up"),
+            "evidence",
+            0,
+            phase.equals("unchecked") ? null : at(tried).toString(),
+            null,
+            1,
+            0,
+            1,
+            0,
+            List.of());
+    var check = new StatusReport.Check("TCP_CHECK", !phase.equals("down"), "evidence", 0, null);
+    var real =
+        Samples.of(
+            StatusReport.Real.class,
+            server,
+            port,
+            1,
+            1,
+            OpenEnum.of(ServerCondition.class, phase),
+            0,
+            0,
+            0,
+            0,
+            0,
+            check,
+            List.of(detail));
+    var service =
+        Samples.of(
+            StatusReport.Service.class,
+            "192.0.2.10",
+            port,
+            "tcp",
+            "wlc",
+            "DR",
+            ServiceCondition.UP,
+            1,
+            null,
+            false,
+            0,
+            0,
+            0,
+            List.of(real),
+            false,
+            Serving.STANDBY);
+    return new DirectorHealth(
+        false, List.of(), List.of(service), List.of(problems), false, List.of());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "up,false,1,1,WAITING",
+    "up,false,1,4,PASSED",
+    "down,false,1,1,FAILED",
+    "going_down,false,1,9,WAITING",
+    "unchecked,false,0,9,WAITING",
+    "unchecked,false,0,26,FAILED",
+    "up,true,-1,9,WAITING",
+    "down,true,-1,9,WAITING",
+    "up,true,1,9,PASSED",
+    "maintenance,false,1,4,PASSED"
+  })
+  void aServerHasToPassItsOwnCheck(
+      String phase, boolean inherits, int tried, int now, Result expected) {
+    assertThat(gate(inherits).poll(health(phase, tried), at(now)).result()).isEqualTo(expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "192.0.2.21, 80, down, PASSED",
+    "192.0.2.21, 443, down, PASSED",
+    "192.0.2.21, 443, up, FAILED",
+    "192.0.2.21, 80, unchecked, FAILED",
+    "192.0.2.22, 80, down, FAILED"
+  })
+  void aServerThatWasDownBeforeDoesNotFailTheTrial(
+      String server, int port, String phase, Result expected) {
+    var before = new HealthBaseline(health(server, port, phase, -1), List.of());
+    var verdict = gate(false, before).poll(health("down", 1), at(4));
+    assertThat(verdict.result()).isEqualTo(expected);
+    assertThat(verdict.reasons().getFirst().contains("not verified"))
+        .isEqualTo(expected == Result.PASSED);
+  }
+
+  @Test
+  void theOutagesOfOthersCountUnlessThisDirectorKnowsBetter() {
+    Problem down = ProblemCode.SERVICE_DOWN.of(Subject.DIRECTOR, "down");
+    List<String> outages = new HealthBaseline(health("down", -1, down), List.of()).outages();
+    var fresh = new HealthBaseline(health("192.0.2.99", 443, "up", -1), outages);
+    assertThat(gate(false, fresh).poll(health("down", 1, down), at(4)).result())
+        .isEqualTo(Result.PASSED);
+    var informed = new HealthBaseline(health("up", -1), outages);
+    assertThat(gate(false, informed).poll(health("down", 1), at(4)).result())
+        .isEqualTo(Result.FAILED);
+  }
+
+  @Test
+  void aServiceThatWasDownMayBeBelowItsQuorumButNotTheReverse() {
+    Problem down = ProblemCode.SERVICE_DOWN.of(Subject.DIRECTOR, "down");
+    Problem few = ProblemCode.SERVICE_BELOW_QUORUM.of(Subject.DIRECTOR, "few");
+    assertThat(gate(false, down).poll(health("up", 1, few), at(4)).result())
+        .isEqualTo(Result.PASSED);
+    assertThat(gate(false, few).poll(health("up", 1, down), at(4)).result())
+        .isEqualTo(Result.FAILED);
+  }
+
+  @Test
+  void aTrackerWithAWeightFailsTheTrialUnlessItHadFailedBefore() {
+    Problem nginx = ProblemCode.TRACKER_FAILED.of(Subject.tracker("process", "nginx"), "down");
+    Problem other = ProblemCode.TRACKER_FAILED.of(Subject.tracker("process", "other"), "down");
+    assertThat(gate(false, other).poll(health("up", 1, nginx), at(26)).result())
+        .isEqualTo(Result.FAILED);
+    assertThat(gate(false, nginx).poll(health("up", 1, nginx), at(4)).result())
+        .isEqualTo(Result.PASSED);
+  }
+
+  @Test
+  void aScriptWithoutAResultIsAwaited() {
+    String status =
+        """
+        {"vrrp":[{"state":"BACKUP","trackers":[{"kind":"script","name":"x","standing":"pending"}]}],
+         "services":[]}
+        """;
+    assertThat(DirectorHealth.of(ApiJson.from(StatusReport.class, status)).problems())
+        .anyMatch(p -> p.is(ProblemCode.TRACKER_FAILED));
+    assertThat(
+            DirectorHealth.of(ApiJson.from(StatusReport.class, status.replace("script", "program")))
+                .problems())
+        .anyMatch(p -> p.is(ProblemCode.TRACKER_FAILED));
+    assertThat(
+            DirectorHealth.of(ApiJson.from(StatusReport.class, status.replace("pending", "up")))
+                .problems())
+        .isEmpty();
+  }
+
+  @Test
+  void aBackupsWarningCountsIfItsCodeIsCritical() {
+    TrialHealthGate gate = gate(false);
+    DirectorHealth faulty = health("up", 1, FAULT.criticalIf(false));
+    assertThat(gate.poll(faulty, at(9)).result()).isEqualTo(Result.WAITING);
+    assertThat(gate.poll(faulty, at(26)).result()).isEqualTo(Result.FAILED);
+  }
+
+  @Test
+  void theSecondVerificationHasTheSameTolerance() {
+    TrialHealthGate gate = gate(false);
+    assertThat(gate.poll(health("up", 1), at(4)).result()).isEqualTo(Result.PASSED);
+    assertThat(gate.poll(health("going_down", 59, FAULT), at(60)).result())
+        .isEqualTo(Result.WAITING);
+  }
+
+  @Test
+  void aBackupNoticesAServiceWhoseAddressNoInstanceHas() {
+    String status =
+        """
+        {"vrrp":[{"state":"BACKUP"}],
+         "services":[{"vip":"192.0.2.100","port":80,"protocol":"tcp","serving":"absent"}]}
+        """;
+    assertThat(DirectorHealth.of(ApiJson.from(StatusReport.class, status)).problems())
+        .anyMatch(p -> p.is(ProblemCode.SERVICE_UNREACHABLE));
+    assertThat(
+            DirectorHealth.of(ApiJson.from(StatusReport.class, status.replace("absent", "standby")))
+                .problems())
+        .isEmpty();
+  }
+
+  @Test
+  void failingClientsEndTheTrialSoon() {
+    assertThat(gate(false).poll(health("up", 1, FAULT), at(4)).result()).isEqualTo(Result.FAILED);
+  }
+
+  @Test
+  void oldProblemsAndMereWarningsDoNotCount() {
+    DirectorHealth health =
+        health("up", 1, FAULT, ProblemCode.PEER_DOWN.of(Subject.DIRECTOR, "down"));
+    assertThat(gate(false, FAULT.criticalIf(false)).poll(health, at(4)).result())
+        .isEqualTo(Result.PASSED);
+  }
+}

@@ -1,0 +1,93 @@
+package dev.sluice.cli.rollout;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.api.rollout.Inspection.VipUse;
+import dev.sluice.api.rollout.Step.Verdict;
+import dev.sluice.api.rollout.VipProbe;
+import dev.sluice.api.rollout.VipProbe.Result;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class VipAcceptanceGateTest {
+  private static final String OLD = "192.0.2.21";
+  private static final String NEW = "192.0.2.23";
+  private static final String WEB = "192.0.2.10:80/tcp";
+
+  private final List<String> probed = new ArrayList<>();
+  private DirectorHealth health = TrialHealthGateTest.health("up", 1);
+
+  private static VipUse use(List<String> servers, boolean discovers, String obstacle) {
+    return new VipUse(WEB, WEB, "192.0.2.10", 80, servers, discovers, List.of(OLD), obstacle);
+  }
+
+  private List<Verdict> run(VipUse use, Function<String, Result> network) {
+    var gate =
+        new VipAcceptanceGate(
+            List.of(use),
+            new HealthBaseline(health, List.of()),
+            probes -> {
+              probes.forEach(probe -> probed.add(probe.server()));
+              return probes.stream().map(VipProbe::server).map(network).toList();
+            });
+    for (int poll = 0; poll < 5; poll++) {
+      var _ = gate.poll(health);
+    }
+    return gate.poll(health);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "SILENT, ACCEPTED, FAILED, realserver script 192.0.2.10 | ssh root@192.0.2.23 sh",
+    "REFUSED, ACCEPTED, FAILED, listen on all addresses",
+    "ROUTED, ACCEPTED, FAILED, behind a router",
+    "SILENT, NOT_SENT, FAILED, lacks the VIP",
+    "SILENT, SILENT, PASSED, not verified",
+    "NOT_SENT, ACCEPTED, PASSED, not verified"
+  })
+  void aFailedProbeCountsIfItWorksAtAll(
+      Result added, Result old, Verdict.Result expected, String words) {
+    Verdict verdict =
+        run(use(List.of(NEW), false, null), s -> s.equals(NEW) ? added : old).getFirst();
+    assertThat(verdict.result()).isEqualTo(expected);
+    assertThat(verdict.reasons().getFirst()).contains(NEW, words);
+  }
+
+  @Test
+  void aDeadServerIsNoWitness() {
+    health = TrialHealthGateTest.health("down", 1);
+    assertThat(run(use(List.of(NEW), false, null), _ -> Result.SILENT))
+        .extracting(Verdict::result)
+        .containsExactly(Verdict.Result.FAILED);
+  }
+
+  @Test
+  void aLostProbeIsRepeatedAndAnAcceptedOneIsNot() {
+    assertThat(
+            run(
+                use(List.of(NEW), false, null),
+                _ -> probed.size() < 2 ? Result.SILENT : Result.ACCEPTED))
+        .isEmpty();
+    assertThat(probed).containsExactly(NEW, NEW);
+  }
+
+  @Test
+  void discoveredServersAreProbed() {
+    assertThat(run(use(List.of(), true, null), _ -> Result.ACCEPTED)).isEmpty();
+    assertThat(probed).containsExactly(OLD);
+  }
+
+  @Test
+  void whatCannotBeProbedIsListed() {
+    assertThat(run(use(List.of(NEW), false, "a tunnel"), _ -> Result.SILENT).getFirst().reasons())
+        .containsExactly("it is not verified that 192.0.2.23 accepts " + WEB + ": a tunnel");
+    health = TrialHealthGateTest.health("maintenance", 1);
+    assertThat(run(use(List.of(OLD), false, null), _ -> Result.SILENT).getFirst().result())
+        .isEqualTo(Verdict.Result.PASSED);
+    assertThat(probed).isEmpty();
+  }
+}

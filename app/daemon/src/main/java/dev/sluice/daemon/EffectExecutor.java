@@ -1,0 +1,141 @@
+package dev.sluice.daemon;
+
+import dev.sluice.daemon.forwarding.HostAddressReader;
+import dev.sluice.director.Director;
+import dev.sluice.director.event.JournalEvent;
+import dev.sluice.director.port.DirectorEffect;
+import dev.sluice.director.port.DirectorInput;
+import dev.sluice.linux.SyscallException;
+import dev.sluice.lvs.DataPlane;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Executes the director's effects. The director does no I/O: it returns each action that it needs
+ * as a {@link DirectorEffect}, and this class passes the effect to the subsystem that implements
+ * it, such as the data plane, VRRP, the health checks or a state file.
+ *
+ * <p>A {@link DirectorEffect.Immediate} has a result, such as counters read from the kernel, which
+ * goes back to the director as a {@link DirectorInput}. {@code DirectorLoop} calls this class on
+ * the core thread.
+ */
+final class EffectExecutor {
+  private final Subsystems subsystems;
+  private final HostAddressReader addressReader = new HostAddressReader();
+
+  EffectExecutor(Subsystems subsystems) {
+    this.subsystems = subsystems;
+  }
+
+  /** Executes an effect. Returns the result if it is an immediate effect, and otherwise null. */
+  @Nullable DirectorInput execute(DirectorEffect effect) {
+    switch (effect) {
+      case DirectorEffect.Immediate immediate -> {
+        return executeImmediate(immediate);
+      }
+      case DirectorEffect.OpenPlane _ -> subsystems.plane.open();
+      case DirectorEffect.ConfigurePlane e -> subsystems.plane.configure(e.spec());
+      case DirectorEffect.HoldResets e -> {
+        subsystems.plane.holdResets(e.hold());
+        subsystems.sync.holdResets(e.hold().held());
+      }
+      case DirectorEffect.KeepOnLoopback e -> subsystems.loopback.setVips(e.vips());
+      case DirectorEffect.RunChecks e -> subsystems.checks.apply(e.targets());
+      case DirectorEffect.ProbeChecks e -> subsystems.checks.probe(e.checks());
+      case DirectorEffect.ExpediteChecks e -> subsystems.checks.expedite(e.checks());
+      case DirectorEffect.RetryChecks _ -> subsystems.checks.retryDownChecks();
+      case DirectorEffect.Recheck e when e.recheckId() == 0 ->
+          subsystems.checks.verify(e.resumed());
+      case DirectorEffect.Recheck e ->
+          subsystems.checks.recheck(
+              e.resumed(),
+              () ->
+                  subsystems.director.postCheckResult(new DirectorInput.Rechecked(e.recheckId())));
+      case DirectorEffect.SetVrrpHolds e -> subsystems.vrrp.setHolds(e.holds());
+      case DirectorEffect.ConfigureVrrp e -> subsystems.vrrp.apply(e);
+      case DirectorEffect.MoveInstances e -> subsystems.vrrp.move(e);
+      case DirectorEffect.SendGratuitousArp e ->
+          e.instances().forEach(subsystems.vrrp::announceOnce);
+      case DirectorEffect.RunBfd e -> subsystems.bfd.apply(e.sessions());
+      case DirectorEffect.PublishVrrpRoles e -> subsystems.syncDaemons.updateRoles(e.masters());
+      case DirectorEffect.AllocateAddresses e -> subsystems.kubernetes.allocates(e.allocates());
+      case DirectorEffect.SetSyncScope e -> subsystems.sync.setSyncScope(e.scope());
+      case DirectorEffect.PublishSummary e -> subsystems.sync.publishSummary(e.summary());
+      case DirectorEffect.CallProvider e -> subsystems.floating.start(e, subsystems.director::post);
+      case DirectorEffect.StoreRevisions e -> subsystems.revisions.store(e.known());
+      case DirectorEffect.StoreDrain e -> subsystems.handovers.storeDrain(e.since());
+      case DirectorEffect.StoreSiteCommands e ->
+          subsystems.handovers.storeSiteCommands(e.commands());
+      case DirectorEffect.StoreSwitchovers e -> subsystems.handovers.storeSwitchovers(e.since());
+      case DirectorEffect.WriteHealthFile e -> subsystems.healthFile.publish(e.addresses());
+      case DirectorEffect.StoreOverrides e -> subsystems.overrides.store(e);
+      case DirectorEffect.ChangeAccepted _ -> {}
+      case DirectorEffect.RespondToChange e -> subsystems.serviceChanges.onResponse(e);
+      case DirectorEffect.RespondToCommand e ->
+          subsystems.handovers.onOutcome(e.commandId(), e.outcome());
+      case DirectorEffect.Event e -> recordEvent(e.event());
+      case DirectorEffect.Log e ->
+          System.getLogger(Director.class.getName()).log(System.Logger.Level.INFO, e.text());
+    }
+    return null;
+  }
+
+  private DirectorInput executeImmediate(DirectorEffect.Immediate effect) {
+    return switch (effect) {
+      case DirectorEffect.ApplyTable e -> {
+        DirectorInput applied = subsystems.plane.apply(e.table());
+        subsystems.vrrp.stranded().onTable(e.table());
+        if (!subsystems.planeChoice.isIpvs()) {
+          subsystems.connectionLog.onTable();
+        }
+        checkHostFaults();
+        yield applied;
+      }
+      case DirectorEffect.ReadPlacement _ ->
+          new DirectorInput.Placement(subsystems.plane.opened().attachmentStatus());
+      case DirectorEffect.ReadHandshakes e ->
+          new DirectorInput.Handshakes(subsystems.plane.opened().handshakes(e.services()));
+      case DirectorEffect.ReadCounters e ->
+          new DirectorInput.Counters(
+              subsystems.plane.opened().counters(e.services()),
+              subsystems.plane.opened().localPorts());
+      case DirectorEffect.ReadServerCounters e ->
+          new DirectorInput.ServerCounters(subsystems.plane.opened().counters(e.services()));
+      case DirectorEffect.FindUnusable e -> subsystems.plane.findUnusableServers(e.servers());
+      case DirectorEffect.ReadAddresses e -> readAddresses(e);
+      case DirectorEffect.ConfigureSync e -> subsystems.sync.apply(e.settings());
+      case DirectorEffect.AnnounceRoutes e ->
+          subsystems.announcements.apply(e.settings(), e.classes());
+    };
+  }
+
+  /**
+   * Checks for host settings, such as sysctls, that prevent forwarding. The check runs
+   * synchronously and posts its findings as inputs. The director therefore receives them before it
+   * reports to VRRP that it is ready.
+   */
+  private void checkHostFaults() {
+    DataPlane plane = subsystems.plane.get();
+    if (plane != null) {
+      subsystems.serviceMonitor.checkHostFaults(plane);
+    }
+  }
+
+  private DirectorInput readAddresses(DirectorEffect.ReadAddresses effect) {
+    try {
+      return new DirectorInput.LocalAddresses(
+          addressReader.read(effect.virtual(), effect.expected()));
+    } catch (SyscallException e) {
+      return new DirectorInput.KernelFault(
+          "cannot tell which addresses this machine holds: " + e.getMessage());
+    }
+  }
+
+  private void recordEvent(JournalEvent event) {
+    subsystems.journal.append(event);
+    if (event instanceof JournalEvent.Pool) {
+      subsystems.discovery.onHealthChange();
+    } else if (event instanceof JournalEvent.ServicesChanged) {
+      subsystems.core.execute(subsystems.ipvs::configured);
+    }
+  }
+}

@@ -1,0 +1,76 @@
+package dev.sluice.daemon.override;
+
+import dev.sluice.api.override.ServiceChanges;
+import dev.sluice.api.override.ServiceChangesAnswer;
+import dev.sluice.daemon.loop.CoreThread;
+import dev.sluice.daemon.loop.DirectorLoop;
+import dev.sluice.director.port.DirectorEffect;
+import dev.sluice.director.port.DirectorInput;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Passes commands that change services at runtime, such as a drain or a new weight, to the
+ * director, and waits for the responses.
+ *
+ * <p>The director may respond only later, after it has shared the change with its peers. Each
+ * command therefore gets an ID. The thread that serves the request blocks in {@link #execute} until
+ * the core thread delivers the response with that ID to {@link #onResponse}. This class is
+ * thread-safe.
+ */
+public final class ChangeCommandHandler {
+  private final DirectorLoop director;
+  private final CoreThread core;
+  private final OverrideStore overrideStore;
+  private final BooleanSupplier usesKernelIpvs;
+  private final AtomicLong commandIds = new AtomicLong();
+  private final Map<Long, CompletableFuture<ServiceChangesAnswer>> pendingCommands =
+      new ConcurrentHashMap<>();
+
+  /**
+   * Creates a handler.
+   *
+   * @param usesKernelIpvs returns whether the kernel's IPVS forwards; called on any thread
+   */
+  public ChangeCommandHandler(
+      DirectorLoop director,
+      CoreThread core,
+      OverrideStore overrideStore,
+      BooleanSupplier usesKernelIpvs) {
+    this.director = director;
+    this.core = core;
+    this.overrideStore = overrideStore;
+    this.usesKernelIpvs = usesKernelIpvs;
+  }
+
+  /**
+   * Runs a command, and waits for the director, for the peers, and for the change to be written to
+   * disk. Must not be called on the core thread.
+   */
+  public ServiceChangesAnswer execute(ServiceChanges request) {
+    var command =
+        DirectorInput.ChangeRequested.parse(commandIds.incrementAndGet(), request, usesKernelIpvs);
+    var outcome = new CompletableFuture<ServiceChangesAnswer>();
+    pendingCommands.put(command.commandId(), outcome);
+    try {
+      core.runAndWait(CoreThread.CHANGE_TIMEOUT_MILLIS, () -> director.process(command));
+      ServiceChangesAnswer response = CoreThread.await(outcome, CoreThread.CHANGE_TIMEOUT_MILLIS);
+      return response.dryRun() || response.refused() != null
+          ? response
+          : response.with(overrideStore.awaitStored());
+    } finally {
+      pendingCommands.remove(command.commandId());
+    }
+  }
+
+  /** Delivers the director's response to the thread that is waiting for it. */
+  public void onResponse(DirectorEffect.RespondToChange effect) {
+    CompletableFuture<ServiceChangesAnswer> pending = pendingCommands.get(effect.commandId());
+    if (pending != null) {
+      pending.complete(effect.response());
+    }
+  }
+}

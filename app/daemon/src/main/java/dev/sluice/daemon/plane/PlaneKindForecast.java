@@ -1,0 +1,66 @@
+package dev.sluice.daemon.plane;
+
+import dev.sluice.api.RuntimeDir;
+import dev.sluice.config.Diagnostic;
+import dev.sluice.config.LoadResult;
+import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.forwarding.PlaneWish;
+import dev.sluice.director.plan.ServicePlan;
+import dev.sluice.lvs.PlaneException;
+import dev.sluice.lvs.PlaneSpec;
+import dev.sluice.plane.xdp.growth.XdpPlaneFactory;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Predicts which data plane a daemon would use if it were started with the privileges of this
+ * process. {@code sluice doctor} shows the prediction.
+ *
+ * @param failure the reason why the eBPF programs could not be loaded, or null if they were loaded
+ *     or the configuration requests IPVS
+ */
+public record PlaneKindForecast(PlaneKindDecision decision, @Nullable String failure) {
+  /**
+   * Makes the prediction by loading the eBPF programs as a test, which may take seconds.
+   *
+   * @param file the configuration, or null if none is known
+   */
+  public static PlaneKindForecast of(RuntimeDir runtime, @Nullable LoadResult file) {
+    PlaneWish requested =
+        file == null ? PlaneWish.AUTO : file.configuration().global().lvs().lvsPlane();
+    String failure = requested == PlaneWish.IPVS ? null : tryPrograms(runtime, file);
+    boolean rejected = PlaneKindDecision.PROGRAMS_REJECTED.equals(failure);
+    var host =
+        PlaneKindDecision.HostProbe.ofThisHost(
+            LastPlaneKindFile.read(runtime).orElse(null), () -> false, () -> rejected);
+    return new PlaneKindForecast(
+        rejected && requested == PlaneWish.AUTO
+            ? PlaneKindDecision.afterRejection(file == null ? null : unsupportedByIpvs(file), host)
+            : PlaneKindDecision.of(requested, "lvs_plane", host),
+        failure);
+  }
+
+  private static @Nullable String tryPrograms(RuntimeDir runtime, @Nullable LoadResult file) {
+    Optional<String> unavailableReason = XdpPlaneFactory.unavailableReason();
+    if (unavailableReason.isPresent()) {
+      return unavailableReason.get();
+    }
+    PlaneSpec spec = file == null ? PlaneSpec.NONE : spec(file.configuration());
+    try {
+      return new XdpPlaneFactory(runtime.directory(), "auto").tryPrograms(spec)
+          ? null
+          : PlaneKindDecision.PROGRAMS_REJECTED;
+    } catch (PlaneException e) {
+      return e.getMessage();
+    }
+  }
+
+  static PlaneSpec spec(Configuration configuration) {
+    return ServicePlan.of(configuration, /* vrrpEnabled= */ true, /* servicesEnabled= */ true)
+        .plane();
+  }
+
+  static @Nullable String unsupportedByIpvs(LoadResult file) {
+    return file.firstIpvsLimitation().map(Diagnostic::message).orElse(null);
+  }
+}

@@ -1,0 +1,112 @@
+package dev.sluice.daemon.reload;
+
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
+import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.check.ClientCertificate;
+import dev.sluice.config.model.global.ConnectionSync;
+import dev.sluice.config.model.vrrp.HmacAuthentication;
+import dev.sluice.config.model.vrrp.VrrpInstance;
+import dev.sluice.config.pem.KeyFileReader;
+import dev.sluice.config.pem.PemException;
+import dev.sluice.config.pem.TlsIdentity;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A snapshot of the certificate and key files that a configuration names, taken when the
+ * configuration is applied. The subsystems read these files again at each reload, so comparing two
+ * snapshots lets a reload report a rotated key as a change. The snapshot also serves to warn about
+ * an expiring certificate.
+ *
+ * @param digests the SHA-256 digest of each file, by path
+ * @param certificate the client certificate that the {@code SSL} block names, or null if there is
+ *     none
+ */
+public record KeyFileSnapshot(Map<String, String> digests, @Nullable X509Certificate certificate) {
+  public static final KeyFileSnapshot NONE = new KeyFileSnapshot(Map.of(), null);
+
+  /** Takes a snapshot of a configuration's files. Unreadable files are omitted. */
+  public static KeyFileSnapshot of(Configuration configuration) {
+    Map<String, String> digests = new LinkedHashMap<>();
+    ClientCertificate ssl = configuration.lvs().clientCertificate();
+    if (ssl != null) {
+      addDigest(digests, ssl.certificate());
+      addDigest(digests, ssl.key());
+      addDigest(digests, ssl.authority());
+    }
+    ConnectionSync sync = configuration.connectionSync();
+    if (sync != null) {
+      addDigest(digests, sync.key().toString());
+    }
+    for (VrrpInstance instance : configuration.vrrpInstances()) {
+      HmacAuthentication hmac = instance.adverts().hmac();
+      if (hmac != null) {
+        hmac.keys().stream()
+            .filter(key -> key.material().startsWith("file:"))
+            .forEach(key -> addDigest(digests, key.material().substring("file:".length())));
+      }
+    }
+    return digests.isEmpty() ? NONE : new KeyFileSnapshot(digests, readCertificate(ssl));
+  }
+
+  private static void addDigest(Map<String, String> digests, @Nullable String file) {
+    if (file == null) {
+      return;
+    }
+    try {
+      byte[] digest = MessageDigest.getInstance("SHA-256").digest(KeyFileReader.read(file));
+      digests.put(file, HexFormat.of().formatHex(digest));
+    } catch (PemException e) {
+      // The subsystem that uses the file reports the error.
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every JDK has SHA-256", e);
+    }
+  }
+
+  private static @Nullable X509Certificate readCertificate(@Nullable ClientCertificate ssl) {
+    String file = ssl == null ? null : ssl.certificate();
+    try {
+      return file == null ? null : TlsIdentity.certificates(file).getFirst();
+    } catch (PemException e) {
+      return null;
+    }
+  }
+
+  /**
+   * Returns a phrase for each file whose contents have changed, in the style of {@code
+   * ConfigurationChanges}.
+   */
+  List<String> changesSince(KeyFileSnapshot before) {
+    return digests.entrySet().stream()
+        .filter(file -> {
+          String old = before.digests.get(file.getKey());
+          return old != null && !Objects.equals(old, file.getValue());
+        })
+        .map(file -> file.getKey() + " has new contents")
+        .toList();
+  }
+
+  /** Returns a problem if the client certificate has expired or expires soon. */
+  public Optional<Problem> expiryProblem(Configuration running, Instant now) {
+    ClientCertificate ssl = running.lvs().clientCertificate();
+    String file = ssl == null ? null : ssl.certificate();
+    return file == null || certificate == null
+        ? Optional.empty()
+        : TlsIdentity.validityWarning(file, certificate, now)
+            .map(message ->
+                ProblemCode.CERTIFICATE_EXPIRING.of(
+                    Subject.of(Subject.Kind.FILE, file),
+                    message + "; without a valid one, servers that ask for one count as down"));
+  }
+}

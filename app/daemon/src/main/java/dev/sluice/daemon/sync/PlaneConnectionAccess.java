@@ -1,0 +1,271 @@
+package dev.sluice.daemon.sync;
+
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.daemon.loop.FailureLoggingTask;
+import dev.sluice.director.peer.EmptyConnectionStore;
+import dev.sluice.director.port.SyncScope;
+import dev.sluice.lvs.DataPlane;
+import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.connection.ConnectionStore;
+import dev.sluice.lvs.connection.PlaneSyncSettings;
+import dev.sluice.lvs.connection.SyncedConnection;
+import dev.sluice.lvs.connection.SyncedConnection.Server;
+import dev.sluice.sync.ConnectionTableAccess;
+import dev.sluice.sync.machine.MissingServerTracker;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiPredicate;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Gives connection sync access to the connection table of the current data plane, which may not be
+ * loaded yet.
+ *
+ * <p>In the outbound direction, {@link #store} returns a view of the table that is limited to the
+ * connections that the director wants the peers to get. In the inbound direction, {@link #insert}
+ * inserts a peer's connections, and notes any servers that these connections use but that are not
+ * configured here.
+ *
+ * <p>{@link ConnectionSyncService} creates this object, and the sync threads call it. Because the
+ * core thread owns the plane, insertions are submitted to that thread. Sync records, which each
+ * describe one new connection, are inserted directly where the plane allows it.
+ */
+final class PlaneConnectionAccess implements ConnectionTableAccess {
+  /**
+   * The maximum number of sync records that may wait for the core thread. This is more than a
+   * second's worth at the highest rate.
+   */
+  private static final int MAX_WAITING_RECORDS = 1 << 16;
+
+  private final ExecutorService core;
+  private final LongSupplier clock;
+  private final MissingServerTracker missingServers;
+
+  private final Supplier<@Nullable DataPlane> plane;
+  private final ConnectionStore emptyStore = new EmptyConnectionStore();
+  private final AtomicInteger waitingRecords = new AtomicInteger();
+  private volatile SyncScope scope = SyncScope.ALL;
+  private volatile boolean holdsResets;
+
+  /** The settings for sync records that were last applied, and the plane that received them. */
+  private record AppliedSettings(DataPlane plane, PlaneSyncSettings recording) {}
+
+  private @Nullable AppliedSettings lastApplied;
+
+  /**
+   * Creates the access.
+   *
+   * @param core the thread that owns the plane
+   * @param clock a clock like {@link System#nanoTime}
+   * @param isUnconfigured tests whether this director lacks a server of a service
+   * @param isForeign tests whether only the given peer's site is meant to have a server
+   */
+  PlaneConnectionAccess(
+      ExecutorService core,
+      LongSupplier clock,
+      Supplier<@Nullable DataPlane> plane,
+      BiPredicate<VirtualServer.Key, RealKey> isUnconfigured,
+      BiPredicate<InetAddress, Server> isForeign) {
+    this.core = core;
+    this.clock = clock;
+    this.plane = plane;
+    this.missingServers = new MissingServerTracker(isUnconfigured, isForeign);
+  }
+
+  /** Sets which connections the peers get. */
+  void setSyncScope(SyncScope next) {
+    scope = next;
+  }
+
+  /** Sets whether the plane is holding back TCP resets until a peer's connections have arrived. */
+  void holdResets(boolean held) {
+    holdsResets = held;
+  }
+
+  /**
+   * Returns the plane's complete connection store, or an empty store if this director has no
+   * services and needs no plane. Returns null if a plane is still to be loaded.
+   */
+  private @Nullable ConnectionStore unfilteredStore() {
+    DataPlane currentPlane = plane.get();
+    return currentPlane != null ? currentPlane.connectionStore() : scope.idle() ? emptyStore : null;
+  }
+
+  @Override
+  public @Nullable ConnectionStore store() {
+    ConnectionStore all = unfilteredStore();
+    return all == null ? null : scope.filter(all);
+  }
+
+  @Override
+  public boolean isAwaitingPeers() {
+    return scope.handoverActive() || holdsResets;
+  }
+
+  @Override
+  public synchronized void configureSyncRecords(PlaneSyncSettings recording) {
+    DataPlane currentPlane = plane.get();
+    AppliedSettings next =
+        currentPlane == null ? null : new AppliedSettings(currentPlane, recording);
+    if (!Objects.equals(next, lastApplied)) {
+      lastApplied = next;
+      runOnCore(current -> current.configureSyncRecords(recording));
+    }
+  }
+
+  @Override
+  public void keepOrphans(Duration youngest, Duration oldest) {
+    runOnCore(current -> {
+      ConnectionStore store = current.connectionStore();
+      if (store != null) {
+        store.keepOrphans(youngest, oldest);
+      }
+    });
+  }
+
+  private void runOnCore(Consumer<DataPlane> task) {
+    try {
+      core.execute(() -> Optional.ofNullable(plane.get()).ifPresent(task));
+    } catch (RejectedExecutionException _) {
+      // The daemon is stopping.
+    }
+  }
+
+  @Override
+  public void onServerRemoved(InetAddress peer, Server server) {
+    missingServers.forget(peer, server);
+  }
+
+  @Override
+  public void onSnapshotStarted(InetAddress peer) {
+    missingServers.clear(peer);
+  }
+
+  @Override
+  public @Nullable Long missingServerUsedAt(InetAddress peer) {
+    return missingServers.oldestLastUse(peer);
+  }
+
+  /**
+   * Returns the servers that the peers' connections use but that are not configured here. Must be
+   * called on the core thread.
+   */
+  List<Server> missingServers() {
+    return missingServers.list(System.nanoTime());
+  }
+
+  /**
+   * Returns access for the sync protocol of IPVS. That protocol cannot skip connections that a peer
+   * finds through its Maglev tables, and does not report which servers are still in use.
+   */
+  ConnectionTableAccess forIpvsSync() {
+    return new ConnectionTableAccess() {
+      @Override
+      public @Nullable ConnectionStore store() {
+        ConnectionStore all = unfilteredStore();
+        return all == null ? null : scope.filterWithoutExemptions(all);
+      }
+
+      @Override
+      public ConnectionStore.@Nullable InsertResult insert(List<SyncedConnection> connections) {
+        return PlaneConnectionAccess.this.insert(connections);
+      }
+    };
+  }
+
+  @Override
+  public ConnectionStore.@Nullable InsertResult insert(List<SyncedConnection> connections) {
+    return insert(null, connections);
+  }
+
+  @Override
+  public ConnectionStore.@Nullable InsertResult insert(
+      @Nullable InetAddress peer, List<SyncedConnection> connections) {
+    if (plane.get() == null && !scope.idle()) {
+      return null;
+    }
+    long arrived = clock.getAsLong();
+    try {
+      return core.submit(
+              () -> {
+                ConnectionStore store = store();
+                if (store == null) {
+                  return null;
+                }
+                long now = clock.getAsLong();
+                List<SyncedConnection> aged = addIdleTime(connections, now - arrived);
+                return peer == null
+                    ? store.insert(aged)
+                    : missingServers.insert(peer, aged, now, store::insert);
+              })
+          .get();
+    } catch (RejectedExecutionException e) {
+      return null; // The daemon is stopping.
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return null;
+    } catch (ExecutionException e) {
+      throw new IllegalStateException(
+          "connections of another director could not be added to the connection table: "
+              + e.getCause(),
+          e);
+    }
+  }
+
+  /**
+   * Inserts the connections of sync records. The core thread may be busy or starved of CPU, so it
+   * gets only those that the plane cannot insert on the calling thread.
+   */
+  @Override
+  public void insertSyncRecords(List<SyncedConnection> handshakes) {
+    ConnectionStore currentStore = store();
+    List<SyncedConnection> remaining =
+        currentStore == null ? List.of() : currentStore.insertSyncRecords(handshakes);
+    if (remaining.isEmpty()) {
+      return;
+    }
+    if (waitingRecords.get() > MAX_WAITING_RECORDS) {
+      // The backlog is full, so wait for the core thread. If the socket overflows meanwhile, gaps
+      // in the records' sequence numbers reveal the loss.
+      var _ = insert(remaining);
+      return;
+    }
+    long arrived = clock.getAsLong();
+    waitingRecords.addAndGet(remaining.size());
+    try {
+      core.execute(
+          new FailureLoggingTask(
+              "entering records",
+              () -> {
+                waitingRecords.addAndGet(-remaining.size());
+                ConnectionStore store = store();
+                if (store != null) {
+                  var _ = store.insert(addIdleTime(remaining, clock.getAsLong() - arrived));
+                }
+              }));
+    } catch (RejectedExecutionException _) {
+      // The daemon is stopping.
+    }
+  }
+
+  /**
+   * Adds the time spent waiting for the core thread to the idle time of each connection. Otherwise
+   * a delayed handshake would appear newer than the end of its connection, which is reported only
+   * once.
+   */
+  private static List<SyncedConnection> addIdleTime(
+      List<SyncedConnection> connections, long waitedNanos) {
+    int waited = (int) (waitedNanos / 10_000_000);
+    return waited == 0 ? connections : connections.stream().map(c -> c.agedBy(waited)).toList();
+  }
+}

@@ -1,0 +1,56 @@
+package dev.sluice.linux.process;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs a command-line tool of the host and returns its output, for information that the kernel
+ * offers no better way to get, such as a listing of the firewall rules. The calling thread blocks
+ * until the tool exits or times out.
+ */
+public final class HostToolRunner {
+  private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(5);
+
+  private HostToolRunner() {}
+
+  /**
+   * Runs a program in the calling thread's network namespace, waits for it, and returns the lines
+   * that it printed. Returns null if the program is not installed, fails, or takes longer than 5
+   * seconds.
+   */
+  public static @Nullable List<String> lines(String... command) {
+    return lines(DEFAULT_TIMEOUT, command);
+  }
+
+  static @Nullable List<String> lines(Duration timeout, String... command) {
+    try {
+      Process process =
+          new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD).start();
+      // Kill the program only on a timeout. Destroying a process that has exited would close its
+      // output before that is read.
+      var _ =
+          process
+              .onExit()
+              .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
+              .whenComplete((_, late) -> {
+                if (late != null) {
+                  process.destroyForcibly();
+                }
+              });
+      List<String> lines;
+      try (var out = process.inputReader(StandardCharsets.UTF_8)) {
+        lines = out.readAllLines();
+      }
+      return process.waitFor() == 0 ? lines : null;
+    } catch (IOException e) {
+      return null;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return null;
+    }
+  }
+}

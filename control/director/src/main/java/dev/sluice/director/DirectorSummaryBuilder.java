@@ -1,0 +1,76 @@
+package dev.sluice.director;
+
+import dev.sluice.director.peer.PeerProblems;
+import dev.sluice.sync.DirectorHealthReport;
+import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.DirectorSummary.Router;
+import dev.sluice.sync.DirectorSummary.State;
+import dev.sluice.sync.PeerReport;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Builds the {@link DirectorSummary} that this director publishes to its peers over {@code
+ * connection_sync}. The summary contains its VRRP instances, announced addresses, health, drains,
+ * problems and shared overrides. {@link Director} builds the summary in the last step of each
+ * round.
+ */
+final class DirectorSummaryBuilder {
+  private DirectorSummaryBuilder() {}
+
+  static DirectorSummary build(
+      DirectorComponents parts,
+      String directorName,
+      PeerProblems problems,
+      boolean handingOver,
+      boolean stopping) {
+    Set<Long> peerRequestIds = parts.healthReporter().peerRequestIds();
+    long handoverRequestId = parts.handover().healthRequestId();
+    return new DirectorSummary(
+        directorName,
+        handingOver,
+        parts.syncPolicy().isAssistingPeerHandover(),
+        routers(parts),
+        parts.announcements().offeredAddresses(),
+        parts.maglevSync().publishedTables(),
+        parts.drains().siteName(),
+        parts.drains().siteCommands(),
+        new DirectorHealthReport(
+            parts.readiness().unforwardedAddresses().keySet(),
+            handoverRequestId != 0 ? handoverRequestId : parts.preemptionGuard().healthRequestId(),
+            peerRequestIds,
+            peerRequestIds.isEmpty() ? List.of() : parts.healthReporter().report()),
+        parts.handover().notice(),
+        parts.serverDrains().usageReport(),
+        parts.drainStatus().buildReport(),
+        new PeerReport(
+            problems.version(),
+            problems.sentences(),
+            problems.count(),
+            problems.lines(),
+            parts.drift().publishedDigests(),
+            parts.quorums().published(),
+            stopping ? null : parts.kubernetes().report(),
+            parts.drift().files().digests(),
+            parts.revisions().publishedRevision()),
+        parts.sharedOverrides().published());
+  }
+
+  /**
+   * Returns the VRRP instances to publish. Once a stop is requested, backups are reported as INIT,
+   * so that no peer chooses this director as its successor.
+   */
+  private static List<Router> routers(DirectorComponents parts) {
+    List<Router> all = parts.instances().routers();
+    return parts.stopRules().isRequested()
+        ? all.stream().map(DirectorSummaryBuilder::withoutBackupRole).toList()
+        : all;
+  }
+
+  private static Router withoutBackupRole(Router router) {
+    return router.state() == State.BACKUP
+        ? new Router(
+            router.id(), State.INIT, router.priority(), router.addresses(), router.fullPriority())
+        : router;
+  }
+}

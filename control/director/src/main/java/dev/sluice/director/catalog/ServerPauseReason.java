@@ -1,0 +1,33 @@
+package dev.sluice.director.catalog;
+
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.Exclusion;
+
+/**
+ * The reason why a real server is paused. A paused server is suspected of having failed: it gets no
+ * new clients, but its health check has not marked it down yet. {@link ServerPauseManager} and
+ * {@link RefusedDatagramMonitor} create pauses.
+ *
+ * @param evidence the failure that was observed, as a message for the operator
+ * @param unreachable whether a check got no response from the server, or found the service's port
+ *     closed
+ */
+public record ServerPauseReason(String evidence, boolean unreachable) {
+  /**
+   * Returns the server's entry in the data plane's table with this pause applied.
+   *
+   * <p>UDP flows move to other servers. Unanswered handshakes move too, unless the server may still
+   * accept connections and its replies bypass the director (direct routing or a tunnel). Such a
+   * server keeps its handshakes, because a slow client may be about to receive its SYN-ACK.
+   */
+  ServiceTable.Real applyTo(ServiceTable.Real real, Protocol protocol) {
+    if (protocol == Protocol.UDP) {
+      return real.exclusion() == Exclusion.NONE ? real.withExclusion(Exclusion.DRAINED) : real;
+    }
+    return real.withExclusion(
+        unreachable || real.method().translates()
+            ? Exclusion.PAUSED
+            : Exclusion.DRAINED_WITH_FLOWS);
+  }
+}

@@ -1,0 +1,153 @@
+package dev.sluice.director.cluster;
+
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.director.address.VipOwnershipTable;
+import dev.sluice.director.catalog.ServiceReconciler;
+import dev.sluice.director.plane.PlaneLoader;
+import dev.sluice.director.port.DirectorEffect;
+import dev.sluice.director.port.EffectOutbox;
+import dev.sluice.director.port.SyncScope;
+import dev.sluice.director.port.TcpResetSuppression;
+import java.net.InetAddress;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which connections {@code connection_sync} sends to the peers, and whether the data plane
+ * may reset TCP connections that it does not know.
+ *
+ * <p>Normally a director sends only the connections of the services that it serves. During a
+ * handover, when VIPs move between directors, every director also sends connections that are still
+ * opening and those of VIPs that have just left. No director resets an unknown connection in that
+ * time, because its entry may still be on the way.
+ *
+ * <p>The director calls {@link #reconcile} on the core thread. The results are {@link
+ * DirectorEffect.SetSyncScope} and {@link DirectorEffect.HoldResets}.
+ */
+public final class ConnectionSyncPolicy {
+  private final VipOwnershipTable addresses;
+  private final ServiceReconciler services;
+  private final PlaneLoader loader;
+  private final PeerTracker peers;
+  private final DualMasterTracker dualMaster;
+  private final MaglevSyncPolicy maglevSync;
+  private final EffectOutbox out;
+
+  /** The inputs from which {@link #excludedServices} was computed. */
+  private record CacheKey(
+      long version, boolean syncRunning, boolean handoverActive, Set<InetAddress> lostAddresses) {}
+
+  private @Nullable CacheKey cacheKey;
+
+  /** The services whose connections are not sent, because another director serves them. */
+  private Set<VirtualServer.Key> excludedServices = Set.of();
+
+  /**
+   * All services that another director serves. Unlike {@link #excludedServices}, this includes
+   * services that have just left and whose connections are still sent.
+   */
+  private Set<VirtualServer.Key> remoteServices = Set.of();
+
+  /**
+   * Counts the times that services moved here. Each increment makes the peers request all
+   * connections again.
+   */
+  private long takeovers;
+
+  private boolean isAssistingPeerHandover;
+
+  public ConnectionSyncPolicy(
+      VipOwnershipTable addresses,
+      ServiceReconciler services,
+      PlaneLoader loader,
+      PeerTracker peers,
+      DualMasterTracker dualMaster,
+      MaglevSyncPolicy maglevSync,
+      EffectOutbox out) {
+    this.addresses = addresses;
+    this.services = services;
+    this.loader = loader;
+    this.peers = peers;
+    this.dualMaster = dualMaster;
+    this.maglevSync = maglevSync;
+    this.out = out;
+  }
+
+  /**
+   * Emits the sync scope and the hold on resets, if they have changed.
+   *
+   * @param handingOver whether this director itself has begun a handover
+   * @param checkingServers whether this director is a new master that has yet to find out which
+   *     servers are up
+   */
+  public void reconcile(boolean handingOver, boolean checkingServers) {
+    isAssistingPeerHandover = peers.isAnyHandingOver();
+    boolean handoverActive = handingOver || isAssistingPeerHandover;
+    var next =
+        new CacheKey(
+            services.version(), peers.isSyncRunning(), handoverActive, dualMaster.lostAddresses());
+    if (!next.equals(cacheKey)) {
+      cacheKey = next;
+      updateExcludedServices(handoverActive);
+    }
+    out.addIfChanged(
+        new DirectorEffect.SetSyncScope(
+            new SyncScope(
+                excludedServices,
+                takeovers,
+                handoverActive,
+                maglevSync.exemptServices(),
+                !loader.isWanted())));
+    boolean armed = !peers.syncWait().isZero();
+    boolean held =
+        checkingServers
+            || (peers.isSyncRunning()
+                && (handoverActive || dualMaster.isAwaitingLoserConnections()));
+    out.addIfChanged(
+        new DirectorEffect.HoldResets(
+            new TcpResetSuppression(held, armed, dualMaster.dualMasterCount())));
+  }
+
+  private void updateExcludedServices(boolean handoverActive) {
+    Set<VirtualServer.Key> nextExcluded = new HashSet<>();
+    Set<VirtualServer.Key> nextRemote = new HashSet<>();
+    if (peers.isSyncRunning()) {
+      services
+          .activeTable()
+          .services()
+          .forEach(service -> {
+            VirtualServer.Key key = service.key();
+            if (addresses.isServedByPeer(key)) {
+              nextRemote.add(key);
+              boolean leaving =
+                  !Collections.disjoint(dualMaster.lostAddresses(), addresses.addressesOf(key))
+                      || (handoverActive && !excludedServices.contains(key));
+              if (!leaving) {
+                nextExcluded.add(key);
+              }
+            }
+          });
+    }
+    // A service may return while it still counts as leaving. That must count as a takeover, too,
+    // because only a takeover passes on the connections that another master has sent here in the
+    // meantime.
+    takeovers +=
+        nextExcluded.containsAll(excludedServices) && nextRemote.containsAll(remoteServices)
+            ? 0
+            : 1;
+    remoteServices = nextRemote;
+    if (!nextExcluded.equals(excludedServices)) {
+      excludedServices = nextExcluded;
+    }
+  }
+
+  /**
+   * Returns whether this director has switched to handover behavior because a peer reports a
+   * handover.
+   */
+  public boolean isAssistingPeerHandover() {
+    return isAssistingPeerHandover;
+  }
+}

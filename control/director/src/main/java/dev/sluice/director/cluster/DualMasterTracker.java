@@ -1,0 +1,158 @@
+package dev.sluice.director.cluster;
+
+import dev.sluice.director.port.ClockReading;
+import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.SyncSnapshot.Peer;
+import dev.sluice.sync.machine.SyncTiming;
+import dev.sluice.vrrp.VrrpState;
+import dev.sluice.vrrp.VrrpStatus;
+import java.net.InetAddress;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Protects connections when a VIP moves between two live directors without a planned handover. That
+ * happens when a split brain heals, a frozen master wakes up, or a backup preempts. The director
+ * that loses the VIP then has connections that the winner may not know.
+ *
+ * <p>On the loser, this class lists the {@link #lostAddresses lost addresses}, whose connections
+ * are still sent to the peers. On the winner, {@link #isAwaitingLoserConnections} keeps the data
+ * plane from resetting unknown connections until the loser's connections have arrived and the
+ * servers that were down have been checked again. Both states end after {@code sync_wait} at the
+ * latest.
+ *
+ * <p>The director updates the tracker on the core thread, and {@link ConnectionSyncPolicy} acts on
+ * its state.
+ */
+public final class DualMasterTracker {
+  /**
+   * How long gateways and routers may take to send traffic to the new owner of a VIP. A gateway may
+   * miss the first gratuitous ARP, and the second one is sent after five seconds.
+   */
+  public static final long CONVERGENCE_NANOS = 7 * ClockReading.SECOND;
+
+  private final PeerTracker peers;
+  private VrrpStatus status = VrrpStatus.NONE;
+
+  /**
+   * When this director last won a VIP from a live master, or {@link ClockReading#NEVER} if it is
+   * not waiting for a loser.
+   */
+  private long wonAtNanos = ClockReading.NEVER;
+
+  private long lostAtNanos = ClockReading.NEVER;
+  private Set<InetAddress> lostAddresses = Set.of();
+
+  public DualMasterTracker(PeerTracker peers) {
+    this.peers = peers;
+  }
+
+  /**
+   * Compares the states of the VRRP instances with the previous ones, to detect won and lost VIPs.
+   */
+  public void on(VrrpStatus next, ClockReading now) {
+    VrrpStatus before = status;
+    status = next;
+    if (!peers.isSyncRunning()) {
+      return;
+    }
+    if (next.dualMasterCount() > before.dualMasterCount()) {
+      wonAtNanos = now.nanos();
+    }
+    Map<String, VrrpStatus.Instance> previousByName = new HashMap<>();
+    before.instances().forEach(instance -> previousByName.put(instance.name(), instance));
+    Set<InetAddress> newlyLost = new HashSet<>();
+    for (VrrpStatus.Instance instance : next.instances()) {
+      VrrpStatus.Instance previous = previousByName.get(instance.name());
+      if (previous != null && hasLost(previous, instance)) {
+        newlyLost.addAll(instance.addresses());
+        newlyLost.addAll(instance.excluded());
+      }
+    }
+    if (!newlyLost.isEmpty()) {
+      newlyLost.addAll(lostAddresses);
+      lostAddresses = newlyLost;
+      lostAtNanos = now.nanos();
+    }
+  }
+
+  /**
+   * Returns whether an instance has been MASTER and is BACKUP now. The director may have missed a
+   * short time as MASTER, which then shows only in the instance's count of terms.
+   */
+  private static boolean hasLost(VrrpStatus.Instance previous, VrrpStatus.Instance current) {
+    return current.state() == VrrpState.BACKUP
+        && (previous.state() == VrrpState.MASTER || current.masterTerms() > previous.masterTerms());
+  }
+
+  /**
+   * Ends the winner's wait and the loser's sending when they are complete or have timed out.
+   *
+   * @param recheckRunning whether servers that are down are being checked again. This can outlast
+   *     the loser's handover, because older releases end the handover after a second, and checks
+   *     may be slow.
+   */
+  public void reconcile(boolean recheckRunning, ClockReading now) {
+    if (wonAtNanos != ClockReading.NEVER) {
+      boolean allReceived = true;
+      for (Peer peer : peers.all()) {
+        allReceived &= hasFinishedSending(peer);
+      }
+      if ((allReceived && !recheckRunning) || now.nanos() >= deadlineAfter(wonAtNanos)) {
+        wonAtNanos = ClockReading.NEVER;
+      }
+    }
+    if (lostAtNanos != ClockReading.NEVER
+        && (now.nanos() >= deadlineAfter(lostAtNanos)
+            || peers.all().stream()
+                .allMatch(peer ->
+                    peers.isSyncedPast(peer.outbound(), lostAtNanos + CONVERGENCE_NANOS)))) {
+      lostAtNanos = ClockReading.NEVER;
+      lostAddresses = Set.of();
+    }
+  }
+
+  /**
+   * Returns whether a peer has finished its handover and all its connections are here. The peer's
+   * summary may date from before the split, so it is trusted only once the link has stayed in sync
+   * for longer than a stalled link takes to time out.
+   */
+  private boolean hasFinishedSending(Peer peer) {
+    DirectorSummary summary = peer.summary();
+    return (summary == null || !summary.handingOver())
+        && peers.isSyncedPast(peer.inbound(), wonAtNanos + SyncTiming.SILENCE_TIMEOUT_NANOS);
+  }
+
+  private long deadlineAfter(long startNanos) {
+    return startNanos == ClockReading.NEVER
+        ? ClockReading.NEVER
+        : startNanos + peers.syncWait().toNanos();
+  }
+
+  /**
+   * Returns the next time at which {@code sync_wait} ends the winner's wait or the loser's sending.
+   */
+  public long nextDeadline() {
+    return Math.min(deadlineAfter(wonAtNanos), deadlineAfter(lostAtNanos));
+  }
+
+  /**
+   * Returns the number of times that VRRP has won VIPs from a live master, as last reported to the
+   * director.
+   */
+  public long dualMasterCount() {
+    return status.dualMasterCount();
+  }
+
+  /** Returns whether connections of the losing master may still be on their way here. */
+  public boolean isAwaitingLoserConnections() {
+    return wonAtNanos != ClockReading.NEVER;
+  }
+
+  /** Returns the addresses that this director has lost, and whose connections it still sends. */
+  public Set<InetAddress> lostAddresses() {
+    return lostAddresses;
+  }
+}

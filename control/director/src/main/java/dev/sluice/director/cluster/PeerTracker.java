@@ -1,0 +1,192 @@
+package dev.sluice.director.cluster;
+
+import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.global.Cluster;
+import dev.sluice.config.model.global.ConnectionSync;
+import dev.sluice.director.peer.ConnectionSyncGate;
+import dev.sluice.director.port.ClockReading;
+import dev.sluice.director.port.DirectorEffect;
+import dev.sluice.director.port.DirectorInput;
+import dev.sluice.director.port.EffectOutbox;
+import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.HandoverNotice;
+import dev.sluice.sync.SyncSnapshot.Direction;
+import dev.sluice.sync.SyncSnapshot.Peer;
+import dev.sluice.sync.SyncSnapshot.Stage;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Holds the latest known state of the peers, the other directors that {@code connection_sync}
+ * connects to. Each {@link Peer} has the state of the inbound and the outbound sync link, and the
+ * summary that the peer publishes about itself.
+ *
+ * <p>The sync driver delivers the state of all peers as {@link DirectorInput.Peers}, and the other
+ * parts of the director query it here. This class also emits the effect that configures the driver.
+ * It runs on the core thread.
+ */
+public final class PeerTracker {
+  private final EffectOutbox out;
+  private @Nullable ConnectionSync configuredSettings;
+
+  /**
+   * The settings in effect, or null if sync is not configured or the data plane cannot take part in
+   * it.
+   */
+  private @Nullable ConnectionSync activeSettings;
+
+  private @Nullable Cluster cluster;
+  private boolean reconfigured;
+  private List<Peer> all = List.of();
+  private List<InetAddress> unlisted = List.of();
+  private long updatedAtNanos;
+
+  /**
+   * The peers that are on standby after a switchover. They are tracked here because their summary
+   * shows them as drained, just as after a real drain.
+   */
+  private final Set<InetAddress> switchedOver = new HashSet<>();
+
+  public PeerTracker(EffectOutbox out) {
+    this.out = out;
+  }
+
+  /**
+   * Applies a new configuration.
+   *
+   * @param canSync whether the data plane can take part in connection sync
+   */
+  public void configure(Configuration next, boolean canSync) {
+    cluster = next.cluster();
+    configuredSettings = next.connectionSync();
+    activeSettings = canSync ? configuredSettings : null;
+    reconfigured = true;
+  }
+
+  /**
+   * Sends the {@code connection_sync} settings to the driver after every reload. Unchanged settings
+   * are sent, too, because the driver then reads the key again.
+   */
+  public void reconcile() {
+    if (reconfigured) {
+      reconfigured = false;
+      out.add(new DirectorEffect.ConfigureSync(activeSettings));
+    }
+  }
+
+  /** Replaces the state of all peers. */
+  public void on(DirectorInput.Peers input, ClockReading now) {
+    all = activeSettings == null ? List.of() : input.peers();
+    unlisted = activeSettings == null ? List.of() : input.unlisted();
+    updatedAtNanos = now.nanos();
+    all.forEach(this::updateStandby);
+  }
+
+  private void updateStandby(Peer peer) {
+    DirectorSummary summary = peer.summary();
+    if (summary == null) {
+      return;
+    }
+    HandoverNotice notice = summary.handover();
+    if (notice != null && notice.isDrain()) {
+      switchedOver.remove(peer.address());
+    } else if (summary.drainStatus() != null && !summary.drainStatus().drained()) {
+      boolean leaving = notice != null && !notice.returning();
+      boolean _ = leaving ? switchedOver.add(peer.address()) : switchedOver.remove(peer.address());
+    }
+  }
+
+  /**
+   * Returns whether this daemon has seen the peer go on standby by a switchover, and has seen no
+   * drain since.
+   */
+  public boolean hasSwitchedOver(Peer peer) {
+    return switchedOver.contains(peer.address());
+  }
+
+  /**
+   * Returns the configured {@code connection_sync} block even if sync does not run, or null if
+   * there is none.
+   */
+  public @Nullable ConnectionSync configuredSettings() {
+    return configuredSettings;
+  }
+
+  /** Returns whether connection sync runs. */
+  public boolean isSyncRunning() {
+    return activeSettings != null;
+  }
+
+  /** Returns {@code sync_wait}, or zero if connection sync does not run. */
+  public Duration syncWait() {
+    return activeSettings == null ? Duration.ZERO : activeSettings.syncWait();
+  }
+
+  /** Returns all peers, whether or not they are connected. */
+  public List<Peer> all() {
+    return all;
+  }
+
+  /**
+   * Returns the peers that may take part in our VRRP elections, which excludes the peers in other
+   * sites.
+   */
+  public List<Peer> electionPeers() {
+    return electionPeers(all, cluster);
+  }
+
+  /** Returns those of the given peers that may take part in our VRRP elections. */
+  public static List<Peer> electionPeers(List<Peer> peers, @Nullable Cluster cluster) {
+    return cluster == null
+        ? peers
+        : peers.stream().filter(p -> !cluster.isInOtherSite(p.address(), p.name())).toList();
+  }
+
+  /** Returns the directors that receive our connections but have no {@code peer} line here. */
+  public List<InetAddress> unlisted() {
+    return unlisted;
+  }
+
+  /** Returns whether this director still lacks some of the peers' connections. */
+  public boolean awaitsConnections() {
+    return isSyncRunning() && ConnectionSyncGate.awaitsConnections(all);
+  }
+
+  /**
+   * Returns whether there are peers and none is connected, as when this director is cut off from
+   * the network.
+   */
+  public boolean areAllDisconnected() {
+    for (Peer peer : all) {
+      if (peer.inbound().stage() != Stage.APART) {
+        return false;
+      }
+    }
+    return !all.isEmpty();
+  }
+
+  /** Returns whether any peer reports a handover of VIPs. */
+  public boolean isAnyHandingOver() {
+    for (Peer peer : all) {
+      if (peer.summary() != null && peer.summary().handingOver()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /**
+   * Returns whether the receiving end of a link is in sync, and has all connections up to some
+   * point after the given monotonic time.
+   */
+  public boolean isSyncedPast(Direction link, long nanos) {
+    Duration behind = link.behind();
+    return link.stage() == Stage.IN_STEP
+        && behind != null
+        && updatedAtNanos - behind.toNanos() > nanos;
+  }
+}

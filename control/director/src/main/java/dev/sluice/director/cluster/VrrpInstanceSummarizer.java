@@ -1,0 +1,37 @@
+package dev.sluice.director.cluster;
+
+import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.DirectorSummary.Router;
+import dev.sluice.vrrp.VrrpState;
+import dev.sluice.vrrp.VrrpStatus;
+import java.util.Arrays;
+
+/**
+ * Converts the state of a local VRRP instance into the {@link Router} entry that this director
+ * publishes to its peers. An instance may have a different name on each director, so the entry
+ * identifies it by its virtual router ID and its first addresses in sorted order.
+ */
+public final class VrrpInstanceSummarizer {
+  private VrrpInstanceSummarizer() {}
+
+  /** Returns the entry for an instance, without its full priority. */
+  public static Router of(VrrpStatus.Instance instance) {
+    return new Router(
+        instance.virtualRouterId(),
+        state(instance.state()),
+        instance.priority(),
+        instance.addresses().stream()
+            .sorted((a, b) -> Arrays.compareUnsigned(a.getAddress(), b.getAddress()))
+            .limit(DirectorSummary.MAX_ADDRESSES)
+            .toList());
+  }
+
+  private static DirectorSummary.State state(VrrpState state) {
+    return switch (state) {
+      case INIT -> DirectorSummary.State.INIT;
+      case BACKUP -> DirectorSummary.State.BACKUP;
+      case MASTER -> DirectorSummary.State.MASTER;
+      case FAULT -> DirectorSummary.State.FAULT;
+    };
+  }
+}

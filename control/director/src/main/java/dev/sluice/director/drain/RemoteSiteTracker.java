@@ -1,0 +1,89 @@
+package dev.sluice.director.drain;
+
+import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
+import dev.sluice.director.readiness.OperatorDrains;
+import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.SyncSnapshot;
+import java.net.InetAddress;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * Tracks the other sites (data centers) and their servers' networks, as the peer directors report
+ * them.
+ *
+ * <p>A site may borrow servers from other sites, but should stop using those of a drained site.
+ * {@code Director} passes {@link #drainedNetworks} to the pools for that purpose. This class is
+ * used on the core thread.
+ */
+public final class RemoteSiteTracker {
+  private static final List<Net> ALL_NETWORKS =
+      List.of(
+          new Net(InetAddress.ofLiteral("0.0.0.0"), 0), new Net(InetAddress.ofLiteral("::"), 0));
+
+  private final OperatorDrains drains;
+
+  /**
+   * The networks of each site. They are kept while the site's directors are unreachable, because a
+   * drained site is often partly powered off.
+   */
+  private final Map<String, List<Net>> networksBySite = new TreeMap<>();
+
+  private final Map<InetAddress, String> siteByPeer = new HashMap<>();
+
+  public RemoteSiteTracker(OperatorDrains drains) {
+    this.drains = drains;
+  }
+
+  /** Records the site and the networks that each peer reports. */
+  public void onPeers(List<SyncSnapshot.Peer> peers) {
+    siteByPeer.keySet().retainAll(peers.stream().map(SyncSnapshot.Peer::address).toList());
+    for (SyncSnapshot.Peer peer : peers) {
+      DirectorSummary summary = peer.summary();
+      if (summary != null && summary.site() == null) {
+        siteByPeer.remove(peer.address());
+      } else if (summary != null && summary.site() != null) {
+        siteByPeer.put(peer.address(), summary.site());
+        if (summary.drainStatus() != null) {
+          networksBySite.put(summary.site(), summary.drainStatus().networks());
+        }
+      }
+    }
+    networksBySite.keySet().retainAll(siteByPeer.values());
+  }
+
+  /** Returns the names of the peers' sites and of all drained sites, except this director's own. */
+  private Set<String> remoteSiteNames() {
+    Set<String> names = new TreeSet<>(siteByPeer.values());
+    drains.siteCommands().bySite().keySet().stream()
+        .filter(drains.siteCommands()::isDrained)
+        .forEach(names::add);
+    names.removeIf(name -> name.equals(drains.siteName()));
+    return names;
+  }
+
+  private boolean areAllDrained() {
+    Set<String> names = remoteSiteNames();
+    return !names.isEmpty() && names.stream().allMatch(drains.siteCommands()::isDrained);
+  }
+
+  /**
+   * Returns the networks of the other sites that are drained. If all other sites are drained, the
+   * result matches every address, so no peer needs to have reported its networks.
+   */
+  public List<Net> drainedNetworks() {
+    if (drains.site() == null || drains.siteCommands().bySite().isEmpty()) {
+      return List.of();
+    }
+    return areAllDrained()
+        ? ALL_NETWORKS
+        : remoteSiteNames().stream()
+            .filter(drains.siteCommands()::isDrained)
+            .flatMap(name -> networksBySite.getOrDefault(name, List.of()).stream())
+            .toList();
+  }
+}

@@ -1,0 +1,181 @@
+package dev.sluice.director.drain;
+
+import dev.sluice.api.Failure;
+import dev.sluice.api.maintenance.ServerWaitAnswer;
+import dev.sluice.director.plan.ServiceNameLookup;
+import dev.sluice.sync.DrainedServerUsage.Admission;
+import dev.sluice.sync.DrainedServerUsage.Row;
+import dev.sluice.sync.DrainedServerUsage.ServerId;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/**
+ * Builds the response for a command that waits until real servers are drained, or until they are
+ * up.
+ *
+ * <p>The response lists what is still being waited for, and the wait is over when that list is
+ * empty. Notes are caveats that do not prolong the wait, such as a peer that cannot be reached.
+ * {@link ServerDrainTracker} creates a builder for each response, on the core thread.
+ */
+final class ServerWaitResponseBuilder {
+  /** The maximum number of messages in each list. A server may be in ten thousand services. */
+  private static final int MAX_MESSAGES = 5;
+
+  private final PeerServerUsageIndex peers;
+  private final ServiceNameLookup names;
+  private final Set<String> waitingFor = new LinkedHashSet<>();
+  private final Set<String> notes = new LinkedHashSet<>();
+
+  ServerWaitResponseBuilder(PeerServerUsageIndex peers, ServiceNameLookup names) {
+    this.peers = peers;
+    this.names = names;
+  }
+
+  private String label(ServerId id) {
+    return names.label(id.service(), id.server()) + " of " + names.label(id.service());
+  }
+
+  /** Returns the response for a wait until no director has a connection to the servers. */
+  ServerWaitAnswer untilDrained(List<ServerDrainProgress> servers, boolean sharesChanges) {
+    for (ServerDrainProgress server : servers) {
+      if (server.admin() == null) {
+        return new ServerWaitAnswer(
+            /* done= */ false,
+            /* futile= */ true,
+            0,
+            0,
+            List.of(label(server.id) + ServerWaitAnswer.NOT_DRAINED + "this director"),
+            List.of(),
+            Failure.Code.NOT_DRAINED);
+      }
+    }
+    long endedByDeadline = servers.stream().mapToLong(s -> s.endedByDeadline).sum();
+    // Connections that the drain's deadline has ended stay in the count for a moment, so take the
+    // maximum and not the sum.
+    long remaining =
+        servers.stream().mapToLong(s -> Math.max(s.endedByDeadline, s.count.connections())).sum();
+    long idle = servers.stream().mapToLong(s -> s.count.idle()).sum();
+    if (remaining > 0) {
+      waitingFor.add(
+          (remaining == 1 ? "1 connection is" : remaining + " connections are")
+              + ServerWaitAnswer.LEFT
+              + (endedByDeadline > 0 ? " at the deadline" : ""));
+    }
+    for (ServerDrainProgress server : servers) {
+      if (server.count.unknownReason() != null) {
+        waitingFor.add(server.count.unknownReason());
+      } else if (!server.count.empty() && remaining == 0) {
+        waitingFor.add("the last connections are closing");
+      }
+      reportUndrainedPeers(server, sharesChanges);
+    }
+    peers
+        .unreachable()
+        .forEach(peer ->
+            notes.add(peer + " cannot be reached: connections that only it knows are not counted"));
+    peers
+        .snapshot()
+        .olderPeers()
+        .forEach(peer ->
+            notes.add(
+                peer
+                    + " runs an older version: only the connections that it has sent here are counted"));
+    if (idle > 0) {
+      notes.add(idleConnectionsNote(idle));
+    }
+    return build(endedByDeadline > 0, remaining, idle);
+  }
+
+  static String idleConnectionsNote(long idle) {
+    return idle
+        + (idle == 1 ? " connection is" : " connections are")
+        + " not counted: idle for longer than drain_idle, or closed without this director seeing it";
+  }
+
+  private void reportUndrainedPeers(ServerDrainProgress server, boolean sharesChanges) {
+    if (!server.serves && !peers.isSyncEnabled()) {
+      notes.add(
+          "this director does not have the address of "
+              + names.label(server.id.service())
+              + ", and cannot count another director's connections without connection_sync");
+    }
+    for (PeerServerUsageIndex.ReportingPeer peer : peers.reportingPeers()) {
+      Row row = peer.row(server.id);
+      if (row != null
+          && (row.admission() == Admission.READY || row.admission() == Admission.NOT_READY)) {
+        // Without share_changes, a script drains the server on one director after the other. It
+        // must get to the next director, so an undrained peer is then only a note.
+        (sharesChanges && row.servesClients() ? waitingFor : notes)
+            .add(
+                names.label(server.id.service(), server.id.server())
+                    + ServerWaitAnswer.NOT_DRAINED
+                    + peer.name()
+                    + (row.servesClients()
+                        ? ", which has the clients"
+                        : ": a failover sends clients to it again"));
+      }
+    }
+  }
+
+  /**
+   * Returns the response for a wait until the servers get clients, both from this director and from
+   * each director that serves their service.
+   */
+  ServerWaitAnswer untilUp(List<ServerDrainProgress> servers, Predicate<ServerId> suspended) {
+    for (ServerDrainProgress server : servers) {
+      boolean checkedOnlyByPeers =
+          server.admin() == null && suspended.test(server.id) && !server.servingPeers.isEmpty();
+      if (server.admission != Admission.READY && !checkedOnlyByPeers) {
+        waitingFor.add(label(server.id) + " " + server.notReadyReason);
+      } else if (!server.serves && server.servingPeers.isEmpty()) {
+        reportUnservedService(server);
+      }
+      for (PeerServerUsageIndex.ReportingPeer peer : peers.reportingPeers()) {
+        Row row = peer.row(server.id);
+        if (row == null) {
+          waitingFor.add(peer.name() + " has not reported yet");
+        } else if (row.admission() == Admission.OUT) {
+          (row.servesClients() ? waitingFor : notes)
+              .add(label(server.id) + " is still drained on " + peer.name());
+        } else if (row.admission() == Admission.NOT_READY && row.servesClients()) {
+          waitingFor.add(label(server.id) + " is not up on " + peer.name());
+        }
+      }
+    }
+    return build(false, 0, 0);
+  }
+
+  /**
+   * Reports that no known director serves the server's service. For a backup that cannot ask its
+   * master, this is only a note and the wait succeeds, because a script may undrain the server on
+   * one director after the other.
+   */
+  private void reportUnservedService(ServerDrainProgress server) {
+    String service = names.label(server.id.service());
+    if (server.forwardingFailure != null) {
+      waitingFor.add(label(server.id) + " " + server.cannotForwardMessage());
+    } else if (!peers.isSyncEnabled()
+        || !peers.unreachable().isEmpty()
+        || !peers.snapshot().olderPeers().isEmpty()) {
+      notes.add(
+          "this director does not serve " + service + ", and cannot ask the director that does");
+    } else if (peers.reportingPeers().stream().allMatch(peer -> peer.row(server.id) != null)) {
+      waitingFor.add("no director serves " + service);
+    }
+  }
+
+  private ServerWaitAnswer build(boolean futile, long remaining, long idle) {
+    return new ServerWaitAnswer(
+        waitingFor.isEmpty(),
+        futile,
+        remaining,
+        idle,
+        waitingFor.stream().limit(MAX_MESSAGES).toList(),
+        notes.stream().limit(MAX_MESSAGES).toList(),
+        waitingFor.stream().anyMatch(message -> message.contains(ServerWaitAnswer.NOT_DRAINED))
+            ? Failure.Code.NOT_DRAINED
+            : null);
+  }
+}

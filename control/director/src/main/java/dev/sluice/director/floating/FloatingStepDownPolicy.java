@@ -1,0 +1,146 @@
+package dev.sluice.director.floating;
+
+import dev.sluice.announce.provider.FloatingIpOperation;
+import dev.sluice.announce.provider.FloatingIpResponse.Holder;
+import dev.sluice.announce.provider.FloatingIpResponse.Reason;
+import dev.sluice.announce.provider.FloatingIpResponse.Refused;
+import dev.sluice.director.port.ClockReading;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides when a VRRP master that cannot take a floating IP from the cloud provider should step
+ * down, so that another director can serve the address.
+ *
+ * <p>To step down, the master resigns: it sends an advert with priority 0, and stays MASTER if no
+ * backup takes over. It resigns at once if the provider denies the move, and after a timeout for
+ * other lasting failures, provided that another director may hold the address. If the holder is not
+ * known, stepping down is <em>speculative</em>, and is done only a few times.
+ *
+ * <p>{@link FloatingAddressReconciler} has one policy for each address, and uses it on the core
+ * thread.
+ */
+final class FloatingStepDownPolicy {
+  /**
+   * How long a master keeps trying to take the address before it steps down. An outage of the API
+   * may pass, and the former master serves the clients meanwhile.
+   */
+  private static final long TAKE_TIMEOUT_NANOS = 10 * ClockReading.SECOND;
+
+  /**
+   * The maximum time between two resignations within one term. A backup sends no adverts, so only
+   * resigning again shows whether one has appeared.
+   */
+  private static final long MAX_RETRY_INTERVAL_NANOS = 10 * ClockReading.SECOND;
+
+  private static final long MIN_RETRY_INTERVAL_NANOS = 5 * ClockReading.SECOND;
+
+  /**
+   * The limit on speculative step-downs. Two directors that both get no response from the provider
+   * would otherwise pass the role back and forth forever.
+   */
+  private static final int MAX_SPECULATIVE_STEP_DOWNS = 4;
+
+  /**
+   * The count of step-downs is reset if the successor stayed MASTER this long, because it then did
+   * not simply pass the role back.
+   */
+  private static final long RESET_AFTER_NANOS = 600 * ClockReading.SECOND;
+
+  private int stepDownCount;
+  private long lastStepDownNanos;
+  private long nextAttemptNanos = Long.MIN_VALUE;
+
+  /** Whether another router has been MASTER since the provider last named the holder. */
+  private boolean holderStale;
+
+  /**
+   * The failure because of which this master has resigned in its current term, or null if it has
+   * not.
+   */
+  private @Nullable Refused cause;
+
+  void onOtherMaster() {
+    holderStale = true;
+  }
+
+  void onHolderKnown() {
+    holderStale = false;
+  }
+
+  /**
+   * Returns whether the provider has confirmed this director as the holder since another router was
+   * last MASTER.
+   */
+  boolean isSurelyHeldLocally(FloatingAddressReconciler reconciler) {
+    return !holderStale && reconciler.holder() != null && reconciler.mayBeHeldLocally();
+  }
+
+  /**
+   * Returns whether this master should resign now: its moves keep failing, and another director may
+   * hold the address.
+   */
+  boolean shouldStepDown(FloatingAddressReconciler reconciler, long now) {
+    Refused refused = reconciler.failures.persistent(FloatingIpOperation.TAKE);
+    if (refused == null
+        || reconciler.role() != FloatingAddressReconciler.Role.MASTER
+        || now < nextAttemptNanos
+        || (refused.reason() != Reason.DENIED
+            && now - TAKE_TIMEOUT_NANOS < reconciler.unconfirmedSince())) {
+      return false;
+    }
+    Holder read = reconciler.holder();
+    if (read == null || reconciler.mayBeHeldLocally()) {
+      return holderStale && recentStepDowns(reconciler) < MAX_SPECULATIVE_STEP_DOWNS;
+    }
+    return read.holder() != null
+        && (reconciler.settings().peerIds().isEmpty()
+            || reconciler.settings().peerIds().contains(read.holder()));
+  }
+
+  void onResigned(FloatingAddressReconciler reconciler, long now) {
+    cause = reconciler.failures.persistent(FloatingIpOperation.TAKE);
+    stepDownCount = recentStepDowns(reconciler);
+    nextAttemptNanos =
+        now
+            + Math.clamp(
+                (now - Math.min(now, reconciler.unconfirmedSince())) / 2,
+                MIN_RETRY_INTERVAL_NANOS,
+                MAX_RETRY_INTERVAL_NANOS);
+  }
+
+  private int recentStepDowns(FloatingAddressReconciler reconciler) {
+    return reconciler.unconfirmedSince() - RESET_AFTER_NANOS > lastStepDownNanos
+        ? 0
+        : stepDownCount;
+  }
+
+  /**
+   * Records that this director is no longer MASTER. If it stepped down because of this address, the
+   * backoff before the next resignation doubles.
+   */
+  void onLeftMaster(FloatingAddressReconciler reconciler, long now) {
+    if (cause != null) {
+      reconciler.permissionProbe.onFailedTerm(cause, reconciler.settings(), now);
+      lastStepDownNanos = now;
+      nextAttemptNanos = now + (MIN_RETRY_INTERVAL_NANOS << Math.min(stepDownCount++, 6));
+    }
+    cause = null;
+  }
+
+  /**
+   * Cancels the backoff, so that an operator's next attempt after a reload does not have to wait.
+   */
+  void onReload() {
+    nextAttemptNanos = Long.MIN_VALUE;
+  }
+
+  /** Records that the address has moved to this director. */
+  void onAddressAcquired() {
+    holderStale = false;
+    cause = null;
+  }
+
+  @Nullable Refused cause() {
+    return cause;
+  }
+}

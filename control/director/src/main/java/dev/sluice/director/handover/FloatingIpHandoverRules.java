@@ -1,0 +1,174 @@
+package dev.sluice.director.handover;
+
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
+import dev.sluice.director.floating.FloatingAddressGroup;
+import dev.sluice.director.handover.HandoverPlan.Direction;
+import dev.sluice.director.handover.HandoverPlan.PreparePeers;
+import dev.sluice.linux.Diagnosis;
+import dev.sluice.sync.SyncSnapshot.Peer;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps the VRRP master on a director to which the hosting provider can route the floating
+ * addresses. A floating address moves by a call to the provider's API instead of by gratuitous ARP,
+ * so winning the election is not enough to receive its clients.
+ *
+ * <p>This class decides which instances must not preempt, when a master steps down because the
+ * provider refuses it, and how long a former or stopping master keeps serving. None of this
+ * requires connection sync. The director and {@link Handover} call it on the core thread.
+ */
+public final class FloatingIpHandoverRules {
+  private final HandoverContext context;
+  private final ShutdownHandoverRules stop;
+
+  /** Whether the single handover of a stop has been planned, or was found unnecessary. */
+  private boolean stopHandoverPlanned;
+
+  public FloatingIpHandoverRules(HandoverContext context, ShutdownHandoverRules stop) {
+    this.context = context;
+    this.stop = stop;
+  }
+
+  /**
+   * Passes to {@code VrrpController} which instances must not preempt, and which addresses a former
+   * master keeps in the kernel.
+   */
+  public void publishHolds() {
+    List<String> floatingInstances = context.floating().instances();
+    if (floatingInstances.isEmpty() && !stop.isRequested()) {
+      context.instances().setProviderHolds(Map.of(), Set.of());
+      return;
+    }
+    Map<String, String> holds = new HashMap<>();
+    Set<InetAddress> keptAddresses = new HashSet<>();
+    // The groups below contain only instances that VRRP has reported, which these may not be yet.
+    floatingInstances.forEach(name -> addHolds(List.of(name), holds));
+    for (VrrpFailoverGroup group : context.groups()) {
+      addHolds(group.names(), holds);
+      floatingAddresses(group).vipsToKeep(group.addresses().stream()).forEach(keptAddresses::add);
+    }
+    context.instances().setProviderHolds(holds, keptAddresses);
+  }
+
+  private void addHolds(List<String> instanceNames, Map<String, String> holds) {
+    String reason =
+        stop.isRequested()
+            ? "this daemon is stopping"
+            : context.floating().groupOf(instanceNames).preemptionBlocker();
+    if (reason != null) {
+      instanceNames.forEach(name -> holds.put(name, reason));
+    }
+  }
+
+  private FloatingAddressGroup floatingAddresses(VrrpFailoverGroup group) {
+    return context.floating().groupOf(group.names());
+  }
+
+  /**
+   * Returns the plan for masters that have to resign because the provider refuses them or the
+   * daemon stops, or null if none has to. The resignation is recorded as attempted, so the caller
+   * must carry out the plan.
+   */
+  @Nullable HandoverPlan takeDuePlan() {
+    if (stopHandoverPlanned
+        || context.floating().instances().isEmpty()
+        || !context.instances().isStatusCurrent()
+        || context.groups().stream().anyMatch(VrrpFailoverGroup::isResigning)) {
+      return null;
+    }
+    stopHandoverPlanned = stop.isRequested();
+    List<VrrpFailoverGroup> leaving =
+        context.groups().stream()
+            .filter(VrrpFailoverGroup::hasMaster)
+            .filter(group ->
+                stopHandoverPlanned
+                    ? floatingAddresses(group).shouldDelayStop()
+                    : shouldStepDown(group))
+            .toList();
+    if (leaving.isEmpty()) {
+      return null;
+    }
+    if (!stopHandoverPlanned) {
+      leaving.forEach(group -> floatingAddresses(group).onResigned());
+    }
+    // The address owner (priority 255) never steps down, so it must leave as if by a command.
+    Direction direction =
+        leaving.stream().anyMatch(VrrpFailoverGroup::hasAddressOwner)
+            ? Direction.LEAVE
+            : Direction.STEP_DOWN;
+    return HandoverPlan.automatic(
+        direction, PreparePeers.bestEffort(context.reportingPeers()), leaving);
+  }
+
+  /**
+   * Without connection sync no successor is known, and only resigning shows whether a backup is
+   * alive.
+   */
+  private boolean shouldStepDown(VrrpFailoverGroup group) {
+    return floatingAddresses(group).shouldStepDown()
+        && !group.hasAddressOwner()
+        && (!context.peers().isSyncRunning() || hasSuitableSuccessor(group));
+  }
+
+  /**
+   * Returns whether a backup can take over. If the provider has named no other holder of the
+   * addresses, clients may still arrive here. In that case a backup that would fail all of them
+   * does not count.
+   */
+  private boolean hasSuitableSuccessor(VrrpFailoverGroup group) {
+    Peer backup = context.forwardingSuccessor(group);
+    HealthReportComparer reports = HealthReportComparer.forAnyRequest(context);
+    return backup != null
+        && (!floatingAddresses(group).isStepDownSpeculative()
+            || VipMovePolicy.PROVIDER_REFUSES.allows(
+                reports.compare(ComparedDirector.LOCAL, ComparedDirector.of(backup), group)));
+  }
+
+  /**
+   * Returns whether stepping down depends on the peers' health reports, which {@link
+   * PreemptionGuard} then requests.
+   */
+  static boolean needsHealthReports(HandoverContext context) {
+    return !context.floating().instances().isEmpty()
+        && context.groups().stream()
+            .anyMatch(group -> context.floating().groupOf(group.names()).isStepDownSpeculative());
+  }
+
+  /**
+   * Returns whether a stop need not wait for the provider any longer, because the addresses have
+   * moved or no director takes them.
+   */
+  public boolean haveAddressesMoved() {
+    return context.floating().instances().isEmpty()
+        || (stopHandoverPlanned && !context.floating().mayStillGetClients());
+  }
+
+  /**
+   * Returns a problem for each group that stays BACKUP because it cannot move a floating address.
+   */
+  public List<Problem> problems() {
+    List<Problem> problems = new ArrayList<>();
+    for (VrrpFailoverGroup group :
+        context.floating().instances().isEmpty()
+            ? List.<VrrpFailoverGroup>of()
+            : context.groups()) {
+      Diagnosis fault = floatingAddresses(group).providerFailure();
+      if (fault != null && group.members().stream().anyMatch(context.instances()::wouldPreempt)) {
+        problems.add(
+            ProblemCode.DIRECTOR_UNFIT.of(
+                Subject.of(Subject.Kind.INSTANCE, group.first().name()),
+                fault.prefixed(String.join(", ", group.names()) + " does not preempt: ")));
+      }
+    }
+    return problems;
+  }
+}

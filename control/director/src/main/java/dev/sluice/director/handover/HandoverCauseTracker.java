@@ -1,0 +1,145 @@
+package dev.sluice.director.handover;
+
+import dev.sluice.director.port.ClockReading;
+import dev.sluice.director.port.HandoverCommand;
+import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.HandoverNotice;
+import dev.sluice.sync.SyncSnapshot.Peer;
+import dev.sluice.vrrp.PlannedVipMove;
+import dev.sluice.vrrp.VrrpStatus;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks the cause of the current handover, such as "switchover by alice", so that both directors
+ * can log it with their VRRP transitions.
+ *
+ * <p>The cause reaches the peers as a {@link HandoverNotice} in this director's sync summary, and
+ * the local VRRP driver as a {@link PlannedVipMove}. {@link Handover} owns the instance and calls
+ * it on the core thread.
+ */
+final class HandoverCauseTracker {
+  /**
+   * The notice outlives the handover by this time, so that its withdrawal cannot overtake the last
+   * advert.
+   */
+  private static final long GRACE_PERIOD_NANOS = ClockReading.SECOND;
+
+  /**
+   * The notice of this director's latest handover, or null if it has expired or the handover moves
+   * no instance.
+   */
+  private @Nullable HandoverNotice localNotice;
+
+  private long endedAt = ClockReading.NEVER;
+
+  /**
+   * Creates the notice for a handover that this director starts.
+   *
+   * @param command the operator's command, or null for an automatic handover
+   */
+  void onHandoverStarted(@Nullable HandoverCommand command, HandoverPlan plan) {
+    Set<Integer> routerIds =
+        plan.groups().stream()
+            .flatMap(group -> group.members().stream())
+            .map(VrrpStatus.Instance::virtualRouterId)
+            .collect(Collectors.toSet());
+    boolean returning = plan.isReturn();
+    localNotice =
+        routerIds.isEmpty()
+            ? null
+            : new HandoverNotice(describeCause(command, returning), returning, routerIds);
+    endedAt = ClockReading.NEVER;
+  }
+
+  /**
+   * Returns a notice for a command that is still being evaluated.
+   *
+   * <p>Peers that are still prepared from the previous handover are not waited for again, so a
+   * notice sent after the evaluation could arrive later than the advert. This early notice travels
+   * with the health request, to which the peers must respond first.
+   *
+   * @param instances all instances that might move
+   * @return the notice, or null if the command moves nothing
+   */
+  static @Nullable HandoverNotice earlyNotice(
+      HandoverCommand command, List<VrrpStatus.Instance> instances) {
+    return switch (command) {
+      case HandoverCommand.Switchover s ->
+          s.dryRun() ? null : noticeFor(command, s.request().back(), instances);
+      case HandoverCommand.DrainDirector d ->
+          d.request().dryRun() ? null : noticeFor(command, d.request().back(), instances);
+      case HandoverCommand.DrainSite s ->
+          s.request().dryRun() ? null : noticeFor(command, s.request().back(), instances);
+    };
+  }
+
+  private static @Nullable HandoverNotice noticeFor(
+      HandoverCommand command, boolean returning, List<VrrpStatus.Instance> instances) {
+    Set<Integer> routerIds =
+        instances.stream().map(VrrpStatus.Instance::virtualRouterId).collect(Collectors.toSet());
+    return routerIds.isEmpty()
+        ? null
+        : new HandoverNotice(describeCause(command, returning), returning, routerIds);
+  }
+
+  private static String describeCause(@Nullable HandoverCommand command, boolean returning) {
+    return switch (command) {
+      case null -> "automatic handover";
+      case HandoverCommand.Switchover s -> switchoverBy(s.request().by());
+      case HandoverCommand.DrainDirector d ->
+          switchoverBy(d.request().by()) + HandoverNotice.drainSuffix("director", returning);
+      case HandoverCommand.DrainSite s ->
+          switchoverBy(s.request().by())
+              + HandoverNotice.drainSuffix("site " + s.site(), returning);
+    };
+  }
+
+  private static String switchoverBy(@Nullable String author) {
+    return PlannedVipMove.SWITCHOVER + (author == null ? "" : " by " + author);
+  }
+
+  /**
+   * Drops the notice once the handover and the grace period are over. The director's tick of one
+   * second is precise enough for this.
+   */
+  void expire(BooleanSupplier inProgress, ClockReading now) {
+    if (localNotice != null && endedAt == ClockReading.NEVER && !inProgress.getAsBoolean()) {
+      endedAt = now.nanos();
+    }
+    if (endedAt != ClockReading.NEVER && now.nanos() - endedAt >= GRACE_PERIOD_NANOS) {
+      localNotice = null;
+    }
+  }
+
+  /** Returns the notice to publish to the peers, or null if there is none. */
+  @Nullable HandoverNotice notice() {
+    return localNotice;
+  }
+
+  /**
+   * Returns the cause that VRRP should log: this director's running handover, or else a peer's.
+   * Returns null if there is neither.
+   */
+  @Nullable PlannedVipMove plannedMove(List<Peer> peers) {
+    if (localNotice != null && endedAt == ClockReading.NEVER) {
+      return new PlannedVipMove(
+          localNotice.reason(), localNotice.returning(), localNotice.routerIds());
+    }
+    for (Peer peer : peers) {
+      DirectorSummary summary = peer.summary();
+      HandoverNotice peerNotice = summary == null ? null : summary.handover();
+      if (summary != null && peerNotice != null) {
+        // The direction is reversed: addresses that return to the peer leave this director.
+        return new PlannedVipMove(
+            peerNotice.reason() + " on " + summary.name(),
+            !peerNotice.returning(),
+            peerNotice.routerIds());
+      }
+    }
+    return null;
+  }
+}

@@ -1,0 +1,386 @@
+package dev.sluice.director.handover;
+
+import dev.sluice.announce.AnnounceCondition;
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
+import dev.sluice.api.rollout.KnownRevisions;
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.director.handover.SuccessorShortcoming.Kind;
+import dev.sluice.director.port.ClockReading;
+import dev.sluice.director.port.DirectorOptions;
+import dev.sluice.linux.Addresses;
+import dev.sluice.sync.DirectorHealthReport.Service;
+import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.SyncSnapshot.Peer;
+import dev.sluice.sync.SyncSnapshot.Stage;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The preemption guard, which the manual calls the fitness test. It keeps this director from taking
+ * clients away from a peer that serves them better.
+ *
+ * <p>Two kinds of takeover happen without a command: a VRRP backup preempts the master, and a
+ * director starts to announce an address. Each is an {@link AutomaticTakeover}. For as long as it
+ * has a claim, the guard requests health reports from the peers, compares them with the local
+ * state, and puts a hold on the instance or the announcement while the claim's {@link
+ * VipMovePolicy} finds blockers. For example, a restarted director with the higher priority stays
+ * BACKUP while it cannot reach servers that the master uses.
+ *
+ * <p>A hold only makes VRRP leave a live master in place, so it never delays the takeover from a
+ * dead one. The director calls {@link #reconcile} in each round, on the core thread.
+ */
+public final class PreemptionGuard {
+  /**
+   * The request is renewed at this interval, because peers count their connections only for a new
+   * request.
+   */
+  private static final long REQUEST_INTERVAL_NANOS = 15 * ClockReading.SECOND;
+
+  /**
+   * A claim counts as a problem only after it has been stopped for this long. First checks, and a
+   * reload of all directors, cause brief differences.
+   */
+  private static final long GRACE_PERIOD_NANOS = 5 * ClockReading.SECOND;
+
+  /**
+   * A peer whose daemon restarts in place keeps its routes, and is back in sync within this time.
+   */
+  private static final long PEER_RESTART_TIMEOUT_NANOS = 30 * ClockReading.SECOND;
+
+  /**
+   * Older reports are discarded. A master that is out of contact may have stopped serving, and
+   * cannot step down without sync.
+   */
+  private static final long MAX_REPORT_AGE_NANOS = 120 * ClockReading.SECOND;
+
+  private final HandoverContext context;
+  private final InitialSyncProgressTracker snapshots;
+  private final boolean forwardingEnabled;
+  private long lastRequestId;
+
+  /** The ID of the open health request, or 0 if there is none. */
+  private long requestId;
+
+  private long requestedAt;
+
+  /**
+   * The last health report of each peer. It is kept when the sync link breaks, as it does during a
+   * restart in place.
+   */
+  private final Map<InetAddress, ReceivedReport> lastReports = new HashMap<>();
+
+  private @Nullable EvaluationInputs lastInputs;
+  private Map<AutomaticTakeover, Evaluation> evaluations = Map.of();
+
+  /** The time since which each instance or address has had a stopped claim. */
+  private final Map<Subject, Long> stoppedSince = new HashMap<>();
+
+  private List<Problem> problems = List.of();
+
+  /**
+   * A peer's state, including its health report, and the last time at which that report was
+   * current.
+   */
+  private record ReceivedReport(Peer peer, long nanos) {}
+
+  /** The blockers of a claim, and the time at which their kinds last changed. */
+  private record Evaluation(VipMoveBlockers blockers, long since) {}
+
+  /**
+   * Everything that {@link #evaluations} depends on. The claims are evaluated again only when this
+   * changes.
+   */
+  private record EvaluationInputs(
+      long servicesVersion,
+      long returnedNanos,
+      KnownRevisions revisions,
+      List<AutomaticTakeover> claims,
+      List<PeerInputs> peers) {}
+
+  /** One peer's part of {@link EvaluationInputs}. */
+  private record PeerInputs(
+      @Nullable DirectorSummary report, boolean current, @Nullable String syncShortfall) {}
+
+  /**
+   * Creates a guard with no open request.
+   *
+   * @param seed the seed that {@link Handover} gets. The guard flips its top bit, so that their
+   *     request IDs differ
+   */
+  public PreemptionGuard(HandoverContext context, DirectorOptions options, long seed) {
+    this.context = context;
+    this.snapshots = new InitialSyncProgressTracker(context.peers());
+    this.forwardingEnabled =
+        options.services() && options.plane() != DirectorOptions.PlanePolicy.NEVER;
+    this.lastRequestId = seed ^ Long.MIN_VALUE;
+  }
+
+  /**
+   * Evaluates the current claims and holds back those that would harm clients. The guard has no
+   * deadline of its own, because the director's tick of one second is precise enough for its
+   * timeouts.
+   *
+   * @param handoverRequestId the ID of a handover's health request, which the peers receive in
+   *     place of the guard's, or 0 if there is none
+   */
+  public void reconcile(long handoverRequestId, ClockReading now) {
+    snapshots.update(now);
+    boolean enabled = forwardingEnabled && context.peers().isSyncRunning();
+    List<AutomaticTakeover> claims =
+        enabled ? withClaimsOnSilentPeers(AutomaticTakeover.findAll(context), now) : List.of();
+    // A director whose checks are suspended needs the peers' check results before addresses come
+    // here, whether by a claim or by a command.
+    boolean lacksCheckResults =
+        context.services().hasSuspendedChecks() && (!claims.isEmpty() || handoverRequestId != 0);
+    boolean adoptsCheckResults = lacksCheckResults || context.services().needsMasterHealth();
+    boolean needsReports =
+        !claims.isEmpty()
+            || (enabled
+                && (adoptsCheckResults || FloatingIpHandoverRules.needsHealthReports(context)));
+    if (!needsReports && requestId == 0) {
+      return;
+    }
+    collectReports(handoverRequestId != 0 ? handoverRequestId : requestId, now);
+    updateRequest(needsReports, now);
+    if (evaluations.isEmpty() && !claims.isEmpty()) {
+      context.services().checkPresumedServers();
+    }
+    List<PeerInputs> peers =
+        context.peers().all().stream()
+            .map(peer ->
+                new PeerInputs(
+                    lastReport(peer), isReportCurrent(peer), peer.inbound().describeShortfall()))
+            .toList();
+    var inputs =
+        new EvaluationInputs(
+            context.services().version(),
+            context.services().rejoinedNanos(),
+            context.revisions().known(),
+            claims,
+            peers);
+    if (!inputs.equals(lastInputs)) {
+      lastInputs = inputs;
+      if (adoptsCheckResults) {
+        context.services().adoptMasterHealth(servicesServedBySitePeers(), lacksCheckResults);
+      }
+      evaluate(claims, now);
+    }
+    publishHolds(now);
+  }
+
+  /**
+   * Adds the stopped announcement claims whose peer has recently fallen silent, because that peer
+   * may only be restarting. Keeping the claim is safe if the peer is dead: the local route exists
+   * as a last resort, and attracts the clients.
+   */
+  private List<AutomaticTakeover> withClaimsOnSilentPeers(
+      List<AutomaticTakeover> current, ClockReading now) {
+    Set<AutomaticTakeover> claims = new LinkedHashSet<>(current);
+    evaluations.forEach((claim, evaluation) -> {
+      ReceivedReport last = lastReports.get(claim.peer());
+      if (claim.group() == null
+          && !evaluation.blockers.stops().isEmpty()
+          && isPastGracePeriod(claim, now)
+          && last != null
+          && now.nanos() - last.nanos < PEER_RESTART_TIMEOUT_NANOS
+          && !isInSync(claim.peer())) {
+        claims.add(claim);
+      }
+    });
+    return claims.stream().filter(claim -> context.findPeer(claim.peer()).isPresent()).toList();
+  }
+
+  private boolean isInSync(InetAddress address) {
+    return context
+        .findPeer(address)
+        .filter(peer -> peer.inbound().stage() == Stage.IN_STEP)
+        .isPresent();
+  }
+
+  private @Nullable DirectorSummary lastReport(Peer peer) {
+    ReceivedReport last = lastReports.get(peer.address());
+    return last == null ? null : last.peer.summary();
+  }
+
+  /** Returns whether the stored report still matches the peer's current state. */
+  private boolean isReportCurrent(Peer peer) {
+    ReceivedReport last = lastReports.get(peer.address());
+    return last != null && last.peer.equals(peer);
+  }
+
+  /** Stores the reports that respond to the given request, and discards those that are too old. */
+  private void collectReports(long expectedRequestId, ClockReading now) {
+    for (Peer peer : context.peers().all()) {
+      // A peer that is not in sync may still be loading its data plane, so its report is ignored.
+      if (HealthReportComparer.requestsServedBy(peer).contains(expectedRequestId)
+          && peer.inbound().stage() == Stage.IN_STEP) {
+        lastReports.put(peer.address(), new ReceivedReport(peer, now.nanos()));
+      }
+    }
+    lastReports.values().removeIf(last -> now.nanos() - last.nanos >= MAX_REPORT_AGE_NANOS);
+  }
+
+  /** Opens, renews or closes the health request. */
+  private void updateRequest(boolean needsReports, ClockReading now) {
+    if (!needsReports) {
+      requestId = 0;
+      lastReports.clear();
+    } else if (requestId == 0 || now.nanos() - requestedAt >= REQUEST_INTERVAL_NANOS) {
+      lastRequestId = HealthReportComparer.nextRequestId(lastRequestId);
+      requestId = lastRequestId;
+      requestedAt = now.nanos();
+    }
+  }
+
+  /**
+   * Returns the services whose clients go to a peer in this site. Peers in other sites are
+   * excluded, because they may reach different servers.
+   */
+  private List<Service> servicesServedBySitePeers() {
+    List<Service> served = new ArrayList<>();
+    for (Peer peer : context.peers().all()) {
+      DirectorSummary summary = isReportCurrent(peer) ? peer.summary() : null;
+      if (summary != null
+          && summary.health() != null
+          && Objects.equals(summary.site(), context.drains().siteName())) {
+        Set<InetAddress> addresses = new HashSet<>(summary.announced());
+        context.groups().stream()
+            .filter(group -> group.isMasteredBy(peer))
+            .forEach(group -> addresses.addAll(group.addresses()));
+        Predicate<VirtualServer.Key> servedByPeer = context.servicesOf(addresses);
+        summary.health().services().stream()
+            .filter(service -> service.forwarded() && servedByPeer.test(service.key()))
+            .forEach(served::add);
+      }
+    }
+    return served;
+  }
+
+  private void evaluate(List<AutomaticTakeover> claims, ClockReading now) {
+    var reports = new HealthReportComparer(context, this::lastReport);
+    Map<AutomaticTakeover, Evaluation> next = new LinkedHashMap<>();
+    for (AutomaticTakeover claim : claims) {
+      VipMoveBlockers blockers =
+          claim.blockers(reports, context.findPeer(claim.peer()).orElseThrow());
+      Evaluation last = evaluations.get(claim);
+      boolean sameKinds = last != null && last.blockers.kinds().equals(blockers.kinds());
+      next.put(
+          claim, new Evaluation(blockers, last != null && sameKinds ? last.since : now.nanos()));
+    }
+    evaluations = next;
+  }
+
+  /** Turns the evaluations into holds on instances and announcements, and into problems. */
+  private void publishHolds(ClockReading now) {
+    Map<String, String> instanceHolds = new HashMap<>();
+    Map<InetAddress, AnnounceCondition> addressHolds = new HashMap<>();
+    Set<Subject> stoppedSubjects = new HashSet<>();
+    problems = new ArrayList<>();
+    evaluations.forEach((claim, evaluation) -> {
+      boolean stopped = !evaluation.blockers.stops().isEmpty();
+      if (stopped) {
+        stoppedSubjects.add(claim.subject());
+        stoppedSince.putIfAbsent(claim.subject(), now.nanos());
+      }
+      AnnounceCondition hold =
+          stopped ? holdForStop(claim, evaluation, now) : holdForDelay(claim, evaluation, now);
+      VrrpFailoverGroup group = claim.group();
+      if (hold != null && group == null) {
+        addressHolds.putIfAbsent(claim.announcedAddress(), hold);
+      } else if (hold != null && group != null) {
+        group.names().forEach(name -> instanceHolds.put(name, hold.text()));
+        // A degraded announcement, and an instance that cannot forward, raise their own problems.
+        if (hold.effect() == AnnounceCondition.Effect.DEGRADED && !context.cannotForward(group)) {
+          String master = context.findPeer(claim.peer()).orElseThrow().label();
+          String summary =
+              "%s does not preempt %s: %s"
+                  .formatted(String.join(", ", group.names()), master, hold.text());
+          problems.add(ProblemCode.DIRECTOR_UNFIT.of(claim.subject(), summary, hold.remedy()));
+        }
+      }
+    });
+    stoppedSince.keySet().retainAll(stoppedSubjects);
+    context.instances().setGuardHolds(instanceHolds);
+    context.announcements().setGuardConditions(addressHolds);
+  }
+
+  /** Returns the hold for a claim that a blocker stops. */
+  private AnnounceCondition holdForStop(
+      AutomaticTakeover claim, Evaluation evaluation, ClockReading now) {
+    // After the grace period, an address is announced with a weaker route, as a last resort in case
+    // the peer dies. An existing route is weakened at once, because merely waiting would not stop
+    // its hold_up timer.
+    boolean weakens =
+        isPastGracePeriod(claim, now)
+            || (claim.group() == null
+                && context.announcements().hasRoute(claim.announcedAddress()));
+    return new AnnounceCondition(
+        "fitness",
+        weakens ? AnnounceCondition.Effect.DEGRADED : AnnounceCondition.Effect.PENDING,
+        evaluation.blockers.text(),
+        remedy(claim, evaluation));
+  }
+
+  private String remedy(AutomaticTakeover claim, Evaluation evaluation) {
+    KnownRevisions.OfDirector peerRevision =
+        context.findPeer(claim.peer()).map(context.revisions()::revisionOf).orElse(null);
+    if (peerRevision != null && evaluation.blockers.has(Kind.REVISION)) {
+      return "run '" + peerRevision.command() + "' here";
+    }
+    return evaluation.blockers.has(Kind.CONNECTIONS)
+        ? "fix the connection_sync problem that 'sluice status' shows"
+        : ProblemCode.DIRECTOR_UNFIT.remedy();
+  }
+
+  /**
+   * Returns the hold for a claim that nothing stops but that still has to wait, or null if the
+   * takeover may happen.
+   */
+  private @Nullable AnnounceCondition holdForDelay(
+      AutomaticTakeover claim, Evaluation evaluation, ClockReading now) {
+    String peer = Addresses.text(claim.peer());
+    List<SuccessorShortcoming> delays = evaluation.blockers.delays();
+    String text;
+    // A peer sends its report only between rounds of sync, so the wait continues after the last
+    // page of the snapshot until the report has arrived.
+    if (snapshots.hasAdvancedRecently(claim, now)
+        && !(isInSync(claim.peer()) && lastReports.containsKey(claim.peer()))) {
+      text = "the connections of " + peer + " are still being copied";
+    } else if (delays.isEmpty()
+        || now.nanos() - evaluation.since >= context.peers().syncWait().toNanos()) {
+      return null;
+    } else if (delays.getFirst().kind() == Kind.NO_REPORT) {
+      text = "the services of " + peer + " have not been compared with ours yet";
+    } else {
+      text = delays.getFirst().text();
+    }
+    return new AnnounceCondition("fitness", AnnounceCondition.Effect.PENDING, text);
+  }
+
+  private boolean isPastGracePeriod(AutomaticTakeover claim, ClockReading now) {
+    return now.nanos() - stoppedSince.getOrDefault(claim.subject(), now.nanos())
+        >= GRACE_PERIOD_NANOS;
+  }
+
+  /** Returns the ID of the health request to publish to the peers, or 0 if no report is needed. */
+  public long healthRequestId() {
+    return requestId;
+  }
+
+  /** Returns a problem for each group that stays BACKUP because preempting would harm clients. */
+  public List<Problem> problems() {
+    return problems;
+  }
+}

@@ -1,0 +1,387 @@
+package dev.sluice.director.override;
+
+import dev.sluice.api.override.ServiceChange;
+import dev.sluice.api.override.ServiceChange.Operation;
+import dev.sluice.api.override.ServiceOverride;
+import dev.sluice.config.model.service.RealServer;
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.sync.SharedChange;
+import dev.sluice.sync.SharedChange.Aspect;
+import dev.sluice.sync.SharedChange.Item;
+import dev.sluice.sync.SharedChange.Terms;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SequencedMap;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies a command to the runtime overrides with {@link OverrideEditor}, and records which items
+ * it sets, so that they can be shared with the peer directors.
+ *
+ * <p>An <em>item</em> is one aspect (presence, weight or drain state) of one <em>target</em>, which
+ * is a service or a server in a service. An item is recorded even if it already had the value,
+ * because a peer may have another value. A null value is a tombstone, which ends the override.
+ *
+ * <p>The static entry point is a pure function. An instance only holds the working state of one
+ * command.
+ */
+public final class SharedChangeRecorder {
+  private final ChangeSharingContext scope;
+  private final Map<VirtualServer.Key, VirtualServer> baseServices;
+  private final Function<String, VirtualServer> blockParser;
+  private final Instant now;
+  private final SequencedMap<Item, @Nullable String> values = new LinkedHashMap<>();
+  private final Map<Item, Terms> terms = new HashMap<>();
+  private RuntimeOverrides overrides;
+
+  /**
+   * The terms of the change that is being recorded: the address that it covers, and its {@code
+   * --keep}.
+   */
+  private Terms currentTerms = Terms.NONE;
+
+  /** The overrides by target. A target is represented by its {@link Aspect#ADMIN} item. */
+  private Map<Item, ServiceOverride> overridesByTarget;
+
+  /**
+   * The overrides after a command, and the items to share.
+   *
+   * @param values the new value of each item, in the order of the changes; null ends an override
+   * @param terms for each item, the address that its change covers and the {@code --keep} that it
+   *     promises
+   */
+  public record Result(
+      RuntimeOverrides overrides, Map<Item, @Nullable String> values, Map<Item, Terms> terms) {}
+
+  private SharedChangeRecorder(
+      RuntimeOverrides before,
+      ChangeSharingContext scope,
+      Map<VirtualServer.Key, VirtualServer> baseServices,
+      Function<String, VirtualServer> blockParser,
+      Instant now) {
+    this.overrides = before;
+    this.scope = scope;
+    this.baseServices = baseServices;
+    this.blockParser = blockParser;
+    this.now = now;
+    this.overridesByTarget = index();
+  }
+
+  /**
+   * Applies a command's changes as {@link OverrideEditor#apply} does, and records their items.
+   * Repeating a shared change is not an error, so that the change can be sent to the peers again.
+   * Client blocks are left to {@link ClientBlockEditor}.
+   */
+  public static Result apply(
+      RuntimeOverrides before,
+      List<ServiceChange> allChanges,
+      ChangeSharingContext scope,
+      Map<VirtualServer.Key, VirtualServer> baseServices,
+      Function<String, VirtualServer> blockParser,
+      Instant now) {
+    List<ServiceChange> changes =
+        allChanges.stream().filter(change -> !ClientBlockEditor.isBlockOrUnblock(change)).toList();
+    if (!scope.shared() && scope.known().all().isEmpty()) {
+      return new Result(
+          OverrideEditor.apply(before, changes, baseServices, blockParser, now),
+          Map.of(),
+          Map.of());
+    }
+    var recorder = new SharedChangeRecorder(before, scope, baseServices, blockParser, now);
+    changes.forEach(recorder::apply);
+    return new Result(recorder.overrides, recorder.values, recorder.terms);
+  }
+
+  private Map<Item, ServiceOverride> index() {
+    Map<Item, ServiceOverride> index = new LinkedHashMap<>();
+    overrides.all().forEach(o -> index.put(scope.item(o, Aspect.ADMIN), o));
+    return index;
+  }
+
+  private Item targetItem(VirtualServer.Key service, @Nullable String real) {
+    return new Item(scope.site(), service.toString(), real == null ? "" : real, Aspect.ADMIN);
+  }
+
+  private static Item withAspect(Item target, Aspect aspect) {
+    return new Item(target.site(), target.service(), target.real(), aspect);
+  }
+
+  private void put(Item item, @Nullable String value) {
+    values.putLast(item, value);
+    // Only a drain for all sites covers the other ports of its address. A drain item for one site
+    // is part of an addition or removal, and a drain that names a port covers nothing else.
+    boolean covers = item.site().equals(Item.ANY) && !currentTerms.covers().equals(item.real());
+    terms.put(
+        item,
+        new Terms(
+            covers ? currentTerms.covers() : "", value == null ? 0 : currentTerms.keep(), false));
+  }
+
+  private void apply(ServiceChange change) {
+    currentTerms =
+        new Terms(
+            change.service() == null && change.real() != null ? change.real() : "",
+            Objects.requireNonNullElse(change.keep(), 0),
+            false);
+    Set<Item> targets = new LinkedHashSet<>();
+    Set<Item> before = overridesByTarget.keySet();
+    try {
+      overrides =
+          OverrideEditor.apply(
+              overrides,
+              List.of(change),
+              baseServices,
+              blockParser,
+              now,
+              (key, real) -> targets.add(targetItem(key, real)));
+    } catch (IllegalArgumentException refusal) {
+      if (!scope.shared() || change.operation() == null || !recordRepeated(change)) {
+        throw refusal;
+      }
+      return;
+    }
+    overridesByTarget = index();
+    before.stream().filter(target -> !overridesByTarget.containsKey(target)).forEach(targets::add);
+    switch (change.operation()) {
+      case SET -> targets.forEach(target -> recordItem(withAspect(target, Aspect.WEIGHT)));
+      case DRAIN, MAINTENANCE, UNDRAIN -> recordDrains(targets, change.service() == null);
+      case ADD, REMOVE -> {
+        boolean removesServer = change.operation() == Operation.REMOVE && change.real() != null;
+        targets.forEach(target ->
+            recordAllAspects(target, removesServer || hasDirectDrain(target) ? target : null));
+      }
+      case RESET -> recordReset(change, targets);
+      case BLOCK, UNBLOCK -> {}
+    }
+  }
+
+  private void recordItem(Item item) {
+    Item target = withAspect(item.withSite(scope.site()), Aspect.ADMIN);
+    put(item, OverrideValueCodec.encode(overridesByTarget.get(target), item.aspect()));
+  }
+
+  /**
+   * Returns whether the target is a service, or a server that was drained individually. For any
+   * other server, adding it must not record its drain state, because the tombstone would only
+   * exempt the server from a drain of its whole address.
+   */
+  private boolean hasDirectDrain(Item target) {
+    SharedChange last = scope.known().effectiveChange(target);
+    return target.real().isEmpty()
+        || values.containsKey(drainItem(target))
+        || (last != null
+            && last.value() != null
+            && !last.item().isForAllServices()
+            && last.terms().covers().isEmpty());
+  }
+
+  private void recordAllAspects(Item target, @Nullable Item drain) {
+    recordItem(withAspect(target, Aspect.PRESENCE));
+    if (!target.real().isEmpty()) {
+      recordItem(withAspect(target, Aspect.WEIGHT));
+    }
+    if (drain != null) {
+      recordItem(drain);
+    }
+  }
+
+  /**
+   * Returns the item for a target's drain state. A server's drain applies at all sites, and a
+   * service's drain only at this one.
+   */
+  private static Item drainItem(Item target) {
+    return target.real().isEmpty() ? target : target.withSite(Item.ANY);
+  }
+
+  /**
+   * Records the drain state of the targets. If the command names no service, a server's drain is
+   * recorded for any service, because another site may have the same server behind another VIP.
+   */
+  private void recordDrains(Set<Item> targets, boolean anyService) {
+    Set<String> inAllServices = new HashSet<>();
+    if (anyService && scope.shared()) {
+      targets.forEach(target -> inAllServices.add(target.real()));
+      // A server's name may select it in only some of the services that have its address. Record
+      // such a drain for each service.
+      scope.drainItemsFor(overrides.applyTo(baseServices, now).values(), inAllServices).stream()
+          .filter(target -> !targets.contains(target))
+          .forEach(target -> inAllServices.remove(target.real()));
+    }
+    for (Item target : targets) {
+      Item item =
+          inAllServices.contains(target.real())
+              ? drainItem(target).withService(Item.ANY)
+              : drainItem(target);
+      put(item, OverrideValueCodec.encode(overridesByTarget.get(target), Aspect.ADMIN));
+    }
+  }
+
+  /**
+   * Records a reset. It also ends matching shared changes that are not applied on this director,
+   * and a peer's local overrides of the selected targets.
+   */
+  private void recordReset(ServiceChange change, Set<Item> targets) {
+    if (scope.shared()) {
+      if (change.service() != null || change.real() != null) {
+        targets.addAll(selectedTargets(change, overrides.applyTo(baseServices, now)));
+      }
+      Predicate<Item> matcher = itemMatcher(change);
+      Stream.concat(scope.activeItems(), List.copyOf(values.keySet()).stream())
+          .filter(matcher)
+          .toList()
+          .forEach(item -> put(item, null));
+    }
+    targets.forEach(target -> recordAllAspects(target, drainItem(target)));
+  }
+
+  /** Returns the services and servers that a change selects among the given services. */
+  private Set<Item> selectedTargets(
+      ServiceChange change, Map<VirtualServer.Key, VirtualServer> services) {
+    String real = change.real();
+    Set<Item> found = new LinkedHashSet<>();
+    for (VirtualServer service :
+        change.service() == null
+            ? services.values()
+            : ServiceSelectors.findServices(services, change.service())) {
+      if (real == null) {
+        found.add(targetItem(service.key(), null));
+      }
+      for (RealServer server : service.realServers()) {
+        if (real == null || ServiceSelectors.matches(real, server)) {
+          found.add(targetItem(service.key(), ServiceSelectors.serverId(server)));
+        }
+      }
+    }
+    return found;
+  }
+
+  /**
+   * Returns a test for whether the change selects an item, even if the item's service or server
+   * does not currently run.
+   */
+  private Predicate<Item> itemMatcher(ServiceChange change) {
+    String service = change.service();
+    String real = change.real();
+    if (service == null && real == null) {
+      return _ -> true;
+    }
+    var unchangedServices = new HashMap<>(baseServices);
+    unchangedServices.putAll(overrides.added());
+    Set<Item> selected = selectedTargets(change, unchangedServices);
+    Set<String> reals = selected.stream().map(Item::real).collect(Collectors.toSet());
+    Set<VirtualServer.Key> services = new HashSet<>();
+    if (service != null) {
+      ServiceSelectors.findServices(unchangedServices, service)
+          .forEach(match -> services.add(match.key()));
+    }
+    return item -> {
+      boolean serverMatches =
+          real == null || (!item.real().isEmpty() && ServiceSelectors.matches(real, item.real()));
+      if (item.isForAllServices()) {
+        return service == null && (serverMatches || reals.contains(item.real()));
+      }
+      VirtualServer.Key key = ServiceSelectors.parseServiceId(item.service());
+      return selected.contains(withAspect(item.withSite(scope.site()), Aspect.ADMIN))
+          || (serverMatches
+              && (service == null
+                  || services.contains(key)
+                  || ServiceSelectors.matches(service, key)));
+    };
+  }
+
+  /**
+   * Records a change that the editor has rejected because it was made before. Returns false if the
+   * change is not such a repetition, so that the rejection is valid.
+   */
+  private boolean recordRepeated(ServiceChange change) {
+    return switch (change.operation()) {
+      case SET, DRAIN, MAINTENANCE, UNDRAIN, BLOCK, UNBLOCK -> false;
+      case ADD ->
+          change.real() == null
+              ? recordRepeatedAddService(change.block())
+              : recordRepeatedAddServer(change);
+      case REMOVE ->
+          (change.service() != null || change.real() != null) && recordRepeatedRemove(change);
+      case RESET -> {
+        boolean exists = !selectedTargets(change, overrides.applyTo(baseServices, now)).isEmpty();
+        recordReset(change, new LinkedHashSet<>());
+        yield exists || everChangedItems().anyMatch(itemMatcher(change));
+      }
+    };
+  }
+
+  private Stream<Item> everChangedItems() {
+    return Stream.concat(
+        scope.known().byItem().keySet().stream().filter(scope::isAboutLocalServices),
+        overrides.all().stream()
+            .filter(o -> o.added() || o.removed())
+            .map(o -> scope.item(o, Aspect.PRESENCE)));
+  }
+
+  private boolean recordRepeatedAddService(@Nullable String block) {
+    VirtualServer service = block == null ? null : blockParser.apply(block);
+    ServiceOverride o =
+        service == null ? null : overridesByTarget.get(targetItem(service.key(), null));
+    if (o == null || !Objects.equals(block, o.block())) {
+      return false;
+    }
+    recordItem(scope.item(o, Aspect.PRESENCE));
+    return true;
+  }
+
+  private boolean recordRepeatedAddServer(ServiceChange change) {
+    Set<Item> selected =
+        change.service() == null
+            ? Set.of()
+            : selectedTargets(change, overrides.applyTo(baseServices, now));
+    if (selected.size() != 1) {
+      return false;
+    }
+    Item target = selected.iterator().next();
+    Item presence = withAspect(target, Aspect.PRESENCE);
+    ServiceOverride o = overridesByTarget.get(target);
+    boolean same =
+        Objects.equals(change.weight(), o == null ? null : o.weight())
+            && Objects.equals(change.name(), o == null ? null : o.name());
+    if (!same || everChangedItems().noneMatch(presence::equals)) {
+      return false;
+    }
+    recordItem(presence);
+    recordItem(withAspect(target, Aspect.WEIGHT));
+    return true;
+  }
+
+  private boolean recordRepeatedRemove(ServiceChange change) {
+    if (!selectedTargets(change, overrides.applyTo(baseServices, now)).isEmpty()) {
+      return false;
+    }
+    List<Item> gone =
+        everChangedItems()
+            .filter(item -> item.aspect() == Aspect.PRESENCE)
+            .filter(item -> item.real().isEmpty() == (change.real() == null))
+            .filter(itemMatcher(change))
+            .toList();
+    for (Item item : gone) {
+      // Without a local override, the target was either added at runtime, and its removal is a
+      // tombstone, or it exists only in a peer's file, and stays removed.
+      SharedChange last = scope.known().effectiveChange(item);
+      ServiceOverride o = overridesByTarget.get(withAspect(item, Aspect.ADMIN));
+      boolean removed =
+          (o != null && o.removed())
+              || (last != null && OverrideValueCodec.REMOVED.equals(last.value()));
+      put(item, removed ? OverrideValueCodec.REMOVED : null);
+    }
+    return !gone.isEmpty();
+  }
+}

@@ -1,0 +1,40 @@
+package dev.sluice.director.peer;
+
+import dev.sluice.sync.SyncSnapshot.Peer;
+import dev.sluice.sync.SyncSnapshot.Stage;
+import java.util.List;
+
+/**
+ * Decides whether this director is still waiting to receive the connections of its peers. Until it
+ * has them, taking over a VIP would break those connections. The decision is a pure function of the
+ * state of the inbound sync links, and has no timeout: the callers limit the wait, and VRRP counts
+ * that limit from the master's first advert.
+ */
+public final class ConnectionSyncGate {
+  private ConnectionSyncGate() {}
+
+  /**
+   * Returns whether connections are still awaited. The wait ends when at least one peer is in sync,
+   * no other peer is sending its initial snapshot, and every peer has been tried. A peer that does
+   * not respond by then may be dead, and is not waited for. Without peers there is nothing to wait
+   * for.
+   */
+  public static boolean awaitsConnections(List<Peer> peers) {
+    boolean anyInSync = peers.isEmpty();
+    for (Peer peer : peers) {
+      if (!isSettled(peer)) {
+        return true;
+      }
+      anyInSync |= peer.inbound().stage() == Stage.IN_STEP;
+    }
+    return !anyInSync;
+  }
+
+  private static boolean isSettled(Peer peer) {
+    return switch (peer.inbound().stage()) {
+      case IN_STEP -> true;
+      case APART -> peer.connectAttempted();
+      case SNAPSHOT -> false;
+    };
+  }
+}

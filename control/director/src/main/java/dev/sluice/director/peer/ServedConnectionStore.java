@@ -1,0 +1,114 @@
+package dev.sluice.director.peer;
+
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.lvs.connection.ConnectionStore;
+import dev.sluice.lvs.connection.SyncedConnection;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * A view of the data plane's {@link ConnectionStore} that connection sync reads. It hides the
+ * connections of services that another director serves, because the local entries for them are
+ * copies from that director, or are older than its entries.
+ *
+ * <p>When this director takes over a service, {@link #table} returns a new ID, which makes all
+ * peers request all connections again. The view is immutable and is created from a {@code Sharing};
+ * the threading rules of the wrapped store apply.
+ */
+public final class ServedConnectionStore implements ConnectionStore {
+  private final ConnectionStore delegate;
+  private final Set<VirtualServer.Key> excludedServices;
+  private final long takeovers;
+  private final boolean handoverActive;
+  private final Set<VirtualServer.Key> exemptServices;
+
+  /**
+   * Wraps the data plane's connections.
+   *
+   * @param excludedServices the services that another director serves
+   * @param takeovers the number of times that this director has taken over services
+   * @param handoverActive whether VIPs are moving between directors, in which case half-open
+   *     connections are sent, too
+   * @param exemptServices the services whose connections may be withheld as in {@link
+   *     ConnectionStore#scan(Set)}; ignored during a handover
+   */
+  public ServedConnectionStore(
+      ConnectionStore delegate,
+      Set<VirtualServer.Key> excludedServices,
+      long takeovers,
+      boolean handoverActive,
+      Set<VirtualServer.Key> exemptServices) {
+    this.delegate = delegate;
+    this.excludedServices = excludedServices;
+    this.takeovers = takeovers;
+    this.handoverActive = handoverActive;
+    this.exemptServices = handoverActive ? Set.of() : exemptServices;
+  }
+
+  @Override
+  public long table() {
+    return delegate.table() + takeovers;
+  }
+
+  @Override
+  public long capacity() {
+    return delegate.capacity();
+  }
+
+  @Override
+  public int lastEviction() {
+    return delegate.lastEviction();
+  }
+
+  @Override
+  public long contentsId() {
+    return delegate.contentsId();
+  }
+
+  @Override
+  public long scan() {
+    return delegate.scan(exemptServices, excludedServices);
+  }
+
+  @Override
+  public boolean isQuiet() {
+    return !handoverActive && delegate.isQuiet();
+  }
+
+  @Override
+  public Page readChanges(long after, long from) {
+    Page page = delegate.readChanges(after, from);
+    return excludedServices.isEmpty()
+        ? page
+        : new Page(withoutExcluded(page.connections()), page.next());
+  }
+
+  private List<SyncedConnection> withoutExcluded(List<SyncedConnection> all) {
+    return all.isEmpty()
+        ? all
+        : all.stream().filter(c -> !excludedServices.contains(c.server().service())).toList();
+  }
+
+  @Override
+  public List<SyncedConnection> halfOpen() {
+    return handoverActive ? withoutExcluded(delegate.localHalfOpen()) : List.of();
+  }
+
+  @Override
+  public List<SyncedConnection.Server> removedServers(long after) {
+    List<SyncedConnection.Server> all = delegate.removedServers(after);
+    return all.isEmpty()
+        ? all
+        : all.stream().filter(s -> !excludedServices.contains(s.service())).toList();
+  }
+
+  @Override
+  public InsertResult insert(List<SyncedConnection> connections) {
+    return delegate.insert(connections, excludedServices);
+  }
+
+  @Override
+  public List<SyncedConnection> insertSyncRecords(List<SyncedConnection> handshakes) {
+    return delegate.insertSyncRecords(handshakes, excludedServices);
+  }
+}

@@ -1,0 +1,220 @@
+package dev.sluice.director.catalog;
+
+import static dev.sluice.director.testing.Blocks.ONE;
+import static dev.sluice.director.testing.Blocks.TWO;
+import static dev.sluice.director.testing.Blocks.VIP;
+import static dev.sluice.director.testing.Blocks.instance;
+import static dev.sluice.director.testing.Blocks.service;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.api.override.ServiceChange;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.testing.ProblemLifecycle;
+import dev.sluice.config.ConfigEnvironment;
+import dev.sluice.config.ConfigLoader;
+import dev.sluice.config.model.Configuration;
+import dev.sluice.director.plan.HostAddresses;
+import dev.sluice.director.plan.ServicePlan;
+import dev.sluice.director.port.DirectorEffect;
+import dev.sluice.director.port.DirectorInput;
+import dev.sluice.director.testing.TestDirector;
+import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.Activation;
+import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.sync.SyncSnapshot.Absence;
+import dev.sluice.sync.SyncSnapshot.Direction;
+import dev.sluice.sync.SyncSnapshot.Peer;
+import dev.sluice.sync.SyncSnapshot.Stage;
+import dev.sluice.vrrp.VrrpState;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+/** A director that is also a real server with direct routing. */
+class ColocatedRealServersTest {
+  private static final String PAIR =
+      "cluster {\n director lb1 192.0.2.21\n director lb2 192.0.2.22\n}\n"
+          + instance("web", 51, "", "192.0.2.10");
+
+  private static final String STOPPED = "nothing listens at its TCP port 8849";
+
+  private final TestDirector director = new TestDirector();
+
+  private void configure(String text) {
+    Configuration read =
+        ConfigLoader.parse("test.conf", text, ConfigEnvironment.ofDirector("lb1")).configuration();
+    director.addresses =
+        new HostAddresses(Set.of(ONE.address()), Set.of(ONE.address(), VIP), Set.of());
+    director.give(
+        new DirectorInput.Configured(
+            read, ServicePlan.of(read, true, true), Map.of(), director.environment));
+  }
+
+  private Set<InetAddress> onLoopback() {
+    return director.last(DirectorEffect.KeepOnLoopback.class).vips();
+  }
+
+  private List<Activation> inPlane() {
+    return director.last(DirectorEffect.ApplyTable.class).table().services().stream()
+        .map(service -> service.features().activation())
+        .toList();
+  }
+
+  @Test
+  void thePlaneForwardsAlikeInEachRoleSoThatAMoveHasNoGap() {
+    configure(PAIR + service());
+    assertThat(onLoopback()).containsExactly(VIP);
+    assertThat(director.last(DirectorEffect.ConfigurePlane.class).spec().directors())
+        .containsExactly(TWO.address());
+    assertThat(inPlane()).containsExactly(Activation.EXCEPT_FROM_DIRECTORS);
+    director.become(VrrpState.MASTER);
+    assertThat(inPlane()).containsExactly(Activation.EXCEPT_FROM_DIRECTORS);
+    director.become(VrrpState.BACKUP);
+    assertThat(inPlane()).containsExactly(Activation.EXCEPT_FROM_DIRECTORS);
+  }
+
+  @Test
+  void theVipStaysUntilTheServerIsRemoved() {
+    configure(PAIR + service());
+    director.check(false, ONE);
+    director.change(ServiceChange.of(ServiceChange.Operation.DRAIN, null, "192.0.2.21"));
+    assertThat(onLoopback()).as("down and drained").containsExactly(VIP);
+
+    director.change(ServiceChange.of(ServiceChange.Operation.REMOVE, null, "192.0.2.21"));
+    assertThat(onLoopback()).as("removed").isEmpty();
+    director.change(ServiceChange.of(ServiceChange.Operation.RESET, null, "192.0.2.21"));
+    assertThat(onLoopback()).as("reset").containsExactly(VIP);
+
+    configure(PAIR + service("192.0.2.10", "", TWO));
+    assertThat(onLoopback()).as("not in the file").isEmpty();
+  }
+
+  @Test
+  void afterABootTheVipDoesNotWaitForThePlane() {
+    director.opensPlane = false;
+    configure(PAIR + service());
+    assertThat(onLoopback()).containsExactly(VIP);
+  }
+
+  @Test
+  void aReturningHostGetsNoClientsBeforeItsDaemonHasStarted() {
+    configure(PAIR + service());
+    director.hear(absentPeer("it does not answer at TCP port 8849"));
+    timeOutPeersCheck();
+    director.hear(absentPeer(STOPPED));
+    director.check(true, TWO);
+    assertThat(withClients()).containsExactly(ONE);
+
+    var way = new Direction(Stage.IN_STEP, "", 0, Duration.ZERO);
+    director.hear(new Peer(TWO.address(), true, way, way, 0, 0, null));
+    assertThat(withClients()).containsExactlyInAnyOrder(ONE, TWO);
+  }
+
+  @Test
+  void aTimeoutFromBeforeTheHostReturnedDoesNotRemoveItsServerAgain() {
+    configure(PAIR + service());
+    director.hear(absentPeer("it does not answer at TCP port 8849"));
+    director.pass(6_000);
+    director.check(true, TWO);
+    director.pass(700);
+    director.timeOut(TWO, Duration.ofSeconds(2));
+    director.pass(2_000);
+    director.check(true, TWO);
+    assertThat(withClients()).containsExactlyInAnyOrder(ONE, TWO);
+  }
+
+  @Test
+  void aHostWhoseDaemonIsOnlyStoppedKeepsServing() {
+    configure(PAIR + service());
+    director.hear(absentPeer(STOPPED));
+    director.check(true, TWO);
+    assertThat(withClients()).containsExactlyInAnyOrder(ONE, TWO);
+
+    timeOutPeersCheck();
+    director.check(true, TWO);
+    assertThat(withClients()).as("after an overload").containsExactlyInAnyOrder(ONE, TWO);
+  }
+
+  @Test
+  void aBlockedSyncPortDoesNotKeepARestartedProxyOut() {
+    configure(PAIR + service());
+    director.hear(absentPeer("it does not answer at TCP port 8849"));
+    director.check(false, TWO);
+    director.check(true, TWO);
+    assertThat(withClients()).containsExactlyInAnyOrder(ONE, TWO);
+  }
+
+  private static Peer absentPeer(String reason) {
+    var way = new Direction(Stage.APART, reason, 0, null);
+    var absence = new Absence("lb2", null, TestDirector.START, false, false);
+    return new Peer(TWO.address(), true, way, way, 0, 0, null, absence);
+  }
+
+  private void timeOutPeersCheck() {
+    director.pass(6_000);
+    director.timeOut(TWO);
+    assertThat(withClients()).containsExactly(ONE);
+    director.pass(6_000);
+  }
+
+  private List<RealKey> withClients() {
+    return director
+        .last(DirectorEffect.ApplyTable.class)
+        .table()
+        .services()
+        .getFirst()
+        .reals()
+        .stream()
+        .filter(real -> real.weight() > 0)
+        .map(ServiceTable.Real::key)
+        .toList();
+  }
+
+  @Test
+  void withIpvsABackupReportsThatItLacksTheVip() {
+    director.opensPlane = false;
+    configure(PAIR + service());
+    director.give(new DirectorInput.PlaneOpened(true));
+    assertThat(onLoopback()).isEmpty();
+    assertThat(director.warnings(ProblemCode.LOCAL_SERVER_UNPREPARED)).as("by hand").isEmpty();
+
+    HostAddresses withVip = director.addresses;
+    director.addresses = new HostAddresses(Set.of(ONE.address()), Set.of(ONE.address()), Set.of());
+    director.give(new DirectorInput.NetworkChanged());
+    var problem =
+        ProblemLifecycle.raised(ProblemCode.LOCAL_SERVER_UNPREPARED, director.view()::problems);
+
+    director.addresses = withVip;
+    director.give(new DirectorInput.NetworkChanged());
+    problem.assertEnded();
+  }
+
+  @Test
+  void aStopLeavesTheVipOnTheLoopback() {
+    configure(PAIR + service());
+    director.give(new DirectorInput.Stopping());
+    director.give(new DirectorInput.Stopped());
+    assertThat(onLoopback()).containsExactly(VIP);
+  }
+
+  @Test
+  void otherServicesOfTheVipStayReadyOnABackupUnlessTheirPacketsCouldCircle() {
+    String remote = service("192.0.2.10", "", TWO).replace(" 80 ", " 443 ");
+    String tunnel = service().replace(" 80 ", " 25 ").replace("lb_kind DR", "lb_kind TUN");
+    configure(PAIR + service() + remote + tunnel);
+    assertThat(inPlane())
+        .containsExactly(Activation.EXCEPT_FROM_DIRECTORS, Activation.ALWAYS, Activation.NEVER);
+  }
+
+  @Test
+  void otherMethodsAndFilesWithoutAClusterChangeNothingOnTheHost() {
+    configure(PAIR + service().replace("lb_kind DR", "lb_kind FNAT"));
+    assertThat(onLoopback()).isEmpty();
+    configure(instance(100) + service());
+    assertThat(onLoopback()).isEmpty();
+    assertThat(inPlane()).containsExactly(Activation.NEVER);
+  }
+}

@@ -1,0 +1,335 @@
+package dev.sluice.check.tls;
+
+import dev.sluice.config.model.check.ClientCertificate;
+import dev.sluice.config.pem.PemException;
+import dev.sluice.config.pem.SystemTrustStore;
+import dev.sluice.config.pem.TlsIdentity;
+import java.io.IOException;
+import java.net.Socket;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.Principal;
+import java.security.PrivateKey;
+import java.security.SecureRandom;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.TrustManager;
+import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509ExtendedKeyManager;
+import javax.net.ssl.X509ExtendedTrustManager;
+import javax.net.ssl.X509TrustManager;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Creates and caches the {@link SSLContext}s of health checks. Confined to the check thread.
+ *
+ * <p>A server's certificate is verified only if the configuration requires it. A check tests
+ * whether the service responds, and the director often knows the server only by an address that no
+ * certificate names. A configured client certificate is presented to every server that requests
+ * one.
+ */
+public final class CheckTlsContextCache {
+  private static final System.Logger LOG = System.getLogger(CheckTlsContextCache.class.getName());
+  private static final String ALIAS = "client";
+
+  private static final int RESUMED_SECONDS =
+      (int) TimeUnit.NANOSECONDS.toSeconds(TlsResumptionState.FULL_HANDSHAKE_INTERVAL_NANOS);
+
+  private final Map<CacheKey, SSLContext> contexts = new HashMap<>();
+
+  /**
+   * The contexts from before the last reload. They stay in use if a file cannot be read again, for
+   * example because it is half written.
+   */
+  private final Map<CacheKey, SSLContext> before = new HashMap<>();
+
+  private record CacheKey(@Nullable ClientCertificate certificate, boolean verify) {}
+
+  /** Returns the context that presents no client certificate and accepts any server certificate. */
+  public static SSLContext plain() {
+    return Plain.CONTEXT;
+  }
+
+  /**
+   * Returns the context for a client certificate. If the certificate is null or has never been
+   * readable, the context presents none.
+   *
+   * @param verify whether the server's certificate must be valid
+   */
+  public SSLContext of(@Nullable ClientCertificate certificate, boolean verify) {
+    return certificate == null && !verify
+        ? plain()
+        : contexts.computeIfAbsent(new CacheKey(certificate, verify), this::buildContext);
+  }
+
+  /** Invalidates the cache, so that the certificate files are read again on next use. */
+  public void invalidate() {
+    before.putAll(contexts);
+    contexts.clear();
+  }
+
+  private SSLContext buildContext(CacheKey wanted) {
+    LegacyTlsAlgorithms.allow();
+    ClientCertificate from = wanted.certificate;
+    SSLContext last = before.remove(wanted);
+    String authorities = from == null ? null : from.authority();
+    TrustManager trust = new TrustEveryone();
+    if (wanted.verify) {
+      try {
+        trust = new TrustForName(authorities(authorities));
+      } catch (PemException | GeneralSecurityException | IOException e) {
+        logLoadFailure(e, last, "no server certificate is trusted");
+        if (last != null) {
+          return last;
+        }
+        // Trust nobody: a certificate that is to be verified must not pass unverified.
+        trust = new TrustNobody();
+      }
+    }
+    if (from == null || from.certificate() == null) {
+      return create(null, trust);
+    }
+    try {
+      return create(new ClientKeyManager(TlsIdentity.read(from)), trust);
+    } catch (PemException e) {
+      logLoadFailure(e, last, "SSL_GET sends no client certificate");
+      return last == null ? create(null, trust) : last;
+    }
+  }
+
+  private static void logLoadFailure(Exception why, @Nullable SSLContext last, String otherwise) {
+    LOG.log(
+        System.Logger.Level.ERROR,
+        "{0}: {1}; fix the file or the SSL block, and reload",
+        why.getMessage(),
+        last == null ? otherwise : "the previous contents stay in use");
+  }
+
+  /**
+   * Returns a trust manager for the certificate authorities in a file, or for those of the system
+   * if {@code file} is null.
+   */
+  private static X509ExtendedTrustManager authorities(@Nullable String file)
+      throws PemException, GeneralSecurityException, IOException {
+    KeyStore store;
+    if (file == null) {
+      store = SystemTrustStore.store();
+    } else {
+      store = KeyStore.getInstance(KeyStore.getDefaultType());
+      store.load(null, null);
+      for (X509Certificate each : TlsIdentity.certificates(file)) {
+        store.setCertificateEntry("ca" + store.size(), each);
+      }
+    }
+    var factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+    factory.init(store);
+    if (factory.getTrustManagers()[0] instanceof X509ExtendedTrustManager trust) {
+      return trust;
+    }
+    throw new GeneralSecurityException("this JDK verifies no certificates of TLS servers");
+  }
+
+  private static SSLContext create(@Nullable KeyManager keyManager, TrustManager trust) {
+    try {
+      SSLContext context = SSLContext.getInstance("TLS");
+      context.init(
+          keyManager == null ? null : new KeyManager[] {keyManager},
+          new TrustManager[] {trust},
+          new SecureRandom());
+      // Older sessions are never resumed.
+      context.getClientSessionContext().setSessionTimeout(RESUMED_SECONDS);
+      return context;
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException(
+          "this JDK has no TLS: SSL_GET cannot run; use a JDK with a complete java.base module", e);
+    }
+  }
+
+  /**
+   * Holds the context without a client certificate, which is created when the first TLS check runs.
+   */
+  private static final class Plain {
+    static final SSLContext CONTEXT;
+
+    static {
+      LegacyTlsAlgorithms.allow();
+      CONTEXT = create(null, new TrustEveryone());
+    }
+  }
+
+  /**
+   * Presents the configured certificate to every server that requests one, whichever authorities
+   * the server names.
+   */
+  private static final class ClientKeyManager extends X509ExtendedKeyManager {
+    private final TlsIdentity identity;
+
+    ClientKeyManager(TlsIdentity identity) {
+      this.identity = identity;
+    }
+
+    private @Nullable String fitting(String[] types) {
+      for (String type : types) {
+        if (type.startsWith(identity.key().getAlgorithm())) {
+          return ALIAS;
+        }
+      }
+      return null;
+    }
+
+    @Override
+    public @Nullable String chooseEngineClientAlias(
+        String[] types, Principal @Nullable [] issuers, @Nullable SSLEngine engine) {
+      return fitting(types);
+    }
+
+    @Override
+    public @Nullable String chooseClientAlias(
+        String[] types, Principal @Nullable [] issuers, @Nullable Socket socket) {
+      return fitting(types);
+    }
+
+    @Override
+    public X509Certificate[] getCertificateChain(String alias) {
+      return identity.chain().toArray(X509Certificate[]::new);
+    }
+
+    @Override
+    public PrivateKey getPrivateKey(String alias) {
+      return identity.key();
+    }
+
+    @Override
+    public String[] getClientAliases(String type, Principal @Nullable [] issuers) {
+      return new String[] {ALIAS};
+    }
+
+    @Override
+    public String @Nullable [] getServerAliases(String type, Principal @Nullable [] issuers) {
+      return null;
+    }
+
+    @Override
+    public @Nullable String chooseServerAlias(
+        String type, Principal @Nullable [] issuers, @Nullable Socket socket) {
+      return null;
+    }
+  }
+
+  /**
+   * Accepts certificates that the authorities have signed. If the check has a server name, the
+   * certificate must also be valid for that name.
+   */
+  private static final class TrustForName extends X509ExtendedTrustManager {
+    private final X509ExtendedTrustManager authorities;
+
+    TrustForName(X509ExtendedTrustManager authorities) {
+      this.authorities = authorities;
+    }
+
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine)
+        throws CertificateException {
+      authorities.checkServerTrusted(chain, type, engine);
+      String host = engine.getPeerHost();
+      if (host == null || host.isEmpty()) {
+        return;
+      }
+      List<String> names = CertificateHostMatcher.of(chain[0]);
+      if (names.stream().noneMatch(name -> CertificateHostMatcher.covers(name, host))) {
+        throw new CertificateException(
+            names.isEmpty()
+                ? "the certificate has no host name, expected " + host
+                : "the certificate is for " + String.join(", ", names) + ", expected " + host);
+      }
+    }
+
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket)
+        throws CertificateException {
+      authorities.checkServerTrusted(chain, type, socket);
+    }
+
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String type)
+        throws CertificateException {
+      authorities.checkServerTrusted(chain, type);
+    }
+
+    @Override
+    public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket)
+        throws CertificateException {
+      authorities.checkClientTrusted(chain, type, socket);
+    }
+
+    @Override
+    public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
+        throws CertificateException {
+      authorities.checkClientTrusted(chain, type, engine);
+    }
+
+    @Override
+    public void checkClientTrusted(X509Certificate[] chain, String type)
+        throws CertificateException {
+      authorities.checkClientTrusted(chain, type);
+    }
+
+    @Override
+    public X509Certificate[] getAcceptedIssuers() {
+      return authorities.getAcceptedIssuers();
+    }
+  }
+
+  /** Accepts no certificate. */
+  private static final class TrustNobody implements X509TrustManager {
+    @Override
+    public void checkClientTrusted(X509Certificate[] chain, String type)
+        throws CertificateException {
+      throw new CertificateException("the certificate authorities cannot be read");
+    }
+
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String type)
+        throws CertificateException {
+      throw new CertificateException("the certificate authorities cannot be read");
+    }
+
+    @Override
+    public X509Certificate[] getAcceptedIssuers() {
+      return new X509Certificate[0];
+    }
+  }
+
+  /** Accepts any certificate. */
+  private static final class TrustEveryone extends X509ExtendedTrustManager {
+    @Override
+    public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket) {}
+
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket) {}
+
+    @Override
+    public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine) {}
+
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine) {}
+
+    @Override
+    public void checkClientTrusted(X509Certificate[] chain, String type) {}
+
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String type) {}
+
+    @Override
+    public X509Certificate[] getAcceptedIssuers() {
+      return new X509Certificate[0];
+    }
+  }
+}

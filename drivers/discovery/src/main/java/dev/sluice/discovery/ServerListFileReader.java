@@ -1,0 +1,121 @@
+package dev.sluice.discovery;
+
+import dev.sluice.linux.FileError;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFilePermission;
+import java.text.ParseException;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Reads the file of a {@code real_server file} source. The parser accepts what people and tools
+ * commonly write, such as CSV with a header or UTF-16, and leaves each line to {@link
+ * ServerListLineParser}. {@link ServerSourcePoller} and {@link ServerListFileValidator} call it on
+ * their own threads.
+ */
+final class ServerListFileReader {
+  private static final int MAX_BYTES = 1 << 20;
+  private static final String SYNTAX_REMEDY = "write ADDRESS [PORT] [weight N] on each line";
+
+  private ServerListFileReader() {}
+
+  /**
+   * Reads and parses the file. Symbolic links are followed, because Kubernetes mounts every file of
+   * a ConfigMap as a link.
+   */
+  static ServerListing read(Path file) throws ServerSourceException {
+    try {
+      var attributes = Files.readAttributes(file, PosixFileAttributes.class);
+      if (!attributes.isRegularFile()) {
+        throw new IOException("it is not a regular file"); // Opening a pipe would block.
+      }
+      try (var in = Files.newInputStream(file)) {
+        byte[] bytes = in.readNBytes(MAX_BYTES + 1);
+        if (bytes.length > MAX_BYTES) {
+          throw new ServerSourceException(
+              "it is larger than 1 MB", "give the path of the file that lists the servers");
+        }
+        return parse(
+            decode(bytes), attributes.permissions().contains(PosixFilePermission.OTHERS_READ));
+      }
+    } catch (IOException e) {
+      throw new ServerSourceException(
+          "it cannot be read: " + FileError.reason(e), "check the program that writes it");
+    }
+  }
+
+  /**
+   * Decodes the file as UTF-16 if it has that byte order mark, as PowerShell writes it. Otherwise
+   * tries UTF-8, and then Latin-1.
+   */
+  private static String decode(byte[] bytes) {
+    int mark = bytes.length < 2 ? 0 : ByteBuffer.wrap(bytes).getChar();
+    if (mark == 0xfeff || mark == 0xfffe) {
+      return new String(bytes, StandardCharsets.UTF_16);
+    }
+    try {
+      return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
+    } catch (CharacterCodingException _) {
+      // Comments may be in any encoding, even in a UTF-8 file. Replace UTF-8's byte order mark and
+      // no-break space, which Latin-1 decodes as other characters.
+      return new String(bytes, StandardCharsets.ISO_8859_1)
+          .replace("\u00ef\u00bb\u00bf", "")
+          .replace("\u00c2\u00a0", " ");
+    }
+  }
+
+  /**
+   * Parses the text of a file. One invalid line rejects the entire file, because the other lines
+   * may be wrong too.
+   *
+   * @param worldReadable whether everybody may read the file. If not, errors quote a line only if
+   *     the file resembles a list of servers, so that a wrong path or link cannot put a secret into
+   *     the status
+   */
+  static ServerListing parse(String text, boolean worldReadable) throws ServerSourceException {
+    List<String> lines = text.lines().toList();
+    List<DiscoveredServer> servers = new ArrayList<>();
+    int columns = 0;
+    for (int i = 0; i < lines.size(); i++) {
+      var line = new ServerListLineParser(lines.get(i));
+      if (servers.isEmpty() && line.headerColumns() > 0) {
+        columns = line.headerColumns();
+        continue;
+      }
+      try {
+        servers.addAll(line.servers(columns == 3));
+      } catch (ParseException e) {
+        throw new ServerSourceException(
+            mayQuote(lines, worldReadable)
+                ? "line %d, %s, is not a valid server: %s"
+                    .formatted(i + 1, ServerListLineParser.quote(lines.get(i)), e.getMessage())
+                : "line " + (i + 1) + " is not a valid server (not quoted, as the file is private)",
+            SYNTAX_REMEDY);
+      }
+    }
+    // A missing final line break suggests truncation. A full disk may cut 192.0.2.21 to 192.0.2.2,
+    // and the servers after it would seem to have been removed.
+    String rest = text.substring(Math.max(text.lastIndexOf('\n'), text.lastIndexOf('\r')) + 1);
+    if (rest.isBlank() || servers.isEmpty()) {
+      return new ServerListing(servers, null);
+    }
+    return new ServerListing(
+        servers,
+        new ServerListing.TruncationHint(
+            "line %d, %s, has no line break, as if the file were cut off"
+                .formatted(lines.size(), ServerListLineParser.quote(rest)),
+            "end the last line with a line break, too; if its writer does, see whether the disk is"
+                + " full"));
+  }
+
+  private static boolean mayQuote(List<String> lines, boolean worldReadable) {
+    return worldReadable
+        || lines.stream().anyMatch(l -> new ServerListLineParser(l).beginsWithAddress());
+  }
+}

@@ -1,0 +1,37 @@
+package dev.sluice.sync;
+
+import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The drain status of a director and its site (data center), as part of its {@link
+ * DirectorSummary}. A drain sends the clients elsewhere. Peers need this status to drain a director
+ * or a site, and to show the status of that site.
+ *
+ * @param drained whether an operator has drained the director, or all of its VRRP instances are on
+ *     standby after a switchover
+ * @param networks the networks of the site's servers; empty if the director has no site, or the
+ *     site lists no networks
+ * @param inSiteNetwork whether the director has an address in one of these networks. Peers use it
+ *     to detect a director whose site name was copied from another site
+ * @param clients the clients that remain while the site is drained; null if the site is not drained
+ * @param site the state of the site; null if the director has no site, or runs a version of sluice
+ *     that does not report the state
+ */
+public record DrainStatus(
+    boolean drained,
+    List<Net> networks,
+    boolean inSiteNetwork,
+    @Nullable Clients clients,
+    @Nullable SiteState site) {
+  /** The maximum number of networks that are sent. */
+  public static final int MAX_NETWORKS = 256;
+
+  public DrainStatus {
+    networks = List.copyOf(networks);
+  }
+
+  /** The client traffic that still arrives at a director of a drained site. */
+  public record Clients(DrainedServerUsage.Traffic traffic, int connections) {}
+}

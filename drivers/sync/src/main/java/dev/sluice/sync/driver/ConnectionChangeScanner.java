@@ -1,0 +1,236 @@
+package dev.sluice.sync.driver;
+
+import dev.sluice.sync.machine.ConnectionStoreReader;
+import dev.sluice.sync.machine.ConnectionStoreReader.Scan;
+import dev.sluice.sync.machine.SyncTiming;
+import java.io.IOException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The task of the scanner thread, which periodically scans the data plane's connection table for
+ * changes, and wakes the sender threads after each scan.
+ *
+ * <p>All senders share the scans. The scanner has three modes:
+ *
+ * <ul>
+ *   <li>Without receivers, it sleeps.
+ *   <li>While connections change, it scans about ten times a second.
+ *   <li>After some seconds without a change, it is idle: it only polls whether the table is quiet,
+ *       and scans when a sender requests a scan for its heartbeat.
+ * </ul>
+ *
+ * <p>{@link SyncDriver} starts the thread, and each {@link SyncSenderTask} waits in {@link
+ * #awaitScanAfter}. The methods other than {@link #run} may be called from any thread.
+ */
+final class ConnectionChangeScanner implements Runnable {
+  private final ConnectionStoreReader reader;
+  private final Runnable onIteration;
+  private final Consumer<RuntimeException> onFailure;
+
+  private final ReentrantLock lock = new ReentrantLock();
+  private final Condition senderWakeup = lock.newCondition();
+  private final Condition scannerWakeup = lock.newCondition();
+  private final AtomicBoolean scanRequested = new AtomicBoolean();
+  private volatile long lastActiveNanos = System.nanoTime();
+  private volatile long lastWokenNanos = lastActiveNanos;
+  private int receiverCount;
+  private volatile boolean closed;
+
+  private @Nullable Scan lastScan;
+
+  /**
+   * Creates a scanner, which does nothing until it is run.
+   *
+   * @param onIteration called on the scanner thread several times a second
+   * @param onFailure receives the exception of a failed scan
+   */
+  ConnectionChangeScanner(
+      ConnectionStoreReader reader, Runnable onIteration, Consumer<RuntimeException> onFailure) {
+    this.onFailure = onFailure;
+    this.reader = reader;
+    this.onIteration = onIteration;
+  }
+
+  /** Scans the table. Returns null if no scan is needed, or none is possible. */
+  private @Nullable Scan scanIfNeeded() {
+    boolean requested = scanRequested.getAndSet(false);
+    try {
+      if (!reader.isQuiet()) {
+        lastActiveNanos = System.nanoTime();
+      }
+      return requested || !isIdle() ? reader.scan() : null;
+    } catch (RuntimeException e) {
+      onFailure.accept(e);
+      return null;
+    }
+  }
+
+  /** Registers a receiver. Returns the number of the last scan. */
+  long addReceiver() {
+    lock.lock();
+    try {
+      receiverCount++;
+      lastActiveNanos = System.nanoTime();
+      scannerWakeup.signal();
+      return lastScan == null ? 0 : lastScan.number();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  void removeReceiver() {
+    lock.lock();
+    try {
+      receiverCount--;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
+   * Reports that a state has changed. Wakes the senders, and records the time for {@link
+   * #wasWokenRecently}.
+   */
+  void wake() {
+    lastWokenNanos = System.nanoTime();
+    wakeSenders();
+  }
+
+  /**
+   * Ends idle mode, and makes the threads that wait in {@link #awaitScanAfter} evaluate their
+   * {@code urgent} condition again.
+   */
+  void wakeSenders() {
+    lock.lock();
+    try {
+      lastActiveNanos = System.nanoTime();
+      scannerWakeup.signal();
+      senderWakeup.signalAll();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
+   * Waits for a scan that is newer than {@code lastSeenScan}.
+   *
+   * @param maxDelayNanos the time after which the caller needs a scan, even if nothing has changed
+   * @return the scan, or null if there is none in time for a heartbeat, or if {@code urgent} is
+   *     true
+   * @throws IOException if the scanner is closed
+   */
+  @Nullable Scan awaitScanAfter(long lastSeenScan, long maxDelayNanos, BooleanSupplier urgent)
+      throws IOException, InterruptedException {
+    lock.lock();
+    try {
+      if (!awaitNewerScan(lastSeenScan, maxDelayNanos, urgent)) {
+        scanRequested.set(true);
+        scannerWakeup.signal();
+        boolean _ = awaitNewerScan(lastSeenScan, SyncTiming.IDLE_POLL_INTERVAL_NANOS, urgent);
+      }
+      if (closed) {
+        throw new IOException("synchronisation has stopped here");
+      }
+      return lastScan == null || lastScan.number() <= lastSeenScan ? null : lastScan;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
+   * Waits until there is a newer scan, something is urgent, or the scanner is closed. Returns false
+   * on timeout.
+   */
+  private boolean awaitNewerScan(long lastSeenScan, long nanos, BooleanSupplier urgent)
+      throws InterruptedException {
+    long remainingNanos = nanos;
+    while (!closed
+        && !urgent.getAsBoolean()
+        && (lastScan == null || lastScan.number() <= lastSeenScan)) {
+      if (remainingNanos <= 0) {
+        return false;
+      }
+      remainingNanos = senderWakeup.awaitNanos(remainingNanos);
+    }
+    return true;
+  }
+
+  /** Returns whether {@link #wake} was called in the last few seconds. */
+  boolean wasWokenRecently() {
+    return System.nanoTime() - lastWokenNanos <= SyncTiming.IDLE_DELAY_NANOS;
+  }
+
+  boolean isIdle() {
+    return System.nanoTime() - lastActiveNanos > SyncTiming.IDLE_DELAY_NANOS;
+  }
+
+  @Override
+  public void run() {
+    try {
+      while (awaitReceivers()) {
+        onIteration.run();
+        long startNanos = System.nanoTime();
+        Scan scan = scanIfNeeded();
+        publishAndSleep(scan, startNanos, SyncTiming.scanInterval(System.nanoTime() - startNanos));
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private boolean awaitReceivers() throws InterruptedException {
+    lock.lock();
+    try {
+      while (receiverCount == 0 && !closed) {
+        scannerWakeup.await();
+      }
+      return !closed;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Publishes a scan to the senders, and sleeps until the next iteration is due. */
+  private void publishAndSleep(@Nullable Scan scan, long startNanos, long activeIntervalNanos)
+      throws InterruptedException {
+    lock.lock();
+    try {
+      if (scan != null) {
+        lastScan = scan;
+        senderWakeup.signalAll();
+      }
+      while (!closed && !(isIdle() && scanRequested.get())) {
+        long remainingNanos =
+            startNanos
+                + (isIdle() ? SyncTiming.IDLE_POLL_INTERVAL_NANOS : activeIntervalNanos)
+                - System.nanoTime();
+        if (remainingNanos <= 0) {
+          return;
+        }
+        long _ = scannerWakeup.awaitNanos(remainingNanos);
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  boolean isClosed() {
+    return closed;
+  }
+
+  void close() {
+    lock.lock();
+    try {
+      closed = true;
+      scannerWakeup.signal();
+      senderWakeup.signalAll();
+    } finally {
+      lock.unlock();
+    }
+  }
+}

@@ -1,0 +1,206 @@
+package dev.sluice.sync.driver;
+
+import dev.sluice.linux.thread.ThreadSupervisor;
+import dev.sluice.lvs.connection.PlaneSyncSettings;
+import dev.sluice.lvs.connection.SyncedConnection;
+import dev.sluice.sync.ConnectionTableAccess;
+import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.SyncEvent;
+import dev.sluice.sync.codec.SyncMessage.Hello;
+import dev.sluice.sync.machine.ConnectedReceivers;
+import dev.sluice.sync.machine.ConnectionAttemptExchange;
+import dev.sluice.sync.machine.ConnectionStoreReader;
+import dev.sluice.sync.machine.SyncLinkEnvironment;
+import dev.sluice.sync.machine.SyncRecordRecipients;
+import dev.sluice.sync.machine.SyncTiming;
+import java.net.InetAddress;
+import java.time.Instant;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The state that all threads of one {@link SyncDriver} share: the keys, the scanner, the connected
+ * receivers and the local summary.
+ *
+ * <p>It also implements {@link SyncLinkEnvironment}, and so connects the protocol's state machines
+ * to the real clock, the data plane and the daemon's callbacks. The driver creates it when
+ * connection sync starts. Any thread may use it.
+ */
+final class SyncDriverContext implements SyncLinkEnvironment {
+  private static final int MAX_REPORTED_BUGS = 10;
+
+  final ConnectionTableAccess access;
+  final Consumer<SyncEvent> events;
+
+  /** Called after each change of the state that {@link SyncDriver#snapshot} reports. */
+  final Runnable onChanged;
+
+  private final Hello localHello;
+  private final ConnectionStoreReader reader;
+  final ClusterKeyLoader keys;
+  final RefusedHandshakeReporter refusals;
+  final ConnectionChangeScanner scanner;
+  final ConnectedReceivers<PeerLink> receivers;
+  final SyncRecordRecipients recipients = new SyncRecordRecipients();
+  volatile @Nullable SyncRecordListener listener;
+  private boolean syncRecordsDisabled;
+  private volatile long lastProgressNanos = System.nanoTime();
+  volatile Set<InetAddress> peers = Set.of();
+  volatile @Nullable ConnectionAttemptExchange traffic;
+
+  /** The summary that this director publishes to its peers; null until the first one is set. */
+  volatile @Nullable DirectorSummary summary;
+
+  /** The code locations of the bugs that have been reported, so that each is reported only once. */
+  private final Set<String> reportedBugLocations = ConcurrentHashMap.newKeySet();
+
+  SyncDriverContext(
+      ConnectionTableAccess access,
+      Consumer<SyncEvent> events,
+      Runnable onChanged,
+      PeerTls.Source source,
+      Hello localHello) {
+    this.access = access;
+    this.events = events;
+    this.onChanged = onChanged;
+    this.localHello = localHello;
+    this.keys = new ClusterKeyLoader(source, events, onChanged);
+    this.refusals = new RefusedHandshakeReporter(events);
+    this.receivers = new ConnectedReceivers<>(this);
+    this.reader = new ConnectionStoreReader(access::store, System::nanoTime);
+    this.scanner = new ConnectionChangeScanner(reader, this::closeStalledLinks, this::reportBug);
+  }
+
+  @Override
+  public Hello hello() {
+    return localHello;
+  }
+
+  @Override
+  public ConnectionStoreReader reader() {
+    return reader;
+  }
+
+  @Override
+  public @Nullable DirectorSummary summary() {
+    return summary;
+  }
+
+  @Override
+  public @Nullable ConnectionAttemptExchange traffic() {
+    return traffic;
+  }
+
+  @Override
+  public long nanos() {
+    return System.nanoTime();
+  }
+
+  @Override
+  public Instant instant() {
+    return Instant.now();
+  }
+
+  @Override
+  public void onChange() {
+    scanner.wake();
+    onChanged.run();
+  }
+
+  @Override
+  public void onProgress() {
+    // Progress notifications are rate limited. Each one makes the director reconcile, which costs
+    // more than syncing a thousand connections.
+    long now = nanos();
+    if (isUrgent() || now - lastProgressNanos > SyncTiming.IDLE_DELAY_NANOS) {
+      lastProgressNanos = now;
+      onChanged.run();
+    }
+  }
+
+  /**
+   * Returns whether the director is waiting for its peers, or a director or a link has just changed
+   * its state. Only then is anybody waiting for the next round or sync record.
+   */
+  boolean isUrgent() {
+    return scanner.wasWokenRecently() || access.isAwaitingPeers();
+  }
+
+  @Override
+  public void onEvent(SyncEvent event) {
+    if (event instanceof SyncEvent.InStep inSync) {
+      refusals.forget(inSync.peer());
+    }
+    events.accept(event);
+  }
+
+  @Override
+  public void onSnapshotStarted(InetAddress peer) {
+    access.onSnapshotStarted(peer);
+  }
+
+  @Override
+  public void onServerRemoved(InetAddress peer, SyncedConnection.Server server) {
+    access.onServerRemoved(peer, server);
+  }
+
+  @Override
+  public @Nullable Long missingServerUsedAt(InetAddress peer) {
+    return access.missingServerUsedAt(peer);
+  }
+
+  /** Called when the recipients of sync records, or the keys, have changed. */
+  void onSyncRecordSettingsChanged() {
+    SyncRecordListener current = listener;
+    if (current != null) {
+      current.wake();
+    }
+  }
+
+  /**
+   * Passes the settings for sync records to the data plane. All calls after {@link
+   * PlaneSyncSettings#OFF} are ignored.
+   */
+  synchronized void configureSyncRecords(PlaneSyncSettings settings) {
+    if (!syncRecordsDisabled) {
+      syncRecordsDisabled = !settings.syncEnabled();
+      access.configureSyncRecords(settings);
+    }
+  }
+
+  /**
+   * Closes the links to receivers that have stopped reading. Their sender threads are blocked in a
+   * write, and cannot time out by themselves.
+   */
+  private void closeStalledLinks() {
+    for (PeerLink link : receivers.links()) {
+      if (link.isWriteStalled(SyncTiming.ACK_TIMEOUT_NANOS)) {
+        link.close(
+            "it read nothing for " + SyncTiming.toSeconds(SyncTiming.ACK_TIMEOUT_NANOS) + " s");
+      }
+    }
+  }
+
+  /** Reports an unexpected exception, which is a bug in sluice. It ends only the affected link. */
+  void reportBug(RuntimeException e) {
+    ThreadSupervisor.failed("connection sync", e);
+    String location = e.getStackTrace().length == 0 ? "?" : e.getStackTrace()[0].toString();
+    if (reportedBugLocations.size() < MAX_REPORTED_BUGS && reportedBugLocations.add(location)) {
+      events.accept(
+          new SyncEvent.Warning(
+              "a bug in sluice disturbs the synchronisation of connections; please report it: "
+                  + e
+                  + " at "
+                  + location));
+    }
+  }
+
+  /** Starts a daemon thread, which inherits the caller's network namespace. */
+  static void startThread(String name, Runnable task) {
+    Thread thread = new Thread(task, "sluice-sync-" + name);
+    thread.setDaemon(true);
+    thread.start();
+  }
+}

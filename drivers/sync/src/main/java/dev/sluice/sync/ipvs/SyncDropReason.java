@@ -1,0 +1,59 @@
+package dev.sluice.sync.ipvs;
+
+/**
+ * The reasons why the IPVS sync daemon drops a received message or entry, or does not send a local
+ * connection. {@link SyncCounters} counts each reason for the daemon's status.
+ */
+public enum SyncDropReason {
+  /** The message's actual length differs from the length in its header. */
+  LENGTH("message of another length than it says"),
+  /** The message comes from a host that is not trusted. */
+  SENDER("message of a machine that is not a VRRP peer"),
+  /** The message has another sync ID. */
+  SYNC_ID("message of another sync id"),
+  /** An entry is malformed, so the rest of the message is dropped. */
+  BROKEN("rest of a message behind a broken entry"),
+  PROTOCOL("protocol that is not balanced"),
+  STATE("state that there is not"),
+  METHOD("forwarding method that there is not"),
+  /** The entry uses one-packet scheduling, which keeps no connection state. */
+  ONE_PACKET("of one-packet scheduling"),
+  /** The entry has a mandatory option that this release does not know. */
+  OPTION("with an option that is not known"),
+  /**
+   * The template identifies its clients with another persistence engine than the local service
+   * does.
+   */
+  PERSISTENCE("with another persistence engine than here"),
+  /** The entry is an expected FTP data connection, whose client port is not known yet. */
+  NO_CLIENT_PORT("without the client's port"),
+  /** The entry's service is not configured here. */
+  SERVICE("of a service that is not here"),
+  /** The connection table is full. */
+  ROOM("for which the table had no room"),
+  /** Not sent: the Call-ID of a SIP template is no longer known. */
+  CALL("not told: their SIP calls are no longer known"),
+  /**
+   * Not sent: the service has several addresses or ports, and the connection does not record to
+   * which of them the client connected.
+   */
+  DESTINATION("not told: its service has several addresses or ports"),
+  /**
+   * Not sent: the client and the server have different address families, which the protocol cannot
+   * express.
+   */
+  FAMILY("not told: its server has another IP version"),
+  /** Not sent: the entry exceeds the maximum length of a message. */
+  TOO_LONG("not told: longer than sync_maxlen");
+
+  private final String text;
+
+  SyncDropReason(String text) {
+    this.text = text;
+  }
+
+  /** Returns a description that is meant to follow a count of connections or messages. */
+  public String text() {
+    return text;
+  }
+}

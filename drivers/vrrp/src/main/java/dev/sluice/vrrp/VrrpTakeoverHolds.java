@@ -1,0 +1,145 @@
+package dev.sluice.vrrp;
+
+import dev.sluice.vrrp.machine.TrackerReading;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The conditions outside VRRP that keep instances from preempting or from becoming MASTER.
+ *
+ * <p>VRRP runs its elections on a thread of its own and cannot wait for the director, the component
+ * that decides who serves what. The director therefore sends these conditions in advance, and each
+ * value replaces the previous one.
+ *
+ * @param plane the state of the data plane, which matters to instances with a {@link
+ *     PlaneDependency}. Such instances wait while the state is {@code Pending}, which means that
+ *     the plane is loading.
+ * @param planeEvidence why the data plane is not up
+ * @param connectionsWait how long at most an instance that needs the data plane delays preempting a
+ *     live master while the connections of other directors are still being received; zero for no
+ *     delay
+ * @param sharesConnections whether the directors synchronize their connections, and wait for them
+ *     before they preempt
+ * @param unforwardedAddresses the addresses whose services this director cannot forward or, with
+ *     {@code track_quorum}, cannot serve, each with the reason as a phrase. An instance with such
+ *     an address is ineligible: neither it nor its sync group preempts, unless it is the address
+ *     owner.
+ * @param preemptionBlockers the instances, by name, that must not preempt a live master, each with
+ *     the reason. Unlike ineligible instances, they keep their normal timers.
+ * @param keptAddresses the floating IPs that stay in the kernel when their instance leaves MASTER,
+ *     because a cloud provider may still deliver their traffic to this host
+ * @param move the handover in progress, or null if there is none
+ * @param stopping whether the daemon is about to stop, in which case no backup takes over, even if
+ *     there is no master
+ */
+public record VrrpTakeoverHolds(
+    TrackerReading plane,
+    String planeEvidence,
+    Duration connectionsWait,
+    boolean sharesConnections,
+    Map<InetAddress, String> unforwardedAddresses,
+    Map<String, String> preemptionBlockers,
+    Set<InetAddress> keptAddresses,
+    @Nullable PlannedVipMove move,
+    boolean stopping) {
+  /** The value in which no instance is held back. */
+  public static final VrrpTakeoverHolds NONE =
+      new VrrpTakeoverHolds(new TrackerReading.Unknown(), "", Duration.ZERO, Map.of());
+
+  public VrrpTakeoverHolds {
+    unforwardedAddresses = Map.copyOf(unforwardedAddresses);
+    preemptionBlockers = Map.copyOf(preemptionBlockers);
+    keptAddresses = Set.copyOf(keptAddresses);
+  }
+
+  /** Creates holds without connection sync, preemption blockers, kept addresses or a handover. */
+  public VrrpTakeoverHolds(
+      TrackerReading plane,
+      String planeEvidence,
+      Duration connectionsWait,
+      Map<InetAddress, String> unforwardedAddresses) {
+    this(
+        plane,
+        planeEvidence,
+        connectionsWait,
+        /* sharesConnections= */ false,
+        unforwardedAddresses,
+        Map.of(),
+        Set.of(),
+        /* move= */ null,
+        /* stopping= */ false);
+  }
+
+  /** Returns a copy with connection sync turned on or off. */
+  public VrrpTakeoverHolds withSharesConnections(boolean shares) {
+    return new VrrpTakeoverHolds(
+        plane,
+        planeEvidence,
+        connectionsWait,
+        shares,
+        unforwardedAddresses,
+        preemptionBlockers,
+        keptAddresses,
+        move,
+        stopping);
+  }
+
+  /** Returns a copy with the given handover in progress, or with none if the argument is null. */
+  public VrrpTakeoverHolds withMove(@Nullable PlannedVipMove handover) {
+    return new VrrpTakeoverHolds(
+        plane,
+        planeEvidence,
+        connectionsWait,
+        sharesConnections,
+        unforwardedAddresses,
+        preemptionBlockers,
+        keptAddresses,
+        handover,
+        stopping);
+  }
+
+  /** Returns a copy with the given reasons not to preempt, by instance name. */
+  public VrrpTakeoverHolds withPreemptionBlockers(Map<String, String> reasons) {
+    return new VrrpTakeoverHolds(
+        plane,
+        planeEvidence,
+        connectionsWait,
+        sharesConnections,
+        unforwardedAddresses,
+        reasons,
+        keptAddresses,
+        move,
+        stopping);
+  }
+
+  /** Returns a copy with the given addresses to keep after leaving MASTER. */
+  public VrrpTakeoverHolds withKeptAddresses(Set<InetAddress> addresses) {
+    return new VrrpTakeoverHolds(
+        plane,
+        planeEvidence,
+        connectionsWait,
+        sharesConnections,
+        unforwardedAddresses,
+        preemptionBlockers,
+        addresses,
+        move,
+        stopping);
+  }
+
+  /** Returns a copy for a daemon that is about to stop. */
+  public VrrpTakeoverHolds withStopping() {
+    return new VrrpTakeoverHolds(
+        plane,
+        planeEvidence,
+        connectionsWait,
+        sharesConnections,
+        unforwardedAddresses,
+        preemptionBlockers,
+        keptAddresses,
+        move,
+        true);
+  }
+}

@@ -1,0 +1,354 @@
+package dev.sluice.vrrp.driver;
+
+import dev.sluice.config.model.address.VirtualAddress;
+import dev.sluice.config.model.vrrp.VrrpInstance;
+import dev.sluice.linux.Addresses;
+import dev.sluice.linux.SyscallException;
+import dev.sluice.linux.UnsupportedKernelException;
+import dev.sluice.linux.loop.EventLoop;
+import dev.sluice.linux.nftables.NftTable;
+import dev.sluice.linux.nftables.NftTable.Expression;
+import dev.sluice.linux.nftables.NftablesClient;
+import dev.sluice.vrrp.VrrpCounter;
+import dev.sluice.vrrp.VrrpEvent;
+import dev.sluice.vrrp.VrrpListener;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Maintains the VRRP driver's nftables table (family inet). The table drops two kinds of packets:
+ *
+ * <ul>
+ *   <li>Packets to and from the virtual addresses of {@code no_accept} instances that are not the
+ *       address owner. Neighbor discovery is exempt (V-82; Accept_Mode in RFC 9568).
+ *   <li>IGMP and MLD reports and router solicitations from virtual MAC devices, which would teach
+ *       switches the wrong port for the MAC address (V-81).
+ * </ul>
+ *
+ * <p>V-81 and V-82 are rules in docs/development/vrrp.md.
+ *
+ * <p>The table depends only on the configuration, and exists in every VRRP state, so a takeover
+ * never waits for it. This is harmless on a backup, where no packet is delivered to the virtual
+ * addresses. If there is nothing to drop, this class removes any table that a killed daemon or a
+ * restored old ruleset has left. It also polls the table, and restores it if another program has
+ * removed or replaced it.
+ *
+ * <p>{@link VrrpEventLoop} owns this object, and uses it only on the VRRP thread.
+ */
+final class VrrpNftablesFirewall implements AutoCloseable {
+  static final String DEFAULT_TABLE = "sluice_vrrp";
+
+  private static final int NFPROTO_IPV4 = 2;
+  private static final int NFPROTO_IPV6 = 10;
+  private static final int IGMP = 2;
+  private static final int ICMPV6 = 58;
+  private static final int NEIGHBOR_SOLICITATION = 135;
+  private static final int NEIGHBOR_ADVERTISEMENT = 136;
+
+  /** ICMPv6 types 130 to 133 are MLD query, MLD report, MLD done and router solicitation. */
+  private static final int MLD_QUERY = 130;
+
+  private static final int ROUTER_SOLICITATION = 133;
+  private static final int MLD2_REPORT = 143;
+
+  /** The interval between two checks that the table is still the one that this class installed. */
+  private static final long POLL_INTERVAL_NANOS = 1_000_000_000L;
+
+  private final Collection<RunningInstance> runningInstances;
+  private final VrrpListener listener;
+  private final EventLoop.Timer pollTimer;
+
+  /** The kernel's handle of the installed table. It changes when anyone recreates the table. */
+  private long tableHandle;
+
+  private long restoreCount;
+
+  /** Whether a failed poll has been reported. Only the first failure is reported. */
+  private boolean pollFailureReported;
+
+  private @Nullable NftablesClient nftables;
+
+  /**
+   * The table name that is used when none is configured. Every table that this daemon creates also
+   * contains an empty set of this name, which identifies the table even under a configured name.
+   */
+  private final String defaultTableName;
+
+  private String tableName;
+
+  /** What the installed table was built from, or null if this class has installed no table. */
+  private @Nullable TableSpec installed;
+
+  /** Everything that determines the contents of the table. */
+  private record TableSpec(
+      String table,
+      int priority,
+      boolean counters,
+      Set<String> droppedAddresses,
+      Set<String> vmacNames) {}
+
+  /**
+   * Creates the object without touching nftables.
+   *
+   * @param runningInstances a live view of the instances, whose counters record each restoration of
+   *     the table
+   * @param defaultTableName the name of the daemon's table, which must be unique among the daemons
+   *     of the network namespace
+   */
+  VrrpNftablesFirewall(
+      EventLoop loop,
+      VrrpListener listener,
+      Collection<RunningInstance> runningInstances,
+      String defaultTableName) {
+    this.runningInstances = runningInstances;
+    this.defaultTableName = defaultTableName;
+    this.tableName = defaultTableName;
+    this.listener = listener;
+    pollTimer = loop.timer(this::pollTable);
+  }
+
+  private static boolean dropsVipTraffic(VrrpInstance instance) {
+    return !instance.held().accept() && instance.election().priority() != 255;
+  }
+
+  /**
+   * Creates, replaces or removes the table to match a configuration. Failures become warnings.
+   *
+   * @param table the configured name of the table, or null for the default
+   * @param counters whether the rules count packets
+   * @param vmacNames the names of the virtual MAC devices
+   */
+  void configure(
+      Collection<VrrpInstance> instances,
+      @Nullable String table,
+      int priority,
+      boolean counters,
+      Set<String> vmacNames) {
+    Set<String> droppedAddresses = new TreeSet<>();
+    for (VrrpInstance instance : instances) {
+      if (dropsVipTraffic(instance)) {
+        instance.held().addresses().forEach(a -> droppedAddresses.add(text(a)));
+        instance.held().excludedAddresses().forEach(a -> droppedAddresses.add(text(a)));
+      }
+    }
+    String desiredName = table == null ? defaultTableName : table;
+    TableSpec desired =
+        new TableSpec(desiredName, priority, counters, droppedAddresses, new TreeSet<>(vmacNames));
+    if (desired.equals(installed)) {
+      return;
+    }
+    try {
+      if (installed != null && !tableName.equals(desiredName)) {
+        connection().delete(tableName);
+      }
+      tableName = desiredName;
+      if (!droppedAddresses.isEmpty() || !vmacNames.isEmpty()) {
+        install(desired);
+      } else {
+        if (installed != null) {
+          connection().delete(tableName);
+          installed = null;
+        }
+        removeStaleTable();
+      }
+    } catch (SyscallException | UnsupportedKernelException e) {
+      listener.on(
+          new VrrpEvent.Warning(
+              "",
+              (droppedAddresses.isEmpty() ? "" : "no_accept has no effect: packets are accepted. ")
+                  + e.getMessage()));
+      installed = null;
+    }
+  }
+
+  private void install(TableSpec desired) {
+    connection().replace(buildTable(desired));
+    tableHandle = connection().handle(tableName).orElse(0);
+    installed = desired;
+    pollTimer.after(POLL_INTERVAL_NANOS);
+  }
+
+  /** Removes a table of this daemon that exists although nothing needs to be dropped. */
+  private void removeStaleTable() {
+    try {
+      if (connection().handle(tableName).isEmpty()) {
+        pollTimer.after(POLL_INTERVAL_NANOS);
+        return;
+      }
+    } catch (SyscallException | UnsupportedKernelException _) {
+      return; // without nf_tables, no table can exist, so stop polling
+    }
+    pollTimer.after(POLL_INTERVAL_NANOS);
+    if (tableName.equals(defaultTableName) || connection().hasSet(tableName, defaultTableName)) {
+      connection().delete(tableName);
+      String text = "removed the nftables table inet " + tableName + ", which is out of date";
+      listener.on(new VrrpEvent.Warning("", text));
+    }
+  }
+
+  /**
+   * Restores the table if it is missing or has been replaced. Reloading the host's firewall
+   * typically flushes all tables, or brings back a saved, outdated copy of this table.
+   *
+   * <p>The table is polled once a second, because nftables notifications would report every change
+   * to the rules of every container.
+   */
+  private void pollTable() {
+    TableSpec desired = installed;
+    try {
+      if (desired == null) {
+        removeStaleTable();
+        return;
+      }
+      OptionalLong currentHandle = connection().handle(tableName);
+      if (currentHandle.isEmpty() || currentHandle.getAsLong() != tableHandle) {
+        install(desired);
+        restoreCount++;
+        for (RunningInstance instance : runningInstances) {
+          if (dropsVipTraffic(instance.config()) || instance.config().link().vmac() != null) {
+            instance.count(VrrpCounter.RESTORED);
+          }
+        }
+        listener.on(new VrrpEvent.Restored("", "nftables table inet " + tableName, restoreCount));
+      }
+    } catch (SyscallException | UnsupportedKernelException e) {
+      if (!pollFailureReported) {
+        pollFailureReported = true;
+        listener.on(new VrrpEvent.Warning("", String.valueOf(e.getMessage())));
+      }
+    }
+    pollTimer.after(POLL_INTERVAL_NANOS);
+  }
+
+  private static String text(VirtualAddress address) {
+    return Addresses.text(address.address());
+  }
+
+  /** Returns the netlink connection to nftables, which is opened on first use. */
+  private NftablesClient connection() {
+    NftablesClient opened = nftables;
+    if (opened == null) {
+      opened = NftablesClient.open();
+      nftables = opened;
+    }
+    return opened;
+  }
+
+  private NftTable buildTable(TableSpec spec) {
+    List<byte[]> ipv4Keys = new ArrayList<>();
+    List<byte[]> ipv6Keys = new ArrayList<>();
+    for (String text : spec.droppedAddresses()) {
+      InetAddress address = InetAddress.ofLiteral(text);
+      (address instanceof Inet4Address ? ipv4Keys : ipv6Keys).add(address.getAddress());
+    }
+    List<NftTable.KeySet> sets =
+        List.of(
+            new NftTable.KeySet(defaultTableName, NftTable.KeyType.IPV4_ADDRESS, List.of()),
+            new NftTable.KeySet("vips4", NftTable.KeyType.IPV4_ADDRESS, ipv4Keys),
+            new NftTable.KeySet("vips6", NftTable.KeyType.IPV6_ADDRESS, ipv6Keys),
+            new NftTable.KeySet(
+                "vmacs",
+                NftTable.KeyType.INTERFACE_NAME,
+                spec.vmacNames().stream()
+                    .map(n -> Arrays.copyOf(n.getBytes(StandardCharsets.UTF_8), 16))
+                    .toList()));
+    List<NftTable.Rule> output = new ArrayList<>();
+    output.add(
+        NftTable.Rule.of(
+            new Expression.OutInterface(),
+            new Expression.In("vmacs"),
+            new Expression.TransportProtocol(),
+            new Expression.EqualTo(IGMP),
+            Expression.Verdict.DROP));
+    output.add(dropIcmpv6FromVmacs(new Expression.Between(MLD_QUERY, ROUTER_SOLICITATION)));
+    output.add(dropIcmpv6FromVmacs(new Expression.EqualTo(MLD2_REPORT)));
+    output.addAll(dropVipRules(12, 8));
+    return new NftTable(
+        spec.table(),
+        sets,
+        List.of(
+            new NftTable.Chain(
+                "in",
+                NftTable.Hook.INPUT,
+                spec.priority(),
+                withCounters(spec, dropVipRules(16, 24))),
+            new NftTable.Chain(
+                "out", NftTable.Hook.OUTPUT, spec.priority(), withCounters(spec, output))));
+  }
+
+  /** Returns the rules with a counter inserted before each verdict, if counters are configured. */
+  private static List<NftTable.Rule> withCounters(TableSpec spec, List<NftTable.Rule> rules) {
+    if (!spec.counters()) {
+      return rules;
+    }
+    List<NftTable.Rule> result = new ArrayList<>(rules.size());
+    for (NftTable.Rule rule : rules) {
+      List<Expression> expressions = new ArrayList<>(rule.expressions());
+      expressions.add(expressions.size() - 1, new Expression.Counter());
+      result.add(new NftTable.Rule(expressions));
+    }
+    return result;
+  }
+
+  private static NftTable.Rule dropIcmpv6FromVmacs(Expression types) {
+    return NftTable.Rule.of(
+        new Expression.OutInterface(),
+        new Expression.In("vmacs"),
+        new Expression.TransportProtocol(),
+        new Expression.EqualTo(ICMPV6),
+        new Expression.TransportHeader(0, 1),
+        types,
+        Expression.Verdict.DROP);
+  }
+
+  /**
+   * Returns the rules that drop packets with a virtual address, except neighbor discovery. The
+   * offsets select the source or the destination address in the IPv4 and IPv6 headers.
+   */
+  private static List<NftTable.Rule> dropVipRules(int offset4, int offset6) {
+    return List.of(
+        NftTable.Rule.of(
+            new Expression.Family(),
+            new Expression.EqualTo(NFPROTO_IPV4),
+            new Expression.NetworkHeader(offset4, 4),
+            new Expression.In("vips4"),
+            Expression.Verdict.DROP),
+        NftTable.Rule.of(
+            new Expression.TransportProtocol(),
+            new Expression.EqualTo(ICMPV6),
+            new Expression.TransportHeader(0, 1),
+            new Expression.Between(NEIGHBOR_SOLICITATION, NEIGHBOR_ADVERTISEMENT),
+            Expression.Verdict.ACCEPT),
+        NftTable.Rule.of(
+            new Expression.Family(),
+            new Expression.EqualTo(NFPROTO_IPV6),
+            new Expression.NetworkHeader(offset6, 16),
+            new Expression.In("vips6"),
+            Expression.Verdict.DROP));
+  }
+
+  /** Stops polling and removes the table. */
+  @Override
+  public void close() {
+    pollTimer.cancel();
+    if (installed != null) {
+      try {
+        connection().delete(tableName);
+      } catch (SyscallException | UnsupportedKernelException e) {
+        listener.on(new VrrpEvent.Warning("", String.valueOf(e.getMessage())));
+      }
+    }
+    if (nftables != null) {
+      nftables.close();
+    }
+  }
+}

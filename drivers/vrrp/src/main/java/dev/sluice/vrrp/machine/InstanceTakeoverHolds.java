@@ -1,0 +1,114 @@
+package dev.sluice.vrrp.machine;
+
+import dev.sluice.vrrp.PlannedVipMove;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The conditions outside VRRP that keep one instance from preempting or taking over. This record is
+ * part of the {@link InstanceState}, and is that instance's share of the director's {@code
+ * VrrpTakeoverHolds}.
+ *
+ * @param connectionsWaitNanos the maximum time for which preemption waits while the connections of
+ *     other directors are still being received, or 0 if they have arrived
+ * @param sharesConnections whether the instance's connections are synchronized with the peers
+ * @param unforwardedAddress an address of the instance that this director cannot forward, with the
+ *     reason; null if there is none
+ * @param groupIneligible whether a member of the instance's sync group has such an address
+ * @param preemptionBlocker why the instance must not preempt a live master, or null if it may
+ * @param move the handover in which the instance takes part, or null if there is none
+ * @param stopping whether the instance stays BACKUP because the daemon is about to stop
+ */
+public record InstanceTakeoverHolds(
+    long connectionsWaitNanos,
+    boolean sharesConnections,
+    @Nullable String unforwardedAddress,
+    boolean groupIneligible,
+    @Nullable String preemptionBlocker,
+    @Nullable PlannedVipMove move,
+    boolean stopping) {
+  static final InstanceTakeoverHolds NONE =
+      new InstanceTakeoverHolds(0, false, null, false, null, null, false);
+
+  InstanceTakeoverHolds withConnectionsWait(long nanos) {
+    return new InstanceTakeoverHolds(
+        nanos,
+        sharesConnections,
+        unforwardedAddress,
+        groupIneligible,
+        preemptionBlocker,
+        move,
+        stopping);
+  }
+
+  InstanceTakeoverHolds withSharesConnections(boolean shares) {
+    return new InstanceTakeoverHolds(
+        connectionsWaitNanos,
+        shares,
+        unforwardedAddress,
+        groupIneligible,
+        preemptionBlocker,
+        move,
+        stopping);
+  }
+
+  InstanceTakeoverHolds withUnforwardedAddress(@Nullable String description) {
+    return new InstanceTakeoverHolds(
+        connectionsWaitNanos,
+        sharesConnections,
+        description,
+        groupIneligible,
+        preemptionBlocker,
+        move,
+        stopping);
+  }
+
+  InstanceTakeoverHolds withGroupIneligible(boolean ineligible) {
+    return new InstanceTakeoverHolds(
+        connectionsWaitNanos,
+        sharesConnections,
+        unforwardedAddress,
+        ineligible,
+        preemptionBlocker,
+        move,
+        stopping);
+  }
+
+  InstanceTakeoverHolds withPreemptionBlocker(@Nullable String reason) {
+    return new InstanceTakeoverHolds(
+        connectionsWaitNanos,
+        sharesConnections,
+        unforwardedAddress,
+        groupIneligible,
+        reason,
+        move,
+        stopping);
+  }
+
+  InstanceTakeoverHolds withMove(@Nullable PlannedVipMove handover) {
+    return new InstanceTakeoverHolds(
+        connectionsWaitNanos,
+        sharesConnections,
+        unforwardedAddress,
+        groupIneligible,
+        preemptionBlocker,
+        handover,
+        stopping);
+  }
+
+  InstanceTakeoverHolds withStopping() {
+    return new InstanceTakeoverHolds(
+        connectionsWaitNanos,
+        sharesConnections,
+        unforwardedAddress,
+        groupIneligible,
+        preemptionBlocker,
+        move,
+        true);
+  }
+
+  /** Returns, as a phrase, why the instance is ineligible to preempt. */
+  String ineligibilityReason() {
+    return "this director cannot serve "
+        + (unforwardedAddress != null ? unforwardedAddress : "an address of the sync group");
+  }
+}

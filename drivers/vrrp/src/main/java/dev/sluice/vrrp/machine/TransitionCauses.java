@@ -1,0 +1,102 @@
+package dev.sluice.vrrp.machine;
+
+import dev.sluice.linux.Addresses;
+import dev.sluice.vrrp.PlannedVipMove;
+import dev.sluice.vrrp.VrrpEvent;
+
+/**
+ * Builds the texts that explain why an instance became MASTER or left MASTER, such as "master
+ * 10.0.0.1 fell silent for 3.6 s". The rules of the state machine attach these texts to state
+ * changes, and the log and {@code sluice why} show them.
+ */
+final class TransitionCauses {
+  private TransitionCauses() {}
+
+  /** Returns the cause for a backup whose Master_Down_Timer has expired. */
+  static String takeover(
+      InstanceState state, VrrpPhase.Backup backup, MasterTransitions transitions, long now) {
+    VrrpPhase.LastAdvert lastAdvert = backup.lastAdvert();
+    if (lastAdvert == null) {
+      return VrrpEvent.StateChanged.CAUSE_NO_MASTER;
+    }
+    String master = Addresses.text(lastAdvert.address());
+    VrrpPhase.BfdLoss loss = backup.bfdLoss();
+    if (loss != null) {
+      return "BFD lost contact with master %s: MASTER after %d ms"
+          .formatted(Addresses.text(loss.master()), (now - loss.sinceNanos()) / 1_000_000);
+    }
+    if (lastAdvert.priority() == 0) {
+      return "master " + master + " left";
+    }
+    long silence = now - lastAdvert.atNanos();
+    // Adverts with a lower priority do not restart the timer, so its expiry does not prove that the
+    // master was silent.
+    if (lastAdvert.decision() == VrrpPhase.PreemptDecision.PREEMPT
+        && silence < transitions.masterDownNanos(1, backup.masterIntervalNanos())) {
+      return "preempted "
+          + master
+          + formatPriorities(state.effectivePriority(), lastAdvert.priority());
+    }
+    return "master " + master + " fell silent for " + formatDuration(silence);
+  }
+
+  /**
+   * Returns the cause for a member that its sync group promotes. The member's own master may still
+   * be alive.
+   */
+  static String groupTakeover(
+      InstanceState state, VrrpPhase.Backup backup, MasterTransitions transitions, long now) {
+    VrrpPhase.LastAdvert lastAdvert = backup.lastAdvert();
+    boolean masterAlive =
+        lastAdvert != null
+            && lastAdvert.priority() != 0
+            && lastAdvert.decision() != VrrpPhase.PreemptDecision.PREEMPT
+            && backup.bfdLoss() == null
+            && now - lastAdvert.atNanos() < 2 * backup.masterIntervalNanos();
+    String group = "the sync group goes to MASTER";
+    return masterAlive ? group : takeover(state, backup, transitions, now) + "; " + group;
+  }
+
+  /** Returns the cause for a master that yields to a better router. */
+  static String preemptedBy(VrrpMachineEvent.AdvertReceived winner, int localPriority) {
+    return "preempted by "
+        + Addresses.text(winner.source())
+        + (winner.priority() == localPriority
+            ? " (same priority " + localPriority + ", higher address)"
+            : formatPriorities(winner.priority(), localPriority));
+  }
+
+  /**
+   * Prefixes the cause with the reason of the handover in progress, if there is one in the given
+   * direction.
+   */
+  static String withMoveReason(InstanceState state, boolean incoming, String cause) {
+    PlannedVipMove move = state.holds().move();
+    return move != null && move.incoming() == incoming ? move.reason() + ": " + cause : cause;
+  }
+
+  /**
+   * Marks a cause as the result of an operator's command. Adds the prefix "switchover", unless
+   * {@link #withMoveReason} will add the handover's own reason.
+   */
+  static String withSwitchoverPrefix(InstanceState state, boolean incoming, String cause) {
+    PlannedVipMove move = state.holds().move();
+    return move != null && move.incoming() == incoming
+        ? cause
+        : PlannedVipMove.SWITCHOVER + ": " + cause;
+  }
+
+  private static String formatPriorities(int winner, int loser) {
+    return " (priority " + winner + " over " + loser + ")";
+  }
+
+  /**
+   * Formats a duration without the slow {@code ConfigFormatter}, because the new master's first
+   * advert waits for this text.
+   */
+  private static String formatDuration(long nanos) {
+    long millis = nanos / 1_000_000;
+    long tenths = (millis + 50) / 100;
+    return millis < 1_000 ? millis + " ms" : tenths / 10 + "." + tenths % 10 + " s";
+  }
+}

@@ -1,0 +1,168 @@
+package dev.sluice.vrrp.machine;
+
+import dev.sluice.vrrp.PlannedVipMove;
+import java.net.InetAddress;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An input to the {@link VrrpMachine} of one instance. Events come from the network, timers,
+ * trackers, the director's holds, operator commands, and the other members of the instance's sync
+ * group.
+ */
+public sealed interface VrrpMachineEvent {
+
+  /** A deadline of the current phase may have passed. The state machine checks the time itself. */
+  record TimerExpired() implements VrrpMachineEvent {}
+
+  /**
+   * A valid advert for this virtual router has arrived.
+   *
+   * @param intervalNanos the advert interval in the packet, which is never 0
+   */
+  record AdvertReceived(int priority, long intervalNanos, InetAddress source)
+      implements VrrpMachineEvent {}
+
+  /** A reason for FAULT has appeared. */
+  record FaultRaised(FaultReason reason) implements VrrpMachineEvent {}
+
+  /** A reason for FAULT has disappeared. */
+  record FaultCleared(FaultReason reason) implements VrrpMachineEvent {}
+
+  /** A tracker's contribution to the priority has changed. The value 0 removes the contribution. */
+  record PriorityTermSet(EffectivePriority.Source source, String name, int value)
+      implements VrrpMachineEvent {}
+
+  /**
+   * A BFD session with this neighbor was up, and has timed out. An orderly shutdown of the session
+   * (AdminDown) does not cause this event.
+   *
+   * @param silenceNanos the time since the neighbor's last BFD packet
+   */
+  record NeighborLost(InetAddress neighbor, long silenceNanos) implements VrrpMachineEvent {}
+
+  /**
+   * A peer needs proof that this router is alive, so a MASTER sends an advert at once. Either the
+   * peer reports by BFD that it has lost contact, or it has just begun to accept copies of adverts.
+   */
+  record AdvertRequested() implements VrrpMachineEvent {}
+
+  /**
+   * The connections of other directors are still being received, or have arrived. Until they
+   * arrive, the instance does not preempt a live master. The takeover from a dead master is not
+   * delayed.
+   *
+   * @param timeoutNanos the maximum delay, counted from the master's first advert with a lower
+   *     priority; 0 if the connections have arrived
+   */
+  record ConnectionsAwaited(long timeoutNanos) implements VrrpMachineEvent {}
+
+  /** Connection sync has begun or ceased to cover the addresses of the instance. */
+  record ConnectionsShared(boolean shared) implements VrrpMachineEvent {}
+
+  /**
+   * This director has become unable to forward an address of the instance, or can forward all of
+   * them again.
+   *
+   * @param description the address and the reason, or null if all addresses can be forwarded
+   */
+  record AddressUnforwarded(@Nullable String description) implements VrrpMachineEvent {}
+
+  /**
+   * The director forbids the instance to preempt a live master, or allows it again.
+   *
+   * @param reason why preemption is blocked, or null if it no longer is
+   */
+  record PreemptionBlocked(@Nullable String reason) implements VrrpMachineEvent {}
+
+  /** The daemon is about to stop, so the instance must no longer take over. */
+  record DaemonStopping() implements VrrpMachineEvent {}
+
+  /**
+   * A member of the sync group has become ineligible through {@link AddressUnforwarded}, which
+   * makes all members ineligible, or no member is ineligible any longer.
+   */
+  record GroupIneligible(boolean ineligible) implements VrrpMachineEvent {}
+
+  /** The instance takes part in a handover, or no longer does if {@code move} is null. */
+  record MovePlanned(@Nullable PlannedVipMove move) implements VrrpMachineEvent {}
+
+  /**
+   * This director cannot forward, so a MASTER should resign without going on standby; see {@link
+   * Resignation}.
+   */
+  record StepDownRequested() implements VrrpMachineEvent {}
+
+  /** The source address of this router's adverts has been set or changed. */
+  record SourceAddressChanged(InetAddress address) implements VrrpMachineEvent {}
+
+  /** The sync group becomes MASTER, and this member with it. */
+  record Promoted() implements VrrpMachineEvent {}
+
+  /**
+   * The sync group makes this member leave MASTER, because another member has left MASTER or
+   * follows another master.
+   *
+   * @param sendPriorityZero whether to resign with priority 0, which is needed if no other router
+   *     has taken over this instance yet
+   */
+  record Demoted(String cause, boolean sendPriorityZero) implements VrrpMachineEvent {
+    /** Creates the event for a demotion without priority 0. */
+    public Demoted(String cause) {
+      this(cause, false);
+    }
+  }
+
+  /** Another member of the sync group, as MASTER, has received an advert with a lower priority. */
+  record GroupSawLowerPriority() implements VrrpMachineEvent {}
+
+  /** The master of another member of the sync group has resigned with priority 0. */
+  record GroupMasterResigned() implements VrrpMachineEvent {}
+
+  /**
+   * This router has not run for a significant part of the master's advert interval. Adverts may be
+   * lost, not merely queued: a socket buffer holds only a few dozen seconds of them, and a paused
+   * host receives nothing at all.
+   *
+   * @param lateNanos how long after its deadline the instance ran again
+   */
+  record Stalled(long lateNanos) implements VrrpMachineEvent {}
+
+  /**
+   * The state machine has been given new settings.
+   *
+   * @param before the previous settings
+   */
+  record SettingsReplaced(InstanceSettings before) implements VrrpMachineEvent {}
+
+  /**
+   * The Master_Down_Timer has expired, but adverts may have been lost while it ran, as when the
+   * socket buffer has overflowed. The event is sent at most once per silence, so that a packet
+   * flood cannot prevent a takeover.
+   */
+  record AdvertsLost() implements VrrpMachineEvent {}
+
+  /**
+   * The previous daemon was killed as MASTER less than a Master_Down_Interval ago, and its
+   * addresses are still in the kernel. The instance continues as MASTER instead of starting.
+   *
+   * @param priority the last priority of the previous daemon, which applies until all trackers that
+   *     affect the priority have reported; 0 to use the instance's own priority at once
+   */
+  record Resumed(int priority) implements VrrpMachineEvent {}
+
+  /**
+   * An operator wants another router to be master, and puts the instance on standby; see {@link
+   * Resignation}.
+   */
+  record StandbyRequested() implements VrrpMachineEvent {}
+
+  /**
+   * An operator ends the standby.
+   *
+   * @param takesOver whether a BACKUP becomes MASTER at once
+   */
+  record StandbyEnded(boolean takesOver) implements VrrpMachineEvent {}
+
+  /** The instance is being removed, or the daemon is stopping. */
+  record Stopped() implements VrrpMachineEvent {}
+}

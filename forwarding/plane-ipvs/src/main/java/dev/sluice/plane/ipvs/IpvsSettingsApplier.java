@@ -1,0 +1,198 @@
+package dev.sluice.plane.ipvs;
+
+import dev.sluice.config.model.service.LvsSetting;
+import dev.sluice.linux.Diagnosis;
+import dev.sluice.linux.SyscallException;
+import dev.sluice.linux.Sysctl;
+import dev.sluice.linux.TemporarySysctls;
+import dev.sluice.lvs.PersistentFixCommands;
+import dev.sluice.lvs.PlaneWarning;
+import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.Timeouts;
+import java.io.File;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Applies the configuration's {@code lvs_settings} to the kernel's IPVS: the sysctls below {@code
+ * net.ipv4.vs}, and the connection timeouts.
+ *
+ * <p>These settings affect the whole network namespace. So the host's original values are
+ * remembered, and each is restored once the configuration no longer sets it. A sysctl that the
+ * kernel refuses becomes a warning. {@link IpvsPlane} calls this class under its lock.
+ */
+final class IpvsSettingsApplier {
+  private static final String PREFIX = "net.ipv4.vs.";
+  private static final File FOLDER = new File("/proc/sys/net/ipv4/vs");
+
+  private static final Set<String> NO_SYSCTLS =
+      Set.of(
+          "timeout_tcp",
+          "timeout_tcpfin",
+          "timeout_udp",
+          "connections",
+          "sync_period",
+          "attach_last",
+          "ipvs_order",
+          "udp_is_inactive");
+
+  /** The sysctls that exist only after their scheduler's module has been loaded. */
+  private static final Set<String> SCHEDULER_SYSCTLS =
+      Set.of("lblc_expiration", "lblcr_expiration");
+
+  /** The kernel's default. */
+  private static final int SYNC_PERIOD = 50;
+
+  private static final String QUIESCENT = "expire_quiescent_template";
+
+  private final IpvsNetlinkClient kernel;
+  private final OwnedIpvsEntries managed;
+  private Map<String, Integer> configured = Map.of();
+  private List<PlaneWarning> warnings = List.of();
+
+  /**
+   * Whether persistent clients have to leave some server, which needs {@code
+   * expire_quiescent_template}. Meaningless before the first table.
+   */
+  private boolean expireTemplates;
+
+  private boolean hasTable;
+
+  IpvsSettingsApplier(IpvsNetlinkClient kernel, OwnedIpvsEntries managed) {
+    this.kernel = kernel;
+    this.managed = managed;
+  }
+
+  /** Applies the settings of a configuration. */
+  void configure(List<LvsSetting> settings) {
+    configured = new LinkedHashMap<>();
+    settings.forEach(s -> configured.put(s.name(), s.value()));
+    applySysctls();
+    applyTimeouts(
+        new Timeouts(
+            configured.getOrDefault("timeout_tcp", 0),
+            configured.getOrDefault("timeout_tcpfin", 0),
+            configured.getOrDefault("timeout_udp", 0)));
+  }
+
+  /**
+   * Adapts the sysctls to a new table. By default, IPVS sends persistent clients back to a server
+   * with weight 0, even if the server is drained or dead. The only switch against that applies to
+   * all services, so it is on only while some service needs it.
+   *
+   * @param newServices whether services have changed, so that the kernel may have loaded a
+   *     scheduler's module
+   */
+  void onTable(ServiceTable table, boolean newServices) {
+    boolean needsExpiry =
+        table.services().stream().anyMatch(IpvsSettingsApplier::losesPersistentClients);
+    if (needsExpiry != expireTemplates
+        || !hasTable
+        || (newServices && SCHEDULER_SYSCTLS.stream().anyMatch(configured::containsKey))) {
+      expireTemplates = needsExpiry;
+      hasTable = true;
+      applySysctls();
+    }
+  }
+
+  private static boolean losesPersistentClients(ServiceTable.Service s) {
+    return s.persistence().timeoutSeconds() > 0
+        && s.reals().stream().anyMatch(r -> r.exclusion() != ServiceTable.Exclusion.NONE);
+  }
+
+  private void applySysctls() {
+    Map<String, Integer> wanted = new LinkedHashMap<>();
+    // As in the eBPF data plane, reset the client of a dead server instead of letting it time out.
+    wanted.put("expire_nodest_conn", 1);
+    if (expireTemplates) {
+      wanted.put(QUIESCENT, 1);
+    }
+    wanted.putAll(configured);
+    wanted.keySet().removeAll(NO_SYSCTLS);
+    TemporarySysctls.revert(
+        names().stream()
+            .filter(name -> !wanted.containsKey(name) && (hasTable || !name.equals(QUIESCENT)))
+            .map(PREFIX::concat)
+            .toList());
+    List<PlaneWarning> found = new ArrayList<>();
+    wanted.forEach((name, value) -> {
+      try {
+        TemporarySysctls.set(PREFIX + name, text(name, value));
+        if (!SCHEDULER_SYSCTLS.contains(name) && Sysctl.read(PREFIX + name).isEmpty()) {
+          found.add(
+              refused(name, "this kernel has no " + PREFIX + name, "take it out of lvs_settings"));
+        }
+      } catch (SyscallException e) {
+        found.add(
+            refused(
+                name,
+                String.valueOf(e.getMessage()),
+                "where the daemon is started: "
+                    + PersistentFixCommands.module("ip_vs")
+                    + " && "
+                    + PersistentFixCommands.sysctl(
+                        PREFIX + name + "='" + text(name, value) + "'")));
+      }
+    });
+    warnings = found;
+  }
+
+  private static PlaneWarning refused(String name, String fact, String remedy) {
+    return new PlaneWarning(
+        PlaneWarning.Kind.SETTING_REFUSED, PREFIX + name, new Diagnosis(fact, remedy));
+  }
+
+  /** The kernel has threshold and period in one sysctl. */
+  private String text(String name, int value) {
+    return name.equals("sync_threshold")
+        ? value + " " + configured.getOrDefault("sync_period", SYNC_PERIOD)
+        : Integer.toString(value);
+  }
+
+  private static List<String> names() {
+    String[] names = FOLDER.list();
+    return names == null ? List.of() : Arrays.asList(names);
+  }
+
+  /** Sets the timeouts that are not 0, and restores the host's original values for the others. */
+  private void applyTimeouts(Timeouts wanted) {
+    Timeouts former = managed.formerTimeouts();
+    change(wanted.withDefaults(former));
+    managed.formerTimeouts(mask(wanted, managed.formerTimeouts()));
+    managed.write();
+  }
+
+  /** Sets the timeouts that are not 0. */
+  void change(Timeouts wanted) {
+    Timeouts present = kernel.timeouts();
+    if (!wanted.withDefaults(present).equals(present)) {
+      managed.formerTimeouts(managed.formerTimeouts().withDefaults(mask(wanted, present)));
+      // Store the original values first, in case the daemon is killed before the next line returns.
+      managed.write();
+      kernel.change(new KernelChange.SetTimeouts(wanted));
+    }
+  }
+
+  /** Returns {@code values}, with 0 in each field that is 0 in {@code given}. */
+  private static Timeouts mask(Timeouts given, Timeouts values) {
+    return new Timeouts(
+        given.tcp() == 0 ? 0 : values.tcp(),
+        given.tcpFin() == 0 ? 0 : values.tcpFin(),
+        given.udp() == 0 ? 0 : values.udp());
+  }
+
+  /** Restores all of the host's original sysctls and timeouts. */
+  void restore() {
+    TemporarySysctls.revert(names().stream().map(PREFIX::concat).toList());
+    applyTimeouts(Timeouts.PLANE_DEFAULTS);
+  }
+
+  /** Returns a warning for each setting that could not be applied. */
+  List<PlaneWarning> warnings() {
+    return warnings;
+  }
+}

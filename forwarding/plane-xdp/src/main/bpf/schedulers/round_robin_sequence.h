@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
+/*
+ * round_robin_sequence: the schedulers rr (round robin) and wrr (weighted round robin) in their usual form, for servers without
+ * connection thresholds.
+ *
+ * The order of such servers is known in advance, so the daemon precomputes it and stores it as the service's ring. For
+ * example, the weights A=3 and B=1 give the picks A, A, A, B. For each new connection, sched_sequence() only advances a
+ * cursor and reads one pick. round_robin.h handles the services whose order cannot be precomputed.
+ */
+#ifndef SLUICE_ROUND_ROBIN_SEQUENCE_H
+#define SLUICE_ROUND_ROBIN_SEQUENCE_H
+
+#include "common.h"
+
+/*
+ * Returns the real server index of pick number `cursor`. The ring's first `preamble` picks are used once, and the
+ * following `period` picks repeat forever.
+ */
+static __always_inline int sched_sequence_at(struct sched_ring *ring, __u64 cursor)
+{
+	if (cursor >= ring->preamble)
+		cursor = ring->preamble + (cursor - ring->preamble) % ring->period;
+	return sched_pool_at(ring->base + (__u32)cursor);
+}
+
+/*
+ * The entry point. Returns the index of the next real server. It uses the shared cursor, or a private one while several
+ * CPUs contend for that (include/percpu.h).
+ */
+static __always_inline int sched_sequence(struct sched_ring *ring, struct sched_request *sched)
+{
+	struct percpu_slot *pcpu = sched_percpu_cursor(sched);
+
+	if (!percpu_is_busy(pcpu))
+		return sched_sequence_at(ring, __sync_fetch_and_add(&ring->cursor, 1));
+	/* Each CPU starts at another offset. Otherwise all CPUs would choose the same server at the same time. */
+	return sched_sequence_at(ring, ring->preamble + bpf_get_smp_processor_id() * 0x9e3779b1U +
+					       pcpu->cursor++);
+}
+
+#endif

@@ -1,0 +1,597 @@
+package dev.sluice.plane.xdp.maps;
+
+import static java.lang.foreign.ValueLayout.JAVA_BYTE;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+import static java.lang.foreign.ValueLayout.JAVA_SHORT;
+
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.linux.bpf.BpfFs;
+import dev.sluice.linux.bpf.BpfMap;
+import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.connection.ConnectionState;
+import dev.sluice.lvs.connection.SyncedConnection.LocalPort;
+import dev.sluice.plane.xdp.layout.AddressBytes;
+import dev.sluice.plane.xdp.layout.EndpointHashTable;
+import dev.sluice.plane.xdp.layout.Layout;
+import dev.sluice.plane.xdp.layout.MapShape;
+import dev.sluice.plane.xdp.layout.SharedMemory;
+import dev.sluice.plane.xdp.layout.TableDescription;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NoSuchElementException;
+import java.util.Optional;
+import java.util.OptionalInt;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the pinned tables of a plane that is being replaced, because it has another version's
+ * layout or is too small. Its connections and counters can then be copied to the new plane.
+ *
+ * <p>The class does not rely on this version's offsets. It takes them from the {@link
+ * TableDescription} that the old plane has stored. The old plane may keep forwarding while it is
+ * read, so {@link #walk} can be repeated to get only the entries that have changed.
+ *
+ * <p>The migration code in the package {@code transfer} opens the object, and uses it from several
+ * threads, but from only one at a time.
+ */
+public final class ReplacedPlaneReader implements AutoCloseable {
+  private static final List<String> TABLES =
+      List.of("services", "reals", "conns", "clients6", "embryos", "embryos6", "config");
+
+  private final TableDescription description;
+  private final Map<String, MemorySegment> tables;
+  private final List<BpfMap> maps;
+  private final @Nullable ConnectionState[] states;
+  private final int connBytes;
+  private final int keyOffset;
+  private final int metaOffset;
+  private final int lastSeenOffset;
+  private final int portShift;
+  private final int serviceShift;
+  private final long serviceMask;
+  private final long lockBit;
+  private final int realMask;
+  private final int stateShift;
+  private final int stateMask;
+  private final int clientBytes;
+  private final AddressBytes.Secrets secrets;
+
+  /**
+   * The SIP calls, by the keys of their templates. Null if this version cannot read the old plane's
+   * map.
+   */
+  private final @Nullable BpfMap calls;
+
+  /** The old plane's packet counters by verdict, or null if they cannot be read. */
+  private final @Nullable BpfMap counters;
+
+  /** The maps that {@link AuxiliaryMapMigration} reads, by name. */
+  private final Map<String, BpfMap> lookups;
+
+  private final Arena arena = Arena.ofShared();
+
+  /**
+   * For the main table (false) and the half-open table (true), a hash of each entry as it was last
+   * visited.
+   */
+  private final Map<Boolean, MemorySegment> visitedHashes = new HashMap<>();
+
+  /**
+   * Creates the reader.
+   *
+   * @param tables the mapped memory of the tables, by name
+   * @param maps the open maps, which are closed together with this object
+   * @throws NoSuchElementException if the description lacks a required value
+   */
+  private ReplacedPlaneReader(
+      TableDescription description,
+      Map<String, MemorySegment> tables,
+      List<BpfMap> maps,
+      UnmappedMaps otherMaps) {
+    this.calls = otherMaps.calls;
+    this.counters = otherMaps.counters;
+    this.lookups = otherMaps.lookups;
+    this.description = description;
+    this.tables = Map.copyOf(tables);
+    this.maps = List.copyOf(maps);
+    connBytes = description.getInt("conn.bytes");
+    keyOffset = description.getInt("conn.key");
+    metaOffset = description.getInt("conn.meta");
+    lastSeenOffset = description.getInt("conn.seen");
+    portShift = description.getInt("conn.key.port.shift");
+    serviceShift = description.getInt("conn.key.service.shift");
+    serviceMask = description.getLong("conn.key.service.mask");
+    lockBit = 1L << description.getInt("conn.key.lock.shift");
+    realMask = description.getInt("conn.meta.real.mask");
+    stateShift = description.getInt("conn.meta.state.shift");
+    stateMask = description.getInt("conn.meta.state.mask");
+    clientBytes = description.getInt("client.bytes");
+    secrets = AddressBytes.Secrets.of(table("config"), description.getLong("client.hash.factors"));
+    states = new ConnectionState[stateMask + 1];
+    description.states().forEach((number, state) -> states[number & stateMask] = state);
+  }
+
+  /** The tables of full NAT, which every version with that feature has. */
+  private static final List<String> FULL_NAT_TABLES =
+      List.of("sources", "given_ports", "given_embryos", "local_ports", "local_addresses");
+
+  /** The maps that cannot be mapped into memory, and are read by system calls. */
+  private record UnmappedMaps(
+      @Nullable BpfMap calls, @Nullable BpfMap counters, Map<String, BpfMap> lookups) {}
+
+  /**
+   * Opens the plane that is pinned in a directory. Returns empty if it has no table description, or
+   * if this version cannot read it.
+   */
+  public static Optional<ReplacedPlaneReader> open(BpfFs fs, Path directory) {
+    List<BpfMap> maps = new ArrayList<>();
+    try {
+      Map<String, MemorySegment> tables = new HashMap<>();
+      for (String name : TABLES) {
+        tables.put(name, mmapPinned(fs, directory, name, maps));
+      }
+      TableDescription description =
+          TableDescription.read(mmapPinned(fs, directory, Layout.PORTRAIT_MAP, maps))
+              .withDefaultsFor(
+                  mmapPinned(fs, directory, "config", maps).get(JAVA_INT, Layout.Config.LAYOUT));
+      if (description.has("traffic.bytes")) {
+        tables.put("traffic", mmapPinned(fs, directory, "traffic", maps));
+      }
+      if (description.has("drops.bytes")) {
+        tables.put("drops", mmapPinned(fs, directory, "drops", maps));
+      }
+      if (description.has("owns.form") && description.getLong("owns.form") == 1) {
+        tables.put("owns", mmapPinned(fs, directory, "owns", maps));
+      }
+      if (description.has("local.port.bytes")) {
+        for (String name : FULL_NAT_TABLES) {
+          tables.put(name, mmapPinned(fs, directory, name, maps));
+        }
+      }
+      if (description.has("proxied.port.bytes")) {
+        tables.put("proxied_ports", mmapPinned(fs, directory, "proxied_ports", maps));
+      }
+      UnmappedMaps otherMaps =
+          new UnmappedMaps(
+              description.has("call.seed")
+                  ? openUnmapped(fs, directory, "calls", Layout.SipCallId.SIZE, maps)
+                  : null,
+              openUnmapped(fs, directory, "counters", Long.BYTES, maps),
+              lookups(fs, directory, maps));
+      ReplacedPlaneReader found = new ReplacedPlaneReader(description, tables, maps, otherMaps);
+      // Read the servers once, to find out now whether the description is usable.
+      var _ = found.servers();
+      return Optional.of(found);
+    } catch (NoSuchElementException
+        | IllegalArgumentException
+        | ArithmeticException
+        | IndexOutOfBoundsException e) {
+      maps.forEach(BpfMap::close);
+      return Optional.empty();
+    }
+  }
+
+  /** Returns whether {@link #open} would succeed. */
+  public static boolean isReadable(BpfFs fs, Path directory) {
+    Optional<ReplacedPlaneReader> oldPlane = open(fs, directory);
+    oldPlane.ifPresent(ReplacedPlaneReader::close);
+    return oldPlane.isPresent();
+  }
+
+  private static MemorySegment mmapPinned(
+      BpfFs fs, Path directory, String name, List<BpfMap> maps) {
+    OptionalInt fd = fs.get(PlaneMaps.pin(directory, name));
+    BpfMap map = BpfMap.adopt(fd.orElseThrow());
+    maps.add(map);
+    if ((map.info().flags() & BpfMap.MMAPABLE) == 0) {
+      throw new NoSuchElementException(name);
+    }
+    return map.mmap();
+  }
+
+  private static Map<String, BpfMap> lookups(BpfFs fs, Path directory, List<BpfMap> maps) {
+    Map<String, BpfMap> lookups = new HashMap<>();
+    for (MapShape shape : Layout.MAPS) {
+      if (shape.name().equals("askers") || shape.name().equals("fragments")) {
+        BpfMap map = openUnmapped(fs, directory, shape.name(), shape.valueSize(), maps);
+        if (map != null && map.info().keySize() == shape.keySize()) {
+          lookups.put(shape.name(), map);
+        }
+      }
+    }
+    return lookups;
+  }
+
+  /**
+   * Opens a pinned map that is read by system calls. Returns null if it is missing or has another
+   * value size.
+   */
+  private static @Nullable BpfMap openUnmapped(
+      BpfFs fs, Path directory, String name, int valueBytes, List<BpfMap> maps) {
+    OptionalInt fd = fs.get(PlaneMaps.pin(directory, name));
+    if (fd.isEmpty()) {
+      return null;
+    }
+    BpfMap map = BpfMap.adopt(fd.getAsInt());
+    maps.add(map);
+    return map.info().valueSize() == valueBytes ? map : null;
+  }
+
+  private MemorySegment table(String name) {
+    MemorySegment table = tables.get(name);
+    if (table == null) {
+      throw new NoSuchElementException(name);
+    }
+    return table;
+  }
+
+  /**
+   * Copies the secrets with which clients and SIP Call-IDs are hashed to the new plane. Without
+   * them, the new plane could not recognize the calls of the copied templates.
+   */
+  static void copySecrets(BpfFs fs, Path directory, PlaneMaps newPlane) {
+    ReplacedPlaneReader oldPlane = open(fs, directory).orElse(null);
+    if (oldPlane != null) {
+      oldPlane.copySecrets(newPlane);
+      oldPlane.close();
+    }
+  }
+
+  private void copySecrets(PlaneMaps newPlane) {
+    if (calls != null) {
+      MemorySegment config = table("config");
+      newPlane.config.set(
+          JAVA_LONG, Layout.Config.SEED, config.get(JAVA_LONG, described("call.seed")));
+      long secretsOffset = described("client.hash.factors");
+      MemorySegment.copy(
+          config,
+          secretsOffset,
+          newPlane.config,
+          Layout.Config.HASH_FACTOR,
+          Layout.Config.SETS_IN_USE - Layout.Config.HASH_FACTOR);
+    }
+  }
+
+  private long described(String name) {
+    return description.getLong(name);
+  }
+
+  /** Adds the drop counts that are still pending on the old plane's CPUs to its shared counters. */
+  public void collectDrops() {
+    MemorySegment owns = tables.get("owns");
+    if (owns != null) {
+      PendingCountCollector.collectDrops(owns, table("drops"), description.getLong("drops.bytes"));
+    }
+  }
+
+  /**
+   * Returns the object that copies the old plane's counters, or empty if its description does not
+   * cover them.
+   */
+  public Optional<TrafficCounterMigration> totals(PlaneMaps newPlane) {
+    MemorySegment traffic = tables.get("traffic");
+    int reals = (int) (table("reals").byteSize() / description.getLong("real.bytes"));
+    return traffic == null
+        ? Optional.empty()
+        : Optional.of(
+            new TrafficCounterMigration(
+                description,
+                traffic,
+                table("services"),
+                tables.get("drops"),
+                reals,
+                counters,
+                newPlane));
+  }
+
+  /**
+   * Returns the object that copies the old plane's auxiliary maps, whose entries are not
+   * connections.
+   */
+  public AuxiliaryMapMigration lookups(PlaneMaps newPlane) {
+    return new AuxiliaryMapMigration(description, lookups, newPlane);
+  }
+
+  /**
+   * Makes the old plane drop the packets of unknown connections instead of refusing them. While
+   * some devices still have the old programs and others have the new ones, a reply may belong to a
+   * connection that only the new plane knows.
+   */
+  public void dropUnknownPackets() {
+    if (description.has("knobs")) {
+      SharedMemory.updateBits(
+          table("config"), described("knobs"), 0, description.getInt("knobs.inherits"));
+    }
+  }
+
+  /**
+   * Reads the SIP call of the template with this key into a {@code struct sip_call_id}.
+   *
+   * @return false if the call is no longer known
+   */
+  public boolean lookupSipCall(MemorySegment key, MemorySegment sipCall) {
+    return calls != null && calls.lookup(key, sipCall);
+  }
+
+  /** A real server together with its service. */
+  public record Server(VirtualServer.Key service, RealKey key) {}
+
+  /**
+   * Returns how the replies of this server pass the director: by NAT or by full NAT. Returns {@code
+   * DR} for every server whose replies bypass the director.
+   */
+  public ForwardingMethod method(int real) {
+    MemorySegment reals = table("reals");
+    long offset = real * description.getLong("real.bytes");
+    if (!description.has("real.method")
+        || reals.get(JAVA_BYTE, offset + described("real.method"))
+            != described("real.method.nat")) {
+      return ForwardingMethod.DR;
+    }
+    return description.has("real.flag.full.nat")
+            && (reals.get(JAVA_BYTE, offset + described("real.flags"))
+                    & described("real.flag.full.nat"))
+                != 0
+        ? ForwardingMethod.FULLNAT
+        : ForwardingMethod.NAT;
+  }
+
+  /**
+   * Returns the cursor from which full NAT allocates the server's next local port, or 0 if it is
+   * not known.
+   */
+  public int portCursor(int real) {
+    MemorySegment sources = tables.get("sources");
+    long offset = sources == null ? 0 : real * described("source.bytes");
+    return sources == null || offset >= sources.byteSize()
+        ? 0
+        : sources.get(JAVA_INT, offset + described("source.turn"));
+  }
+
+  /**
+   * Builds an index of the current local ports of the connections, or returns null if the old
+   * plane's version has no full NAT.
+   */
+  private @Nullable LocalPortIndex buildPortIndex(Arena indexArena) {
+    return description.has("local.port.bytes")
+        ? new LocalPortIndex(
+            new LocalPortTable(
+                description,
+                table("given_ports"),
+                table("given_embryos"),
+                table("local_ports"),
+                tables.get("proxied_ports"),
+                table("local_addresses")),
+            indexArena)
+        : null;
+  }
+
+  /**
+   * Returns the old plane's real servers by index, including removed ones that still have
+   * connections.
+   */
+  public Map<Integer, Server> servers() {
+    Map<Integer, VirtualServer.Key> services = services();
+    MemorySegment reals = table("reals");
+    Map<Integer, Server> servers = new HashMap<>();
+    for (int n : usedIndexes("reals", "real")) {
+      long offset = n * description.getLong("real.bytes");
+      int port = reals.get(JAVA_SHORT, offset + description.getLong("real.port")) & 0xffff;
+      int family = reals.get(JAVA_BYTE, offset + description.getLong("real.family"));
+      RealKey key =
+          new RealKey(
+              AddressBytes.read(reals, offset + description.getLong("real.address"), family),
+              EndpointHashTable.swapPortBytes(port));
+      VirtualServer.Key service =
+          services.get(reals.get(JAVA_INT, offset + description.getLong("real.service")));
+      if (service != null) {
+        servers.put(n, new Server(service, key));
+      }
+    }
+    return servers;
+  }
+
+  /**
+   * Returns the old plane's services by index, including removed ones that still have connections.
+   */
+  public Map<Integer, VirtualServer.Key> services() {
+    Map<Integer, VirtualServer.Key> services = new HashMap<>();
+    for (int n : usedIndexes("services", "service")) {
+      services.put(n, service(n));
+    }
+    return services;
+  }
+
+  /** Returns the indexes of the records of a table that are in use. Index 0 never is. */
+  private List<Integer> usedIndexes(String name, String kind) {
+    MemorySegment table = table(name);
+    long bytes = description.getLong(kind + ".bytes");
+    long flags = description.getLong(kind + ".flags");
+    long flag = description.getLong(kind + ".flag.used");
+    List<Integer> indexes = new ArrayList<>();
+    for (int n = 1; n < table.byteSize() / bytes; n++) {
+      // The flag is in the field's first byte, whatever the size of the field.
+      if ((table.get(JAVA_BYTE, n * bytes + flags) & flag) != 0) {
+        indexes.add(n);
+      }
+    }
+    return indexes;
+  }
+
+  private VirtualServer.Key service(int number) {
+    MemorySegment services = table("services");
+    long offset = number * description.getLong("service.bytes");
+    int family = services.get(JAVA_BYTE, offset + description.getLong("service.family"));
+    int mark = services.get(JAVA_INT, offset + description.getLong("service.mark"));
+    if (mark != 0) {
+      return VirtualServer.Key.ofMark(
+          Integer.toUnsignedLong(mark), family == Layout.FAMILY_IPV6 ? 6 : 4);
+    }
+    int port = services.get(JAVA_SHORT, offset + description.getLong("service.port")) & 0xffff;
+    return new VirtualServer.Key(
+        AddressBytes.read(services, offset + description.getLong("service.address"), family),
+        EndpointHashTable.swapPortBytes(port),
+        Protocol.of(
+            services.get(JAVA_BYTE, offset + description.getLong("service.protocol")) & 0xff));
+  }
+
+  /**
+   * An entry of one of the old plane's connection tables.
+   *
+   * @param clientFirstHalf the first eight bytes of the client's address; for IPv4, four bytes and
+   *     zeros
+   * @param clientSecondHalf the remaining eight bytes of the address
+   * @param port the client's port in network byte order
+   * @param real the server's index in the old plane
+   * @param lastSeen the time of the last packet, in jiffies
+   * @param halfOpen whether the entry is from the table of half-open connections
+   * @param sipTemplateKey the entry's key if it is the template of a SIP call, and otherwise 0
+   * @param local the local address and port from which the server sees a full NAT connection, or
+   *     null if the server sees the client's address
+   */
+  public record Connection(
+      long clientFirstHalf,
+      long clientSecondHalf,
+      short port,
+      int real,
+      ConnectionState state,
+      int lastSeen,
+      boolean halfOpen,
+      long sipTemplateKey,
+      @Nullable LocalPort local) {}
+
+  /** Receives the entries of a walk. */
+  public interface Visitor {
+    /** Handles one entry. Returns false if the next walk should offer the entry again. */
+    boolean visit(Connection connection);
+  }
+
+  /** Counts the entries of the old plane's main table. */
+  public long entries() {
+    MemorySegment table = table("conns");
+    long entries = 0;
+    for (long offset = keyOffset; offset < table.byteSize(); offset += connBytes) {
+      entries += table.get(JAVA_LONG, offset) != 0 ? 1 : 0;
+    }
+    return entries;
+  }
+
+  /**
+   * Visits every connection that has had a packet since the given time, and every entry that has
+   * changed since the last walk. The time alone is not enough, because an entry that a peer has
+   * sent, or that was moved within the table, has an old time.
+   *
+   * @param since a time in jiffies, or null to visit all entries
+   */
+  public void walk(@Nullable Integer since, Visitor visitor) {
+    try (Arena indexArena = Arena.ofConfined()) {
+      ServiceTraits traits = new ServiceTraits(indexArena);
+      walk(table("conns"), table("clients6"), false, traits, since, visitor);
+      walk(table("embryos"), table("embryos6"), true, traits, since, visitor);
+    }
+  }
+
+  /**
+   * What one walk needs in order to decode entries: for each service index, whether the service
+   * uses IPv6 and SIP persistence, and the index of the local ports.
+   */
+  private final class ServiceTraits {
+    private final boolean[] ipv6;
+    private final boolean[] sip;
+    private final @Nullable LocalPortIndex ports;
+
+    ServiceTraits(Arena index) {
+      ports = buildPortIndex(index);
+      MemorySegment services = table("services");
+      long bytes = description.getLong("service.bytes");
+      int count = (int) Math.min(serviceMask + 1, services.byteSize() / bytes);
+      ipv6 = new boolean[count];
+      sip = new boolean[count];
+      for (int n = 0; n < count; n++) {
+        int family = services.get(JAVA_BYTE, n * bytes + description.getLong("service.family"));
+        int flags = services.get(JAVA_INT, n * bytes + description.getLong("service.flags"));
+        ipv6[n] = family == Layout.FAMILY_IPV6;
+        sip[n] = (flags & description.getLong("service.flag.calls")) != 0;
+      }
+    }
+  }
+
+  private void walk(
+      MemorySegment table,
+      MemorySegment clients,
+      boolean halfOpen,
+      ServiceTraits traits,
+      @Nullable Integer since,
+      Visitor visitor) {
+    long entries = table.byteSize() / connBytes;
+    int sinceJiffies = since == null ? 0 : since;
+    MemorySegment hashes =
+        visitedHashes.computeIfAbsent(halfOpen, _ -> arena.allocate(JAVA_INT, entries));
+    for (long n = 0; n < entries; n++) {
+      long offset = n * connBytes;
+      long key = SharedMemory.getLong(table, offset + keyOffset);
+      if (key == 0 || (key & lockBit) != 0) {
+        continue;
+      }
+      int lastSeen = SharedMemory.getInt(table, offset + lastSeenOffset);
+      int service = (int) (key >>> serviceShift & serviceMask);
+      if (service >= traits.ipv6.length) {
+        continue;
+      }
+      int meta = SharedMemory.getInt(table, offset + metaOffset);
+      ConnectionState state = states[meta >>> stateShift & stateMask];
+      int hash =
+          Long.hashCode(
+                  (key * Layout.SECOND_HASH + ((long) meta << 32) + lastSeen) * Layout.SECOND_HASH)
+              | 1;
+      boolean unchanged = since != null && hashes.getAtIndex(JAVA_INT, n) == hash;
+      if (state == null || (unchanged && (state.isTemplate() || lastSeen - sinceJiffies < 0))) {
+        continue;
+      }
+      // The key of a SIP template has a hash that depends on the secrets. Those are copied only if
+      // the map of calls is readable, so otherwise the template is skipped.
+      long sipCall = state.isTemplate() && traits.sip[service] ? key : 0;
+      if (sipCall != 0 && calls == null) {
+        continue;
+      }
+      long client = key & 0xffff_ffffL;
+      long clientSecondHalf = 0;
+      if (traits.ipv6[service]) {
+        client = clients.get(JAVA_LONG, n * clientBytes);
+        clientSecondHalf = clients.get(JAVA_LONG, n * clientBytes + Long.BYTES);
+        if (halfOpen && AddressBytes.clientHash(client, clientSecondHalf, secrets) != (int) key) {
+          continue; // the address is not stored during a SYN flood
+        }
+      }
+      SharedMemory.loadLoadFence();
+      if (SharedMemory.getLong(table, offset + keyOffset) == key) {
+        short port = (short) (key >>> portShift);
+        int real = meta & realMask;
+        LocalPort local =
+            traits.ports == null ? null : traits.ports.find(key, halfOpen, n, family(real));
+        var found =
+            new Connection(
+                client, clientSecondHalf, port, real, state, lastSeen, halfOpen, sipCall, local);
+        hashes.setAtIndex(JAVA_INT, n, visitor.visit(found) ? hash : 0);
+      }
+    }
+  }
+
+  private int family(int real) {
+    return table("reals").get(JAVA_BYTE, real * described("real.bytes") + described("real.family"));
+  }
+
+  @Override
+  public void close() {
+    arena.close();
+    maps.forEach(BpfMap::close);
+  }
+}

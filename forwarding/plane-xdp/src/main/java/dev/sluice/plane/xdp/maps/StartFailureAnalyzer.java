@@ -1,0 +1,105 @@
+package dev.sluice.plane.xdp.maps;
+
+import dev.sluice.linux.Diagnosis;
+import dev.sluice.linux.Errno;
+import dev.sluice.linux.SyscallException;
+import dev.sluice.linux.bpf.BpfException;
+import dev.sluice.lvs.PersistentFixCommands;
+import dev.sluice.lvs.PlaneException;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Explains why the kernel did not accept the BPF maps or programs of the data plane, and how the
+ * operator can fix that. The usual causes are limits of the process or the host: open files,
+ * capabilities and memory. The messages for the operator call the maps "tables".
+ *
+ * <p>{@code XdpPlane} calls {@link #explain} when opening fails. {@link #isProgramRejection}
+ * distinguishes a kernel that rejects the programs for good from a temporary shortage, which
+ * matters when the daemon chooses between eBPF and IPVS.
+ */
+public final class StartFailureAnalyzer {
+  private static final System.Logger LOG = System.getLogger(StartFailureAnalyzer.class.getName());
+  private static final int ENFILE = 23;
+  private static final int EMFILE = 24;
+
+  /**
+   * The errors that come from shortages and signals, after which another attempt may succeed. EPERM
+   * is not among them: a kernel before 5.11 returns it even to root if the tables exceed the limit
+   * of locked memory.
+   */
+  private static final Set<Integer> TRANSIENT_ERRNOS =
+      Set.of(ENFILE, EMFILE, Errno.ENOMEM, Errno.EAGAIN, Errno.EINTR);
+
+  private StartFailureAnalyzer() {}
+
+  /**
+   * Logs a failure, and returns an exception whose message explains the cause and the fix.
+   *
+   * @param tableBytes the memory that the plane's tables take
+   */
+  public static PlaneException explain(Throwable failure, long tableBytes) {
+    SyscallException syscallError = findSyscallError(failure);
+    String message = String.valueOf(failure.getMessage());
+    // The verifier's output has many lines and is useful only to developers, so the full text goes
+    // only to the log.
+    boolean verbose = message.lines().count() > 1;
+    LOG.log(
+        verbose ? System.Logger.Level.WARNING : System.Logger.Level.DEBUG,
+        "the plane cannot start: {0}",
+        message);
+    Diagnosis diagnosis =
+        switch (syscallError == null ? 0 : syscallError.errno()) {
+          case EMFILE ->
+              new Diagnosis(
+                  "the daemon may not open as many files as its tables need",
+                  "restart it with"
+                      + " LimitNOFILE=524288 in its service, or with 'ulimit -n 524288' in its start script");
+          case ENFILE ->
+              new Diagnosis(
+                  "this machine has reached its limit of open files",
+                  PersistentFixCommands.sysctl("fs.file-max=1000000") + " && sluice reload");
+          case Errno.EPERM ->
+              new Diagnosis(
+                  "the daemon may not load its tables and programs",
+                  "run it as root, or with"
+                      + " CAP_BPF, CAP_NET_ADMIN, CAP_PERFMON and CAP_SYS_ADMIN");
+          case Errno.ENOMEM ->
+              new Diagnosis(
+                  "its tables take "
+                      + (tableBytes >> 20)
+                      + " MB, and not enough memory is available",
+                  "free some memory, or raise the service's MemoryMax, then: sluice reload");
+          default ->
+              new Diagnosis(
+                  failure instanceof SyscallException s
+                      ? "the kernel refuses its tables and programs (" + Errno.text(s.errno()) + ")"
+                      : message.lines().findFirst().orElse(message),
+                  isProgramRejection(failure)
+                      ? "use another kernel (Linux 6.1 or later), or set 'lvs_plane ipvs' and reload"
+                      : "");
+        };
+    return new PlaneException(diagnosis.prefixed("nothing is forwarded: "), failure);
+  }
+
+  /**
+   * Returns whether the kernel rejects the programs as they are, so that no later attempt can
+   * succeed.
+   */
+  public static boolean isProgramRejection(@Nullable Throwable failure) {
+    // Only a failed load comes with libbpf's log.
+    return failure instanceof BpfException load
+        && !load.log().isEmpty()
+        && load.getCause() instanceof SyscallException call
+        && !TRANSIENT_ERRNOS.contains(call.errno());
+  }
+
+  private static @Nullable SyscallException findSyscallError(Throwable failure) {
+    for (Throwable t = failure; t != null; t = t.getCause()) {
+      if (t instanceof SyscallException found) {
+        return found;
+      }
+    }
+    return null;
+  }
+}

@@ -1,0 +1,285 @@
+package dev.sluice.plane.xdp.transfer;
+
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.lvs.ServiceTable.Persistence;
+import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.connection.ConnectionState;
+import dev.sluice.lvs.connection.ConnectionStore;
+import dev.sluice.lvs.connection.ConnectionStore.InsertResult;
+import dev.sluice.lvs.connection.SyncedConnection;
+import dev.sluice.lvs.connection.SyncedConnection.Destination;
+import dev.sluice.lvs.connection.SyncedConnection.LocalPort;
+import dev.sluice.lvs.connection.SyncedConnection.Server;
+import dev.sluice.plane.xdp.layout.AddressBytes;
+import dev.sluice.plane.xdp.layout.Layout;
+import dev.sluice.plane.xdp.layout.SharedMemory;
+import dev.sluice.plane.xdp.layout.SipCallTable;
+import dev.sluice.plane.xdp.maps.PlaneMaps;
+import dev.sluice.plane.xdp.service.PlaneService;
+import dev.sluice.plane.xdp.service.ServiceMapWriter;
+import dev.sluice.plane.xdp.transfer.ConnectionWriter.Kind;
+import java.lang.foreign.Arena;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.IntSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Inserts the connections that other directors have sent into this plane's connection tables.
+ *
+ * <p>A peer names services and servers by address. The importer translates them into this plane's
+ * indexes, converts idle times into local timestamps, stores additional data such as SIP Call-IDs,
+ * and passes the entries to a {@link ConnectionWriter}. A server that is not configured here is
+ * added in the removed state. Connections of an unknown service are rejected.
+ *
+ * <p>An instance belongs to one thread. Only the core thread may let the importer resolve servers
+ * itself, because that reads and changes {@link ServiceMapWriter}. Any other thread passes in its
+ * own resolver, as {@link SyncRecordImporter} does.
+ */
+final class ConnectionImporter {
+  /**
+   * The limit for remembered missing services. No plane can have more services, so a peer that
+   * sends more is faulty.
+   */
+  private static final int MAX_MISSING_SERVICES = 1 << 16;
+
+  private final PlaneMaps maps;
+  private final ServiceMapWriter tables;
+  private final IntSupplier clock;
+  private final int jiffiesPerSecond;
+  private final XdpConnectionStore.CopyListener listener;
+  private final AddressBytes.Secrets secrets;
+  private final PeerHandshakeFilter peerHandshakes;
+  private final SipCallTable calls;
+  private final ClientVipMap destinations;
+  private final PortClashTracker clashes = new PortClashTracker();
+
+  /** The services whose connections were rejected because this plane does not have them. */
+  private final Set<VirtualServer.Key> missingServices = new HashSet<>();
+
+  /**
+   * Creates an importer for a plane.
+   *
+   * @param clock returns the current time in jiffies
+   */
+  ConnectionImporter(
+      PlaneMaps maps,
+      ServiceMapWriter tables,
+      IntSupplier clock,
+      int jiffiesPerSecond,
+      XdpConnectionStore.CopyListener listener,
+      PeerHandshakeFilter peerHandshakes) {
+    this.peerHandshakes = peerHandshakes;
+    this.maps = maps;
+    this.tables = tables;
+    this.clock = clock;
+    this.jiffiesPerSecond = jiffiesPerSecond;
+    this.listener = listener;
+    secrets = AddressBytes.Secrets.of(maps.config);
+    calls = new SipCallTable(maps.map(Layout.CALLS_MAP));
+    destinations = new ClientVipMap(maps.map(Layout.ASKERS_MAP));
+  }
+
+  /**
+   * Returns whether a service whose connections were rejected has been added since the last call.
+   */
+  boolean hasGainedService() {
+    return missingServices.removeIf(key -> {
+      PlaneService service = tables.service(key);
+      return service != null && !service.removed;
+    });
+  }
+
+  /** Implements {@link ConnectionStore#insert}. Call it only on the core thread. */
+  InsertResult insert(List<SyncedConnection> connections) {
+    int now = clock.getAsInt();
+    // A sync link uses the same Server object for all connections of a server, so cache by
+    // identity.
+    IdentityHashMap<Server, ServerIndexes> indexesByServer = new IdentityHashMap<>();
+    Function<Server, ServerIndexes> resolver = server -> resolve(server, now);
+    return insert(connections, server -> indexesByServer.computeIfAbsent(server, resolver), now);
+  }
+
+  /**
+   * Inserts connections, and resolves their servers with the caller's function. This variant can
+   * run on any thread.
+   */
+  InsertResult insert(
+      List<SyncedConnection> connections,
+      Function<Server, ServerIndexes> indexesByServer,
+      int now) {
+    int unknown = 0;
+    int noServerSlot = 0;
+    long[] keys = new long[2 * connections.size()];
+    int keyCount = 0;
+    boolean halfOpen = false;
+    try (Arena arena = Arena.ofConfined()) {
+      ConnectionWriter writer = new ConnectionWriter(maps, tables, arena);
+      // Handshakes get their own writer, so that they do not count as lost when a flood leaves no
+      // space for them. Clients repeat their SYNs anyway.
+      ConnectionWriter handshakeWriter = new ConnectionWriter(maps, tables, arena);
+      for (SyncedConnection c : connections) {
+        ServerIndexes indexes = indexesByServer.apply(c.server());
+        if (indexes.real == ServerIndexes.UNKNOWN_SERVICE.real) {
+          unknown++;
+        } else if (indexes.real == ServerIndexes.NO_CAPACITY.real) {
+          noServerSlot++;
+        } else if (!isHalfOpen(c)) {
+          keys[keyCount++] =
+              insert(c, indexes, writer, c.undated() ? Kind.REMOTE_UNDATED : Kind.REMOTE, now);
+        } else {
+          halfOpen = true;
+          keys[keyCount++] = insert(c, indexes, handshakeWriter, Kind.REMOTE_HANDSHAKE, now);
+          if (indexes.persistent()) {
+            SyncedConnection template = templateFor(c, indexes.clientPrefix());
+            keys[keyCount++] =
+                insert(template, indexes, handshakeWriter, Kind.REMOTE_HANDSHAKE, now);
+          }
+        }
+      }
+      writer.flush();
+      handshakeWriter.flush();
+      List<ConnectionWriter.Clash> clashed = new ArrayList<>(writer.clashes());
+      clashed.addAll(handshakeWriter.clashes());
+      int tableFullCount = noServerSlot + writer.tableFullCount();
+      int inserted = connections.size() - unknown - tableFullCount - clashed.size();
+      return new InsertResult(
+          inserted, unknown, tableFullCount, clashes.countNew(clashed), writer.recycled());
+    } finally {
+      if (halfOpen) {
+        SharedMemory.putInt(maps.syncRecordConfig, Layout.SyncState.PEER_HANDSHAKE_AT, now | 1);
+      }
+      if (keyCount > 0) {
+        listener.onPeerEntriesWritten(Arrays.copyOf(keys, keyCount), halfOpen);
+      }
+    }
+  }
+
+  private static boolean isHalfOpen(SyncedConnection c) {
+    return c.state().isEmbryonic() && !c.state().isRefused();
+  }
+
+  /** Returns the persistence template that the connection has created at its own director. */
+  private static SyncedConnection templateFor(SyncedConnection c, int clientPrefix) {
+    int hostBits = Math.max(0, (c.server().service().ipv6() ? 128 : 32) - clientPrefix);
+    return new SyncedConnection(
+        c.server(),
+        c.clientHigh() & highBitsMask(hostBits - Long.SIZE),
+        c.clientLow() & highBitsMask(hostBits),
+        0,
+        ConnectionState.TEMPLATE,
+        c.idle(),
+        null);
+  }
+
+  /** Returns a mask in which the given number of low bits is 0, and all other bits are 1. */
+  private static long highBitsMask(int bits) {
+    return bits >= Long.SIZE ? 0 : -1L << Math.max(0, bits);
+  }
+
+  /**
+   * The indexes of a server and its service in this plane's maps, and the service's persistence
+   * settings.
+   */
+  record ServerIndexes(int service, int real, boolean persistent, int clientPrefix) {
+    /** The result for a server whose service this plane does not have. */
+    static final ServerIndexes UNKNOWN_SERVICE = new ServerIndexes(0, -2, false, 0);
+
+    /** The result for an unknown server that the plane has no capacity to add. */
+    static final ServerIndexes NO_CAPACITY = new ServerIndexes(0, -1, false, 0);
+  }
+
+  private ServerIndexes resolve(Server server, int now) {
+    PlaneService service = tables.service(server.service());
+    if (service == null || service.removed) {
+      if (missingServices.size() < MAX_MISSING_SERVICES) {
+        missingServices.add(server.service());
+      }
+      return ServerIndexes.UNKNOWN_SERVICE;
+    }
+    PlaneService.Real real = findReal(service, server.real());
+    if (real == null && !tables.isRemoteQuotaReached()) {
+      tables.addRemovedServer(server.service(), server.real(), server.method(), now);
+      real = findReal(service, server.real());
+    }
+    Persistence persistence = service.persistence;
+    return real == null
+        ? ServerIndexes.NO_CAPACITY
+        : new ServerIndexes(
+            service.index,
+            real.index,
+            persistence.timeoutSeconds() != 0,
+            persistence.clientPrefix());
+  }
+
+  private static PlaneService.@Nullable Real findReal(PlaneService service, RealKey key) {
+    PlaneService.Real real = service.reals.get(key);
+    return real == null ? service.trash.get(key) : real;
+  }
+
+  /** Passes one connection to the writer, and returns the key of its entry. */
+  private long insert(
+      SyncedConnection c, ServerIndexes indexes, ConnectionWriter writer, Kind kind, int now) {
+    boolean ipv6 = c.server().service().ipv6();
+    long clientFirstWord =
+        ipv6
+            ? Long.reverseBytes(c.clientHigh())
+            : Integer.toUnsignedLong(Integer.reverseBytes((int) c.clientLow()));
+    long clientSecondWord = ipv6 ? Long.reverseBytes(c.clientLow()) : 0;
+    short port = Short.reverseBytes((short) c.clientPort());
+    if (c.detail() instanceof SyncedConnection.SipCall(String id)) {
+      // Mix the hash of the Call-ID into the template's key, as datapath/service/persist.h does.
+      long callHash = SipCallTable.hash(id, maps.config.get(JAVA_LONG, Layout.Config.SEED));
+      long client = clientFirstWord;
+      clientFirstWord ^= Integer.toUnsignedLong((int) callHash);
+      port = (short) (callHash >>> Integer.SIZE);
+      calls.put(
+          entryKey(clientFirstWord, clientSecondWord, port, indexes.service, ipv6),
+          client,
+          clientSecondWord,
+          id);
+    } else if (c.detail() instanceof Destination destination) {
+      destinations.put(c, indexes.real, indexes.persistent(), destination);
+    }
+    LocalPort local = c.detail() instanceof LocalPort localPort ? localPort : null;
+    if (local != null && local.destination() != null) {
+      destinations.put(c, indexes.real, indexes.persistent(), local.destination());
+    }
+
+    int seen = now - (int) ((long) c.idle() * jiffiesPerSecond / 100);
+    writer.add(
+        clientFirstWord,
+        clientSecondWord,
+        port,
+        indexes.service,
+        indexes.real,
+        c.state(),
+        seen,
+        kind,
+        local);
+    long key = entryKey(clientFirstWord, clientSecondWord, port, indexes.service, ipv6);
+    if (isHalfOpen(c)) {
+      peerHandshakes.add(key, seen);
+    }
+    return key;
+  }
+
+  /** Computes the key of a connection entry, as {@code flow_init} in datapath/conn/flow.h does. */
+  private long entryKey(
+      long clientFirstWord, long clientSecondWord, short port, int service, boolean ipv6) {
+    int client =
+        ipv6
+            ? AddressBytes.clientHash(clientFirstWord, clientSecondWord, secrets)
+            : (int) clientFirstWord;
+    return Integer.toUnsignedLong(client)
+        | Short.toUnsignedLong(port) << Integer.SIZE
+        | (long) service << Layout.SERVICE_SHIFT;
+  }
+}

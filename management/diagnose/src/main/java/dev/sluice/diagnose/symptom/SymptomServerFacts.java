@@ -1,0 +1,62 @@
+package dev.sluice.diagnose.symptom;
+
+import dev.sluice.config.model.check.Checker;
+import dev.sluice.director.DirectorView;
+import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.pool.RealServerHealthState;
+import dev.sluice.lvs.pool.ServicePool;
+import dev.sluice.lvs.symptom.Symptom;
+import java.net.InetAddress;
+import java.util.List;
+import java.util.Objects;
+
+/**
+ * What the director knows about the real servers that a symptom concerns. {@link SymptomExplainer}
+ * consults these facts so that its explanation does not contradict them; for example, it does not
+ * guess at routes when the servers fail their health checks.
+ *
+ * @param down whether all of the servers fail their checks, and get clients only because of {@code
+ *     fail_open}
+ * @param passesCheck whether the first server passes a check that connects to the clients' port
+ * @param director whether the first server is also a director of the cluster
+ * @param localAddresses the source addresses that the servers see with full NAT; empty if they are
+ *     not known
+ */
+public record SymptomServerFacts(
+    boolean down, boolean passesCheck, boolean director, List<InetAddress> localAddresses) {
+  /** The value for servers about which nothing is known. */
+  public static final SymptomServerFacts UNKNOWN =
+      new SymptomServerFacts(false, false, false, List.of());
+
+  public SymptomServerFacts {
+    localAddresses = List.copyOf(localAddresses);
+  }
+
+  /** Reads the facts from the director, on the core thread. */
+  public static SymptomServerFacts of(
+      DirectorView view, Symptom.Scope scope, List<InetAddress> localAddresses) {
+    RealKey server = scope.servers().getFirst();
+    int port = server.port() == 0 ? scope.service().port() : server.port();
+    ServicePool pool = view.poolOf(scope.service());
+    var cluster = view.configuration().cluster();
+    return new SymptomServerFacts(
+        view.failOpenServers(scope.service()).containsAll(scope.servers()),
+        pool != null && isUp(pool, server) && hasCheck(pool, server.address(), port),
+        cluster != null && cluster.entryOf(server.address(), null).isPresent(),
+        localAddresses);
+  }
+
+  private static boolean isUp(ServicePool pool, RealKey server) {
+    return pool.status().reals().stream()
+        .anyMatch(real -> real.key().equals(server) && real.state() == RealServerHealthState.UP);
+  }
+
+  private static boolean hasCheck(ServicePool pool, InetAddress address, int port) {
+    return pool.config().realServers().stream()
+        .filter(real -> real.address().equals(address))
+        .flatMap(real -> real.healthChecks().stream())
+        .map(Checker::tcpTarget)
+        .filter(Objects::nonNull)
+        .anyMatch(target -> target.address().equals(address) && target.port() == port);
+  }
+}

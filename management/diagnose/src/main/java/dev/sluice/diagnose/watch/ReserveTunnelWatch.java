@@ -1,0 +1,236 @@
+package dev.sluice.diagnose.watch;
+
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.forwarding.Tunnel;
+import dev.sluice.config.model.service.RealServer;
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.diagnose.symptom.HiddenVipRemedy;
+import dev.sluice.diagnose.symptom.ServerProbeResult.Direct;
+import dev.sluice.diagnose.symptom.TunnelProbe;
+import dev.sluice.diagnose.symptom.TunnelProbe.Target;
+import dev.sluice.director.DirectorView;
+import dev.sluice.linux.Addresses;
+import dev.sluice.linux.SyscallException;
+import dev.sluice.lvs.pool.PoolStatus;
+import dev.sluice.lvs.pool.ServicePool;
+import java.io.IOException;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/**
+ * Periodically probes the reserve servers that this director reaches through a tunnel, and reports
+ * a problem if they do not accept the VIP. A reserve server belongs to another site, and gets this
+ * site's clients only when this site has to borrow servers. A broken tunnel would therefore
+ * otherwise show only in an emergency.
+ *
+ * <p>{@link ServiceDiagnostics} calls this class on the core thread. Each round of probes runs
+ * {@link TunnelProbe} on a thread of its own.
+ */
+final class ReserveTunnelWatch {
+  private static final System.Logger LOG = System.getLogger(ReserveTunnelWatch.class.getName());
+  private static final long INTERVAL_NANOS = 30_000_000_000L;
+
+  /** The interval while a probe fails, so that both a fault and its repair show soon. */
+  private static final long RETRY_NANOS = 5_000_000_000L;
+
+  /**
+   * One failed round is not a problem: when a whole site fails, its probes fail once before the
+   * health checks take its servers out.
+   */
+  private static final int FAILED_ROUNDS_FOR_PROBLEM = 2;
+
+  private static final int MAX_TARGETS_PER_ROUND = 128;
+  private static final int MAX_NAMED_SERVERS = 3;
+
+  /** Starts a round of probes, and later passes the results to the consumer on the core thread. */
+  interface Prober {
+    void start(List<Target> targets, Consumer<Map<Target, Direct>> results);
+  }
+
+  private record Failure(Direct result, int rounds) {}
+
+  private final Prober prober;
+  private final Map<Target, Failure> failures = new HashMap<>();
+  private Set<Target> targets = Set.of();
+  private boolean hasNewTargets;
+  private boolean probing;
+  private long lastRoundNanos;
+
+  ReserveTunnelWatch(Prober prober) {
+    this.prober = prober;
+  }
+
+  /** Returns a prober that sends real packets from a background thread. */
+  static Prober liveProber(DirectorView view, Executor core) {
+    return (targets, consumer) -> {
+      Set<InetAddress> vips = view.virtualAddresses();
+      var _ =
+          Thread.ofPlatform()
+              .name("sluice-tunnels")
+              .daemon()
+              .start(() -> {
+                Map<Target, Direct> results = new HashMap<>();
+                try {
+                  results.putAll(TunnelProbe.probe(targets, vips));
+                } catch (IOException | SyscallException e) {
+                  LOG.log(
+                      System.Logger.Level.DEBUG, "cannot probe the tunnels: {0}", e.getMessage());
+                } finally {
+                  core.execute(() -> consumer.accept(results));
+                }
+              });
+    };
+  }
+
+  /**
+   * Returns the servers to probe: the healthy reserve servers behind a tunnel, for TCP services
+   * with one address and port.
+   */
+  static Set<Target> targets(DirectorView view) {
+    Set<Target> all = new HashSet<>();
+    for (ServicePool pool :
+        view.configuration().site() == null ? List.<ServicePool>of() : view.pools()) {
+      List<RealServer> servers = pool.config().realServers();
+      List<PoolStatus.Real> states = pool.status().reals();
+      for (int i = 0; i < states.size(); i++) {
+        PoolStatus.Real state = states.get(i);
+        RealServer server = servers.get(i);
+        if (!state.reserve()
+            || state.method() != ForwardingMethod.TUN
+            || !state.alive()
+            || server.admin() != null) {
+          continue;
+        }
+        for (VirtualServer.Key key : view.members(pool.key())) {
+          if (key.mark() == 0
+              && key.port() != 0
+              && key.protocol() == Protocol.TCP
+              && key.address().getClass() == server.address().getClass()) {
+            all.add(
+                new Target(
+                    server.address(),
+                    server.forwarding().tunnel(),
+                    new InetSocketAddress(key.address(), key.port())));
+          }
+        }
+      }
+    }
+    return all;
+  }
+
+  /** Replaces the set of servers to probe. */
+  void setTargets(Set<Target> next) {
+    hasNewTargets |= !targets.containsAll(next);
+    targets = next;
+    failures.keySet().retainAll(next);
+  }
+
+  /** Starts a round of probes if one is due. */
+  void tick(long now) {
+    long interval = failures.isEmpty() && !hasNewTargets ? INTERVAL_NANOS : RETRY_NANOS;
+    if (probing || targets.isEmpty() || (lastRoundNanos != 0 && now - lastRoundNanos < interval)) {
+      return;
+    }
+    List<Target> round = new ArrayList<>(targets);
+    Collections.shuffle(round);
+    // Half of a round at most goes to the failing servers, so that they do not crowd out the rest.
+    Set<Target> chosen = new HashSet<>();
+    round.stream()
+        .filter(failures::containsKey)
+        .limit(MAX_TARGETS_PER_ROUND / 2)
+        .forEach(chosen::add);
+    for (int i = 0; i < round.size() && chosen.size() < MAX_TARGETS_PER_ROUND; i++) {
+      chosen.add(round.get(i));
+    }
+    probing = true;
+    hasNewTargets = false;
+    lastRoundNanos = now;
+    prober.start(List.copyOf(chosen), this::onResults);
+  }
+
+  private void onResults(Map<Target, Direct> results) {
+    probing = false;
+    results.forEach((target, result) -> {
+      if (result == Direct.ANSWERS || !targets.contains(target)) {
+        failures.remove(target);
+      } else {
+        failures.merge(
+            target, new Failure(result, 1), (old, _) -> new Failure(result, old.rounds() + 1));
+      }
+    });
+  }
+
+  /** Returns one problem for each service whose servers keep failing the probe. */
+  List<Problem> problems(Function<VirtualServer.Key, String> label) {
+    Map<InetSocketAddress, List<Map.Entry<Target, Failure>>> byService =
+        failures.entrySet().stream()
+            .filter(entry -> entry.getValue().rounds() >= FAILED_ROUNDS_FOR_PROBLEM)
+            .sorted(Comparator.comparing(entry -> Addresses.text(entry.getKey().server())))
+            .collect(
+                Collectors.groupingBy(
+                    entry -> entry.getKey().service(), LinkedHashMap::new, Collectors.toList()));
+    List<Problem> all = new ArrayList<>();
+    byService.forEach((service, failing) -> {
+      // Servers with another kind of failure are reported when the first kind is fixed.
+      Direct result = failing.getFirst().getValue().result();
+      List<Target> alike =
+          failing.stream()
+              .filter(entry -> entry.getValue().result() == result)
+              .map(Map.Entry::getKey)
+              .toList();
+      var key = new VirtualServer.Key(service.getAddress(), service.getPort(), Protocol.TCP);
+      all.add(problem(key, label.apply(key), alike, result));
+    });
+    return all;
+  }
+
+  private static Problem problem(
+      VirtualServer.Key service, String label, List<Target> failing, Direct result) {
+    List<String> servers = failing.stream().map(target -> Addresses.text(target.server())).toList();
+    int more = servers.size() - MAX_NAMED_SERVERS;
+    String named =
+        servers.stream().limit(MAX_NAMED_SERVERS).collect(Collectors.joining(", "))
+            + (more > 0 ? " and " + more + " more" : "");
+    String vip = Addresses.text(service.address());
+    String summary =
+        "%s: a connection to the VIP through the tunnel to %s (in reserve) %s, although the health check passes; clients would fail there if this site had to borrow servers"
+            .formatted(label, named, result == Direct.SILENT ? "gets no reply" : "is refused");
+    return ProblemCode.RESERVE_SERVER_UNUSABLE.of(
+        Subject.of(Subject.Kind.SERVICE, service.toString()),
+        summary,
+        result == Direct.SILENT
+            ? "%s. If that is done, a firewall between the sites drops %s to the server, or the server's reply from %s to this director"
+                .formatted(
+                    HiddenVipRemedy.addVip(servers.getFirst(), servers.size() > 1, vip, true),
+                    tunnelTraffic(failing.getFirst()),
+                    vip)
+            : "let the service on the server listen on all addresses, not only on its own");
+  }
+
+  private static String tunnelTraffic(Target target) {
+    Tunnel tunnel = target.tunnel();
+    return switch (tunnel.type()) {
+      case IPIP -> target.server() instanceof Inet4Address ? "IP protocol 4" : "IP protocol 41";
+      case GRE -> "IP protocol 47";
+      case GUE -> "UDP port " + tunnel.port();
+    };
+  }
+}

@@ -1,0 +1,75 @@
+package dev.sluice.diagnose.splitbrain;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.testing.ProblemLifecycle;
+import dev.sluice.diagnose.watch.ServiceDiagnostics;
+import dev.sluice.director.event.JournalEvent;
+import dev.sluice.director.testing.TestDirector;
+import dev.sluice.vrrp.VrrpCounter;
+import dev.sluice.vrrp.VrrpEvent;
+import dev.sluice.vrrp.VrrpSnapshot;
+import dev.sluice.vrrp.VrrpState;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+class SplitBrainWatchTest {
+  private static final InetAddress PEER = InetAddress.ofLiteral("192.0.2.2");
+
+  private final List<JournalEvent> journal = new ArrayList<>();
+  private VrrpState state = VrrpState.MASTER;
+  private final ServiceDiagnostics services =
+      new ServiceDiagnostics(new TestDirector().view(), _ -> {}, _ -> {}, _ -> {}, _ -> {});
+  private final SplitBrainWatch watch =
+      new SplitBrainWatch(this::snapshot, _ -> {}, services, _ -> {}, journal::add);
+
+  private VrrpSnapshot snapshot() {
+    return new VrrpSnapshot(
+        List.of(SplitBrainCauseTest.instance(state, false, 0)),
+        List.of(),
+        List.of(),
+        false,
+        Map.of());
+  }
+
+  private ProblemLifecycle splitAt(int second, VrrpCounter reason) {
+    services.onVrrp(new VrrpEvent.PacketRejected("web", reason, true, PEER, reason.description()));
+    updateAt(second);
+    return ProblemLifecycle.raised(
+        ProblemCode.SPLIT_BRAIN,
+        () -> watch.splitBrains(snapshot()).stream().map(SplitBrain::problem).toList());
+  }
+
+  private void updateAt(int second) {
+    watch.update(snapshot(), TimeUnit.SECONDS.toNanos(second));
+  }
+
+  @Test
+  void aSplitBrainLastsFromOneCauseToTheNext() {
+    var life = splitAt(0, VrrpCounter.VERSION);
+    var accepted = new VrrpEvent.ConflictWon("web", PEER, 90, 100, false);
+    services.onVrrp(accepted);
+    updateAt(4);
+    assertThat(life.source().get()).containsExactly(life.problem());
+    assertThat(splitAt(5, VrrpCounter.AUTH_FAILURE).problem().key())
+        .isEqualTo(life.problem().key());
+    assertThat(journal).hasSize(2).hasOnlyElementsOfType(JournalEvent.SignSeen.class);
+
+    services.onVrrp(accepted);
+    updateAt(13);
+    life.assertEnded();
+    assertThat(journal.getLast()).isInstanceOf(JournalEvent.SignGone.class);
+  }
+
+  @Test
+  void itEndsAtOnceWhenThisRouterYields() {
+    var life = splitAt(0, VrrpCounter.VERSION);
+    state = VrrpState.BACKUP;
+    life.assertEnded();
+  }
+}
