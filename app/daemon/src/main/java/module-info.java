@@ -1,6 +1,11 @@
-/** The daemon: lifecycle, reconcile, journal, answers. It wires the protocols. */
+/**
+ * The daemon that {@code sluice run} starts. It connects the director, which makes all decisions,
+ * to the data plane and to the protocol drivers, such as VRRP and the health checks. It also
+ * handles the start, reloads and the stop, distributes events, and serves the requests of the
+ * command line and the HTTP API.
+ */
 module dev.sluice.daemon {
-  requires jdk.net; // for the HTTP client of the plugin floating
+  requires jdk.net; // The HTTP client of the plugin "floating" needs this module.
   requires transitive dev.sluice.announce;
   requires transitive dev.sluice.api;
   requires transitive dev.sluice.config;

@@ -105,7 +105,7 @@ static __always_inline __u32 ctx_load_bytes(struct __sk_buff *skb, __u32 offset,
 /*
  * Looks up the route from the VIP to the client, and writes the MAC addresses if they are known. Stores the lookup's
  * result in *ret, and the egress ifindex in *device. Returns VERDICT_REPLY, or the verdict that says why the reply
- * cannot be sent.
+ * cannot be sent. VERDICT_BROKEN stands for a map lookup that should never fail.
  */
 static __always_inline __u32 tc_route_reply(struct __sk_buff *skb, struct packet *pkt, int *ret,
 					    __u32 *device)
@@ -161,7 +161,9 @@ static __always_inline __u32 tc_send_reply(struct __sk_buff *skb, struct packet 
 	}
 	if (pkt->nat)
 		tc_nat_l4(skb, pkt);
+	/* If this is a SYN-ACK, report the new connection to the peer directors in a sync record. */
 	tc_record_if_needed(skb, true);
+	/* tc_pass_unchanged() lets the rewritten reply continue on the route that it already has. */
 	if (keeps_route)
 		*action = tc_pass_unchanged(skb);
 	else if (!pkt_is_ipv6(pkt) && pkt->frag_mtu && ret == BPF_FIB_LKUP_RET_SUCCESS)
@@ -294,6 +296,7 @@ static __always_inline int tc_slow_path(struct __sk_buff *skb, __u32 family)
 			skb, &families_tc,
 			(NEEDS_SYNPROXY(verdict) ? PROGRAM_SYNPROXY_COOKIE : PROGRAM_FNAT_REPLY) +
 				(family == FAMILY_IPV6));
+	/* Redispatch has withheld a server's packet. If that was a refusal, the client's SYN goes to another server. */
 	if (verdict == VERDICT_WITHHELD)
 		bpf_tail_call(skb, &families_tc, PROGRAM_SYN_REPLAY + (family == FAMILY_IPV6));
 	if (verdict == VERDICT_ICMP) {
@@ -528,6 +531,7 @@ int sluice_bare(struct __sk_buff *skb)
 
 	if (!family || skb->pkt_type != PACKET_HOST)
 		return TC_ACT_UNSPEC;
+	/* An optional feature may match a packet in other ways, so only without any is the exact lookup enough. */
 	if (!config.features && tc_read_endpoints(skb, 0, family, &keys) == ENDPOINTS_FOUND &&
 	    !svc_lookup(keys.to) && !tc_is_nat_reply(&keys)) {
 		stats_count(VERDICT_NO_SERVICE);

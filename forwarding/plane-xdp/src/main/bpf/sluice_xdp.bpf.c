@@ -256,6 +256,7 @@ static __always_inline int xdp_slow_path(struct xdp_md *ctx, __u32 family)
 			ctx, &families_xdp,
 			(NEEDS_SYNPROXY(verdict) ? PROGRAM_SYNPROXY_COOKIE : PROGRAM_FNAT_REPLY) +
 				(family == FAMILY_IPV6));
+	/* Redispatch has withheld a server's packet. If that was a refusal, the client's SYN goes to another server. */
 	if (verdict == VERDICT_WITHHELD)
 		bpf_tail_call(ctx, &families_xdp, PROGRAM_SYN_REPLAY + (family == FAMILY_IPV6));
 	if (verdict == VERDICT_ICMP) {
@@ -427,7 +428,7 @@ int sluice_idle(struct xdp_md *ctx)
 	return XDP_PASS;
 }
 
-/* A test run that returns the current jiffies, which the daemon's sweep needs to expire connections. */
+/* A test run that returns the current jiffies, which the daemon needs to find the expired connections in the tables. */
 SEC("xdp")
 int sluice_clock(struct xdp_md *ctx)
 {
@@ -450,8 +451,8 @@ int sluice_move(struct xdp_md *ctx)
 }
 
 /*
- * A test run that inserts connections from a replaced plane or from a peer (datapath/sync/migrate.h). The packet is an
- * array of struct migrated_conn.
+ * A test run that inserts connections from a peer director, or from the previous set of BPF maps during an upgrade or a
+ * resize (datapath/sync/migrate.h). The packet is an array of struct migrated_conn.
  */
 SEC("xdp")
 int sluice_inherit(struct xdp_md *ctx)
@@ -471,7 +472,7 @@ int sluice_inherit_ports(struct xdp_md *ctx)
 }
 
 /*
- * A test run that carries the traffic counters of a replaced plane over to this one. The packet is an array of struct
+ * A test run that carries the traffic counters over from the previous set of BPF maps. The packet is an array of struct
  * migrated_total.
  */
 SEC("xdp")

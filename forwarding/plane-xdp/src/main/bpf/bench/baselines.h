@@ -64,6 +64,7 @@ static __always_inline bool ref_parse_l4(struct ref_packet *pkt, void *l4, void 
 
 		if (pkt->protocol != IPPROTO_TCP || (void *)(tcp + 1) > end)
 			return false;
+		/* Byte 13 of the TCP header holds the flags: 1 is FIN, 2 is SYN, and 4 is RST. */
 		flags = ((__u8 *)tcp)[13];
 		pkt->event = flags & 4 ? EV_RST : flags & 2 ? EV_SYN : flags & 1 ? EV_FIN : EV_ACK;
 	}
@@ -88,6 +89,7 @@ static __always_inline bool ref_parse4(struct ref_packet *pkt, void *data, void 
 	if (ip->version != 4 || header < sizeof(*ip) || pkt->bytes < header ||
 	    (void *)ip + pkt->bytes > end)
 		return false;
+	/* A fragment has the "more fragments" flag or a nonzero offset. */
 	if (ip->frag_off & bpf_htons(0x3fff))
 		return false;
 	return ref_parse_l4(pkt, (void *)ip + header, end);

@@ -63,7 +63,10 @@ struct plan {
 	__u32 mask;
 	/* 0 picks clients at random, 1 picks them in order, and PLAN_SHORT generates short connections. */
 	__u32 sequential;
-	/* In order: the next flow, which the generator increments. At random: the first flow of the range. */
+	/*
+	 * With `sequential`, the next flow, which the generator increments. Otherwise the first flow of the random
+	 * range.
+	 */
 	__u32 next;
 	/* The state of the xorshift random number generator. */
 	__u32 random;

@@ -29,9 +29,9 @@
 #include "../datapath/fast/fast_tcp_adjust.h"
 
 /*
- * Returns whether this plane was created with full-sized tables for full NAT. given_mask is the size of the map
+ * Returns whether this data plane was created with full-sized tables for full NAT. given_mask is the size of the map
  * `given_ports` minus 1, and without full NAT that map has only its minimum of 16 entries. The result is a load-time
- * constant, so in other planes the verifier removes the code that depends on it.
+ * constant, so with the small tables the verifier removes the code that depends on it.
  */
 static __always_inline bool fnat_has_tables(void)
 {
@@ -184,12 +184,14 @@ static __always_inline int fast_fnat_request(CTX_TYPE *ctx, void *data, __u32 fa
 	    (READ_ONCE(conn->key) ^ flow->key) & (CLIENT_MASK | KEY_LOCK))
 		return TO_SLOW_PATH;
 	/*
-	 * If the server learns the client's address from a TCP option (TOA), the client could forge that option in any
-	 * segment. The slow path removes such options (datapath/client_addr/client_addr_options.h).
+	 * DELIVERY_BITS are set if the server learns the client's address from a TCP option (TOA). The client could
+	 * then forge that option in any segment. The slow path removes such options
+	 * (datapath/client_addr/client_addr_options.h).
 	 */
 	if (conn_lport.addr_flags & DELIVERY_BITS &&
 	    !tcp_has_common_options(pkt.l4, (void *)(long)ctx->data_end))
 		return TO_SLOW_PATH;
+	/* The low bits of addr_flags are the index of the local address, and TABLE_AT() masks off the rest. */
 	local = TABLE_AT(local_addresses, conn_lport.addr_flags);
 	if (!local)
 		return TO_SLOW_PATH;

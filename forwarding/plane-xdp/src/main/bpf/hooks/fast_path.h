@@ -1,6 +1,13 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * fast_path: the path of one packet of an established IPv4 connection with direct routing, in order:
+ * fast_path: forwards the common packets, above all those of established connections, with as little work as possible.
+ *
+ * This code is compiled into the entry program of both hooks (XDP and tc). All other packets take the slow path, the
+ * complete pipeline (datapath/packet/pipeline.h), which is a separate program. A function that cannot handle a packet
+ * leaves it unchanged and returns TO_SLOW_PATH. ctx_call_slow_path() then tail-calls the slow path, which starts from
+ * the beginning.
+ *
+ * A packet of an established IPv4 connection with direct routing takes these steps:
  *
  * 1. sluice_xdp() or sluice_tc(), the hook's entry program, checks that the frame is addressed to this device and has
  *    an IP header without options. It calls fast_process(), at the end of this file.
@@ -13,17 +20,12 @@
  * 4. fast_find_request_conn() finds the connection entry, which names the real server. A packet without an entry
  *    branches off to fast_transition(), because it may be the ACK that completes a handshake, and from there to the
  *    slow path.
- * 5. fast_forward_established() compares the packet's length with the MTU in the server's dr_hop. NAT and tunnel
- *    packets branch off here, to fast_forward_rewritten(), because the daemon sets that MTU to 0 for every server that
- *    needs more than new MAC addresses.
+ * 5. fast_forward_established() compares the packet's length with the MTU in the server's dr_hop, a copy of its next
+ *    hop for direct routing. NAT and tunnel packets branch off here, to fast_forward_rewritten(), because the daemon
+ *    sets that MTU to 0 for every server that needs more than new MAC addresses.
  * 6. fast_refresh_conn() updates the entry's time, and stats_count_fast_packet() counts the packet. If the entry's
  *    state has to change, the packet branches off to fast_transition().
  * 7. pkt_decrement_ttl() and eth_write_macs() rewrite the frame, and ctx_redirect() sends it to the server.
- *
- * The fast path is this code for common packets, which is compiled into the entry program of both hooks (XDP and tc).
- * The slow path is the complete pipeline (datapath/packet/pipeline.h), a separate program that handles all other
- * packets. A function that cannot handle a packet leaves it unchanged and returns TO_SLOW_PATH. ctx_call_slow_path()
- * then tail-calls the slow path, which starts from the beginning.
  *
  * IPv6 takes the same steps. `family` is always a compile-time constant, so a function that is not inlined exists
  * twice, with the suffixes 4 and 6.
@@ -85,9 +87,11 @@ static __always_inline int fast_send(struct packet *pkt, __u32 real_idx, struct 
 }
 
 /*
- * Forwards a client's packet by direct routing, NAT or a tunnel. `conn` is the connection entry and `meta` its meta
- * word. For the SYN of a new connection, `conn` is NULL and `meta` is the result of fast_open_conn(). Returns the
- * hook's action, or TO_SLOW_PATH.
+ * Forwards a client's packet by direct routing, NAT or a tunnel. Returns the hook's action, or TO_SLOW_PATH.
+ *
+ * `conn` is the connection entry, and `meta` is the entry's word that packs the real server's index and the state. The
+ * index is in the low bits, which MASK_INDEX_reals() extracts. For the SYN of a new connection, `conn` is NULL and
+ * `meta` is the result of fast_open_conn().
  */
 static __always_inline int fast_forward_request(CTX_TYPE *ctx, void *data, __u32 family,
 						struct conn *conn, __u32 meta)
@@ -304,8 +308,8 @@ static __noinline int fast_fnat_syn6(CTX_TYPE *ctx, void *data, __u32 real_idx)
 }
 
 /*
- * Returns whether the server's connections get a local port, as they do with full NAT and with NAT behind the SYN
- * proxy.
+ * Returns whether the server's connections get a local port, a source port that the director allocates. They do with
+ * full NAT, and with NAT behind the SYN proxy.
  */
 static __always_inline bool fast_real_uses_lports(__u32 real_idx)
 {
@@ -318,7 +322,8 @@ static __always_inline bool fast_real_uses_lports(__u32 real_idx)
  * Handles a SYN: looks up its service, schedules a server, creates the connection entry and forwards the packet.
  * Returns the hook's action, TO_SLOW_PATH or TO_FNAT_REQUEST.
  *
- * A SYN that must be reported to the peers in a sync record takes the slow path, which finds the entry created here.
+ * Only the slow path sends sync records, the datagrams that report a new connection to the peer directors. A SYN that
+ * needs one therefore takes the slow path, which finds the entry created here.
  */
 static __always_inline int fast_syn(CTX_TYPE *ctx, void *data, __u32 family)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
  * syn_replay: retries a refused connection on another server at once, without waiting for the client to retransmit its
- * SYN. It is part of redispatch (docs/development/redispatch.md).
+ * SYN. It is part of redispatch, which moves a failing handshake to another server (docs/development/redispatch.md).
  *
  * Example: a NAT server responds to a SYN with a reset, because its process has died. The slow path withholds the reset
  * from the client (VERDICT_WITHHELD), copies the saved header of the client's SYN into the per-CPU struct syn_replay,
@@ -11,7 +11,8 @@
  *
  * If the SYN cannot be rebuilt, the reset is only dropped, and the client's own retransmission moves the connection.
  *
- * Both hooks (XDP and tc) include this file, and define the same ctx_ functions as for synproxy_programs.h.
+ * Both hooks (XDP and tc) include this file, and define the same ctx_ functions as for synproxy_programs.h. The SYN is
+ * assembled in `spkt`, the SYN proxy's buffer for building a TCP packet.
  */
 #ifndef SLUICE_SYN_REPLAY_H
 #define SLUICE_SYN_REPLAY_H
@@ -74,6 +75,7 @@ static __always_inline int syn_replay_run(CTX_TYPE *ctx, __u32 family)
 		csum_complete = ctx_synproxy_csum_is_complete(ctx, spkt, family, hdrs);
 		syn_replay_build(spkt, replay, family);
 	}
+	/* A flag word of 0 means that no SYN is saved, so this SYN is replayed only once. */
 	replay->syn.tcp_flag_word = 0;
 	if (spkt && ctx_replace_packet(ctx, spkt, family, hdrs->l3, csum_complete))
 		ctx_tail_call(ctx, family == FAMILY_IPV6 ? PROGRAM_IPV6 : PROGRAM_IPV4);

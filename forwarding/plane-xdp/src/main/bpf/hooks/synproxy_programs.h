@@ -8,10 +8,14 @@
  *
  * - PROGRAM_SYNPROXY_COOKIE, synproxy_handle_client(), follows the slow path. It responds to a client's SYN with a
  *   cookie, and checks the cookie in the client's ACK.
- * - PROGRAM_SYNPROXY_CONNECT, synproxy_connect_server(), follows PROGRAM_FNAT_REQUEST. It turns the client's ACK into
- *   the SYN for the server.
+ * - PROGRAM_SYNPROXY_CONNECT, synproxy_connect_server(), follows PROGRAM_FNAT_REQUEST, the full NAT program that
+ *   allocates the connection's local port. It turns the client's ACK into the SYN for the server.
  *
  * The server's SYN-ACK is handled in tc_synproxy.h.
+ *
+ * In both programs, `adj` holds the TCP header fields that were read from the received segment, and `spkt` is the
+ * buffer in which its replacement is built. `lport` is the state of the local port. Any lookup may return NULL, so
+ * those that depend on another are chained with `?:`, and are checked together at the end.
  *
  * The including file (xdp_synproxy.h or tc_synproxy.h) defines what differs between the hooks: ctx_replace_packet(),
  * ctx_tail_call(), ctx_finish(), ctx_send_back(), ctx_send_to_server() and ctx_synproxy_csum_is_complete().
@@ -43,8 +47,9 @@ static __always_inline bool eth_swap_macs(CTX_TYPE *ctx)
 }
 
 /*
- * Returns whether a segment without a valid cookie should be dropped for now instead of being reset, because a peer's
- * sync record for its connection may still arrive.
+ * Returns whether a segment without a valid cookie should be dropped for now instead of being reset, because a sync
+ * record for its connection may still arrive. A sync record is the datagram with which a peer director reports a new
+ * connection.
  */
 static __always_inline bool synproxy_client_awaits_sync(__u32 event)
 {
@@ -88,9 +93,10 @@ static __always_inline int synproxy_handle_client(CTX_TYPE *ctx, __u32 family)
 		return CTX_ACT_DROP;
 	}
 	/*
-	 * The segment has no connection entry, but one may be about to be imported: from the previous set of BPF maps
-	 * during an upgrade or a resize, or from a peer's sync record. Drop the segment in both cases, because the
-	 * kernel would reset the connection. The client retransmits it.
+	 * The segment has no connection entry, but one may be about to be imported. It may come with a transfer of many
+	 * connections, from a peer or from the previous set of BPF maps (counted as VERDICT_CONTENDED), or in a peer's
+	 * sync record (VERDICT_AWAITED). Both verdicts drop the segment, because the kernel would reset the connection.
+	 * The client retransmits it.
 	 */
 	if (verdict == VERDICT_NO_CONNECTION && migrate_in_progress())
 		verdict = VERDICT_CONTENDED;

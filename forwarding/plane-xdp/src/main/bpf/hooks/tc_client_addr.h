@@ -67,7 +67,7 @@ static __always_inline bool tc_insert_client_addr(struct __sk_buff *skb, struct 
 	return !length || !bpf_skb_store_bytes(skb, header->offset, header->bytes, length, 0);
 }
 
-/* Counts and drops a packet that needs the client address header but cannot carry it. */
+/* Drops a packet that needs the client address header but cannot carry it. EVENT_UNTOLD counts such packets. */
 static __always_inline int tc_drop_without_client_addr(struct fnat_request *fnat)
 {
 	stats_count_event(EVENT_UNTOLD);

@@ -84,6 +84,7 @@ __noinline int tc_complete_checksum(struct __sk_buff *skb, __u32 l4, __u32 check
 #pragma nounroll
 	for (int i = 0; i < MAX_CSUM_CHUNKS && l4 < end; i++, l4 += CSUM_CHUNK_BYTES)
 		sum += tc_csum_chunk(skb, l4, end);
+	/* A result of 0 is sent as 0xffff, because in UDP 0 means that there is no checksum. */
 	value = (__u16)~csum_fold(sum) ?: 0xffff;
 	return l4 >= end && !bpf_skb_store_bytes(skb, check, &value, sizeof(value), 0);
 }

@@ -25,8 +25,8 @@
 #include "tc_gso.h"
 
 /*
- * Updates the TCP checksum after the header or payload has changed by csum_diff. l4 is the offset of the TCP header.
- * The helper leaves the field alone if the device is going to compute the checksum.
+ * Updates the TCP checksum after the header or payload has changed by csum_diff. l4 is the offset of the TCP header, in
+ * which the checksum is at byte 16. The helper leaves the field alone if the device is going to compute the checksum.
  */
 static __always_inline void tc_update_tcp_csum(struct __sk_buff *skb, __u32 l4, __u32 csum_diff)
 {
@@ -49,6 +49,10 @@ __noinline int tc_xlat(struct __sk_buff *skb)
 		return 0;
 	ipv6 = xlat->family == FAMILY_IPV6;
 	udp = xlat->protocol == IPPROTO_UDP ? BPF_F_MARK_MANGLED_0 : 0;
+	/*
+	 * `ipv6` is the new version, so the packet still has the other version's header: 20 bytes for IPv4, and 40 for
+	 * IPv6. The checksum is at offset 6 of a UDP header, and at offset 16 of a TCP header.
+	 */
 	check = sizeof(struct ethhdr) + (ipv6 ? 20 : 40) + (udp ? 6 : 16);
 	type = bpf_htons(ipv6 ? ETH_P_IPV6 : ETH_P_IP);
 	if (bpf_l4_csum_replace(skb, check, 0, csum_fold32(xlat->addr_csum_diff),
@@ -77,6 +81,7 @@ int ctx_replace_with_xlat_error(struct __sk_buff *skb, __u32 new_macs)
 	if (!xlat)
 		return 0;
 	ipv6 = xlat->family == FAMILY_IPV6;
+	/* An ICMPv4 error has 56 bytes: its IP header (20), the ICMP header (8), and a quote of 20 + 8 bytes. */
 	bytes = sizeof(struct ethhdr) + (ipv6 ? sizeof(xlat->error) : 56);
 	type = bpf_htons(ipv6 ? ETH_P_IPV6 : ETH_P_IP);
 	if (bpf_skb_change_proto(skb, type, 0) || bpf_skb_change_tail(skb, bytes, 0) ||
@@ -116,6 +121,7 @@ static __always_inline int tc_fnat_request(struct __sk_buff *skb, __u32 family)
 	if (!local)
 		return tc_fnat_drop(fnat, fnat->drop_verdict);
 	client_addr_begin(fnat);
+	/* families_tc is the array of the tc programs that tail calls can reach. */
 	if (synproxy_is_connecting(fnat)) {
 		fnat_finish_request(fnat, VERDICT_FORWARDED);
 		bpf_tail_call(skb, &families_tc,
@@ -153,6 +159,7 @@ static __always_inline int tc_fnat_request(struct __sk_buff *skb, __u32 family)
 	fnat_rewrite_source(&pkt, fnat, local);
 	if (pkt.nat)
 		tc_nat_l4(skb, &pkt);
+	/* addr_method is not 0 if this packet must carry the client's address, in a PROXY header or TOA. */
 	if (fnat->addr_method) {
 		bpf_tail_call(skb, &families_tc, PROGRAM_CLIENT_ADDR);
 		return TC_ACT_SHOT;
@@ -225,9 +232,9 @@ static __always_inline __u32 tc_fnat_xlat_reply(struct __sk_buff *skb, struct pa
  * packet is a server's reply to an allocated local port, it is rewritten to go from the VIP to the client, and sent.
  * Other packets normally pass to the kernel. Returns the tc action.
  *
- * Three cases continue in another program: a later fragment returns to the slow path once it has its client's address,
- * a server's response to the SYN proxy goes to PROGRAM_SYNPROXY_SYNACK, and a packet that redispatch withholds goes to
- * PROGRAM_SYN_REPLAY.
+ * Three cases continue in another program. A later fragment returns to the slow path once it has its client's address.
+ * A server's response to the SYN proxy goes to PROGRAM_SYNPROXY_SYNACK. A server's refusal that redispatch withholds
+ * from the client goes to PROGRAM_SYN_REPLAY, which tries the SYN on another server.
  */
 static __always_inline int tc_fnat_reply(struct __sk_buff *skb, __u32 family)
 {

@@ -120,6 +120,7 @@ struct tx_params {
 	__u32 encap_len;
 };
 
+/* Returns the frame offset of the checksum, which is at byte 6 of a UDP header and at byte 16 of a TCP header. */
 static __always_inline __u32 tc_tx_csum_offset(struct tx_params *tx)
 {
 	return tx->l4 + (tx->protocol == IPPROTO_UDP ? 6 : 16);

@@ -45,12 +45,15 @@ struct gso_payload {
 	__u8 bytes[GSO_PART_BYTES + MAX_GSO_SEGMENT_BYTES];
 };
 
-/* The saved payload, by part number. One copy per CPU is enough, because a CPU processes one frame at a time. */
+/*
+ * The map `moved` holds the saved payload, by part number. One copy per CPU is enough, because a CPU processes one
+ * frame at a time.
+ */
 PERCPU_MAP(moved, struct gso_payload, GSO_PARTS);
 
 /* The per-CPU state of the frame that is being segmented. */
 struct gso_state {
-	/* The template with which every packet begins: all headers, including a client address header. */
+	/* The template with which every packet begins: all headers, including a PROXY protocol header or TOA option. */
 	__u8 headers[512];
 	/* The length of `headers`, in bytes. */
 	__u32 header_len;
@@ -137,6 +140,7 @@ __noinline int tc_gso_patch_headers(struct __sk_buff *skb, struct tx_params *tx,
 	if (!tx || !gso)
 		return 0;
 	ip = data + sizeof(struct ethhdr);
+	/* The mask only gives the verifier a bound for the offset. */
 	udp = data + (tx->l4 & 0x1ff);
 	tcp = (void *)udp;
 	if ((void *)(ip + 1) > end || (void *)(udp + 1) > end)

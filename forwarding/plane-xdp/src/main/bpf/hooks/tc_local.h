@@ -162,7 +162,10 @@ static __always_inline bool tc_is_local_nat_traffic(struct endpoint_keys *keys)
 	return service_idx ? svc_uses_nat(service_idx) : tc_is_nat_reply(keys);
 }
 
-/* Prepends a dummy Ethernet header to a packet that has none. Returns false if there is no room for it. */
+/*
+ * Prepends a dummy Ethernet header to a packet that has none, and sets its EtherType at offset 12. Returns false if
+ * there is no room for the header.
+ */
 static __always_inline bool tc_add_eth_header(struct __sk_buff *skb)
 {
 	__u16 type = skb->protocol;

@@ -44,7 +44,10 @@ static __always_inline bool tc_pop_priority_tags(struct __sk_buff *skb)
 	return false;
 }
 
-/* Returns the jiffies since the device's XDP program last may have passed a frame to the kernel. */
+/*
+ * Returns the jiffies since the device's XDP program last saw a frame that it may have passed to the kernel. That
+ * program stores the time when it passes a frame, and also when it tail-calls its slow path.
+ */
 static __always_inline __u32 tc_jiffies_since_xdp(struct device *device)
 {
 	__u32 passed = READ_ONCE(device->xdp_passed_at);

@@ -20,7 +20,7 @@
 
 /*
  * Returns whether the connection with this key still owns the local port, was opened by the SYN proxy, and has not been
- * closed by either side.
+ * closed by either side. `lport` is the state of that port, which full NAT allocates for the connection to the server.
  */
 __noinline int synproxy_client_is_waiting(struct local_port *lport, __u64 key)
 {
@@ -80,6 +80,7 @@ static __always_inline bool tc_synproxy_resend_syn(struct __sk_buff *skb, __u32 
 
 	if (bpf_skb_load_bytes(skb, sizeof(struct ethhdr), &slot, sizeof(slot)))
 		return false;
+	/* Redispatch may move the handshake to another server, and then returns the index of the new local port. */
 	slot = redispatch_synproxy(slot, family);
 	lport = TABLE_AT(local_ports, slot);
 	proxy = TABLE_AT(proxied_ports, slot);

@@ -61,8 +61,8 @@ __noinline int tc_send_records(struct __sk_buff *skb, __u32 kind)
 
 /*
  * Sends a sync record if the segment in parsed_headers_scratch() needs one. It must be called before the segment is
- * redirected. server_accepted is 1 for a server's packet, of which only a SYN-ACK gets a record, and 0 for a client's
- * packet, of which only a SYN does.
+ * redirected. server_accepted is true for a server's packet, of which only a SYN-ACK gets a record, and false for a
+ * client's packet, of which only a SYN does.
  */
 static __always_inline void tc_record_if_needed(struct __sk_buff *skb, bool server_accepted)
 {
@@ -72,7 +72,8 @@ static __always_inline void tc_record_if_needed(struct __sk_buff *skb, bool serv
 
 /*
  * Adds the full NAT state of the connection to the record: its local address and port, its TCP offsets, and the state
- * of the client address header and the SYN proxy. Adds nothing if the connection does not own a local port.
+ * of the client address header (PROXY protocol or TOA) and of the SYN proxy. Adds nothing if the connection does not
+ * own a local port. include/record_types.h explains the record's fields.
  */
 static __always_inline void record_fill_lport(struct record *to, struct conn_ref *ref,
 					      struct flow *flow, __u32 real_idx, __u16 server_port)
@@ -199,6 +200,7 @@ __noinline int record_shorten(struct record_packet *rpkt)
 	if (!rpkt)
 		return 0;
 	r = &rpkt->record;
+	/* A recipient that understands the short form chooses an even channel number. */
 	if (r->channel & 1 || r->kind != RECORD_CONNECTION || r->family != FAMILY_IPV4 ||
 	    r->server_family != FAMILY_IPV4 || r->method == RECORD_FULL_NAT || r->mark ||
 	    !addr_fits_ipv4(&r->vip) || !addr_fits_ipv4(&r->server))
@@ -287,7 +289,7 @@ static __always_inline bool record_replace_packet(struct __sk_buff *skb, struct 
 				    BPF_F_RECOMPUTE_CSUM | BPF_F_INVALIDATE_HASH);
 }
 
-/* The sequence counter of one CPU for one recipient. */
+/* The sequence counter of one CPU for one recipient. A "channel" is one recipient's subscription to the records. */
 struct record_count {
 	/* The channel to which the count belongs. A new channel restarts the count. */
 	__u64 channel;

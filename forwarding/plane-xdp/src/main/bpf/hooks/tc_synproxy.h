@@ -77,6 +77,7 @@ static __always_inline bool ctx_synproxy_csum_is_complete(struct __sk_buff *skb,
 		       csum_address(addr_from_in6(&spkt->ip6.daddr));
 	else
 		sum += (__u64)spkt->ip.saddr + spkt->ip.daddr;
+	/* An offloaded checksum holds the sum of the pseudo header, so any other value is complete. */
 	return check != (__u16)~csum_apply_diff(0xffff, sum) ||
 	       !tc_csum_is_offloaded_at(skb, hdrs->l4 + 16, check);
 }
@@ -132,8 +133,8 @@ int sluice_tc_call6(struct __sk_buff *skb)
 }
 
 /*
- * Parses a server's packet, and returns the local port of the proxied connection to which it responds. Returns NULL if
- * the packet is not a response to one of the SYN proxy's SYNs.
+ * Parses a server's packet, and returns the local port to which it responds: the source port that the director has
+ * allocated for the proxied connection. Returns NULL if the packet is not a response to one of the SYN proxy's SYNs.
  */
 static __always_inline struct local_port *tc_synproxy_find_lport(struct __sk_buff *skb,
 								 __u32 family)
@@ -201,7 +202,8 @@ __noinline int tc_synproxy_add_client_addr(struct __sk_buff *skb, struct local_p
 
 /*
  * Calls sync_prepare_record() for a connection whose server has accepted the SYN proxy's SYN. Returns whether a sync
- * record should be sent. A record normally goes with the SYN-ACK to the client, but this SYN-ACK is not forwarded.
+ * record, the datagram that reports a new connection to the peer directors, should be sent. A record normally goes with
+ * the SYN-ACK to the client, but this SYN-ACK is not forwarded.
  */
 __noinline int synproxy_prepare_record(struct local_port *lport)
 {

@@ -57,6 +57,7 @@ static __always_inline enum vmac_frame_kind vmac_classify_frame(struct __sk_buff
 	if (skb->protocol == bpf_htons(ETH_P_IP)) {
 		protocol = tc_load_field(skb, ETH_HLEN + __builtin_offsetof(struct iphdr, protocol),
 					 1);
+		/* A VRRP advert with AH authentication has AH as its IP protocol. */
 		return protocol == PROTOCOL_VRRP || protocol == IPPROTO_AH ? VMAC_FRAME_TAKEOVER
 									   : VMAC_FRAME_OTHER;
 	}
@@ -94,6 +95,7 @@ static __always_inline int vmac_filter(struct __sk_buff *skb)
 	device = TABLE_AT(devices, skb->ifindex);
 	if (kind == VMAC_FRAME_OTHER || !device || device->ifindex != skb->ifindex)
 		return TC_ACT_UNSPEC;
+	/* Compare the frame's source MAC with device->mac, the last six of the eight bytes at device->flags. */
 	if (kind == VMAC_FRAME_TAKEOVER &&
 	    tc_load_field(skb, ETH_ALEN, ETH_ALEN) == load_u64(&device->flags) >> 16)
 		WRITE_IF_CHANGED(device->displaced, mark);

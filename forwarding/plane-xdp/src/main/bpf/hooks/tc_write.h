@@ -114,8 +114,9 @@ __noinline int tc_send_by_route(struct __sk_buff *skb, __u32 ifindex)
 }
 
 /*
- * Updates the skb's sum over the whole packet (CHECKSUM_COMPLETE) after the IPv6 hop limit was decremented. IPv4 needs
- * no such update, because its header checksum compensates for the TTL.
+ * Updates the skb's sum over the whole packet (CHECKSUM_COMPLETE) after the IPv6 hop limit was decremented. The hop
+ * limit is the upper byte of a little-endian 16-bit word, so the sum falls by 0x100. IPv4 needs no such update, because
+ * its header checksum compensates for the TTL.
  */
 static __always_inline void tc_csum_hop_limit(struct __sk_buff *skb)
 {
@@ -151,6 +152,7 @@ static __always_inline void tc_nat_sctp(struct __sk_buff *skb, struct packet *pk
 static __always_inline void tc_nat_l4(struct __sk_buff *skb, struct packet *pkt)
 {
 	__u32 l4 = pkt->l4 - pkt->data;
+	/* The checksum is at offset 16 of a TCP header, and at offset 6 of a UDP header. */
 	__u32 check = l4 + (pkt->protocol == IPPROTO_TCP ? 16 : 6);
 	__u64 udp = pkt->protocol == IPPROTO_UDP ? BPF_F_MARK_MANGLED_0 : 0;
 	__u16 *ports = pkt->l4;

@@ -60,6 +60,7 @@ __noinline int xdp_write_client_addr(struct xdp_md *ctx, __u32 to)
 	OPTIMIZER_HIDE_VAR(end);
 	if (!header)
 		return 0;
+	/* The mask only gives the verifier a bound for the offset. */
 	dst = data + (to & 0x1ff);
 #pragma nounroll
 	for (__u32 i = 0; i < CLIENT_ADDR_BUFFER_SIZE; i++) {
@@ -107,7 +108,7 @@ static __always_inline bool xdp_insert_client_addr(struct xdp_md *ctx, struct fn
 	       xdp_write_client_addr(ctx, header->offset);
 }
 
-/* Counts and drops a packet that needs the client address header but cannot carry it. */
+/* Drops a packet that needs the client address header but cannot carry it. EVENT_UNTOLD counts such packets. */
 static __always_inline int xdp_drop_without_client_addr(struct fnat_request *fnat)
 {
 	stats_count_event(EVENT_UNTOLD);

@@ -270,9 +270,9 @@ static __always_inline __u32 xdp_fnat_xlat_reply(struct xdp_md *ctx, struct devi
  * packet is a server's reply to an allocated local port, it is rewritten to go from the VIP to the client, and sent.
  * Other packets normally pass to the kernel. Returns the XDP action.
  *
- * Three cases continue in another program: a later fragment returns to the slow path once it has its client's address,
- * a server's response to the SYN proxy is handed to tc, and a packet that redispatch withholds goes to
- * PROGRAM_SYN_REPLAY.
+ * Three cases continue in another program. A later fragment returns to the slow path once it has its client's address.
+ * A server's response to the SYN proxy is handed to tc. A server's refusal that redispatch withholds from the client
+ * goes to PROGRAM_SYN_REPLAY, which tries the SYN on another server.
  */
 static __always_inline int xdp_fnat_reply(struct xdp_md *ctx, __u32 family)
 {

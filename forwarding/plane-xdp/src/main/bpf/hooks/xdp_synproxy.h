@@ -33,6 +33,7 @@ static __always_inline bool ctx_replace_packet(struct xdp_md *ctx, struct synpro
 	__s64 growth = (__s64)ctx->data - ctx->data_end;
 
 	OPTIMIZER_HIDE_VAR(growth); /* Keeps clang from subtracting the pointers in 32 bits. */
+	/* The mask only gives the verifier a bound for the offset of the IP header. */
 	l3 &= 0x1f;
 	if (!bytes || bpf_xdp_adjust_tail(ctx, growth + l3 + bytes))
 		return false;

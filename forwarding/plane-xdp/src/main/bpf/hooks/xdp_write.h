@@ -131,8 +131,12 @@ __noinline int xdp_build_icmp_error(struct xdp_md *ctx, __u32 verdict, __u32 det
  * device. Inserts a struct xdp_to_tc_header with the instructions after the Ethernet header. Returns XDP_PASS, or
  * XDP_DROP if the header cannot be inserted.
  *
- * `excess` is the result of xdp_excess_bytes(); if it is not 0, tc fragments the packet. ifindex and resolve_idx are
- * copied into the header. With with_record, the pending sync record in sync_pending_scratch() is inserted as well.
+ * - `excess` is the frame's length minus the MTU if tc must fragment the packet, and otherwise 0.
+ * - ifindex is the egress device.
+ * - resolve_idx is the index of the real server whose next hop the kernel must resolve, or a RESOLVE_ value
+ *   (include/xdp_to_tc.h). It is 0 if the frame already has its MAC addresses.
+ * - with_record makes tc also send a sync record, the datagram that reports a new connection to the peer directors. The
+ *   connection's key in sync_pending_scratch() is then inserted as well.
  */
 __noinline int xdp_pass_to_tc(struct xdp_md *ctx, __u32 excess, __u32 ifindex, __u32 resolve_idx,
 			      __u32 with_record)

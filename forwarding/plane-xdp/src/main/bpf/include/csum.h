@@ -19,7 +19,8 @@
  * Decrements the TTL and updates the header checksum. The caller has checked that the TTL is above 1.
  *
  * The TTL is the first byte of a 32-bit word whose last two bytes are the checksum, and the checksum rises by as much
- * as the TTL falls. A single addition therefore does both, unless the checksum overflows and needs a carry.
+ * as the TTL falls. On a little-endian CPU, adding 0xffff, which is 0x10000 - 1, therefore does both, unless the
+ * checksum overflows and needs a carry.
  */
 static __always_inline void ipv4_decrement_ttl(struct iphdr *ip)
 {

@@ -50,13 +50,17 @@
 #define PROGRAM_SYNPROXY_CONNECT 13
 /* SYN proxy: handles the server's SYN-ACK. Only at tc. */
 #define PROGRAM_SYNPROXY_SYNACK 15
-/* Redispatch: turns a server's withheld reset into the client's SYN (hooks/syn_replay.h). */
+/*
+ * Redispatch: turns a server's reset, which was withheld from the client, back into the client's SYN, so that another
+ * server can be tried (hooks/syn_replay.h).
+ */
 #define PROGRAM_SYN_REPLAY 17
 #define PROGRAMS 19
 
 /*
- * Returns whether the slow path's verdict sends the packet to PROGRAM_SYNPROXY_COOKIE. It never does in the build for
- * kernels before Linux 6.0, which lack the helpers for SYN cookies.
+ * Returns whether the slow path's verdict sends the packet to PROGRAM_SYNPROXY_COOKIE. It never does with SMALL_VALUES,
+ * which selects the build for kernels before Linux 6.0. Those limit the size of map values, and lack the helpers for
+ * SYN cookies.
  */
 #ifdef SMALL_VALUES
 #define NEEDS_SYNPROXY(verdict) 0
@@ -85,6 +89,7 @@
 		__type(value, __u32);                                                              \
 	} name SEC(".maps")
 
+/* The targets of tail calls at XDP and at tc, indexed by the PROGRAM_ constants. The daemon fills the slots. */
 PROGRAM_ARRAY(families_xdp);
 PROGRAM_ARRAY(families_tc);
 

@@ -15,12 +15,13 @@
 #define LOG_LOSS_ROWS 64
 
 /*
- * One line of the log: a new connection, or a handshake that redispatch has moved to another server. The programs write
- * all fields.
+ * One line of the log: a new connection, or a failing handshake that redispatch has moved to another server. The
+ * programs write all fields.
  *
- * It holds addresses instead of table indexes, because a plane that replaces this one keeps using the same ring. For
- * the same reason, a change of this format needs a new name for the ring's pin (ConnectionLogRing.java). Together
- * with the ring's own header a record takes 128 bytes, so none wraps around the end of the ring.
+ * It holds addresses instead of table indexes, because the ring stays in use when an upgrade or a resize replaces the
+ * other maps. For the same reason, a change of this format needs a new name for the ring's pin
+ * (ConnectionLogRing.java). Together with the ring's own header a record takes 128 bytes, so none wraps around the end
+ * of the ring.
  */
 struct log_record {
 	/* The time of the event, in nanoseconds of CLOCK_MONOTONIC. */

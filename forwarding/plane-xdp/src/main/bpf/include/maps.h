@@ -89,6 +89,9 @@ static __always_inline void *table_lookup(void *map, __u32 index)
  * Load-time constants, mostly the index masks (size minus 1) of the tables. The values here are only placeholders.
  * Before loading, the daemon finds the instructions that contain a placeholder and writes the real value into them
  * (BpfLoadSpec.withConstant). Reading a variable instead would cost two more instructions on every use.
+ *
+ * The MASK_INDEX_ macros below show which table each mask belongs to. PROCESSOR_MASK is the number of CPU rows minus 1,
+ * and TEST_CLOCK is not 0 if tests supply the time.
  */
 #define SERVICE_MASK 0x5eed0001
 #define NAT_MASK 0x5eed0002
@@ -272,13 +275,13 @@ DEFINE_TABLE(tunnels, struct tunnel);
 
 /*
  * The current connection counts, by real server index. Written with atomics by the programs and by the daemon's sweep,
- * which expires connections.
+ * its periodic pass over the connection tables that deletes expired entries.
  */
 DEFINE_TABLE(loads, struct real_load);
 
 /*
- * The statistics on failing handshakes for redispatch, by real server index. Written by the programs; the daemon
- * collects the counts.
+ * The statistics on failing handshakes, by real server index. They belong to redispatch, which moves such a handshake
+ * to another server. Written by the programs; the daemon collects the counts.
  */
 DEFINE_TABLE(streaks, struct handshake_stats);
 
@@ -330,8 +333,8 @@ ARRAY_MAP(watches, struct trace_filter, 1, BPF_F_MMAPABLE);
 ARRAY_MAP(sights, struct trace_record, TRACE_RECORDS, BPF_F_MMAPABLE);
 
 /*
- * Index 0 holds the recipients of sync records, and the count that limits their rate. Written by the daemon and the
- * programs.
+ * Index 0 holds the recipients of sync records, the datagrams that report new connections to the peer directors, and
+ * the count that limits their rate. Written by the daemon and the programs.
  */
 ARRAY_MAP(recording, struct sync_state, 1, BPF_F_MMAPABLE);
 
@@ -443,8 +446,8 @@ DEFINE_SIZED_TABLE(busy_marks, struct busy_mark, PERCPU_SLOTS);
 DEFINE_TABLE(sources, struct fnat_source);
 
 /*
- * The local ports of the entries in `conns` and `embryos`, at the same set and way. Requests use them. Written by the
- * program that holds the connection's lock.
+ * The local ports, that is, the source ports that full NAT has allocated, of the entries in `conns` and `embryos`, at
+ * the same set and way. Requests use them. Written by the program that holds the connection's lock.
  */
 DEFINE_TABLE(given_ports, struct conn_lport_set);
 DEFINE_TABLE(given_embryos, struct conn_lport_set);

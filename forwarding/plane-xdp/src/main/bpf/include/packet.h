@@ -117,9 +117,15 @@ struct packet {
 	/* The next hop toward the server. The rewrite step sets the fields from here on, except for nat_real_idx. */
 	struct next_hop *hop;
 	union {
-		/* The MTU of the next hop, in bytes. With VERDICT_TOO_BIG, 0 means that no ICMP error is sent. */
+		/*
+		 * The MTU of the next hop, in bytes. If the packet exceeds it (VERDICT_TOO_BIG), the ICMP error reports
+		 * this value, and 0 means that no error is sent.
+		 */
 		__u32 mtu;
-		/* With VERDICT_UNSOLICITED: the index of the NAT server that sent the packet. */
+		/*
+		 * For a NAT server's packet that belongs to no connection (VERDICT_UNSOLICITED): the index of that
+		 * server.
+		 */
 		__u32 nat_real_idx;
 	};
 	/* If not 0, the hook must send the packet in fragments of at most this many bytes. */
@@ -146,7 +152,7 @@ struct packet {
 	__u64 nat;
 };
 
-/* The kind of rewrite that the hook must complete. */
+/* The kind of rewrite that the hook must complete. Despite the name, this covers tunnels as well as NAT. */
 enum nat_kind {
 	/* Nothing is left to do, as with direct routing. */
 	NAT_NONE = 0,

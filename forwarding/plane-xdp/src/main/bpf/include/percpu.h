@@ -48,7 +48,10 @@ static __always_inline __u32 percpu_tick(void)
 	return bpf_jiffies64();
 }
 
-/* Returns whether the caller should work in this slot instead of on the shared value. pcpu may be NULL. */
+/*
+ * Returns whether the slot's shared value is busy, so that the caller should work in the slot instead. pcpu may be
+ * NULL.
+ */
 static __always_inline bool percpu_is_busy(struct percpu_slot *pcpu)
 {
 	return pcpu && pcpu->contention >= PERCPU_BUSY_CONTENTION;
@@ -219,8 +222,8 @@ static __always_inline void stats_count_server_error(__u32 real_idx)
 }
 
 /*
- * Counts a dropped packet for its service. VERDICT_WITHHELD is left out, because no client misses a packet that
- * redispatch withholds.
+ * Counts a dropped packet for its service. VERDICT_WITHHELD is left out. It marks a packet that is dropped on purpose
+ * while redispatch tries another server, such as the first server's reset, and no client misses such a packet.
  */
 static __always_inline void stats_count_drop(__u32 verdict, __u32 service_idx)
 {

@@ -20,6 +20,8 @@
 
 /*
  * This function and the next extract the pending changes of the active and the inactive count from percpu_slot.pending.
+ * Its signed amount is active + (inactive << PERCPU_INACTIVE_SHIFT). The two shifts here cut out the lower part and
+ * extend its sign.
  */
 static __always_inline __s64 load_pending_active(__u64 pending)
 {

@@ -61,7 +61,7 @@ struct sync_state {
 	__u32 recipients;
 	/* Bit i is set if cookie_key[i] is valid. */
 	__u16 cookie_keys;
-	/* The index of the key that signs new cookies. */
+	/* The index in cookie_key of the key that signs new SYN cookies. */
 	__u16 cookie_signer;
 	/* The offset from CLOCK_MONOTONIC to the wall clock, in nanoseconds. */
 	__u64 cookie_clock;
@@ -156,8 +156,8 @@ struct record {
 	/* synproxy_port.state, or 0 if the SYN proxy did not open the connection. */
 	__u8 proxied;
 	/*
-	 * The state of the client address header: the DELIVERY_BITS, DELIVERY_BIT_UNCONFIRMED, and in the low 7 bits
-	 * local_port.header_len.
+	 * The state of the client address header, which carries the client's address to the server (PROXY protocol or
+	 * TOA): the DELIVERY_BITS, DELIVERY_BIT_UNCONFIRMED, and in the low 7 bits local_port.header_len.
 	 */
 	__u16 told;
 	/* The client's address. */
@@ -182,19 +182,22 @@ struct record {
 	__u16 processor;
 	/* The service's firewall mark. */
 	__u32 mark;
-	/* A copy of local_port.seq_delta. */
+	/* The offset that is added to the client's sequence numbers (local_port.seq_delta). */
 	__u32 sequence;
-	/* A copy of local_port.tsval_delta. */
+	/* The offset that is added to the client's TCP timestamps (local_port.tsval_delta). */
 	__u32 stamp;
-	/* A copy of local_port.reply_seq_delta. */
+	/* The offset that is added to the server's sequence numbers (local_port.reply_seq_delta). */
 	__u32 answer;
-	/* A copy of synproxy_port.reply_tsval_delta. */
+	/* The offset that is added to the server's TCP timestamps (synproxy_port.reply_tsval_delta). */
 	__u32 answer_stamp;
-	/* A copy of local_port.close_info. */
+	/* Which sides have closed the connection (local_port.close_info). */
 	__u32 ends;
-	/* A copy of local_port.early_cookie, or of the other member of its union. */
+	/* The server's own SYN cookie (local_port.early_cookie), or the other member of that union. */
 	__u32 cookie;
-	/* A copy of local_port.first_seq, or of the other member of its union. */
+	/*
+	 * The sequence number of the client's first data byte (local_port.first_seq), or the other member of that
+	 * union.
+	 */
 	__u32 first;
 	/* The sequence number among this CPU's records on this channel, starting at 1. Earlier releases send 0. */
 	__u32 number;

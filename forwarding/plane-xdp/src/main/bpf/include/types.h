@@ -17,9 +17,10 @@
  * - Fields named `spare` or `unused` are padding.
  *
  * After a change, run ./dev layout, which generates the Java constants (Layout.java). Any change to these structs or to
- * a hash function also needs a new SLUICE_LAYOUT. A starting daemon adopts a running plane only if that has the same
- * layout. Otherwise it replaces the plane, and migrates the connections with the help of the old plane's table
- * description (TableDescription.java).
+ * a hash function also needs a new SLUICE_LAYOUT. A "plane" is one loaded set of programs and maps, which keeps
+ * forwarding while no daemon runs. A starting daemon adopts a running plane only if that has the same layout. Otherwise
+ * it replaces the plane, and migrates the connections with the help of the old plane's table description
+ * (TableDescription.java).
  */
 #ifndef SLUICE_TYPES_H
 #define SLUICE_TYPES_H
@@ -129,8 +130,8 @@ struct conn_lock {
 };
 
 /*
- * A connection entry, which maps a client and a service to a real server. The programs and the daemon's sweep, which
- * expires entries, change it by the protocol in datapath/conn/table.h.
+ * A connection entry, which maps a client and a service to a real server. The programs change it by the protocol in
+ * datapath/conn/table.h. So does the daemon's sweep, a periodic pass over the tables that deletes expired entries.
  */
 struct conn {
 	/*
@@ -437,7 +438,10 @@ struct service {
 	__u16 port;
 	/* The IPv6 persistence prefix length, in bits: clients that agree in this prefix count as one. */
 	__u8 client_prefix;
-	/* 1 if connection sync skips the service, so that its new connections get no sync record. */
+	/*
+	 * 1 if connection sync skips the service. Its new connections are then not reported to the peers in sync
+	 * records (record_types.h).
+	 */
 	__u8 no_sync;
 	/*
 	 * 1 for a persistent FTP service. A drained server then keeps the clients that are logged in
@@ -949,8 +953,8 @@ struct conn_lport {
 /* The SYN proxy has opened the connection, so it has a struct synproxy_port. */
 #define LPORT_SYNPROXY 0x4000
 /*
- * The position of two bits for a CLIENT_ADDR_ method. In a conn_lport they are set only to CLIENT_ADDR_TOA, once such a
- * connection may take the fast path.
+ * The position of two bits for a CLIENT_ADDR_ method, by which the client's address is delivered to the server. In a
+ * conn_lport they are set only to CLIENT_ADDR_TOA, once such a connection may take the fast path.
  */
 #define DELIVERY_METHOD_SHIFT 10
 /* The bits addr_method, addr_sent and addr_unacked in local_port.addr_flags. */
@@ -1542,8 +1546,9 @@ struct trace_buffer {
 #define KNOB_SYNC_RECORDS 0x1000
 
 /*
- * A flag in config.await_sync_from. It puts the time so far into the future that the effect of KNOB_AWAITING_SYNC never
- * begins. hooks/tc_virtual_mac.h masks the flag out, and so still sees its deadline.
+ * A flag in config.await_sync_from, for when passing that deadline must not make the programs drop the packets of
+ * unknown connections. The flag puts the time so far into the future that it is never reached. hooks/tc_virtual_mac.h
+ * masks the flag out, and so still sees the real deadline.
  */
 #define AWAIT_SYNC_NO_HOLD (1ULL << 62)
 

@@ -9,7 +9,7 @@
  * - leaves through a device that accepts no frames from XDP;
  * - goes to a neighbor whose MAC address the kernel has yet to resolve;
  * - must become two packets, as a server's SYN-ACK does in the SYN proxy;
- * - needs a sync record to be sent with it.
+ * - needs a sync record to be sent with it, a datagram that reports the new connection to the peer directors.
  *
  * xdp_pass_to_tc() inserts a struct xdp_to_tc_header between the Ethernet header and the IP packet, and returns
  * XDP_PASS. sluice_send() at tc ingress recognizes the header, removes it and sends the packet. XDP metadata would be

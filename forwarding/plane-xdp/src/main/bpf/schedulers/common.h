@@ -30,7 +30,10 @@
 struct sched_request {
 	/* The index into `services`. */
 	__u32 service_idx;
-	/* Which of the service's two rings is in use, 0 or 1. */
+	/*
+	 * The index of the ring in use, 0 or 1. A service has two rings, so that the daemon can write one while the
+	 * other is read.
+	 */
 	__u32 ring_idx;
 	/* The position of the ring's first element in `pool`. */
 	__u32 base;
@@ -48,7 +51,7 @@ struct sched_request {
 	__u32 destination_hash;
 	/* The current time, in jiffies. */
 	__u32 now;
-	/* A copy of service.epoch, for lblc and lblcr. */
+	/* A copy of service.epoch, a number that changes when lblc or lblcr must forget their destinations. */
 	__u32 epoch;
 	/* When that epoch began, in jiffies. */
 	__u32 epoch_start;
@@ -61,8 +64,8 @@ static __always_inline struct sched_request *sched_request_scratch(void)
 }
 
 /*
- * Returns this CPU's slot for the ring's cursor, or NULL if there is none. While the slot is busy (include/percpu.h),
- * each CPU rotates through the servers with a private cursor.
+ * Returns this CPU's slot for the ring's cursor, or NULL if there is none. While several CPUs contend for the shared
+ * cursor (include/percpu.h), each of them rotates through the servers with a private cursor in its slot.
  */
 static __always_inline struct percpu_slot *sched_percpu_cursor(struct sched_request *sched)
 {

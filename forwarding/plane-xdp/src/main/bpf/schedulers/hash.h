@@ -16,6 +16,7 @@
 #include "../include/siphash.h"
 #include "common.h"
 
+/* The fixed key of the hash for mh. Every director therefore maps a client to the same slot. */
 #define MH_KEY 2654435761ULL
 
 /* Returns the lower half of the SipHash-1-3 of one 32-bit word. Both halves of the SipHash key are `key`. */

@@ -281,8 +281,9 @@ static __always_inline int lblcr_select(struct sched_request *sched, struct lblc
 #define LBLC_SCAN_INTERVAL (3600 * config.half_second)
 
 /*
- * Returns whether the entry had been unused for `expiration` jiffies at the time of the last table scan. No real scan
- * takes place: its times are the multiples of LBLC_SCAN_INTERVAL since the start of the epoch.
+ * Returns whether the entry had been unused for `expiration` jiffies at the time when IPVS would last have scanned its
+ * table. No real scan takes place: its times are the multiples of LBLC_SCAN_INTERVAL since the scheduler was started
+ * (epoch_start).
  */
 static __always_inline bool lblc_is_expired(struct lblc_entry *entry, struct sched_request *sched,
 					    __u32 expiration)

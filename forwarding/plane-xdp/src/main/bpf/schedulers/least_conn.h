@@ -287,6 +287,7 @@ __noinline int sched_wlc_small(struct sched_request *sched)
 		__s64 better;
 
 		sched_read_candidate(&cand, sched_pool_at(sched->base + i), 0, true);
+		/* `better` is all ones if this server has the lower cost per weight, and otherwise 0. */
 		better = (__s64)(sched_overhead(&cand) * best_weight - best_cost * cand.weight) >>
 			 63;
 		OPTIMIZER_HIDE_VAR(better);

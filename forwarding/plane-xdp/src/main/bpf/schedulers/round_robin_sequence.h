@@ -13,8 +13,11 @@
 #include "common.h"
 
 /*
- * Returns the real server index of pick number `cursor`. The ring's first `preamble` picks are used once, and the
- * following `period` picks repeat forever.
+ * Returns the real server index of pick number `cursor`. The ring, the service's range of the table `pool`, holds
+ * `preamble` picks that are used once, followed by `period` picks that repeat forever.
+ *
+ * A preamble exists because the daemon computes the picks from the scheduler's current state. After a change of the
+ * weights, for example, it may take some picks until that state enters the repeating cycle.
  */
 static __always_inline int sched_sequence_at(struct sched_ring *ring, __u64 cursor)
 {
@@ -24,8 +27,8 @@ static __always_inline int sched_sequence_at(struct sched_ring *ring, __u64 curs
 }
 
 /*
- * The entry point. Returns the index of the next real server. It uses the shared cursor, or a private one while several
- * CPUs contend for that (include/percpu.h).
+ * The entry point. Returns the index of the next real server. It uses the shared cursor, unless that is "busy" because
+ * several CPUs contend for it (include/percpu.h). Each CPU then advances a private cursor in its slot `pcpu`.
  */
 static __always_inline int sched_sequence(struct sched_ring *ring, struct sched_request *sched)
 {
@@ -33,7 +36,10 @@ static __always_inline int sched_sequence(struct sched_ring *ring, struct sched_
 
 	if (!percpu_is_busy(pcpu))
 		return sched_sequence_at(ring, __sync_fetch_and_add(&ring->cursor, 1));
-	/* Each CPU starts at another offset. Otherwise all CPUs would choose the same server at the same time. */
+	/*
+	 * Each CPU starts at another offset: its number times 2^32 divided by the golden ratio, which scatters the
+	 * offsets. Otherwise all CPUs would choose the same server at the same time.
+	 */
 	return sched_sequence_at(ring, ring->preamble + bpf_get_smp_processor_id() * 0x9e3779b1U +
 					       pcpu->cursor++);
 }

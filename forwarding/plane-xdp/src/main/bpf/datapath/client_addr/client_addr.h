@@ -50,6 +50,7 @@ __noinline int client_addr_is_trusted(struct fnat_request *fnat)
 	if (!lport)
 		return 0;
 	key.service_idx = TRUSTED_LISTS + fnat->flow.service_idx;
+	/* The trie's prefix length covers the 32-bit list number and the whole address. */
 	key.bits = 32 + (fnat->flow.family == FAMILY_IPV6 ? 128 : 32);
 	__builtin_memcpy(key.address, &lport->client, sizeof(key.address));
 	allowed = bpf_map_lookup_elem(&access, &key);
@@ -57,7 +58,8 @@ __noinline int client_addr_is_trusted(struct fnat_request *fnat)
 }
 
 /*
- * Chooses how the server gets the client's address. Called for every full-NAT request on the slow path.
+ * Chooses how the server gets the client's address, and begins the "delivery", which tracks whether the server has
+ * received that address (client_addr_state.h). Called for every full-NAT request on the slow path.
  *
  * At the start of a TCP connection, shifts the sequence numbers by the length of the PROXY header, and returns that
  * length. In all other cases returns 0. Every UDP datagram gets a header of its own, always of version 2, because
@@ -79,6 +81,7 @@ __noinline int client_addr_begin(struct fnat_request *fnat)
 	addr_method = READ_ONCE(source->addr_method);
 	if (addr_method == CLIENT_ADDR_AS_SOURCE)
 		addr_method = CLIENT_ADDR_NONE;
+	/* The methods from CLIENT_ADDR_PROXY_V1 on are the two versions of the PROXY protocol. */
 	if (fnat->protocol == IPPROTO_UDP && addr_method >= CLIENT_ADDR_PROXY_V1 &&
 	    !client_addr_is_trusted(fnat))
 		fnat->addr_method = CLIENT_ADDR_PROXY_V2;
@@ -183,6 +186,7 @@ __noinline int csum_l4_header(CTX_TYPE *ctx, __u32 l4, __u32 bytes)
 
 	OPTIMIZER_HIDE_VAR(data); /* otherwise clang spills only 32 bits of the pointer to the stack */
 	OPTIMIZER_HIDE_VAR(end);
+	/* Masks on offsets, here and below, only give the verifier a bound. A TCP header has at most 60 bytes. */
 	word = data + (l4 & 0x1ff);
 #pragma nounroll
 	for (__u32 i = 0; i < 60; i += 4) {
@@ -229,6 +233,7 @@ static __always_inline __u64 ip_set_payload_length(void *header, void *end, __u3
 static __always_inline __u32 client_addr_patch_tcp(struct tcphdr *tcp, __u32 length,
 						   __u32 without_payload, __u32 addr_method)
 {
+	/* `flags` is the 16-bit word with the data offset and the TCP flags. */
 	__u16 *flags = (__u16 *)tcp + 6, old = *flags, pointer = tcp->urg_ptr;
 	__u32 csum_diff = 0, urgent = bpf_ntohs(pointer) + length;
 
@@ -292,12 +297,17 @@ __noinline int client_addr_patch_headers(CTX_TYPE *ctx, struct fnat_request *fna
 	header->length_csum_diff = csum_fold32((__u64)(__u16)~bpf_htons(before) + bpf_htons(after));
 	csum_diff = 0;
 	if (fnat->protocol == IPPROTO_UDP) {
+		/* l4[2] is the length field of the UDP header. */
 		l4[2] = bpf_htons(after);
 		csum_diff = header->length_csum_diff;
 	} else if ((void *)l4 + sizeof(struct tcphdr) <= end) {
 		csum_diff = client_addr_patch_tcp((void *)l4, header->length, without_payload,
 						  fnat->addr_method);
 	}
+	/*
+	 * A removed payload leaves the checksum. A payload behind a header of odd length moves to an odd offset, which
+	 * swaps the bytes of its sum.
+	 */
 	if (without_payload)
 		csum_diff += 0xffff & ~data_sum;
 	else if (header->length & 1)

@@ -33,6 +33,7 @@
  */
 static __always_inline bool client_addr_frag_overlaps_tcp(CTX_TYPE *ctx, struct fnat_request *fnat)
 {
+	/* Masks on offsets, here and below, only give the verifier a bound. */
 	struct iphdr *ip = (void *)(long)ctx->data + (fnat->l3 & 0x1f);
 
 	if ((void *)(ip + 1) > (void *)(long)ctx->data_end)
@@ -44,9 +45,10 @@ static __always_inline bool client_addr_frag_overlaps_tcp(CTX_TYPE *ctx, struct 
 /*
  * Returns whether the segment must be dropped because this director has missed the server's SYN-ACK.
  *
- * That happens when the local port was copied from another data plane during the handshake, and the SYN-ACK went to
- * that plane. The client's ACK would complete the handshake without the PROXY header, and no further SYN-ACK would ever
- * confirm where the stream starts. If the ACK is dropped, the server retransmits its SYN-ACK.
+ * That happens when the connection was imported during its handshake, from a peer director or in an upgrade, and the
+ * SYN-ACK went to the data plane that had the connection before. The client's ACK would complete the handshake without
+ * the PROXY header, and no further SYN-ACK would ever confirm where the stream starts. If the ACK is dropped, the
+ * server retransmits its SYN-ACK.
  */
 static __always_inline bool client_addr_missed_synack(struct local_port *lport,
 						      struct fnat_request *fnat)
@@ -104,6 +106,10 @@ static __always_inline __u32 client_addr_choose_method(struct local_port *lport,
 		return fallback;
 	if (!distance)
 		return addr_method;
+	/*
+	 * An urgent pointer can point up to 64 KB beyond the segment's start, so it reaches the header from further
+	 * away.
+	 */
 	return distance <= lport->header_len + bytes + (tcp->urg ? 0x10000 : 0) ? fallback
 										: CLIENT_ADDR_NONE;
 }
@@ -112,6 +118,8 @@ static __always_inline __u32 client_addr_choose_method(struct local_port *lport,
  * Applies all rules of this file to one request, and erases TCP options that could falsify the address. Stores the
  * decision in fnat->addr_method. Returns VERDICT_CONTINUE, or the verdict with which the packet is dropped. The caller
  * must apply fnat->csum_diff to the TCP checksum.
+ *
+ * The counter EVENT_UNTOLD counts the packets that lose data or are dropped to keep a false address from the server.
  */
 __noinline int client_addr_filter_segment(CTX_TYPE *ctx, struct fnat_request *fnat)
 {
@@ -123,6 +131,7 @@ __noinline int client_addr_filter_segment(CTX_TYPE *ctx, struct fnat_request *fn
 	if (!fnat)
 		return VERDICT_BROKEN;
 	fnat->csum_diff = 0;
+	/* An `l4` of 0 marks a later fragment, which has no TCP header. */
 	if (!fnat->l4)
 		return client_addr_frag_overlaps_tcp(ctx, fnat) ? VERDICT_MALFORMED
 								: VERDICT_CONTINUE;

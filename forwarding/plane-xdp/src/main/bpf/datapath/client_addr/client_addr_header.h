@@ -104,6 +104,7 @@ __noinline int client_addr_put_hex_group(__u32 group)
 __noinline int client_addr_put_ipv6(struct address *a)
 {
 	struct client_addr_header *header = client_addr_header_scratch();
+	/* `end` is the last group of the longest run of zeros, or 8 if there is no such run. */
 	__u32 run = 0, max_run = 1, end = 8;
 
 	if (!a || !header)
@@ -170,6 +171,9 @@ static __always_inline void client_addr_build_proxy_v1(struct client_addr_header
 /*
  * Builds the binary header of PROXY protocol version 2: a signature of 12 bytes, a word with the command, family,
  * protocol and length, then both addresses and both ports.
+ *
+ * In that word, the first byte is 0x21 (version 2, command PROXY). The second is 0x11 for TCP over IPv4 or 0x21 for TCP
+ * over IPv6, plus 1 for UDP. The last two bytes are the length of the addresses and ports.
  */
 static __always_inline void client_addr_build_proxy_v2(struct client_addr_header *header,
 						       struct nat_lookup *nat, __u32 family)
@@ -196,7 +200,10 @@ static __always_inline void client_addr_build_proxy_v2(struct client_addr_header
 	header->length = 28;
 }
 
-/* Builds the TOA option in the format of Alibaba's LVS and of DPVS: kind, length, client port and client address. */
+/*
+ * Builds the option TOA ("TCP option address") in the format of Alibaba's LVS and of DPVS: kind, length, client port
+ * and client address.
+ */
 static __always_inline void client_addr_build_toa(struct client_addr_header *header,
 						  struct nat_lookup *nat, __u32 family)
 {
@@ -227,6 +234,7 @@ __noinline int client_addr_build_header(struct fnat_request *fnat, __u32 addr_me
 	__builtin_memset(header, 0, sizeof(*header));
 	__builtin_memset(nat, 0, sizeof(*nat));
 	nat->key.client = lport->client;
+	/* Bits 32 to 47 of a flow's key are the client's port. */
 	nat->key.client_port = fnat->flow.key >> 32;
 	nat->key.server_port = fnat->server_port;
 	nat->key.protocol = fnat->protocol;

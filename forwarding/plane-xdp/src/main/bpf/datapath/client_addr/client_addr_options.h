@@ -43,6 +43,7 @@ static __always_inline bool tcp_has_common_options(struct tcphdr *tcp, void *end
 
 	if ((void *)option > end)
 		return false;
+	/* `doff` is the header's length in 32-bit words: 5 without options, and 8 with aligned timestamps. */
 	return tcp->doff == 5 || (tcp->doff == 8 && (void *)(option + 1) <= end &&
 				  *option == bpf_htonl(TCP_ALIGNED_TIMESTAMPS));
 }
@@ -66,6 +67,7 @@ __noinline int client_addr_erase_option_byte(CTX_TYPE *ctx, __u32 l4)
 	OPTIMIZER_HIDE_VAR(end);
 	if (!adj || adj->option_offset >= adj->header_len)
 		return 0;
+	/* The masks only give the verifier a bound. */
 	byte = data + (l4 & 0x1ff) + (adj->option_offset & 63);
 	if ((void *)(byte + 1) > end)
 		return 0;
@@ -90,6 +92,7 @@ __noinline int client_addr_erase_option_byte(CTX_TYPE *ctx, __u32 l4)
 		}
 		adj->remaining = length;
 	}
+	/* The checksum adds 16-bit words, and a byte at an odd offset is the upper half of its word. */
 	shift = adj->option_offset & 1 ? 8 : 0;
 	adj->sum += (__u16) ~(*byte << shift) + (TCP_OPTION_NOP << shift);
 	*byte = TCP_OPTION_NOP;
@@ -137,8 +140,13 @@ __noinline int client_addr_fit_toa(CTX_TYPE *ctx, struct fnat_request *fnat)
 	l4_header_len = fnat->header_len - (fnat->l4 - fnat->l3);
 	if (l4_header_len + header->length <= MAX_TCP_HEADER_LEN)
 		return 0;
+	/* EVENT_UNTOLD counts the packets that lose data or options for the sake of the client's address. */
 	stats_count_event(EVENT_UNTOLD);
 	word = (__u32 *)header->bytes;
+	/*
+	 * Words 0 to 4 hold TOA, padded with NOPs for IPv4. Words 5 to 7 hold the timestamps, and words 8 and 9 are
+	 * NOPs.
+	 */
 	if (header->length < 20)
 		word[2] = word[3] = word[4] = FOUR_NOPS;
 	word[5] = adj->tsval ? bpf_htonl(TCP_ALIGNED_TIMESTAMPS) : FOUR_NOPS;

@@ -82,7 +82,10 @@ static __always_inline bool delivery_is_sent(const struct local_port *lport)
 	return lport->addr_sent;
 }
 
-/* Returns the cookie of the server's last SYN-ACK (server_syncookie_guard.h). The field that holds it depends on the state. */
+/*
+ * Returns the SYN cookie of the server's last SYN-ACK, which server_syncookie_guard.h stores to keep a client from
+ * opening a second socket with it. The field that holds the cookie depends on the state.
+ */
 static __always_inline __u32 delivery_server_cookie(const struct local_port *lport)
 {
 	return lport->addr_unacked ? lport->early_cookie : lport->cookie;
@@ -158,7 +161,10 @@ static __always_inline void delivery_mark_sent(struct local_port *lport)
 		lport->addr_sent = 1;
 }
 
-/* Enters DONE. The cookie moves into the union of `first_seq`, which frees its old field for `last_tsval`. */
+/*
+ * Enters DONE. struct local_port has two unions: `first_seq` with `cookie`, and `early_cookie` with `last_tsval`.
+ * `first_seq` is no longer needed, so the server's cookie moves there, which frees the second union for `last_tsval`.
+ */
 static __always_inline void delivery_finish(struct local_port *lport)
 {
 	lport->addr_unacked = 0;

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * server_syncookie_guard: keeps a client from opening a socket without the client address header at a server that uses SYN
- * cookies.
+ * server_syncookie_guard: keeps a client from forging its address by reusing the SYN cookie of a full-NAT server.
+ *
+ * A full-NAT server learns the client's address from a PROXY protocol header or from the TCP option TOA, which the data
+ * plane inserts at the start of a connection. The progress of that is called the delivery (client_addr_state.h).
  *
  * A server that uses SYN cookies keeps no state for a handshake. For two minutes, Linux creates a socket for any
  * segment whose acknowledgment and sequence number differ by the same amount as in the handshake
@@ -9,15 +11,19 @@
  * client could close its connection and then send such a segment with a forged PROXY header as its payload. The server
  * would take the segment for the start of a new connection.
  *
- * The data plane cannot know in time when the server would accept a cookie. It therefore checks every segment, and lets
- * only a segment that carries the client's real address match the cookie. On the slow path of full NAT, the SYN-ACK
- * goes to server_cookie_store(), and client_addr_filter.h passes requests to server_cookie_invalidate(). The fast path
- * leaves matching segments of PROXY protocol connections to the slow path (fast_tcp_adjust.h).
+ * The data plane cannot know in time when the server would accept a cookie, so it checks every segment. On the slow
+ * path of full NAT, server_cookie_store() saves the cookie from the server's SYN-ACK. client_addr_filter.h then passes
+ * every segment that might reach the server without the real header to server_cookie_invalidate(), which shifts the
+ * segment's numbers if they match the cookie. The fast path leaves matching segments of PROXY protocol connections to
+ * the slow path (fast_tcp_adjust.h).
  *
  * in:       the server's SYN-ACK; a client's segment with the server's sequence numbers
  * out:      the segment with numbers that do not match the cookie
  * maps:     local_ports (read, write)
  * verdicts: none
+ *
+ * The connection's state is in `lport`, the record of its local port. Its `header_len` is nonzero only if the
+ * connection has a PROXY header.
  *
  * Only the cookie of the last SYN-ACK is stored. With the PROXY protocol, the server's sequence numbers get a new
  * random offset for each new cookie, so a client cannot use the earlier cookies. TOA connections take the fast path
@@ -36,8 +42,8 @@
 #define COOKIE_LIFETIME (3 * LPORT_TIME_WAIT)
 
 /*
- * The time after a SYN-ACK during which another one counts as reordered, in jiffies: one step of lport_age(), or about
- * a second.
+ * The time after a SYN-ACK during which another one counts as reordered. It is 256 jiffies, or about a second, which is
+ * the resolution of the time that a local port stores.
  */
 #define SYNACK_REORDER_WINDOW (1 << LPORT_TIME_SHIFT)
 
@@ -48,11 +54,13 @@ static __always_inline __u32 server_cookie_from_synack(const struct tcphdr *syn_
 }
 
 /*
- * Returns whether the packet in parsed_headers_scratch() is a SYN-ACK for another SYN, which the network has delivered
- * shortly after the right SYN-ACK. Only connections with a PROXY header are checked.
+ * Returns whether the packet in parsed_headers_scratch() is an outdated SYN-ACK. Only connections with a PROXY header
+ * are checked.
  *
- * The caller drops such a SYN-ACK, because it would move the position of the PROXY header and change the server's
- * sequence offset. If the client has really reconnected, the server retransmits the SYN-ACK.
+ * Suppose that a client has sent SYN A and then SYN B, with different sequence numbers, and that the network delivers
+ * the SYN-ACK for A just after the one for B. The caller drops the late SYN-ACK, because it would move the position of
+ * the PROXY header and change the server's sequence offset. If the dropped SYN-ACK really belongs to a newer
+ * connection, the server retransmits it.
  */
 __noinline int server_cookie_is_stale_synack(CTX_TYPE *ctx, struct local_port *lport)
 {
@@ -81,7 +89,10 @@ __noinline int server_cookie_store(CTX_TYPE *ctx, struct local_port *lport, __u3
 	if (!lport || !tcp || !delivery_method(lport))
 		return 0;
 	cookie = server_cookie_from_synack(tcp);
-	/* While the SYN proxy is waiting, the offset follows from the proxy's own cookie, and must not be replaced. */
+	/*
+	 * If the director's SYN proxy (synproxy.h) is waiting for this SYN-ACK, the client already has an initial
+	 * sequence number from the director. The offset must lead to that number, so it cannot be random.
+	 */
 	if (lport->header_len &&
 	    (delivery_state(lport) == DELIVERY_UNCONFIRMED ||
 	     cookie != delivery_server_cookie(lport)) &&
@@ -120,8 +131,9 @@ static __always_inline __u32 server_cookie_invalidate(struct local_port *lport, 
 	__u32 delta = server_cookie_match(lport, tcp);
 
 	/*
-	 * Before the SYN-ACK, any earlier cookie may be valid, so the sequence number is randomized. The server
-	 * responds even to a wrong number.
+	 * The server has sent no SYN-ACK for this connection yet, so a cookie that is not stored here may still be
+	 * valid. A random sequence number matches none of them. The server responds to an unexpected segment with an
+	 * ACK or a reset, whatever its sequence number is.
 	 */
 	if (delivery_state(lport) == DELIVERY_UNCONFIRMED && tcp->ack && !tcp->syn && !tcp->rst)
 		return tcp_add_to_field(&tcp->seq, bpf_get_prandom_u32(), 0);

@@ -1,18 +1,22 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * conn_bloom_filter: a Bloom filter that shows, without a table lookup, that a flow has no connection entry. It drops no
- * packets.
+ * conn_bloom_filter: a Bloom filter that shows, without a table lookup, that a flow has no connection entry. It drops
+ * no packets.
  *
  * A SYN nearly always belongs to a new connection, and searching the main table for it would cost two cache misses. The
  * filter needs only a few bits per entry, so it stays in the CPU caches, and a test reads a single 64-bit word.
  *
- * The connection tables are set-associative (conn_sets.h). A flow's hash selects several candidate sets, which are
- * numbered and called its "choices". An entry is normally in one of the first two, the primary sets. The filter covers
- * all entries of the main table, and those entries of the table of half-open ("embryonic") connections that are outside
- * their primary sets.
+ * The filter also shortens other lookups. The connection tables are set-associative (conn_sets.h): a flow's hash
+ * selects a numbered list of candidate sets, called its "choices". An entry is normally in one of the first two, the
+ * primary sets, which a lookup always searches. It searches the other choices only if the filter contains the flow:
  *
- * Both the fast and the slow path use the filter: insert.h adds flows, conn_open.h tests SYNs, and table.h uses it to skip
- * the sets that rarely hold an entry.
+ * - In the main table, these are 16 overflow sets, for entries that found both primary sets full, and during a resize
+ *   the flow's two sets under the previous table size.
+ * - In the table of half-open ("embryonic") connections, they are one more pair of sets.
+ *
+ * The filter therefore covers all entries of the main table, and those half-open entries that are outside their primary
+ * sets. Both the fast and the slow path use it: insert.h adds flows, conn_open.h tests SYNs, and table.h selects the
+ * sets to search.
  *
  * in:       a flow's hash
  * out:      whether the flow may have an entry; which sets have to be searched
@@ -30,15 +34,19 @@
 #include "conn_sets.h"
 
 /*
- * Both filters as 64-bit words, one filter after the other. Each has space for one byte per set of the main table, and
- * uses a first part of that space. The programs and the daemon set bits with atomics.
+ * The bits of both filters as 64-bit words, one filter after the other. Each filter has space for one byte per set of
+ * the main table. While there are few connections, it uses only the beginning of that space (config.filter_bytes), and
+ * so takes less of the CPU caches. The programs and the daemon set bits with atomics.
  */
 DEFINE_TABLE(presence, __u64);
 
 /* Returns the word that holds the flow's bits in filter 0 or 1. */
 static __always_inline __u64 *conn_filter_word(__u64 hash, __u32 filter)
 {
-	/* filter_bytes is the filter's current size minus 1, and so a mask. conn_mask + 1 is the number of sets. */
+	/*
+	 * Despite its name, filter_bytes is a mask: the filter's current size in bytes, minus 1. conn_mask + 1 is the
+	 * number of sets, and thus the offset of filter 1 in bytes.
+	 */
 	__u32 byte = conn_set_hash(hash, 0) & READ_ONCE(config.filter_bytes[filter & 1]);
 	__u32 index = (filter & 1) * ((LOAD_TIME_CONST(conn_mask) + 1) / 8) + byte / 8;
 
@@ -55,7 +63,8 @@ static __always_inline void conn_filter_prefetch(__u64 hash, __u32 filter)
 }
 
 /*
- * Returns the three bits that represent a flow in its word. With eight entries per word, 1 of 30 unknown flows is a
+ * Returns the three bits that represent a flow in its word. The hash is remixed with the multiplier SECOND_HASH, and
+ * three 6-bit fields of the product give the bit positions. With eight entries per word, 1 of 30 unknown flows is a
  * false positive.
  */
 static __always_inline __u64 conn_filter_bits(__u64 hash)
@@ -107,16 +116,22 @@ static __always_inline void conn_filter_add(__u64 hash)
 }
 
 /*
- * Returns the sets that may currently hold the flow's entry, as a bit mask in which bit n stands for the flow's
- * candidate set n (conn_sets.h). The two primary sets are always included, and the other sets only if the filter
- * contains the flow. CHOICES_EMBRYO has all four candidate sets of the table of half-open connections.
+ * Returns the sets that may currently hold the flow's entry, as a bit mask in which bit n stands for the flow's choice
+ * n. The two primary sets (CHOICES_PRIMARY) are always included. If the filter contains the flow, these are added:
+ *
+ * - in the main table, the overflow choices that are in use, and during a resize the two sets under the previous size
+ *   (CHOICES_BEFORE_RESIZE);
+ * - in the table of half-open connections, the other two of its four choices (CHOICES_EMBRYO).
  */
 static __always_inline __u32 conn_possible_choices(enum conn_table table, __u64 hash)
 {
 	__u32 choices = CHOICES_PRIMARY, overflow = 0, others = CHOICES_EMBRYO;
 
 	if (table == TABLE_MAIN) {
-		/* The top 16 bits of config.overflow show which of the 16 overflow choices are in use. */
+		/*
+		 * The top 16 bits of config.overflow show which of the 16 overflow choices are in use. The second shift
+		 * moves them to their choice numbers, which start at CHOICE_OVERFLOW.
+		 */
 		overflow = (__u32)(READ_ONCE(config.overflow) >> 48) << CHOICE_OVERFLOW;
 		/* The upper half of sets_in_use holds the table's previous size during a resize, and is otherwise 0. */
 		others = READ_ONCE(config.sets_in_use) >> 32 ? CHOICES_BEFORE_RESIZE : 0;

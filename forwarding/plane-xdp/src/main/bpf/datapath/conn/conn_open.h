@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * conn_open: opens new connections, and promotes them from the embryonic table to the main table.
+ * conn_open: opens new connections, and promotes them, that is, moves them from the table of half-open ("embryonic")
+ * connections to the main table.
  *
  * conn_open() handles a client's packet that has no usable connection entry. Under the flow's lock, it searches the
  * tables once more, applies the access lists, the SYN proxy and the rate limits (conn_admit()), picks a real server by
@@ -13,9 +14,13 @@
  * verdicts: no_connection, tracked, blocked, denied, proxied, defended, limited, guarded, no_call, no_server,
  *           collision, contended, broken
  *
- * A TCP connection starts in the embryonic table, which holds only half-open connections. The first ACK moves the entry
- * to the main table (conn_promote()). A SYN flood can therefore evict other half-open connections, but never an
- * established one. SCTP works like TCP, with INIT in the place of the SYN. A UDP flow starts in the main table.
+ * A TCP connection starts in the embryonic table. The first ACK moves the entry to the main table (conn_promote()). A
+ * SYN flood can therefore evict other half-open connections, but never an established one. SCTP works like TCP, with
+ * INIT in the place of the SYN. A UDP flow starts in the main table.
+ *
+ * A verdict says why a packet is not forwarded (include/verdict.h), and functions return it negated. An entry's word
+ * `meta` packs its server's index (REAL_MASK) and its state. DRY_RUN is set in the build for `sluice which`, which only
+ * simulates a packet.
  */
 #ifndef SLUICE_CONN_OPEN_H
 #define SLUICE_CONN_OPEN_H
@@ -31,7 +36,9 @@
 #include "kernel_conntrack.h"
 
 /*
- * Returns whether connections are being copied to this data plane, from a replaced plane or from another director.
+ * Returns whether connections are being copied into the tables: from another director, or from the previous set of BPF
+ * maps during an upgrade or a resize. The result is also true once the deadline config.await_sync_from has passed,
+ * which a running daemon keeps moving ahead.
  *
  * During that time, callers drop a TCP or SCTP packet that has no entry and does not start a connection. The sender
  * retransmits the packet, and the entry may have arrived by then. A reset would end the connection, and so would
@@ -88,8 +95,9 @@ static __always_inline int conn_recheck_locked(enum conn_table table, struct con
 	if (conn_is_usable(conn, meta, req->event, req->flow.now))
 		return meta & REAL_MASK;
 	/*
-	 * A paused server also has weight 0, which can make its entry reusable. redispatch_syn() must see that entry
-	 * before it is deleted, so the caller has to do the lookup that it skipped.
+	 * Redispatch moves a failing handshake to another server, and redispatch_syn() must see the old entry for that.
+	 * A server that is paused because its health check is failing has weight 0, which can make its entry count as
+	 * replaceable. The entry is therefore kept here, and the caller does the lookup that it skipped.
 	 */
 	if (req->lookup_skipped && config.features & FEATURE_REDISPATCH &&
 	    conn_state(meta) != ST_TIME_WAIT)
@@ -108,8 +116,8 @@ static __always_inline int conn_recheck_locked(enum conn_table table, struct con
 }
 
 /*
- * Returns whether the client keeps a connection from the same port to the same NAT server through another service. The
- * server's replies to the two connections would be indistinguishable (port_collision.h).
+ * Returns whether the client already has a connection from the same port to the same NAT server through another
+ * service. The server's replies to the two connections would be indistinguishable (port_collision.h).
  */
 __noinline int conn_collides(struct conn_request *req, __u32 real_idx)
 {
@@ -118,7 +126,8 @@ __noinline int conn_collides(struct conn_request *req, __u32 real_idx)
 
 	if (!req || !first_idx)
 		return 0;
-	req->template = req->flow; /* the template is no longer needed, so its field holds a working copy */
+	/* The persistence template's flow is no longer needed, so its field holds a working copy. */
+	req->template = req->flow;
 	return collision_exists(&req->template, real_idx, first_idx,
 				req->from_icmp ? CLAIMANT_ICMP_ERROR : CLAIMANT_PACKET);
 }
@@ -161,8 +170,10 @@ static __always_inline __u32 conn_initial_state(__u32 real_idx, struct conn_requ
 #define FTP_DATA_PORT_BE bpf_htons(20)
 
 /*
- * Returns this CPU's slot for a service's rate limit, or NULL if another service has the slot. On the slot's first use
- * in a jiffy, the unused part of an earlier reservation is returned to the service that it was taken from.
+ * Returns this CPU's slot (include/percpu.h) for a service's rate limit, or NULL if another service has the slot. The
+ * slot holds a batch of connections that this CPU has reserved: `reserved` is the number left, and `cursor` is the
+ * start of the one-second window that they belong to. On the slot's first use in a jiffy, the unused part of an earlier
+ * batch is returned to the service that it was taken from.
  */
 static __always_inline struct percpu_slot *ratelimit_percpu_slot(__u32 service_idx)
 {
@@ -270,6 +281,7 @@ static __always_inline int conn_admit(struct conn_request *req, struct service *
 {
 	__u32 rate;
 
+	/* An AH or ESP packet follows the connection of its key exchange, and never opens one. */
 	if (req->event == EV_IPSEC)
 		return -VERDICT_NO_CONNECTION;
 	/*
@@ -439,6 +451,9 @@ __noinline int conn_promote(struct conn_request *req)
 					synproxy_count_half_open(req->flow.service_idx, -1);
 				}
 				meta = conn_unlink(conn, req->flow.key);
+				/*
+				 * If another CPU has deleted the old entry first, it has also uncounted the connection.
+				 */
 				if (!meta)
 					load_add_conn(real_idx, state);
 				else if (!state_is_active(conn_state(meta)))

@@ -4,8 +4,8 @@
  *
  * Both connection tables, the main table and the embryonic table of half-open connections, are set-associative: a hash
  * selects a set, which is one cache line with four entries, called ways. Each flow has a short, numbered list of
- * candidate sets, called its choices. Lookups (table.h) and insertions (insert.h) go through this list, on the fast and
- * the slow path.
+ * candidate sets, called its choices. Nearly all entries are in one of the first two, the flow's primary sets. Lookups
+ * (table.h) and insertions (insert.h) go through this list, on the fast and the slow path.
  *
  * in:       a flow's hash
  * out:      set indexes
@@ -15,8 +15,8 @@
  * Resizing. The main table is allocated for the connection limit. If a few thousand connections were spread over all of
  * it, each would have a cache line and a page of its own, and most would fall out of the CPU caches. So only a part of
  * the table is in use, which grows with the number of entries: config.sets_in_use is the mask that turns a hash into a
- * set index. The daemon's sweep chooses the size (ConnectionTableResizer.java) and has the entries moved (rehash.h). Until that
- * is done, lookups also search a flow's sets under the previous size.
+ * set index. The daemon's sweep, its periodic pass over the table, chooses the size (ConnectionTableResizer.java) and
+ * has the entries moved (rehash.h). Until that is done, lookups also search a flow's sets under the previous size.
  *
  * Overflow. An entry whose two primary sets are full takes the first free way in 16 overflow sets. Half of these are
  * anywhere in the table. The others are in the table's second half, which stays empty until the whole table is in use.
@@ -24,7 +24,7 @@
  *
  * Hashing. The flow's hash is a plain multiplication, so an unlucky factor can put clients with consecutive addresses
  * or ports into a few sets. All choices except the first of the main table therefore use a remixed hash, which spreads
- * such sequences.
+ * such sequences. SECOND_HASH and SERVICE_HASH are fixed odd multipliers.
  *
  * The embryonic table does not grow. A half-open connection has two groups of two sets, with eight ways per group, and
  * goes to the emptier group (embryo_choose_group()).
@@ -36,7 +36,8 @@
 #include "../service/service.h"
 
 /*
- * The main table has established connections, UDP flows and templates. The embryonic table has half-open connections.
+ * The main table has established connections, UDP flows and templates, which are the entries that keep a persistent
+ * client on its server. The embryonic table has half-open connections.
  */
 enum conn_table {
 	TABLE_MAIN = 0,
@@ -72,7 +73,10 @@ static __always_inline __u64 conn_set_hash(__u64 hash, int choice)
 #define CHOICES_EMBRYO 0x0f
 #define CHOICES_BEFORE_RESIZE (3U << CHOICE_BEFORE_RESIZE)
 
-/* The bit in config.overflow that is set while entries may be stored at this overflow choice. */
+/*
+ * The bit in config.overflow that is set while entries may be stored at this overflow choice. The 16 choices use bits
+ * 48 to 63.
+ */
 #define OVERFLOW_BIT(choice) (1ULL << (48 - CHOICE_OVERFLOW + (choice)))
 
 /* Returns the unmasked index of an embryonic set. The two sets of a group differ only in the lowest bit. */
@@ -98,6 +102,7 @@ static __always_inline __u32 conn_set_index(enum conn_table table, __u64 hash, _
 
 	if (table == TABLE_EMBRYONIC || choice < CHOICE_OVERFLOW)
 		return conn_primary_set(table, hash, choice);
+	/* During a resize, the upper half of sets_in_use holds the mask for the previous size. */
 	if (choice >= CHOICE_BEFORE_RESIZE)
 		return conn_set_hash(hash, choice & 1) & READ_ONCE(config.sets_in_use) >> 32;
 	/*

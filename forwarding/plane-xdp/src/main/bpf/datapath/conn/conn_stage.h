@@ -2,11 +2,12 @@
 /*
  * conn_stage: the connection stage of the slow path, which finds the real server for a client's packet.
  *
- * pipeline.h calls conn_select_real() at both hooks, once the packet has matched a service. The stage searches the main
- * table, and then the embryonic table of half-open connections. If the flow has a usable entry, the packet updates the
- * entry's state and goes to the entry's server. Otherwise conn_open.h schedules a server and creates an entry. For example,
- * a SYN creates an embryonic entry, the following ACK promotes that entry to the main table, and later segments find it
- * there. The fast path shares conn_update_on_request() for a client's first ACK, FIN and reset.
+ * pipeline.h calls conn_select_real() at both hooks (XDP and tc), once the packet has matched a service. The stage
+ * searches the main table, and then the embryonic table of half-open connections. If the flow has a usable entry, the
+ * packet updates the entry's state and goes to the entry's server. Otherwise conn_open.h schedules a server and creates
+ * an entry. For example, a SYN creates an embryonic entry, the following ACK "promotes" that entry to the main table,
+ * and later segments find it there. The fast path shares conn_update_on_request() for a client's first ACK, FIN and
+ * reset.
  *
  * in:       service, client address and port, event
  * out:      real, real_idx; the entry's state and time
@@ -14,13 +15,15 @@
  * verdicts: no_connection, awaited, proxied, removed, no_service, no_server, collision, contended, broken
  *
  * Most of this file handles three special cases:
- *   - The entry's server has been removed or is down. The service decides whether the connection ends, moves to another
- *     server, or has its packets dropped.
- *   - A peer director may still send the connection, as after a failover. The packet is then dropped instead of being
- *     reset, and the client retransmits it.
+ *   - The entry's server is "lost": it has been removed or is down. The service decides whether the connection ends,
+ *     moves to another server, or has its packets dropped.
+ *   - The flow has no entry, but connection sync may still bring one from a peer director, as after a failover. The
+ *     packet is then dropped instead of being reset, and the client retransmits it.
  *   - The entry is left over from an earlier connection on the same client port.
  *
- * Most functions return the real server's index, a negated verdict, or one of the FLOW_… results.
+ * Most functions return the real server's index, one of the FLOW_… results, or a negated verdict, which says why the
+ * packet is not forwarded (include/verdict.h). An entry's word `meta` packs its server's index (REAL_MASK) and its
+ * state.
  */
 #ifndef SLUICE_CONN_STAGE_H
 #define SLUICE_CONN_STAGE_H
@@ -87,6 +90,7 @@ static __always_inline __u32 verdict_from_error(int code)
 		return VERDICT_NO_CONNECTION;
 	if (verdict == VERDICT_NO_SERVICE)
 		return VERDICT_NO_SERVICE;
+	/* All verdicts that forward a packet are at or below VERDICT_REPLY, so none of them gets past this test. */
 	if (verdict <= VERDICT_REPLY)
 		return VERDICT_BROKEN;
 	OPTIMIZER_HIDE_VAR(verdict);
@@ -108,8 +112,9 @@ static __always_inline bool svc_expires_lost_conns(__u32 flags)
 
 /*
  * Returns whether the connection keeps its entry although its server is down or removed, whatever the service's policy
- * is. That applies while the director awaits a peer's connections: the director may have been cut off from the network,
- * and is still checking its servers again. Packets that open a connection are exempt.
+ * is. That applies while the director awaits a peer's connections. The director may just have been cut off from the
+ * network, in which case its health checks have failed for servers that are really up, and have yet to run again.
+ * Packets that open a connection are exempt.
  */
 static __always_inline bool conn_survives_lost_server(struct conn_request *req)
 {
@@ -223,8 +228,9 @@ static __always_inline bool conn_update_on_request(struct conn_request *req, enu
 	    synproxy_is_active(real->service_idx))
 		return true;
 	/*
-	 * With sync, a FIN also promotes a half-open entry. After a takeover, the FIN may be the first segment that
-	 * follows a peer's sync record, and only the main table shares the end of a connection with the peers.
+	 * With sync, a FIN also promotes a half-open entry. A peer reports a new connection during its handshake, in a
+	 * sync record, so the entry here starts half-open. After a takeover, the FIN may be the first segment that this
+	 * director sees, and only the main table shares the end of a connection with the peers.
 	 */
 	req->should_promote = table == TABLE_EMBRYONIC &&
 			      (state_is_new_established(conn_next_state(
@@ -257,6 +263,7 @@ __noinline int synproxy_should_check_ack(struct conn_request *req, __u32 state, 
 	if (!service || !auth || !hdrs || !(service->flags & SERVICE_SYNPROXY) ||
 	    hdrs->ip_bytes > hdrs->header_len + 1 || synproxy_is_verified(&req->flow))
 		return 0;
+	/* This is the ACK's second pass through the slow path, and the cookie check has decided to keep the entry. */
 	if (auth->check == COOKIE_CHECK_KEEP_ENTRY && auth->challenged_key == req->flow.key) {
 		auth->check = COOKIE_CHECK_NONE;
 		return 0;
@@ -401,8 +408,8 @@ static __always_inline int conn_lookup_or_open(CTX_TYPE *ctx, struct conn_reques
 	int result = FLOW_EXISTS;
 
 	/*
-	 * Such a SYN nearly always opens a new connection, so the search that conn_open() does under the flow's lock is
-	 * enough.
+	 * A SYN that is not in the Bloom filter nearly always opens a new connection, so the search that conn_open()
+	 * does under the flow's lock is enough.
 	 */
 	if (conn_is_surely_new(&req->flow, req->event)) {
 		req->lookup_skipped = 1;
@@ -428,7 +435,8 @@ static __always_inline int conn_lookup_or_open(CTX_TYPE *ctx, struct conn_reques
 }
 
 /*
- * Returns the VIP as the schedulers use it: an IPv4 address, or an IPv6 address folded to 32 bits with a hash above it.
+ * Returns the VIP as the schedulers use it. For IPv4 that is the address. For IPv6, the lower half is the address
+ * folded to 32 bits, and the upper half is a hash of the address.
  */
 static __always_inline __u64 pkt_destination_hash(struct packet *pkt)
 {
@@ -477,6 +485,9 @@ static __always_inline __u32 conn_select_real(struct packet *pkt)
 	result = conn_lookup_or_open(pkt->ctx, req, payload_offset + sizeof(struct udphdr));
 	if (connlog_is_enabled())
 		result = connlog_on_request(pkt->ctx, result);
+	/*
+	 * The entry may still be copied here. VERDICT_CONTENDED drops the packet, so that the kernel does not reset it.
+	 */
 	if (result == -VERDICT_NO_CONNECTION && migrate_in_progress())
 		return VERDICT_CONTENDED;
 	return result < 0 ? verdict_from_error(result) : pkt_set_real(pkt, result);

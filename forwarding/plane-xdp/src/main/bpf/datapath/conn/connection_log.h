@@ -2,9 +2,10 @@
 /*
  * connection_log: writes a log record for each new connection, and for each handshake that moves to another server.
  *
- * A record names the client, the VIP, the server and, with full NAT, the local address and port. An operator can
- * therefore find out which client was behind a connection that a server has seen. Records go into a BPF ring buffer,
- * which the daemon polls (ConnectionLogRing.java). Only services with SERVICE_LOGGED are logged.
+ * A record names the client, the VIP and the server. With full NAT it also names the "local" address and port, which
+ * the server sees as the connection's source. An operator can therefore find out which client was behind a connection
+ * that a server has seen. Records go into a BPF ring buffer, which the daemon polls (ConnectionLogRing.java). Only
+ * services with SERVICE_LOGGED are logged.
  *
  * The slow path calls connlog_on_request() after the connection stage. With full NAT the local port is not yet known at
  * that point, so the record waits in a struct log_pending until connlog_on_lport() writes it. Redispatch, which moves a
@@ -17,8 +18,8 @@
  *           local_addresses (read)
  * verdicts: none
  *
- * Only packets cause records, so entries that are copied from a peer or from a replaced data plane get none. If the
- * ring buffer is full, the record is lost, but the packet is still forwarded.
+ * Only packets cause records, so entries that are copied from a peer, or from the previous set of BPF maps in an
+ * upgrade, get none. If the ring buffer is full, the record is lost, but the packet is still forwarded.
  */
 #ifndef SLUICE_CONNECTION_LOG_H
 #define SLUICE_CONNECTION_LOG_H
@@ -224,6 +225,7 @@ __noinline int connlog_read_vip(CTX_TYPE *ctx, struct log_pending *pending, __u3
 
 	if (!hdrs || !pending)
 		return 0;
+	/* The mask only gives the verifier a bound for the offset of the IP header. */
 	ip = (void *)CTX_FIELD(ctx, data) + (hdrs->l3 & 0x1f);
 	ip6 = (void *)ip;
 	end = (void *)CTX_FIELD(ctx, data_end);
@@ -314,8 +316,8 @@ __noinline int connlog_prepare_redispatch(struct log_pending *pending, __u32 pre
 }
 
 /*
- * Logs that a late SYN-ACK, the packet in parsed_headers_scratch(), has moved the entry back to the server `real_idx`
- * and to the local port at req->lport_slot.
+ * Logs that a late SYN-ACK, the packet in parsed_headers_scratch(), has moved the entry back to the server `real_idx`.
+ * req->lport_slot is 1 + the index of that server's port in `local_ports`, or 0 if it has none.
  */
 __noinline int connlog_on_move_back(struct conn_request *req, __u32 real_idx)
 {

@@ -2,9 +2,10 @@
 /*
  * entry: decodes a connection entry, and keeps the connection counts of its real server.
  *
- * An entry (struct conn) packs its real server, its state and a generation number into the word `meta`, and stores the
- * time of its last packet. This file extracts the state, and decides whether the entry has expired. The daemon's sweep
- * deletes expired entries only later, so lookups have to check the expiry themselves.
+ * An entry (struct conn) packs its real server, its state and a generation number, which changes whenever the entry's
+ * slot is reused, into the word `meta`. It also stores the time of its last packet. This file extracts the state, and
+ * decides whether the entry has expired. The daemon deletes expired entries only later, in a periodic pass over the
+ * table, so lookups have to check the expiry themselves.
  *
  * As in IPVS, each connection counts as either active or inactive for its server. Schedulers such as lc and the
  * servers' thresholds use these counts. table.h and insert.h update them whenever they create, change or delete an
@@ -73,7 +74,10 @@ static __always_inline int conn_is_expired(__u32 meta, __u32 age)
 	return age > config.timeout[conn_state(meta)];
 }
 
-/* Returns whether the entry is a persistence template (ST_TEMPLATE or ST_TEMPLATE_ASSURED) instead of a connection. */
+/*
+ * Returns whether the entry is a template, which keeps a persistent client on its server, instead of a connection.
+ * ST_TEMPLATE and ST_TEMPLATE_ASSURED differ only in the lowest bit.
+ */
 static __always_inline bool state_is_template(__u32 state)
 {
 	return (state & STATE_MASK & ~1U) == ST_TEMPLATE;
@@ -87,7 +91,8 @@ static __always_inline void load_add_conn(__u32 real_idx, __u32 state)
 }
 
 /*
- * Removes a connection from its server's active or inactive count. A dry run (`sluice which`) only notes the removal.
+ * Removes a connection from its server's active or inactive count. A dry run, in which `sluice which` simulates a
+ * packet, only notes the removal.
  */
 static __always_inline void load_remove_conn(__u32 real_idx, __u32 state)
 {

@@ -2,10 +2,12 @@
 /*
  * insert: adds entries to the connection tables, evicting others if necessary, and provides the per-flow lock.
  *
- * Both tables are set-associative: a flow may be stored in any of the four ways of a few sets (conn_sets.h).
- * conn_insert() and embryo_insert() choose the best of these ways, called the victim, and claim it with a
- * compare-and-swap, as table.h describes. They run when a connection is opened or promoted (conn_open.h), on the fast or the
- * slow path, and when an entry is moved (rehash.h) or imported from another data plane (migrate.h).
+ * There are two tables: the main table, and the embryonic table of half-open connections. Both are set-associative: a
+ * flow may be stored in any of the four entries ("ways") of a few sets, normally in one of its two primary sets
+ * (conn_sets.h). conn_insert() and embryo_insert() choose the best of these ways, called the victim, and claim it with
+ * a compare-and-swap on its key. They run on the fast or the slow path when a connection is opened, or moves to the
+ * main table at the end of its handshake (conn_open.h). They also run when an entry is moved after a resize (rehash.h)
+ * or imported from another data plane (migrate.h).
  *
  * in:       a flow, its real server and its state
  * out:      a new entry; an evicted entry is removed from its server's counts
@@ -17,10 +19,13 @@
  *
  *   1. a free way in one of the flow's two primary sets;
  *   2. the way of an expired or closed entry there;
- *   3. a free way in one of the overflow sets;
+ *   3. a free way in one of the flow's 16 further sets, the overflow sets;
  *   4. the way of the least valuable live entry in the primary sets (victim_class), the oldest among equals.
  *
- * In the embryonic table, which holds half-open connections, a new entry takes a free way or evicts the oldest entry.
+ * In the embryonic table, a new entry takes a free way or evicts the oldest entry.
+ *
+ * A way's key is 0 while the way is free, and has its top bit, KEY_LOCK, set while a CPU rewrites it. Its word `meta`
+ * packs the server's index, the state, and a "generation" that rises each time the way is filled or freed (table.h).
  *
  * A caller takes the flow's lock with conn_lock() before it inserts, so that two CPUs never create two entries for the
  * same flow.
@@ -31,8 +36,14 @@
 #include "table.h"
 
 /*
- * The eviction class of each state. When both sets are full, the entry with the lowest class is evicted first. Class 0
- * is a free way, and an expired entry has class 1 in any state.
+ * The eviction class of each state. When both sets are full, the entry with the lowest class is evicted first.
+ *
+ *   0  a free way
+ *   1  a closed connection, or an expired entry in any state
+ *   2  a handshake in progress
+ *   3  a closing connection, or a UDP flow that has not yet proved to be in use
+ *   4  an established connection or a persistence template that has not yet proved to be in use
+ *   5  an established connection, a UDP flow or a template that is in use
  */
 const __u8 victim_class[STATES] = {
 	[ST_NONE] = 1,	     [ST_ESTABLISHED] = 5, [ST_SYN_SENT] = 2,  [ST_SYN_RECV] = 2,
@@ -58,11 +69,15 @@ const __u8 victim_class[STATES] = {
 
 /*
  * Returns the tie-breaker between entries of equal class and age. The entry with the lower value is evicted first.
+ * Without it, clients that arrive together would evict each other from a table that a flood has filled within one
+ * jiffy.
  *
- * Entries of the second set (`set` is 0) go before those of the first set (`set` is 1), because clients with
- * consecutive addresses may share their first set. Within a set, the way with the lowest generation goes first, so that
- * the ways are reused in rotation. Without this rule, clients that arrive together would evict each other from a table
- * that a flood has filled within one jiffy.
+ * `set` is a priority and not an index: 1 for the first set, and 0 for the second. Entries of the second set thus go
+ * first, because clients with consecutive addresses may share their first set.
+ *
+ * Within a set, the way with the lowest generation goes first, so that the ways are reused in rotation. Generations
+ * wrap around, so each is taken relative to that of the set's way 0, which is in meta_of_first. Adding 4 maps the
+ * differences -4 to 3 onto the three lowest bits of the result.
  */
 static __always_inline __u64 conn_reuse_order(struct conn *conn, __u32 meta_of_first, __u64 set)
 {
@@ -81,7 +96,9 @@ static __always_inline __u64 conn_reuse_order(struct conn *conn, __u32 meta_of_f
  * Returns the eviction score of a way. The way with the lowest score is the victim. From the most to the least
  * significant bits, the score compares the class, the age (older is lower), the reuse order and the rank.
  *
- * The score is computed with masks instead of branches, which the verifier would have to follow one by one.
+ * The score is computed with masks instead of branches, which the verifier would have to follow one by one. `expired`,
+ * `used` and `locked` become all ones if true and 0 if false, by an arithmetic shift of a sign bit. That bit is set in
+ * timeout - age if the entry has expired, in key | -key if the key is not 0, and in the key itself by KEY_LOCK.
  */
 static __always_inline __u64 conn_victim_score(struct conn *conn, __u32 now, __u64 reuse_order,
 					       __u64 rank)
@@ -117,9 +134,15 @@ static __always_inline __u64 min_branchless(__u64 a, __u64 b)
 }
 
 /*
- * The ranks of way `i` in the first and in the second set, which decide between free ways. Ways 0 and 1 of the first
- * set are preferred, because lookups search there first. After these, the emptier set wins, so that few sets ever fill
- * up. Below the rank, bits 1 and 2 hold the way, and bit 0 is set for the second set.
+ * The ranks of way `i` in the first and in the second set, which decide between free ways. The lowest rank wins:
+ *
+ *   way          0  1  2  3
+ *   first set    0  1  4  6
+ *   second set   2  3  5  7
+ *
+ * Ways 0 and 1 of the first set are preferred, because lookups search there first. A set's ways are filled in order, so
+ * after these two the emptier set has the free way with the lower rank, and few sets ever fill up. The rank is shifted
+ * left by 3. Below it, bits 1 and 2 hold the way, and bit 0 is set for the second set.
  */
 #define FIRST_RANK(i) (((i) < 2 ? (i) : 2 * (i)) << 3 | (i) << 1)
 #define SECOND_RANK(i) (((i) < 2 ? (i) + 2 : 2 * (i) + 1) << 3 | (i) << 1 | 1)
@@ -202,6 +225,9 @@ static __always_inline __u64 embryo_best_victim(struct conn_set *first, struct c
 					      i << 1 | 1,
 				      best);
 	}
+	/*
+	 * `best` holds the inverted age above the way and set. The class is 1 if that age is past the timeout, else 2.
+	 */
 	return (best & 7) | (~(__u32)(best >> 3) > config.timeout[ST_SYN_RECV] ? 1ULL : 2ULL)
 				    << CLASS_SHIFT;
 }
@@ -313,7 +339,8 @@ static __always_inline int conn_find_free_way(__u32 set_idx)
 
 /*
  * Counts an overflow in config.overflow, and sets the bit that makes lookups search this choice. The daemon only checks
- * whether the count has changed since its last sweep, so a busy CPU counts only once per jiffy.
+ * whether the count has changed since its last pass over the table, so a CPU that contends for the counter
+ * (include/percpu.h) counts only once per jiffy.
  */
 static __always_inline void conn_count_overflow(__u32 choice)
 {
@@ -396,6 +423,7 @@ static __always_inline bool conn_insert_into(enum conn_table table, struct flow 
 		OPTIMIZER_HIDE_VAR(attempt); /* otherwise clang rewrites the counter, and the verifier sees no bound */
 		if (!conn_choose_victim(&victim, table, flow, choice, may_overflow))
 			return false;
+		/* A class above 1 means that the victim is a live entry. */
 		if (victim.class > 1 && may_overflow)
 			conn_choose_overflow(&victim, flow);
 		if (victim.class > 1 && state & INSERT_NO_EVICT)

@@ -3,12 +3,14 @@
  * rehash: moves connection entries to their primary sets after the main table has been resized, or out of overflow
  * sets.
  *
- * Only a part of the main table is in use, and an entry's sets depend on the size of that part (conn_sets.h). When the
- * part doubles, for example, about half of the entries belong into other sets. Lookups still find such entries, but
- * only on the slow path.
+ * The table consists of sets of four entries ("ways"). A flow's hash selects two primary sets, and 16 overflow sets for
+ * when both are full (conn_sets.h). Only a part of the table is in use, and the primary sets depend on the size of that
+ * part. When the part doubles, for example, about half of the entries belong in other sets. Lookups still find such
+ * entries, but only on the slow path.
  *
- * No packet runs this code. The daemon runs the program sluice_move as a BPF test run (ConnectionTableResizer.java), with a
- * struct rehash_progress as the packet, while other CPUs keep forwarding. Each run handles REHASH_SET_BATCH sets.
+ * No packet runs this code. The daemon runs the program sluice_move as a BPF test run (ConnectionTableResizer.java),
+ * with a struct rehash_progress as the packet, while other CPUs keep forwarding. Each run handles REHASH_SET_BATCH
+ * sets.
  *
  * in:       a range of sets of the main table
  * out:      the number of entries that were outside their primary sets
@@ -42,8 +44,8 @@ static __always_inline int rehash_locate(__u32 set, __u64 hash)
 #pragma nounroll
 	for (__u32 i = CHOICE_OVERFLOW; i < CHOICE_BEFORE_RESIZE; i++)
 		/*
-		 * If the choice's bit is clear, lookups do not search it, and find the entry only by the previous table
-		 * size.
+		 * Lookups search an overflow set only while its bit in config.overflow is set. Without that bit, they
+		 * can find the entry only by the previous table size.
 		 */
 		if (overflow & OVERFLOW_BIT(i) && set == conn_set_index(TABLE_MAIN, hash, i))
 			return LOCATION_OVERFLOW;
@@ -114,8 +116,9 @@ __noinline int rehash_entry(__u32 set, __u32 way)
 		return location;
 	if (location == LOCATION_OVERFLOW)
 		/*
-		 * The set may have been a primary one when the entry was inserted, so the filter may lack the overflow
-		 * bits. Lookups need those bits if the entry stays here.
+		 * The set may have been a primary one when the entry was inserted, so the Bloom filter may lack the
+		 * flow's overflow bits. Without them, lookups would skip the overflow sets and miss an entry that stays
+		 * here.
 		 */
 		conn_filter_set(flow.hash, conn_filter_overflow_bits(flow.hash));
 	lock = conn_lock(&flow);
@@ -161,7 +164,10 @@ static __always_inline void rehash_batch(struct rehash_progress *progress)
 			int location = READ_ONCE(entries->way[way].key) ? rehash_entry(set, way)
 									: LOCATION_PRIMARY;
 
-			/* Count without branches, or the verifier would follow every possible value of the counts. */
+			/*
+			 * Count without branches, or the verifier would follow every possible value of the counts.
+			 * LOCATION_OVERFLOW is 1, and LOCATION_BEFORE_RESIZE is 2, which the shift turns into 1 << 16.
+			 */
 			found += (location & LOCATION_OVERFLOW) +
 				 ((__u32)(location & LOCATION_BEFORE_RESIZE) << 15);
 		}

@@ -156,8 +156,9 @@ static __always_inline __u32 real_client_side(struct real *real)
 }
 
 /*
- * Returns whether the service is an FTP service. A new FTP login must follow the client's persistence template, as its
- * data connections do, and a drain may have moved that template to another server.
+ * Returns whether the service is an FTP service. A new FTP login must go to the server in the client's persistence
+ * template, as its data connections do, and a drain may have moved that template to another server. conn_is_reusable()
+ * therefore lets an FTP client's SYN replace its old entry more readily.
  */
 static __always_inline bool svc_is_ftp(__u32 service_idx)
 {
@@ -227,7 +228,8 @@ static __always_inline bool svc_has_redispatch(__u32 service_idx)
 }
 
 /*
- * Returns the entry's next state. This is state_next(), except for ST_SYNACK in a service with redispatch.
+ * Returns the entry's next state. This is state_next(), except for ST_SYNACK in a service with redispatch, which moves
+ * a failing handshake to another server.
  *
  * With redispatch, ST_SYNACK marks a handshake whose SYN carried data. The server's packets may be lost on their way to
  * the client, so only a packet from the client shows that it will not retransmit that SYN. The entry therefore leaves
@@ -247,7 +249,7 @@ static __always_inline __u32 conn_next_state(struct conn *conn, __u32 side, __u3
 
 /*
  * Updates an entry's state and time for one packet. Flags the entry for connection sync if the state has changed, or if
- * the connection has been idle for long. `has_states` is 0 for UDP.
+ * the connection has been idle for long. `has_states` is false for UDP.
  */
 static __always_inline void conn_update_state(struct conn *conn, __u32 meta, __u32 event, __u32 now,
 					      bool has_states, __u32 side)

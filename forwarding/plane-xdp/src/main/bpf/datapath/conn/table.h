@@ -3,10 +3,11 @@
  * table: finds, updates and deletes entries in the connection tables, which all CPUs share.
  *
  * An entry maps a flow (a client's address and port, and a service) to a real server, so that all packets of a
- * connection reach the same server. The main table `conns` holds established connections, UDP flows and persistence
- * templates. The embryonic table `embryos` holds half-open connections. The fast and the slow path both use this file,
- * and insert.h creates the entries. The daemon's sweep (ConnectionTable.java) changes the same memory, and follows the
- * same protocol.
+ * connection reach the same server. It consists of the flow's key, the time of the last packet, and the word `meta`,
+ * which packs the server's index, the state and a generation number. The main table `conns` holds established
+ * connections, UDP flows and persistence templates. The embryonic table `embryos` holds half-open connections. The fast
+ * and the slow path both use this file, and insert.h creates the entries. The daemon deletes expired entries in the
+ * same memory (ConnectionTable.java), and follows the same protocol.
  *
  * in:       a flow (key, hash, now)
  * out:      the entry that was found, changed or deleted; the connection counts of its real server stay exact
@@ -16,20 +17,21 @@
  *
  * Layout. A set is one cache line with four entries, called ways. An entry is normally in one of its flow's two primary
  * sets. In the main table, two different hashes select these sets, so that the table can become nearly full. In the
- * embryonic table, the two sets are adjacent and cost one cache miss. conn_sets.h describes the other sets that an
- * entry may be in.
+ * embryonic table, the two sets are adjacent and cost one cache miss. conn_sets.h numbers all the sets that an entry
+ * may be in, and calls them the flow's "choices".
  *
  * Concurrency. Lookups take no lock. A writer hides a way by setting KEY_LOCK in its key, and each reuse of a way
  * raises the generation in `meta`, so that a compare-and-swap with an outdated `meta` fails. The four operations are:
  *
  *   - Find: read the key, then `meta`, then the key again.
  *   - Change: compare-and-swap `meta`. The CPU that succeeds updates the server's counts.
- *   - Claim: compare-and-swap the victim's key to the new key | KEY_LOCK, exchange `meta` (new generation), remove the
- *     victim from the counts, count the new entry, and store the key without KEY_LOCK.
+ *   - Claim a way for a new entry: compare-and-swap its old key to the new key | KEY_LOCK, exchange `meta` (new
+ *     generation), remove an evicted entry from the counts, count the new entry, and store the key without KEY_LOCK.
  *   - Delete: compare-and-swap the key to key | KEY_LOCK, exchange `meta`, set the key to 0, and update the counts.
  *
- * include/order.h keeps these steps in order on every CPU. Only one CPU at a time opens a given flow
- * (conn_lock()), so a flow never gets two entries.
+ * include/order.h keeps these steps in order on every CPU: ADDR_DEP(ptr, value) returns ptr, such that loads through it
+ * come after the load of `value`. Only one CPU at a time opens a given flow (conn_lock()), so a flow never gets two
+ * entries.
  *
  * IPv6. The key holds only a hash of the client's address, and a parallel table holds the full address. A lookup
  * compares that address, and then checks that the generation has not changed. A claim writes the address while the key
@@ -99,6 +101,7 @@ static __always_inline struct conn *conn_find_in_set(struct conn_set *set, __u64
 	way = conn_way_in_set(set, key);
 	if (way >= WAYS)
 		return NULL;
+	/* Hide the way's value from the verifier, which would otherwise check the following code once per way. */
 	way += verifier_opaque_zero(key);
 	way &= WAYS - 1;
 	return ADDR_DEP(&set->way[way], READ_ONCE(set->way[way].key));

@@ -118,6 +118,7 @@ static __always_inline enum fast_kind fast_classify_tcp(struct packet *pkt)
 	/* An ACK alone. As in IPVS, an invalid TCP header length is left for the server to reject. */
 	if (likely(flags == 0x10))
 		return FAST_DATA;
+	/* 0x02 is SYN. A segment without it that has any other of the four flags has FIN or RST. */
 	if (!(flags & 0x02))
 		return flags ? FAST_FIN_OR_RST : NOT_FAST;
 	return flags == 0x02 && ((struct tcphdr *)pkt->l4)->doff >= 5 ? FAST_SYN : NOT_FAST;
@@ -164,9 +165,10 @@ __noinline int fast_flag_change(struct conn *conn)
 }
 
 /*
- * Refreshes an entry for a data packet that does not change its state. Returns true on success. Returns false if the
- * entry needs the full checks and conn_update_state(): it is in another state, it may have expired, or it has been in a
- * …_NEW state for half a second and must be confirmed.
+ * Refreshes an entry for a data packet that does not change its state. `meta` is the entry's word with its server and
+ * state. Returns true on success. Returns false if the entry needs the full checks and conn_update_state(): it is in
+ * another state, it may have expired, or it has been in a …_NEW state for half a second and must be confirmed as being
+ * in use (states.h).
  *
  * The time is written at most eight times per second, because other CPUs read the neighboring entries in the same cache
  * line.

@@ -49,6 +49,7 @@ static __always_inline struct real *fast_unshared_nat_real(struct packet *pkt, _
 
 	real = TABLE_AT(reals, real_idx);
 	load = TABLE_AT(loads, real_idx);
+	/* next_alias_idx is not 0 if another service has a NAT server with the same address and port. */
 	if (!real || !load || READ_ONCE(load->next_alias_idx) ||
 	    real->flags & (REAL_REMOVED | REAL_FNAT))
 		return NULL;

@@ -2,17 +2,17 @@
 /*
  * fast_syn: opens a connection for an ordinary SYN on the fast path.
  *
- * hooks/fast_path.h calls fast_open_conn() at both hooks when a SYN matches a service. Normally the function calls
- * conn_open(), as the slow path does, which picks a real server and creates a half-open entry. This saves the tail call
- * and the general parser. SYNs to a service that needs more, such as a rate limit, the SYN proxy or the connection log,
- * are left to the slow path.
+ * hooks/fast_path.h calls fast_open_conn() at both hooks (XDP and tc) when a SYN matches a service. Normally the
+ * function calls conn_open(), as the slow path does, which picks a real server and creates a half-open entry. This
+ * saves the tail call and the general parser. SYNs to a service that needs more, such as a rate limit, the SYN proxy or
+ * the connection log, are left to the slow path.
  *
  * In a SYN flood, a service with a deterministic scheduler, such as mh, forwards SYNs without creating entries. The
  * scheduler picks the same server again when a real client's ACK arrives, and that ACK creates the entry (syn_flood.h).
  *
  * in:       the frame's headers, and the service at its destination
  * out:      the real server; a half-open entry, except in a SYN flood; counters
- * maps:     service_table, services, reals (read); those of connection
+ * maps:     service_table, services, reals (read); those of conn_open
  * verdicts: none; 0 means that the slow path processes the packet from the start
  */
 #ifndef SLUICE_FAST_SYN_H
@@ -89,6 +89,9 @@ static __always_inline __u32 fast_open_conn(struct packet *pkt, __u32 service_id
 	    config.features & NO_FAST_PATH || service->rate_limit || service->client_rate_limit ||
 	    READ_ONCE(config.drop_rate))
 		return 0;
+	/*
+	 * Redispatch moves a failing handshake to another server. It needs the slow path for a SYN that carries data.
+	 */
 	if (service->flags & SERVICE_REDISPATCH && pkt->ip_bytes > pkt->header_len)
 		return 0;
 	fast_flow_init(&req->flow, pkt, service_idx, endpoint);

@@ -24,9 +24,10 @@
 #include "../fnat/fnat.h"
 
 /*
- * Returns whether the fast path can adjust this segment. The connection must be open and not closing, must have
- * delivered the client's address, and must not use the SYN proxy. The segment must have no options other than
- * timestamps.
+ * Returns whether the fast path can adjust this segment. The connection must be open and not closing, and must not use
+ * the SYN proxy. If the server learns the client's address from a PROXY header or the TCP option TOA, the "delivery" of
+ * that address must be finished. The segment must have no options other than timestamps, with which its header has 32
+ * bytes.
  */
 static __always_inline bool fast_can_adjust_tcp(struct packet *pkt, struct local_port *lport)
 {
@@ -43,9 +44,15 @@ static __always_inline bool fast_can_adjust_tcp(struct packet *pkt, struct local
 }
 
 /*
- * Returns whether a request passes two further conditions. With a PROXY header, the request must not match the server's
- * SYN cookie (server_syncookie_guard.h). A TOA connection without offsets must send one request through the slow path, so that
- * lport_try_enter_fast_path() clears its LPORT_SLOW_PATH.
+ * Returns whether a request passes two further conditions.
+ *
+ * With a PROXY header (header_len is not 0), the server must not be able to take the segment for the final ACK of a
+ * handshake with a SYN cookie. It would open a new connection without the header (server_syncookie_guard.h).
+ * `difference`, the acknowledgment number minus the sequence number as the server sees them, must therefore be more
+ * than COOKIE_MARGIN away from the stored value lport->cookie.
+ *
+ * A TOA connection without offsets must send one request through the slow path, so that lport_try_enter_fast_path()
+ * clears its LPORT_SLOW_PATH.
  */
 static __always_inline bool fast_can_adjust_request(struct packet *pkt, struct local_port *lport)
 {
@@ -81,6 +88,9 @@ static __always_inline __u32 fast_adjust_tcp(struct packet *pkt, struct local_po
 
 	csum_diff += fast_adjust_word(&tcp->ack_seq,
 				      to_server ? -lport->reply_seq_delta : -lport->seq_delta);
+	/*
+	 * A header of eight words has the timestamp option, whose two values follow two NOPs, its kind and its length.
+	 */
 	if (tcp->doff == 8 &&
 	    (void *)(timestamps + 2) <= (void *)(long)((CTX_TYPE *)pkt->ctx)->data_end) {
 		if (to_server)

@@ -4,7 +4,7 @@
  *
  * These segments are the first ACK, a FIN, a reset, and the segments that follow a FIN or reset. In a short connection
  * they are a large share of all packets, so it pays to keep them out of the slow path. fast_transition() in
- * hooks/fast_path.h uses this file at both hooks, for services without full NAT.
+ * hooks/fast_path.h uses this file at both hooks (XDP and tc), for services without full NAT.
  *
  * in:       the frame's headers
  * out:      the entry, and its flow in conn_request_scratch()
@@ -12,8 +12,10 @@
  *           connections) (read)
  * verdicts: none; 0 or NULL means that the slow path processes the packet from the start
  *
- * Only the lookup and its prefetches are specific to the fast path. The entry is changed by conn_update_on_request()
- * and conn_promote(), exactly as on the slow path.
+ * Only the lookup and its prefetches are specific to the fast path. The entry is changed exactly as on the slow path:
+ * conn_update_on_request() updates its state, and on the first ACK conn_promote() moves it from the table of half-open
+ * connections to the main table. The lookup covers only the flow's "primary sets", the two cache lines of a table in
+ * which an entry nearly always is (conn_sets.h).
  */
 #ifndef SLUICE_FAST_TRANSITION_H
 #define SLUICE_FAST_TRANSITION_H

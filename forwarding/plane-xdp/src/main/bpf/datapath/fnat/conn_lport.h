@@ -3,18 +3,20 @@
  * conn_lport: stores the local address and port of each full-NAT connection, for the lookup from a client's packet.
  *
  * With full NAT, a connection reaches its server from a local address and port of the director. A connection entry has
- * no space for these. They are kept in a parallel table, at the same set and way as the entry: `given_ports` for the
- * main table, and `given_embryos` for the embryonic table. Every full-NAT request reads this struct conn_lport, on the
- * fast and the slow path, and lport_assign.h writes it. Replies use the reverse mapping in `local_ports`
- * (lport_lookup.h).
+ * no space for these, so they are kept in a parallel table, at the same position as the entry. A position is a set,
+ * which the flow's hash selects, and one of that set's four slots, called a way. The parallel table is `given_ports`
+ * for the main connection table, and `given_embryos` for the embryonic table, which holds the half-open connections.
+ *
+ * Every full-NAT request reads this struct conn_lport, on the fast and the slow path, and lport_assign.h writes it.
+ * Replies use the reverse mapping in `local_ports` (lport_lookup.h).
  *
  * in:       a flow that has an entry in one of the connection tables
  * out:      the flow's local port, from the same position in the parallel table
- * maps:     given_ports, given_embryos (read, write); those of table
+ * maps:     given_ports, given_embryos (read, write); the maps that table.h uses
  * verdicts: none
  *
- * The value is not cleared when its entry is deleted, so it may belong to an earlier connection in the same way. Each
- * value therefore has an owner tag, and is valid only if that tag matches the current entry.
+ * The value is not cleared when its entry is deleted, so it may belong to an earlier connection at the same position.
+ * Each value therefore has an owner tag, and is valid only if that tag matches the current entry.
  *
  * Code that moves an entry also moves its port, under the flow's lock (conn_lport_move()). In between, the fast path
  * finds no matching tag, and leaves the packet to the slow path, which waits for the lock.
@@ -45,7 +47,10 @@ static __always_inline bool real_is_fnat(__u32 real_idx)
 	return real && real->flags & REAL_FNAT && !real_is_synproxy_nat(real_idx);
 }
 
-/* Returns the tag that ties a port to one connection entry: the entry's generation and 25 bits of the flow's hash. */
+/*
+ * Returns the tag that ties a port to one connection entry: 25 bits of the flow's hash, and the generation from the
+ * entry's `meta` word. The generation changes each time a new connection takes the entry's position.
+ */
 static __always_inline __u32 conn_lport_owner_tag(__u64 hash, __u32 meta)
 {
 	return (meta & GENERATION_MASK) | (hash >> 8 & ~GENERATION_MASK);
@@ -99,6 +104,7 @@ __noinline int conn_find_slot(struct flow *flow, int table)
 
 	if (!flow)
 		return 0;
+	/* A flow can be in one of several sets. Bit i of `choices` is set if its set number i must be searched. */
 	choices = conn_possible_choices(table, flow->hash);
 #pragma nounroll
 	for (int i = 0; i < CHOICE_COUNT; i++) {
@@ -113,7 +119,7 @@ __noinline int conn_find_slot(struct flow *flow, int table)
 		set_idx = conn_set_index(table, flow->hash, i);
 		set = conn_set_at(table, set_idx);
 		if (!set || conn_way_in_set(set, flow->key) >= WAYS)
-			continue; /* saves the call */
+			continue; /* no key in the set matches, so the call is not needed */
 		way = conn_find_way(flow, table, set_idx);
 		if (way)
 			return set_idx * WAYS + way;

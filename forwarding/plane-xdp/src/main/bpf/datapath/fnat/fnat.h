@@ -46,7 +46,8 @@
 
 /*
  * Detects that a connection behind the SYN proxy has ended without this director seeing the FIN or reset, as in a
- * takeover. Always returns 0.
+ * takeover. The SYN proxy (synproxy.h) completes the client's handshake itself, and then connects to the server. Always
+ * returns 0.
  *
  * Until one side has closed, the SYN proxy treats every SYN-ACK from the server as a retransmission. If the SYN-ACK in
  * parsed_headers_scratch() accepts a SYN other than the original one, the client has reconnected, and that SYN is
@@ -120,6 +121,7 @@ __noinline int fnat_prepare_request(__u32 real_idx, __u32 verdict, __u32 frag_mt
 	if (!fnat || !req || !hdrs || !frag || !real || !(real->flags & REAL_FNAT) ||
 	    verdict == VERDICT_LOCAL)
 		return 0;
+	/* With plain NAT, only a connection that the SYN proxy has opened has a local port (synproxy_nat.h). */
 	if (real_is_synproxy_nat(real_idx) && (!hdrs->l4 || !(synproxy_is_verified(&req->flow) ||
 							      synproxy_nat_flow_lport(&req->flow))))
 		return 0;
@@ -170,6 +172,7 @@ __noinline int fnat_consume_prepared(void)
 static __always_inline bool pkt_set_pointers(struct packet *pkt, __u32 l3, __u32 l4)
 {
 	pkt->eth = pkt->data;
+	/* The masks only give the verifier a bound for the offsets. */
 	pkt->ip = pkt->data + (l3 & 0x1f);
 	pkt->ip6 = pkt->data + (l3 & 0x1f);
 	pkt->l4 = pkt->data + (l4 & 0x1ff);
@@ -248,6 +251,7 @@ static __always_inline bool fnat_read_common_syn(CTX_TYPE *ctx, struct fnat_requ
 	struct tcphdr *tcp = tcp_header_at(ctx, fnat->l4);
 	__u8 *option = (__u8 *)(tcp + 1);
 
+	/* The header must have 10 words. 0x0402080a is kind and length of "SACK permitted", then of the timestamps. */
 	if (!tcp || tcp->doff != 10 || (void *)(option + 20) > (void *)(long)ctx->data_end ||
 	    *(__u16 *)option != bpf_htons(TCP_OPTION_MSS << 8 | 4) ||
 	    load_u32(option + 4) != bpf_htonl(0x0402080a))
@@ -384,6 +388,7 @@ static __always_inline struct address *fnat_select_source(CTX_TYPE *ctx, struct 
 	struct local_port *lport;
 
 	fnat->drop_verdict = VERDICT_NO_PORT;
+	/* An `l4` of 0 marks a later fragment, which uses the local address of its first fragment. */
 	if (!fnat->l4)
 		return fnat_frag_local_addr(&fnat->frag_key);
 	if (fnat->event == EV_IPSEC)
@@ -399,6 +404,7 @@ static __always_inline struct address *fnat_select_source(CTX_TYPE *ctx, struct 
 		lport_on_client_ack(ctx, lport, fnat->l4);
 	if (!lport || !real_is_synproxy_nat(fnat->real_idx))
 		return lport ? TABLE_AT(local_addresses, fnat->addr_flags) : NULL;
+	/* Bits 32 to 47 of a flow's key are the client's port. */
 	fnat->port = fnat->flow.key >> 32;
 	return &lport->client;
 }
@@ -474,7 +480,8 @@ static __always_inline bool lport_is_in_range(__u32 port)
 
 /*
  * Returns whether a server's segment to an unknown local port should be dropped for now, because a peer's sync record
- * for its connection may still arrive (sync_wait.h). The segment is the one in parsed_headers_scratch().
+ * may still arrive (sync_wait.h). A sync record is the datagram by which a director reports a new connection to its
+ * peers. The segment is the one in parsed_headers_scratch().
  */
 __noinline int fnat_reply_awaits_sync(void)
 {
@@ -508,7 +515,10 @@ static __always_inline __u32 fnat_unknown_lport_verdict(struct packet *pkt)
 	return in_range || route_is_transit(pkt) ? VERDICT_CONTENDED : VERDICT_NO_SERVICE;
 }
 
-/* Returns whether a full-NAT reply responds to a SYN that redispatch is tracking (redispatch_reply.h). */
+/*
+ * Returns whether a full-NAT reply responds to a SYN that redispatch is tracking. Redispatch sends a SYN to another
+ * server if the first one refuses or ignores it (redispatch_reply.h).
+ */
 __noinline int fnat_reply_matches_handshake(CTX_TYPE *ctx, struct conn_request *req,
 					    struct local_port *lport)
 {

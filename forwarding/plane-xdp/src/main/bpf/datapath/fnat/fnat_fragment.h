@@ -2,16 +2,20 @@
 /*
  * fnat_fragment: translates the later fragments of a full-NAT datagram.
  *
- * Full NAT finds a connection by its ports, but only a datagram's first fragment has ports. Both addresses of the other
- * fragments must still be rewritten in the same way, or the receiver could not reassemble, for example, a large DNS
- * response. The first fragment therefore leaves an entry in the map `fragments` (fragment.h), which the later fragments
- * look up by their addresses and IP identification. The full-NAT programs call this file on the slow path of both
- * hooks.
+ * Full NAT rewrites both addresses of a packet. In a request, the client's address becomes a "local address", which
+ * belongs to the director, and in a reply the local address becomes the client's again. The connection is found by its
+ * ports, but only a datagram's first fragment has ports. The other fragments must still be rewritten in the same way,
+ * or the receiver could not reassemble, for example, a large DNS response.
+ *
+ * The first fragment therefore leaves an entry in the map `fragments` (fragment.h), which the later fragments look up
+ * by their addresses and IP identification. The full-NAT programs call this file on the slow path of both hooks (XDP
+ * and tc).
  *
  * in:       a fragment; the entry that its datagram's first fragment left in `fragments`
- * out:      the local source address of a request; a reply with the client as its destination
+ * out:      for a request, the local address to use as its source; for a reply, the packet rewritten to go to the
+ *           client
  * maps:     fragments (read, write)
- * verdicts: none
+ * verdicts: none; the caller decides whether the packet is forwarded
  *
  * A request has one entry, which fragment.h creates, and to which this file adds the local address.
  *
@@ -31,10 +35,7 @@
  */
 #define FRAG_KEY_TO_LOCAL 0x100
 
-/*
- * Adds the local address that a request's first fragment was given to the datagram's entry. The local address is the
- * director's own address, which full NAT uses as the source toward the server.
- */
+/* Adds the local address that a request's first fragment was given to the datagram's entry. */
 static __always_inline void fnat_frag_store_local_addr(struct frag_key *key,
 						       const struct address *local)
 {
@@ -94,6 +95,9 @@ static __always_inline bool fnat_frag_restore_client(struct packet *pkt)
 	frag_key_init(pkt, &frag->key);
 	frag->key.protocol |= FRAG_KEY_TO_LOCAL;
 	entry = bpf_map_lookup_elem(&fragments, &frag->key);
+	/*
+	 * An entry expires after 30 s. Times are in jiffies, and config.half_second is the number of jiffies in 0.5 s.
+	 */
 	if (!entry ||
 	    clock_now() - entry->last_seen > config.half_second * FRAG_TIMEOUT_HALF_SECONDS)
 		return false;

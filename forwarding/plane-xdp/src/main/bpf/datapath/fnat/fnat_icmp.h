@@ -4,14 +4,14 @@
  *
  * An ICMP error quotes the start of the packet that caused it, and its receiver finds the socket by the quoted
  * addresses and ports. These must therefore be translated back to the values that the receiver has sent. Otherwise path
- * MTU discovery, for example, would not work. icmp4.h and icmp6.h do this for plain NAT, and this file adds the local
- * address and port. The ICMP programs of both hooks call fnat_icmp_handle() right after icmp4_handle() or
- * icmp6_handle().
+ * MTU discovery, for example, would not work. icmp4.h and icmp6.h do this for plain NAT. Full NAT also replaces the
+ * client's address and port by a local address and port of the director, and this file translates those. The ICMP
+ * programs of both hooks (XDP and tc) call fnat_icmp_handle() right after icmp4_handle() or icmp6_handle().
  *
  * in:       the error as icmp4.h or icmp6.h has left it, and its verdict
  * out:      the rewritten packet; how to forward it (struct icmp_route)
- * maps:     those of icmp_flow and lport_assign (read), and of handshake_stats
- * verdicts: those of icmp
+ * maps:     the maps that icmp_flow.h and lport_assign.h use (read), and those of handshake_stats.h
+ * verdicts: the same as in icmp4.h
  *
  * There are two directions:
  *   - To the server, about a reply. Plain NAT has already replaced the quoted VIP with the server. This file replaces
@@ -39,6 +39,7 @@
 static __always_inline void fnat_icmp_adjust_quoted_seq(__u16 *ports, void *end, __u16 *icmp_check,
 							__u32 seq_delta)
 {
+	/* In a TCP header, the sequence number is at byte 4, and the checksum at byte 16. */
 	__u16 *check = ports + 8;
 	__u32 csum_diff = tcp_add_to_field((__u32 *)(ports + 2), -seq_delta, 0);
 
@@ -186,6 +187,7 @@ __noinline int fnat_icmp_report_refusal(CTX_TYPE *ctx, __u32 l3, __u32 real_idx)
 	if (!iflow || !tunnel || !stats || !real ||
 	    (void *)(eth + 1) > (void *)CTX_FIELD(ctx, data_end))
 		return 0;
+	/* Even without a tunnel, tunnel->source is this director's own address on the route to the server. */
 	if (iflow->endpoint.protocol == IPPROTO_UDP &&
 	    addr_equal(&tunnel->source, &iflow->endpoint.address) &&
 	    !fnat_icmp_is_from_other_host(eth, real) && icmp_is_unreachable(ctx, l3, iflow->family))
@@ -238,6 +240,7 @@ __noinline int fnat_icmp4_to_client(CTX_TYPE *ctx, struct icmp_route *out)
 	if (err.quoted->protocol == IPPROTO_TCP && lport->seq_delta)
 		fnat_icmp_adjust_quoted_seq(err.ports, err.data_end, &err.icmp->checksum,
 					    lport->seq_delta);
+	/* Code 4 is "fragmentation needed". */
 	if (err.icmp->type == ICMP_DEST_UNREACH && err.icmp->code == 4)
 		fnat_icmp_reduce_mtu(err.icmp, lport, IPV4_MIN_MTU);
 	err.ip->check = csum_replace4(err.ip->check, err.ip->daddr, client);
@@ -285,6 +288,7 @@ __noinline int fnat_icmp6_to_client(CTX_TYPE *ctx, struct icmp_route *out)
 	if (iflow->endpoint.protocol == IPPROTO_TCP && lport->seq_delta)
 		fnat_icmp_adjust_quoted_seq(err.ports, err.data_end, &err.icmp->checksum,
 					    lport->seq_delta);
+	/* Type 2 is "packet too big". */
 	if (err.icmp->type == 2)
 		fnat_icmp_reduce_mtu(err.icmp, lport, IPV6_MIN_MTU);
 	icmp6_set_address(&err, &err.ip->daddr, &nat->key.client);

@@ -13,9 +13,9 @@
  *           local port of each connection entry), local_addresses (read); the maps that table.h uses
  * verdicts: none
  *
- * Ports are never freed explicitly. A port's record in `local_ports` names the flow that had the port last, and that
- * flow's connection entry shows whether the port is still in use (lport_usage()). An allocation has two steps:
- *
+ * Ports are never freed explicitly. A port's record in `local_ports` names the flow that had the port last, which is
+ * called the port's owner. The owner's connection entry shows whether the port is still in use (lport_usage()). An
+ * allocation has two steps:
  *   1. lport_search() probes up to 64 ports without a lock, and remembers the least used one. It starts at a cursor
  *      that rotates through the server's ports, so that the port that has been unused for the longest time comes first.
  *      If no port is free, it settles for the port of a closed connection, and then for that of a half-open connection.
@@ -40,8 +40,8 @@ struct conn_ref {
 };
 
 /*
- * Finds the flow's entry in the main or the embryonic table, and fills in `ref`. Returns true, or false if the flow has
- * no entry.
+ * Finds the flow's entry in the main table or in the embryonic table, which holds the half-open connections, and fills
+ * in `ref`. Returns false if the flow has no entry.
  */
 static __always_inline bool conn_find_ref(struct flow *flow, struct conn_ref *ref)
 {
@@ -56,6 +56,7 @@ static __always_inline bool conn_find_ref(struct flow *flow, struct conn_ref *re
 	}
 	if (!slot)
 		return false;
+	/* conn_find_slot() returns the position plus 1. */
 	slot--;
 	set_idx = slot / WAYS;
 	set = conn_set_at(table, set_idx);
@@ -190,6 +191,7 @@ static __always_inline __u16 lport_port_at(__u32 index, bool invisible)
 {
 	__u32 port = config.lport_first + index;
 
+	/* The gap in the range is left to the host's own connections, so it does not apply to invisible ports. */
 	if (invisible)
 		return bpf_htons(index + 1);
 	if (port >= config.lport_gap_start)
@@ -388,6 +390,7 @@ __noinline int lport_probe(struct fnat_request *fnat, __u32 i)
 		return 1;
 	invisible = real_is_synproxy_nat(fnat->real_idx); /* such a port cannot clash with a socket of this host */
 	preferred = i < LPORT_PREFERRED_ADDR_PROBES ? fnat->search.preferred_addr : 0;
+	/* `count` is the number of local addresses to try, and `total` the number of pairs of address and port. */
 	count = preferred ? 1 : fnat->search.addr_range >> 16;
 	total = count * (invisible ? 0xffff : config.lport_count);
 	if (!total)
@@ -443,8 +446,8 @@ static __always_inline __u32 lport_preferred_addr(struct fnat_request *fnat, __u
 #define LPORT_CURSOR_BATCH 256
 
 /*
- * Returns the position at which the next search starts, from the server's shared cursor or from this CPU's reserved
- * batch.
+ * Returns the position at which the next search starts. Normally it comes from the server's shared cursor. While
+ * several CPUs use that cursor heavily (percpu_is_busy()), each CPU takes positions from a batch that it has reserved.
  */
 static __always_inline __u32 lport_next_cursor(struct fnat_source *source, struct percpu_slot *pcpu)
 {
@@ -481,8 +484,9 @@ static __always_inline void lport_advance_cursor(struct fnat_source *source,
 #define LPORT_SHORTAGE_THRESHOLD 4
 
 /*
- * Lowers the bar for this CPU's remaining searches in this jiffy, if a search under heavy load has found no free port.
- * In a flood, those searches would find nothing better either, and each probe costs a cache miss.
+ * Makes this CPU's remaining searches in this jiffy accept a port of this usage at once, if a search under heavy load
+ * has found no free port. In a flood, those searches would find nothing better either, and each probe costs a cache
+ * miss.
  */
 static __always_inline void lport_track_shortage(struct percpu_slot *pcpu, __u32 usage)
 {
@@ -530,8 +534,8 @@ __noinline int lport_search(struct fnat_request *fnat)
 }
 
 /*
- * Returns whether the lock of the port's previous owner must be taken. It must not if there is no owner, or if the
- * owner shares the lock that the caller already holds for `flow`.
+ * Returns whether the lock of the port's previous owner must be taken. That is not the case if the port has no owner,
+ * or if the owner's flow hashes to the lock that the caller already holds for `flow`.
  */
 static __always_inline bool lport_needs_owner_lock(struct flow *owner, struct flow *flow)
 {

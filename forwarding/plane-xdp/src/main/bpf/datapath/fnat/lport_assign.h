@@ -45,9 +45,10 @@ static __always_inline __u32 lport_slow_path_flag(struct local_port *lport, __u3
 }
 
 /*
- * Initializes a port for a new connection. Resets the sequence offsets, the delivery of the client's address and the
- * SYN proxy's state, and sets the LPORT_… flags in fnat->addr_flags. If the server may still have the port's previous
- * connection in TIME_WAIT, the new connection's numbers are shifted above the old ones.
+ * Initializes a port for a new connection. Resets the sequence offsets, the SYN proxy's state and the delivery state,
+ * which tracks whether the server has received the client's address (client_addr_state.h). Sets the LPORT_… flags in
+ * fnat->addr_flags. If the server may still have the port's previous connection in TIME_WAIT, the new connection's
+ * numbers are shifted above the old ones.
  */
 static __always_inline void lport_begin_conn(struct local_port *lport, struct fnat_request *fnat)
 {
@@ -60,6 +61,7 @@ static __always_inline void lport_begin_conn(struct local_port *lport, struct fn
 	    !real_is_synproxy_nat(fnat->real_idx))
 		lport_continue_sequence(lport, fnat->seq, fnat->tsval);
 	lport_clear_close_info(lport);
+	/* `auth` is set only if the packet is an ACK that has just returned a valid cookie of the SYN proxy. */
 	auth = synproxy_is_verified(&fnat->flow) ? synproxy_auth_scratch() : NULL;
 	proxy = auth ? TABLE_AT(proxied_ports, fnat->lport_slot) : NULL;
 	delivery_reset(lport, auth || client_addr_is_enabled(fnat->real_idx));
@@ -73,6 +75,7 @@ static __always_inline void lport_begin_conn(struct local_port *lport, struct fn
 										: 0;
 	}
 	lport_set_slow_path(lport, flags & LPORT_SLOW_PATH);
+	/* The low bits of addr_flags are the index of the local address. */
 	fnat->addr_flags = (fnat->addr_flags & (MAX_LOCAL_ADDRS - 1)) | flags;
 }
 
@@ -112,6 +115,7 @@ static __always_inline bool lport_claim_same_port(struct fnat_request *fnat,
 static __always_inline bool lport_assign(struct fnat_request *fnat, struct conn_ref *ref,
 					 const struct conn_lport *conn_lport)
 {
+	/* Equal tags mean that the entry already has a local port, which then leads to another port of the server. */
 	bool same_port = conn_lport->owner_tag == ref->owner_tag && fnat->event != EV_SYN &&
 			 svc_is_multiport(TABLE_AT(services, fnat->flow.service_idx));
 	struct local_port *lport;
@@ -211,9 +215,9 @@ static __always_inline void lport_restart_on_syn(struct fnat_request *fnat, stru
 }
 
 /*
- * Clears LPORT_SLOW_PATH once the server has received the client's address by TOA, if the connection has no offsets.
- * The method stays in the flags, so that the fast path still leaves segments with unusual options to the slow path,
- * which erases a forged TOA.
+ * Clears LPORT_SLOW_PATH once the server has received the client's address in the TCP option TOA, if the connection has
+ * no offsets. The method stays in the flags, so that the fast path still leaves segments with unusual options to the
+ * slow path, which erases a forged TOA.
  */
 static __always_inline void lport_try_enter_fast_path(struct fnat_request *fnat,
 						      struct conn_ref *ref)

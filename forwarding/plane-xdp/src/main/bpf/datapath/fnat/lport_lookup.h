@@ -78,6 +78,7 @@ static __always_inline bool lport_is_reply(CTX_TYPE *ctx, __u32 family)
 	if (!hdrs || (hdrs->event == EV_SYN && !hdrs->is_syn_ack))
 		return false;
 	pkt.family = family;
+	/* The mask only gives the verifier a bound for the offset. */
 	pkt.ip = data + (hdrs->l3 & 0x1f);
 	pkt.ip6 = (void *)pkt.ip;
 	if ((pkt_is_ipv6(&pkt) ? (void *)(pkt.ip6 + 1) : (void *)(pkt.ip + 1)) > end)

@@ -66,7 +66,10 @@ enum lport_state {
  */
 #define CLOSED_BY_SERVER 0x01U
 
-/* The time for which a server keeps a closed connection in TIME_WAIT, in jiffies: one minute. */
+/*
+ * The time for which a server keeps a closed connection in TIME_WAIT: one minute, in jiffies. config.half_second is the
+ * number of jiffies in half a second.
+ */
 #define LPORT_TIME_WAIT (120 * config.half_second)
 
 /* `last_event` has only 16 bits, so it counts in steps of 256 jiffies. */
@@ -152,14 +155,15 @@ static __always_inline void lport_set_client(struct local_port *lport, const str
 {
 	lport->client = flow->client;
 	if (flow->family != FAMILY_IPV6)
+		/* For IPv4, the low 32 bits of the flow's key are the client's address. */
 		lport->client.word[0] = (__u32)flow->key;
 	lport_touch(lport, flow->now);
 	lport->phase = PHASE_UNANSWERED;
 }
 
 /*
- * Like lport_set_client(), for a connection that is copied from another data plane. The port enters OPEN, because that
- * plane may have seen the SYN-ACK.
+ * Like lport_set_client(), for a connection that is imported from a peer director, or from the previous data plane in
+ * an upgrade. The port enters OPEN, because the SYN-ACK may already have passed there.
  */
 static __always_inline void lport_import(struct local_port *lport, const struct address *client,
 					 __u32 last_seen, __u32 close_info)
@@ -181,6 +185,10 @@ static __always_inline void lport_set_slow_path(struct local_port *lport, bool s
 	lport->slow_path = slow;
 }
 
+/*
+ * Sets the offsets that are added to the client's sequence numbers, to its timestamps, and to the server's sequence
+ * numbers.
+ */
 static __always_inline void lport_set_deltas(struct local_port *lport, __u32 seq_delta,
 					     __u32 tsval_delta, __u32 reply_seq_delta)
 {
@@ -213,6 +221,7 @@ static __always_inline bool lport_in_time_wait(const struct local_port *lport, _
 static __always_inline void lport_continue_sequence(struct local_port *lport, __u32 syn_seq,
 						    __u32 tsval)
 {
+	/* close_info is the end of the previous client's stream. The new SYN stays more than 64 KB above it. */
 	lport->seq_delta = seq_delta_to_exceed(syn_seq, lport->close_info + 0x10000);
 	if (tsval && lport->last_tsval)
 		lport->tsval_delta = seq_delta_to_exceed(tsval, lport->last_tsval);
@@ -256,6 +265,7 @@ static __always_inline struct tcphdr *tcp_header_at(CTX_TYPE *ctx, __u32 l4)
 
 	OPTIMIZER_HIDE_VAR(data); /* otherwise clang spills only 32 bits of the pointer to the stack */
 	OPTIMIZER_HIDE_VAR(end);
+	/* The mask only gives the verifier a bound for the offset. */
 	tcp = data + (l4 & 0x1ff);
 	return (void *)(tcp + 1) <= end ? tcp : NULL;
 }
@@ -329,10 +339,14 @@ static __always_inline __u32 lport_next_phase(const struct local_port *lport, __
 {
 	if (tcp->rst)
 		return PHASE_FINISHED;
+	/* A `phase` of 0 is LPORT_OPEN. */
 	if (tcp->syn)
 		return 0;
 	if (tcp->fin && !(phase & PHASE_SERVER_FIN))
 		phase |= PHASE_SERVER_FIN | ((bpf_ntohl(tcp->seq) + bytes + 1) & PHASE_SEQ_MASK);
+	/*
+	 * The server acknowledges the client's FIN if the two numbers are equal except for the flag in the lowest bit.
+	 */
 	if (lport_client_closed(lport) &&
 	    (bpf_ntohl(tcp->ack_seq) ^ lport->close_info) <= CLOSED_BY_SERVER)
 		phase |= PHASE_CLIENT_DONE;

@@ -5,14 +5,14 @@
  * With full NAT, a service and its servers may have different address families. For example, an IPv6 client can reach
  * an IPv4 server, and each packet then needs an IP header of the other family. The full-NAT programs use this file on
  * the slow path, as the last rewrite of a request or reply. They store the new addresses and ports in xlat_scratch()
- * (fnat.h), and xlat_prepare() builds the new header there. The hook (hooks/xdp_fnat.h, hooks/tc_fnat.h) resizes the
- * packet, copies the header in, and updates the checksum. xlat_icmp.h translates ICMP errors.
+ * (fnat.h), and xlat_prepare() builds the new header there. The XDP or tc hook (hooks/xdp_fnat.h, hooks/tc_fnat.h)
+ * resizes the packet, copies the header in, and updates the checksum. xlat_icmp.h translates ICMP errors.
  *
  * in:       a TCP segment or UDP datagram whose TTL, MAC addresses and TCP numbers are final; its new addresses and
  *           ports
  * out:      the IP header of the other family; the differences for the TCP or UDP checksum
  * maps:     scratch
- * verdicts: no_route, too_big, ttl_expired, ipsec
+ * verdicts: reply, neighbour, no_route, too_big, ipsec (the results of a reply's route lookup)
  *
  * Before a request arrives here, plain NAT has written as much of the server's address as fits into the old header, and
  * has updated the checksum to match. The checksum covers the same length and protocol in both families, so only the
@@ -76,6 +76,7 @@ static __always_inline bool xlat_build_ipv6(struct xlat *xlat, struct iphdr *ip)
 	xlat->protocol = ip->protocol;
 	xlat->addr_csum_diff = csum_address(&xlat->source) + csum_address(&xlat->destination) +
 			       (__u32)~ip->saddr + (__u32)~ip->daddr;
+	/* The first word holds the version, the traffic class and a flow label of 0. */
 	*(__u32 *)&xlat->ip6 = bpf_htonl(6U << 28 | (__u32)ip->tos << 20);
 	xlat->ip6.payload_len = bpf_htons(bpf_ntohs(ip->tot_len) - sizeof(*ip));
 	xlat->ip6.nexthdr = ip->protocol;
@@ -133,6 +134,7 @@ __noinline int xlat_prepare(CTX_TYPE *ctx)
 	ip = data + sizeof(struct ethhdr);
 	if (!xlat || ip + sizeof(struct iphdr) + sizeof(struct udphdr) > end)
 		return 0;
+	/* The frame's EtherType must be that of the family to translate from. */
 	if (*((__u16 *)data + 6) != bpf_htons(xlat->family == FAMILY_IPV6 ? ETH_P_IP : ETH_P_IPV6))
 		return 0;
 	__builtin_memcpy(xlat->macs, data, sizeof(xlat->macs));

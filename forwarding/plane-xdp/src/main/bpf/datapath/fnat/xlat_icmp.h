@@ -22,7 +22,15 @@
 #include "xlat.h"
 #include "../packet/tcp_adjust.h"
 
-/* Returns the ICMPv6 type | code << 8 for an ICMPv4 error, or 0 if the error has no equivalent. */
+/*
+ * Returns the ICMPv6 type | code << 8 for an ICMPv4 error, or 0 if the error has no equivalent. The errors map as
+ * follows:
+ *   time exceeded                                   -> time exceeded (3), with the same code
+ *   fragmentation needed (code 4)                   -> packet too big (2)
+ *   port unreachable (code 3)                       -> destination unreachable (1), code 4
+ *   administratively prohibited (codes 9, 10, 13)   -> destination unreachable (1), code 1
+ *   any other destination unreachable               -> destination unreachable (1), code 0
+ */
 static __always_inline __u32 xlat_icmp_type_to_v6(struct icmp_header *icmp)
 {
 	__u32 code = icmp->code;
@@ -38,7 +46,15 @@ static __always_inline __u32 xlat_icmp_type_to_v6(struct icmp_header *icmp)
 	return code == 9 || code == 10 || code == 13 ? 1 | 1 << 8 : 1;
 }
 
-/* Returns the ICMPv4 type | code << 8 for an ICMPv6 error, or 0 if the error has no equivalent. */
+/*
+ * Returns the ICMPv4 type | code << 8 for an ICMPv6 error, or 0 if the error has no equivalent. The errors map as
+ * follows:
+ *   time exceeded (3)                      -> time exceeded, with the same code
+ *   packet too big (2)                     -> fragmentation needed (code 4)
+ *   destination unreachable (1), code 4    -> port unreachable (code 3)
+ *   destination unreachable (1), code 1    -> administratively prohibited (code 10)
+ *   any other destination unreachable      -> host unreachable (code 1)
+ */
 static __always_inline __u32 xlat_icmp_type_to_v4(struct icmp_header *icmp)
 {
 	__u32 code = icmp->code;
@@ -70,6 +86,7 @@ static __always_inline __u32 xlat_icmp_mtu(struct icmp_header *icmp, __u32 type,
 	return bpf_htonl(mtu < IPV6_MIN_MTU ? IPV6_MIN_MTU : mtu);
 }
 
+/* Writes an IPv4 header without options, with a TTL of 64, for a packet whose total length is `bytes`. */
 static __always_inline void xlat_write_ipv4_header(__u32 *to, __u32 bytes, __u32 protocol,
 						   __u32 source, __u32 destination)
 {
@@ -86,6 +103,7 @@ static __always_inline void xlat_write_ipv4_header(__u32 *to, __u32 bytes, __u32
 	((struct iphdr *)to)->check = csum_apply_diff(0xffff, sum);
 }
 
+/* Writes an IPv6 header with a hop limit of 64, for a payload of `bytes` bytes. */
 static __always_inline void xlat_write_ipv6_header(__u32 *to, __u32 bytes, __u32 protocol,
 						   const struct address *source,
 						   const struct address *destination)
@@ -106,6 +124,10 @@ static __always_inline bool xlat_icmp_build(struct xlat *xlat, struct icmp_heade
 {
 	__u32 ipv6 = xlat->family == FAMILY_IPV6,
 	      type = ipv6 ? xlat_icmp_type_to_v6(icmp) : xlat_icmp_type_to_v4(icmp);
+	/*
+	 * Offsets are in 32-bit words: an IP header has 10 for IPv6 and 5 for IPv4, and the ICMP header has 2. The
+	 * ICMPv6 message and the whole IPv4 packet both happen to be 56 bytes long.
+	 */
 	__u32 *message = xlat->error + (ipv6 ? 10 : 5), *ports = xlat->error + (ipv6 ? 22 : 12);
 	__u64 sum = 0;
 

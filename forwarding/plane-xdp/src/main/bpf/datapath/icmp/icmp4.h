@@ -189,6 +189,9 @@ static __always_inline __u32 icmp4_to_server(struct icmp4_error *err, struct icm
 		return VERDICT_TTL_EXPIRED;
 	if (!local && !hop->ifindex)
 		return VERDICT_UNRESOLVED;
+	/*
+	 * The kernel must send an error that may need encryption. It can route the error to the server only after NAT.
+	 */
 	if (flags & HOP_IPSEC && ipsec_may_apply_to_request(real, FAMILY_IPV4, &err->ip->saddr)) {
 		if (real->method != METHOD_NAT)
 			return VERDICT_IPSEC;

@@ -61,6 +61,7 @@ struct icmp6_error {
 __noinline int icmp6_find_quoted_ports(CTX_TYPE *ctx, __u32 l3)
 {
 	void *end = (void *)(long)ctx->data_end;
+	/* The mask on `l3`, the offset of the outer header, only gives the verifier a bound. */
 	struct ipv6hdr *quoted = (void *)(long)ctx->data + (l3 & 0x1f) + ICMP6_QUOTED_OFFSET;
 	__u32 offset = sizeof(*quoted), next;
 
@@ -127,6 +128,7 @@ static __always_inline void icmp6_nat_quoted(struct icmp6_error *err, __u8 proto
 {
 	__u64 csum_diff = csum_address_diff(addr_from_in6(field), address);
 	__u32 udp = protocol == IPPROTO_UDP;
+	/* The offset of the checksum field in the UDP or TCP header. */
 	__u32 check_offset = udp ? 6 : 16;
 	__u16 *check = (void *)err->ports + check_offset;
 	__u16 sum;
@@ -180,6 +182,9 @@ static __always_inline __u32 icmp6_to_server(struct icmp6_error *err, __u8 proto
 		return VERDICT_TTL_EXPIRED;
 	if (!local && !hop->ifindex)
 		return VERDICT_UNRESOLVED;
+	/*
+	 * The kernel must send an error that may need encryption. It can route the error to the server only after NAT.
+	 */
 	if (flags & HOP_IPSEC && ipsec_may_apply_to_request(real, FAMILY_IPV6, &err->ip->saddr)) {
 		if (real->method != METHOD_NAT)
 			return VERDICT_IPSEC;
@@ -253,7 +258,9 @@ __noinline int icmp6_parse(CTX_TYPE *ctx, struct icmp_route *out)
 
 	if (!out || !iflow)
 		return VERDICT_BROKEN;
+	/* 22 bytes cover the frame header, and 18 a quoted TCP header up to and including its checksum. */
 	ctx_pull(ctx, 22 + ICMP6_QUOTED_OFFSET + QUOTED6_BYTES + 18);
+	/* The result also has the quoted protocol in its second byte. */
 	ports_offset = icmp6_find_quoted_ports(ctx, out->l3);
 	if (!ports_offset)
 		return VERDICT_ICMP;

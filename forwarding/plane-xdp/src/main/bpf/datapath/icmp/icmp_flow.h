@@ -48,7 +48,7 @@ struct icmp_flow {
 	/* The time at which the error is processed, in jiffies. */
 	__u32 now;
 	__u16 client_port;   /* in network byte order */
-	__u16 has_states; /* 1 for TCP and SCTP, whose entry may be in the embryonic table */
+	__u16 has_states; /* 1 for TCP and SCTP, whose entry may be in the table of half-open connections */
 	__u32 ports_offset;  /* IPv6 only: the result of icmp6_find_quoted_ports() */
 };
 
@@ -201,9 +201,9 @@ __noinline int icmp_flow_real_by_nat(struct icmp_flow *iflow)
 }
 
 /*
- * Creates an entry for an error about an unknown connection, as the client's own packet would have done
- * (schedule_icmp). With a hash scheduler, the error then reaches the right server even if another director has
- * forwarded the connection. Returns the server's index, or 0.
+ * Creates an entry for an error about an unknown connection, as the client's own packet would have done. Only the IPVS
+ * setting schedule_icmp enables this. With a hash scheduler, the error then reaches the right server even if another
+ * director has forwarded the connection. Returns the server's index, or 0.
  */
 __noinline int icmp_flow_schedule(struct icmp_flow *iflow)
 {
@@ -221,6 +221,7 @@ __noinline int icmp_flow_schedule(struct icmp_flow *iflow)
 		.destination = addr_fold32(&iflow->endpoint.address),
 	};
 	if (iflow->family == FAMILY_IPV6)
+		/* For IPv6, the schedulers also get a hash of the VIP, in the upper half. */
 		req->destination |= (__u64)addr_hash(&iflow->endpoint.address) << 32;
 	flow_init(&req->flow, iflow->family, &iflow->client, iflow->client_port, service_idx,
 		  iflow->now);

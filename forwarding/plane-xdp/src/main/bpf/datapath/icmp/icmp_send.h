@@ -3,19 +3,24 @@
  * icmp_send: builds the ICMP errors that the data plane itself sends about packets that it cannot forward.
  *
  * As in IPVS, the sender gets "time exceeded" if the TTL ends here, "fragmentation needed" or "packet too big" if the
- * packet exceeds the MTU, and "port unreachable" if the service has no server. With nat_icmp_send, a NAT server also
- * gets "port unreachable" for a packet that belongs to no connection. The kernel's stack cannot send these errors,
- * because it regards a packet to a VIP as addressed to this host.
+ * packet exceeds the MTU, and "port unreachable" if the service has no server. With the IPVS setting nat_icmp_send, a
+ * NAT server also gets "port unreachable" for a packet that belongs to no connection. The kernel's stack cannot send
+ * these errors, because it regards a packet to a VIP as addressed to this host.
  *
- * At the end of the slow path, the hook (hooks/xdp_write.h, hooks/tc_write.h) turns the packet into the error in place.
- * It calls icmp_prepare_error() and icmp_ratelimit_admit(), trims the packet to the part that is quoted, makes space in
- * front, and calls icmp_write_error().
+ * At the end of the slow path, the XDP or tc hook (hooks/xdp_write.h, hooks/tc_write.h) turns the packet into the error
+ * in place. It calls icmp_prepare_error() and icmp_ratelimit_admit(), trims the packet to the part that is quoted,
+ * makes space in front, and calls icmp_write_error().
  *
- * in:       a verdict; the packet as it arrived (for too_big and unsolicited, with the TTL decremented); and a detail:
- *           the MTU for too_big, the server's index for unsolicited, or type | code << 8 for icmp
+ * in:       the packet; its verdict, which says why it was not forwarded; a detail that depends on the verdict
  * out:      the error, in place of the packet
  * maps:     none but the budget below
  * verdicts: none; the packet's own verdict is counted
+ *
+ * Three verdicts have a detail:
+ * - VERDICT_TOO_BIG: the MTU. The error quotes the packet with its TTL decremented.
+ * - VERDICT_UNSOLICITED, for a NAT server's packet without a connection: the server's index. The quoted TTL is
+ *   decremented too.
+ * - VERDICT_ICMP, for an error that tunnel_error.h relays: the ICMP type | code << 8.
  *
  * The error comes from the address that the packet was sent to, normally the VIP, and leaves through the device on
  * which the packet arrived. As in the kernel, at most MAX_ICMP_ERRORS_PER_SECOND are sent.
@@ -88,7 +93,11 @@ static __always_inline bool icmp_ratelimit_admit(void)
 }
 
 /*
- * Chooses the type and code: time exceeded, too big, the type in `detail` for VERDICT_ICMP, or else port unreachable.
+ * Chooses the error's type | code << 8. VERDICT_ICMP has that value in `detail`. For the other verdicts it is:
+ *   error              ICMPv6            ICMPv4
+ *   time exceeded      type 3            type 11
+ *   too big            type 2            type 3, code 4
+ *   port unreachable   type 1, code 4    type 3, code 3
  */
 static __always_inline void icmp_set_error_type(struct icmp_error_spec *spec, __u32 verdict,
 						__u32 detail)
@@ -116,6 +125,10 @@ static __always_inline bool icmp_may_send_to(struct icmp_error_spec *spec)
 
 	if (ipsec_may_apply(&spec->to, spec->ipv6 ? FAMILY_IPV6 : FAMILY_IPV4, IPSEC_TO))
 		return false;
+	/*
+	 * `first` is the address's first byte. Reject multicast and unspecified addresses, and IPv4's loopback and
+	 * reserved ones.
+	 */
 	if (spec->ipv6)
 		return first != 0xff &&
 		       (spec->to.word[0] | spec->to.word[1] | spec->to.word[2] | spec->to.word[3]);
@@ -135,6 +148,7 @@ static __always_inline void icmp_use_local_source(struct icmp_error_spec *spec, 
 static __always_inline bool icmp_prepare_error(struct icmp_error_spec *spec, void *data, void *end,
 					       __u32 verdict, __u32 detail)
 {
+	/* The Ethernet header has 14 bytes, an IPv4 header at least 20, and an IPv6 header 40. */
 	struct iphdr *ip = data + 14;
 	struct ipv6hdr *ip6 = data + 14;
 	__u32 bytes, max_len;
@@ -159,6 +173,10 @@ static __always_inline bool icmp_prepare_error(struct icmp_error_spec *spec, voi
 			return false;
 		spec->from.word[0] = ip->daddr;
 		spec->to.word[0] = ip->saddr;
+		/*
+		 * As in the kernel, the error keeps the packet's TOS bits, and gets the precedence "internetwork
+		 * control".
+		 */
 		spec->tos = (ip->tos & 0x1e) | 0xc0;
 		spec->header_len = ICMP4_HEADERS_LEN;
 		bytes = bpf_ntohs(ip->tot_len);
@@ -243,6 +261,7 @@ static __always_inline void icmp_write_ipv6_header(struct icmp_error_spec *spec,
  */
 static __always_inline bool icmp_write_error(struct icmp_error_spec *spec, void *data, void *end)
 {
+	/* `type` is the EtherType, which ends the 14 bytes of the Ethernet header. */
 	__u16 *type = data + 12;
 	__u32 *icmp = data + 14 + (spec->ipv6 ? 40 : 20);
 	__u64 sum;

@@ -31,6 +31,10 @@
  * header and the quoted outer IP header.
  */
 #define TUNNEL_ERROR_SHIM_OFFSET (20 + 8 + 20)
+/*
+ * The bytes that must be directly readable. 14 is the Ethernet header, 12 are UDP and GUE, and 60 is the client's IP
+ * header with maximum options.
+ */
 #define TUNNEL_ERROR_HEADERS (14 + TUNNEL_ERROR_SHIM_OFFSET + 12 + 60 + ICMP_QUOTED_L4_BYTES)
 
 /* The result of tunnel_error_parse(). */
@@ -49,6 +53,7 @@ static __always_inline int tunnel_error_shim_len(__u32 *shim, __u8 protocol)
 	if (protocol == IPPROTO_IPIP)
 		return 0;
 	if (protocol == PROTOCOL_GRE && shim[0] >> 16 == bpf_htons(ETH_P_IP))
+		/* 0x8000 is GRE's flag for a checksum, which takes 4 more bytes. */
 		return shim[0] & bpf_htons(0x8000) ? 8 : 4;
 	return protocol == IPPROTO_UDP && shim[2] == bpf_htonl(IPPROTO_IPIP << 16) ? 12 : -1;
 }
@@ -94,6 +99,9 @@ __noinline int tunnel_error_parse(CTX_TYPE *ctx, struct tunnel_error *err)
 	outer = (void *)(icmp + 1);
 	if ((void *)(outer + 1) + 12 > end || ip->ihl != 5 || outer->ihl != 5)
 		return 0;
+	/*
+	 * A genuine error is addressed to the quoted source. 0x1fff selects the offset, which marks a later fragment.
+	 */
 	if (!icmp4_is_error(icmp->type) || outer->saddr != ip->daddr ||
 	    outer->frag_off & bpf_htons(0x1fff))
 		return 0;
@@ -110,6 +118,7 @@ __noinline int tunnel_error_parse(CTX_TYPE *ctx, struct tunnel_error *err)
 	err->strip_len = TUNNEL_ERROR_SHIM_OFFSET + shim;
 	err->verdict = VERDICT_ICMP;
 	err->detail = icmp->type | icmp->code << 8;
+	/* Code 4 is "fragmentation needed". */
 	if (err->detail != (ICMP_DEST_UNREACH | 4 << 8))
 		return 1;
 	mtu = bpf_ntohl(icmp->rest) & 0xffff;

@@ -12,14 +12,21 @@
  *    client has an entry with this server. The aliases cached in nat_service_cache.h are tried first.
  * 3. nat_vip.h supplies the VIP and its port, in nat_lookup_scratch().
  *
- * The entry point is nat_handle_reply(). The slow path of both hooks calls it (packet/pipeline.h) for a packet that
- * matches no service, or only a firewall mark service. The fast path has its own lookup in fast/fast_reply.h.
+ * The entry point is nat_handle_reply(). The slow path of both hooks (XDP and tc) calls it from packet/pipeline.h for a
+ * packet that matches no service, or only a firewall mark service. The fast path has its own lookup in
+ * fast/fast_reply.h.
  *
  * in:       the packet's source address and port, and its destination address and port
  * out:      the real server, the service, and the VIP with its port; the entry's state and timestamp are updated
- * maps:     nat_table, reals, loads, services, askers (the VIP of each client of a firewall mark service) (read),
- *           conns, embryos, hints (a cache of the aliases that each client uses) (read, write)
- * verdicts: no_service (not a reply); unsolicited (not a reply, and the server gets an ICMP error); withheld; awaited
+ * maps:     nat_table, reals, loads (the links between aliases), services, askers (the VIP of each client of a firewall
+ *           mark service) (read); conns (the main connection table), embryos (half-open connections), hints (a cache of
+ *           the aliases that each client uses) (read, write)
+ * verdicts: no_service (not a reply); unsolicited (not a reply, and the server gets an ICMP error); withheld (dropped
+ *           by redispatch); awaited, contended (dropped, because the connection's entry may still arrive)
+ *
+ * Two other features affect a reply. Redispatch sends a SYN to another server if the first one fails, and hides the
+ * failed server's response from the client (redispatch/redispatch.h). Connection sync copies entries from the other
+ * directors of the cluster, the peers, so just after a failover a reply can arrive before its entry.
  */
 #ifndef SLUICE_NAT_REPLY_H
 #define SLUICE_NAT_REPLY_H
@@ -31,11 +38,16 @@
 #include "../redispatch/redispatch_reply.h"
 
 /*
- * Returns whether a server's SYN-ACK must not reopen an entry in TIME_WAIT. While the SYN proxy is active, it answers a
- * client's SYN for such an entry with a cookie. A SYN-ACK from the server can then only respond to a SYN that was
- * forwarded before a peer reported the end of the connection. The client will retransmit its SYN and accept the cookie.
- * If the entry were reopened, the client's ACK would reach the server and acknowledge a sequence number that the server
- * has never sent.
+ * Returns whether a server's SYN-ACK must not reopen an entry in TIME_WAIT. This protects services with an active SYN
+ * proxy from the following race:
+ *
+ * 1. This director forwards a client's SYN to the server, because the flow's old entry still seems open.
+ * 2. Another director reports by connection sync that the old connection has ended, so the entry enters TIME_WAIT. From
+ *    then on, the SYN proxy itself answers the client's SYNs with a cookie.
+ * 3. The server's SYN-ACK arrives, and the client also retransmits its SYN and accepts the cookie.
+ *
+ * If that SYN-ACK reopened the entry, the client's ACK would reach the server and acknowledge the cookie, which the
+ * server has never sent.
  */
 static __always_inline bool nat_is_superseded_synack(struct conn_request *req, __u32 meta,
 						     __u32 service_idx)
@@ -46,9 +58,12 @@ static __always_inline bool nat_is_superseded_synack(struct conn_request *req, _
 
 /*
  * Returns 1 if the reply's client has a connection with the server `real_idx` in the service `service_idx`, and updates
- * that entry's state. If the reply completes a handshake, sets req->should_promote instead. Also returns 1, without an
- * update, if the reply responds to a SYN that redispatch has sent to this server. As a side effect, changes the flow's
- * service to `service_idx`.
+ * that entry's state. As a side effect, changes the flow's service to `service_idx`.
+ *
+ * In two cases the function returns 1 without an update. If the reply completes a handshake, the function sets
+ * req->should_promote, and the caller then moves the entry from the half-open table to the main table (conn_promote()).
+ * If the reply responds to a SYN that redispatch is tracking, redispatch_filter_reply() must first decide whether this
+ * server gets the connection.
  */
 __noinline int nat_match_reply(struct conn_request *req, __u32 real_idx, __u32 service_idx)
 {
@@ -58,6 +73,7 @@ __noinline int nat_match_reply(struct conn_request *req, __u32 real_idx, __u32 s
 	if (!req || !nat_find_vip(real_idx))
 		return 0;
 	flow_set_service(&req->flow, service_idx);
+	/* DRY_RUN is set only for `sluice which`, which simulates a packet and must change nothing. */
 	if (!DRY_RUN && req->reply_state && redispatch_match_reply(req, real_idx))
 		return 1;
 	now = req->flow.now;
@@ -265,12 +281,14 @@ static __always_inline bool nat_may_be_peer_conn(struct packet *pkt)
 
 /*
  * Returns whether a NAT server's TCP segment that matches no connection is dropped for now, because a peer's sync
- * record for the connection may still be in transit (sync/sync_wait.h).
+ * record may still be in transit (sync/sync_wait.h). A sync record is the datagram by which a director reports a new
+ * connection to its peers.
  */
 __noinline int nat_reply_awaits_sync(struct conn_request *req, __u32 real_idx)
 {
 	if (!req || req->protocol != IPPROTO_TCP || real_is_fnat(real_idx))
 		return 0;
+	/* The service is unknown, so the key has only the client. KEY_LOCK keeps it apart from the keys of requests. */
 	return sync_reply_should_wait((req->flow.key & CLIENT_MASK) | KEY_LOCK, req->flow.now,
 				      req->event);
 }
@@ -356,10 +374,12 @@ static __always_inline __u32 nat_handle_reply(struct packet *pkt)
 		real_idx = nat_open_outbound_conn(req, first_idx);
 	if (!real_idx) {
 		/*
-		 * No connection matches. While connections are being copied from another data plane, the packet is
-		 * dropped, because its entry may arrive before the retransmission. The full NAT programs make that
-		 * decision for their own servers. Waiting for another director's connections takes seconds, so during
-		 * that wait packets for this host, such as responses to health checks, must pass.
+		 * No connection matches. While connections are being imported, the packet is dropped, because its entry
+		 * may arrive before the retransmission. The full NAT programs make that decision for their own servers.
+		 *
+		 * An import from this host's previous data plane (KNOB_MIGRATING) drops all such packets. Waiting for
+		 * another director's connections takes seconds, so during that wait packets for this host, such as
+		 * responses to health checks, must pass.
 		 */
 		if (migrate_in_progress() && !real_is_fnat(first_idx) &&
 		    (config.knobs & KNOB_MIGRATING || nat_may_be_peer_conn(pkt)))

@@ -29,7 +29,10 @@
 
 #define HINTS 4
 
-/* The aliases that the clients with one hash have recently used, as indexes in `reals`. An unused way holds 0. */
+/*
+ * The aliases that the clients with one hash have recently used, as indexes in `reals`. Each element is called a way,
+ * and an unused way holds 0.
+ */
 struct hint_set {
 	__u32 real_idx[HINTS];
 };
@@ -66,6 +69,10 @@ __noinline int nat_hint_store(struct flow *flow, __u32 real_idx)
 		if (hint_idx == real_idx)
 			return 0;
 		if (!hint_idx)
+			/*
+			 * The added zero hides the value of `way` from the verifier, which would otherwise follow each
+			 * value.
+			 */
 			way = i + verifier_opaque_zero(hint_idx);
 	}
 	WRITE_ONCE(set->real_idx[way & (HINTS - 1)], real_idx);

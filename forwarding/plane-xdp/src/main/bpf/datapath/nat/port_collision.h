@@ -33,8 +33,8 @@
 #include "../conn/states.h"
 
 /*
- * Values of `claimant`, which says what asks for the new entry. A value below STATES means a connection that is copied
- * from another data plane, and is that connection's state.
+ * Values of `claimant`, which says what asks for the new entry. A value below STATES means a copy, and is that copy's
+ * state. A copy is a connection that is imported from a peer director, or from the previous data plane in an upgrade.
  */
 #define CLAIMANT_PACKET STATES
 #define CLAIMANT_ICMP_ERROR (STATES + 1) /* an ICMP error, with the IPVS setting schedule_icmp */
@@ -63,7 +63,7 @@ static __always_inline bool collision_yields_to_packet(__u32 state, __s32 idle)
  * Connection sync does not transmit deletions, so a backup may receive both colliding connections. The newer one is the
  * one that the sending director has kept. The timestamps have crossed a network and are imprecise, so within half a
  * second an active connection wins over an inactive one. A half-open copy never replaces an established entry, because
- * the sync record of a handshake may be a replay.
+ * the datagram that reports a peer's handshake (sync/sync_record.h) may be a replay.
  */
 static __always_inline bool collision_yields_to_copy(__u32 state, __u32 copy_state, __s32 newer_by)
 {
@@ -89,6 +89,7 @@ static __always_inline void collision_request_probe(struct conn *conn, __u32 now
 	if (DRY_RUN || !first ||
 	    (__s32)(now - READ_ONCE(conn->last_seen)) <= (__s32)config.half_second)
 		return;
+	/* The daemon identifies the entry by its position in the table `conns`. */
 	signal = (void *)conn - first;
 	OPTIMIZER_HIDE_VAR(signal); /* otherwise clang subtracts the pointers in 32 bits */
 	signal /= sizeof(*conn);
@@ -181,6 +182,7 @@ static __always_inline bool collision_exists(struct flow *flow, __u32 chosen_idx
  */
 __noinline int collision_supersedes_copy(struct flow *flow, __u32 real_idx, __u32 state)
 {
+	/* A copy does not name its protocol, but each protocol has its own states. */
 	__u8 protocol = state >= ST_SCTP_NONE			 ? IPPROTO_SCTP
 			: state == ST_UDP || state == ST_UDP_NEW ? IPPROTO_UDP
 								 : IPPROTO_TCP;

@@ -41,7 +41,8 @@ static __always_inline bool state_may_carry_data(__u32 state, __s32 idle)
 
 /*
  * Returns whether the server is removed, is past its drain deadline, or has failed without being drained. Such a server
- * has no connection to protect, and would not respond to a probe.
+ * has no connection to protect, and would not respond to the probe by which the daemon tests whether an entry is stale
+ * (collision_request_probe()).
  */
 static __always_inline bool real_is_gone(struct real *real)
 {
@@ -85,8 +86,8 @@ static __always_inline bool collision_vip_differs(__u32 real_idx, __u16 server_p
 
 /*
  * Returns whether the segment belongs to a second connection that cannot share the flow's entry. The segment's source
- * and destination must be in nat_lookup_scratch(), and `keep_port` is the field of struct packet. The entry may be
- * stale, so for a SYN the daemon is asked to probe the entry's server.
+ * and destination must be in nat_lookup_scratch(). `keep_port` is set if NAT leaves the destination port unchanged. The
+ * entry may be stale, so for a SYN the daemon is asked to probe the entry's server.
  */
 __noinline int collision_is_second_conn(struct conn_request *req, __u32 keep_port)
 {
@@ -101,12 +102,14 @@ __noinline int collision_is_second_conn(struct conn_request *req, __u32 keep_por
 		return 0;
 	meta = READ_ONCE(ref.conn->meta);
 	idle = req->flow.now - READ_ONCE(ref.conn->last_seen);
+	/* The low bits of `meta` are the server's index, and TABLE_AT() masks off the others. */
 	real = TABLE_AT(reals, meta);
 	if (!real || real->method != METHOD_NAT || real_is_gone(real) ||
 	    conn_is_expired(meta, idle) ||
 	    (req->event == EV_SYN && !state_may_carry_data(conn_state(meta), idle)))
 		return 0;
 	port = keep_port || !real->port ? nat->vip.port : real->port;
+	/* From here on, `port` is the server port of the first connection, for the probe, or 0 if it is unknown. */
 	if (collision_lport_differs(&req->flow, &ref, meta & REAL_MASK, port))
 		port = 0;
 	else if (req->event != EV_SYN || !service->mark ||

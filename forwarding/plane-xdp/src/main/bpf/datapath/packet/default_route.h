@@ -46,6 +46,7 @@ static __always_inline __u64 route_prefix_bit(const __u64 *words, __u32 prefix)
  */
 static __always_inline struct address *route_default_address(struct packet *pkt, __be32 client)
 {
+	/* `family` is the index in default_routes: 0 for IPv4, and 1 for IPv6. */
 	__u32 family = pkt_is_ipv6(pkt), prefix = bpf_ntohl(client), renewed_at;
 	struct default_route *defaults = bpf_map_lookup_elem(&default_routes, &family);
 
@@ -77,6 +78,7 @@ static __always_inline struct route *route_lookup_fast(struct packet *pkt,
 	struct route *route;
 	int ret;
 
+	/* The flow label differs between connections, so it must not be part of the shared entry's key. */
 	if (lookup_address && pkt_is_ipv6(pkt))
 		class &= ~bpf_htonl(IP6_FLOW_LABEL);
 	route = route_lookup_cached(pkt->ctx, pkt, lookup_address ?: client, class,

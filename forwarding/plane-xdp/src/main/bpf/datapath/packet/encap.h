@@ -31,6 +31,7 @@
 #include "../../include/maps.h"
 #include "../conn/table.h"
 
+/* The longest outer headers, in bytes: IPv6, UDP and GUE. */
 #define MAX_ENCAP_LEN (40 + 8 + 4)
 
 /* The range of GUE's UDP source ports, which is the kernel's default net.ipv4.ip_local_port_range. */
@@ -90,6 +91,7 @@ static __always_inline void encap_write_ipv4(struct encap *encap, struct tunnel 
 	ip->tos = encap_outer_tos(encap->tos);
 	ip->tot_len = bpf_htons(bytes);
 	ip->id = encap->df ? 0 : bpf_get_prandom_u32();
+	/* 0x4000 is the flag DF, "don't fragment". */
 	ip->frag_off = encap->df ? bpf_htons(0x4000) : 0;
 	ip->ttl = encap->ttl;
 	ip->protocol = protocol;
@@ -122,6 +124,7 @@ static __always_inline void encap_write_ipv6(struct encap *encap, struct tunnel 
 static __always_inline void encap_write_gue(struct encap *encap, struct tunnel *tunnel, __u32 *to,
 					    __u8 inner)
 {
+	/* The UDP length includes the 8 bytes of UDP and the 4 bytes of GUE. */
 	__u16 length = bpf_htons(encap->inner_len + 12);
 	__u32 port = GUE_FIRST_PORT + (__u32)((__u64)encap->flow_hash * GUE_PORT_COUNT >> 32);
 	__u64 sum;
@@ -150,6 +153,7 @@ static __always_inline void encap_write_gre(struct encap *encap, struct tunnel *
 	to[1] = 0;
 	if (!encap->sum_known || !(tunnel->flags & TUNNEL_CHECKSUM))
 		return;
+	/* 0x8000 is GRE's flag "checksum present". */
 	to[0] |= bpf_htons(0x8000);
 	to[1] = (__u16)~csum_fold((__u64)encap->sum + to[0]);
 }
@@ -174,6 +178,10 @@ static __always_inline bool encap_is_ipip(struct tunnel *tunnel, __u32 family)
 	return tunnel && tunnel->kind == TUNNEL_IPIP && tunnel->ipv6 == (family == FAMILY_IPV6);
 }
 
+/*
+ * Builds the five words of an outer IPv4 header. Its TOS, its TTL and its flag DF (0x4000) come from the inner header
+ * `ip`, and 0x45 stands for version 4 without options.
+ */
 static __always_inline void encap_prepare_ipip4(struct ipip_header *outer, struct iphdr *ip,
 						struct tunnel *tunnel)
 {
@@ -276,6 +284,7 @@ __noinline int encap_build_header(struct encap *encap)
 		encap_write_ipv6(encap, tunnel, protocol, encap->inner_len + ip_len + shim_len);
 	else
 		encap_write_ipv4(encap, tunnel, protocol, encap->inner_len + ip_len + shim_len);
+	/* The GUE or GRE header follows the outer IP header, which has 10 words for IPv6 and 5 for IPv4. */
 	if (encap->kind == TUNNEL_GUE) {
 		if (encap->outer_ipv6)
 			encap_write_gue(encap, tunnel, &encap->header[10], inner);
@@ -298,10 +307,12 @@ __noinline int encap_build_header(struct encap *encap)
 static __always_inline void encap_inner_sum4(struct encap *encap, struct iphdr *ip, __u32 header,
 					     void *end)
 {
+	/* The offset of the checksum field in the UDP or TCP header. */
 	__u32 offset = ip->protocol == IPPROTO_UDP ? 6 : 16;
 	__u16 l4_len = bpf_htons(encap->inner_len - header);
 	__u16 *check = (void *)ip + header + offset;
 
+	/* 0x3fff selects the flag "more fragments" and the fragment offset, so this is true for any fragment. */
 	if (ip->frag_off & bpf_htons(0x3fff))
 		return;
 	if (ip->protocol == IPPROTO_ICMP) {
@@ -342,6 +353,7 @@ static __always_inline bool encap_read_inner4(struct encap *encap, struct iphdr 
 	encap->inner_len = bpf_ntohs(ip->tot_len);
 	encap->tos = ip->tos;
 	encap->ttl = ip->ttl;
+	/* 0x4000 is the flag DF. The IPVS setting pmtu_disc=0 keeps it out of the outer header. */
 	encap->df = ip->frag_off & bpf_htons(0x4000) && !(config.knobs & KNOB_NO_PMTU_DISC);
 	if (ip->protocol != IPPROTO_ICMP && !(ip->frag_off & bpf_htons(0x3fff)) &&
 	    (void *)(ports + 1) <= end)
@@ -382,6 +394,7 @@ static __always_inline bool encap_read_inner(struct encap *encap, void *data, vo
 
 	if ((void *)(ip + 1) > end)
 		return false;
+	/* The EtherType is at byte 12 of the frame. */
 	type = *((__u16 *)data + 6);
 	if (type == bpf_htons(ETH_P_IP))
 		return encap_read_inner4(encap, ip, end);

@@ -103,8 +103,9 @@ static __always_inline void frag_track_first(struct packet *pkt, __u32 nat)
 
 /*
  * Finds the server of a later fragment. Returns VERDICT_CONTINUE if the fragment goes to that server, and VERDICT_REPLY
- * if it comes from that server. Returns VERDICT_FRAGMENT if the first fragment was not seen, VERDICT_REMOVED if the
- * server has been removed since, and VERDICT_BROKEN if the lookup of the scratch memory fails.
+ * if it comes from that server. If the first fragment was not seen, returns VERDICT_FRAGMENT, or VERDICT_NO_SERVICE if
+ * any server uses full NAT. Returns VERDICT_REMOVED if the server has been removed since, and VERDICT_BROKEN if the
+ * lookup of the scratch memory fails.
  */
 static __always_inline __u32 frag_lookup(struct packet *pkt)
 {

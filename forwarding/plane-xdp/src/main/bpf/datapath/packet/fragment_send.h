@@ -31,6 +31,7 @@
  * The maximum payload beyond the first fragment, in bytes, which is enough for a jumbo frame. Must be a power of two.
  */
 #define FRAG_TAIL_BYTES 8192
+/* The bound of the sending loop. A packet that needs more fragments is not sent completely. */
 #define MAX_FRAGMENTS 16
 
 /*

@@ -10,11 +10,12 @@
  *
  * in:       an address of the packet
  * out:      whether an outbound IPsec policy may apply to the packet
- * maps:     access (read)
- * verdicts: none; the callers' is ipsec
+ * maps:     access (a trie of address prefixes; read)
+ * verdicts: none; a caller that must drop the packet uses the verdict ipsec
  *
- * The daemon derives lists of prefixes from the policies (IpsecListWriter.java). The lists may match too many packets,
- * but never too few. On a host without policies, FEATURE_IPSEC is clear and no lookup is made.
+ * The daemon derives lists of prefixes from the policies (IpsecListWriter.java). It also sets the flag HOP_IPSEC in the
+ * next hop of each server that a policy may cover. The lists may match too many packets, but never too few. On a host
+ * without policies, FEATURE_IPSEC is clear and no lookup is made.
  */
 #ifndef SLUICE_IPSEC_H
 #define SLUICE_IPSEC_H
@@ -44,6 +45,7 @@ __noinline int ipsec_is_listed(const struct address *address, __u32 family, __u3
 	if (!address)
 		return 0;
 	key.service_idx = list + (family == FAMILY_IPV6);
+	/* The trie's prefix length covers the 32-bit list index and the whole address. */
 	key.bits = 32 + (family == FAMILY_IPV6 ? 128 : 32);
 	key.address[0] = address->word[0];
 	if (family == FAMILY_IPV6)

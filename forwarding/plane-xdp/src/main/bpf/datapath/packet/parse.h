@@ -29,7 +29,10 @@
 
 #include "sctp.h"
 
-/* Not a real verdict: the stage has succeeded, and the packet continues to the next stage. */
+/*
+ * A verdict is the data plane's decision about a packet, such as to forward it or to pass it to the host's stack. This
+ * value is not a real verdict: the stage has succeeded, and the packet continues to the next stage.
+ */
 #define VERDICT_CONTINUE VERDICT_COUNT
 
 #define IP_MORE_FRAGMENTS_OR_OFFSET 0x3fff
@@ -202,6 +205,7 @@ static __always_inline __u32 parse_ipv6_extensions(struct packet *pkt, __u32 *l4
 			offset = bpf_ntohs(*(__u16 *)(header + 2));
 			pkt->next_header = header[0];
 			if (offset & IP6_MORE_FRAGMENTS_OR_OFFSET)
+				/* A frag_id of 0 means "not a fragment", so the identification 0 is stored as 1. */
 				pkt->frag_id = *(__u32 *)(header + 4) ?: 1;
 			if (offset & IP6_OFFSET_BITS)
 				return VERDICT_FRAGMENT;

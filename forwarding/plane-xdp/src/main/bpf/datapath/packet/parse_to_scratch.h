@@ -22,8 +22,9 @@
 #include "parse.h"
 
 /*
- * The parser's results, with offsets instead of pointers. parse_to_scratch() writes all fields except frame_bytes. The
- * fields without a comment have the same meaning as in struct packet.
+ * The parser's results, with offsets instead of pointers. parse_to_scratch() writes all fields except frame_bytes.
+ * `event` is the packet's input to the connection's state machine, such as EV_SYN or EV_FIN. The other fields without a
+ * comment have the same meaning as in struct packet.
  */
 struct parsed_headers {
 	__u32 frame_bytes; /* input from the caller: the length of the whole frame */
@@ -105,12 +106,14 @@ static __always_inline __u32 parse_packet(struct packet *pkt)
 	hdrs->frame_bytes = pkt->frame_bytes;
 	verdict = parse_to_scratch(pkt->ctx, pkt->family);
 	/*
-	 * The parser returns no other verdicts. The check is for the verifier, which does not know what a global
-	 * function can return.
+	 * The parser's verdicts are the first values of enum verdict, up to VERDICT_OTHER_PROTOCOL. The check is for
+	 * the verifier, which does not know what a global function can return. VERDICT_BROKEN drops the packet, and
+	 * indicates a bug.
 	 */
 	if (verdict != VERDICT_CONTINUE && verdict > VERDICT_OTHER_PROTOCOL)
 		return VERDICT_BROKEN;
 	pkt->eth = pkt->data;
+	/* The masks on `l3` and `l4` change no valid offset. They only give the verifier a bound. */
 	pkt->ip = pkt->data + (hdrs->l3 & 0x1f);
 	pkt->ip6 = pkt->data + (hdrs->l3 & 0x1f);
 	/* Check the bounds for every verdict, so that the verifier allows all later code to access the IP header. */

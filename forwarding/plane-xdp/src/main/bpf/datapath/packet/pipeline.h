@@ -2,18 +2,18 @@
 /*
  * pipeline: the slow path, which takes a packet through all stages from parsing to rewriting.
  *
- * The first program at each hook is the fast path (hooks/fast_path.h), which handles only common packets. It tail-calls
- * the slow path for all others, such as fragments, packets with IP options, and the first packet of a UDP flow. The XDP
- * and tc programs then both call slow_process(), which is compiled once per address family. That function returns a
- * verdict, and the hook sends the packet, passes it to the host's stack, or drops it.
+ * The first program at each hook (XDP or tc) is the fast path (hooks/fast_path.h), which handles only common packets.
+ * It tail-calls the slow path for all others, such as fragments, packets with IP options, and the first packet of a UDP
+ * flow. The XDP and tc programs then both call slow_process(), which is compiled once per address family. That function
+ * returns a verdict, by which the hook sends the packet, passes it to the host's stack, or drops it.
  *
  * The stages communicate through struct packet. A stage returns VERDICT_CONTINUE to go on, or a verdict that ends the
  * processing. Packets take these routes, where each stage has a header file of the same name:
  *
- *   a client's request:    parse -> service -> connection (-> schedule, if it is new) -> rewrite
+ *   a client's request:    parse -> service -> conn_stage (-> schedule, for a new connection) -> rewrite
  *   a NAT server's reply:  parse -> nat_reply -> rewrite
  *   a later fragment:      parse -> fragment -> rewrite
- *   an ICMP error:         parse -> icmp, which the hook runs as a separate program
+ *   an ICMP error:         parse -> icmp4 or icmp6, which the hook runs as a separate program
  */
 #ifndef SLUICE_PIPELINE_H
 #define SLUICE_PIPELINE_H
@@ -54,6 +54,7 @@ static __always_inline bool slow_may_be_reply(struct packet *pkt, __u32 verdict)
  */
 __noinline int slow_is_director_mac(__u32 head, __u32 tail)
 {
+	/* The MACs are a list in the trie `access`. The prefix length covers the 32-bit list index and the MAC. */
 	struct access_key key = { .bits = 32 + 48,
 				  .service_idx = DIRECTOR_MACS,
 				  .address = { head, tail } };
@@ -112,10 +113,10 @@ static __always_inline __u32 slow_director_verdict(struct packet *pkt)
  * Checks whether the matched service applies to this packet. Returns VERDICT_CONTINUE if it does, and otherwise the
  * packet's verdict.
  *
- * A service with SERVICE_LOCAL_SERVER does not apply to frames from other directors. A service with SERVICE_BY_ROUTE
- * applies only while its VIP is a local address, which a route lookup shows. If IP forwarding is off, the lookup gives
- * no result, and the packet is dropped. The stack would either drop it too or, if the VIP has just been added, reset
- * its connection.
+ * If this director is also one of the service's real servers (SERVICE_LOCAL_SERVER), the service does not apply to
+ * frames from other directors. A service with SERVICE_BY_ROUTE applies only while its VIP is an address of this host,
+ * which a route lookup shows by the result NOT_FWDED. If IP forwarding is off, the lookup gives no result, and the
+ * packet is dropped. The stack would either drop it too or, if the VIP has just been added, reset its connection.
  */
 static __always_inline __u32 slow_check_service_active(struct packet *pkt)
 {

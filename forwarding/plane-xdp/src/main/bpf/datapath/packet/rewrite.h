@@ -91,6 +91,7 @@ static __always_inline __u32 sctp_update_checksum(struct packet *pkt, __u32 chec
 	if (!checksum || !csum_diff)
 		return checksum;
 	if (pkt->nat == NAT_DESTINATION)
+		/* The destination port is the upper half of the SCTP header's first word. */
 		csum_diff <<= 16;
 	return checksum ^
 	       crc32c_diff(csum_diff, pkt->ip_bytes - pkt->header_len + sizeof(struct sctp_header));
@@ -182,7 +183,7 @@ static __always_inline bool real_is_loopback(struct real *real)
 /*
  * For a real server on this host, returns whether the destination must be rewritten to the server's address. Otherwise
  * the server process is expected to listen on the VIP, as it does for multi-port services. `port` is the packet's
- * destination port, or false for a later fragment, whose port is unknown.
+ * destination port, or 0 for a later fragment, whose port is unknown.
  */
 static __always_inline bool real_local_needs_dnat(struct service *service, struct real *real,
 						  __u16 port)
@@ -251,6 +252,7 @@ static __always_inline __u32 rewrite_request(struct packet *pkt)
 	if (!pkt_fits_mtu(pkt, pkt->mtu) && pkt_may_fragment(pkt)) {
 		pkt->frag_mtu = pkt->mtu;
 	} else if (pkt_is_too_big(pkt)) {
+		/* An IPv4 sender that has not set DF gets no ICMP error, which an MTU of 0 signals to the hook. */
 		if (!pkt_is_ipv6(pkt) && !(pkt->ip->frag_off & bpf_htons(IP_DF)))
 			pkt->mtu = 0;
 		pkt_decrement_ttl(pkt); /* the ICMP error quotes the packet with the decremented TTL */

@@ -113,6 +113,7 @@ static __always_inline int route_set_loopback(struct route *route)
 
 	route->lookup_time = 0;
 	route->ifindex = LOOPBACK_IFINDEX;
+	/* The destination MAC is all zeros, as the loopback's. The source MAC is 00:02 followed by the mark. */
 	macs[0] = 0;
 	macs[1] = bpf_htonl(2);
 	macs[2] = LOOPBACK_MAC_MARK;
@@ -185,6 +186,7 @@ static __always_inline struct route *route_lookup_cached(void *ctx, struct packe
 	if (!route)
 		return NULL;
 	*ret = BPF_FIB_LKUP_RET_SUCCESS;
+	/* The cache is off while tests use a simulated clock. */
 	if (route->lookup_time == now && !LOAD_TIME_CONST(test_clock) &&
 	    route_key_matches(route, pkt, client, class) && bytes <= route->mtu)
 		return route;

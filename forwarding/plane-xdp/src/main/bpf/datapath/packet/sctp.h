@@ -78,6 +78,7 @@ static __always_inline __u32 parse_sctp(struct packet *pkt, void *cursor)
 	return VERDICT_COUNT;
 }
 
+/* Short names of the states for the table below, counted from ST_SCTP_NONE. */
 #define NO (ST_SCTP_NONE - ST_SCTP_NONE)
 #define I1 (ST_SCTP_INIT1 - ST_SCTP_NONE)
 #define IN (ST_SCTP_INIT - ST_SCTP_NONE)
@@ -172,6 +173,10 @@ const __u8 next_chunk[3][16][16] = {
 #undef CL
 #undef EN
 
+/*
+ * Returns an entry's next state. The low four bits of an SCTP state and of an SCTP event are their indexes in the
+ * table.
+ */
 static __always_inline __u32 sctp_next_state(__u32 side, __u32 state, __u32 event)
 {
 	if (side >= 3)

@@ -68,6 +68,7 @@ static __always_inline struct tcp_adjust *tcp_adjust_scratch(void)
 #define TCP_OPTION_SACK_OK 4
 #define TCP_OPTION_SACK 5
 #define TCP_OPTION_TIMESTAMPS 8
+/* TOA, the "TCP option address", carries the client's address to a full-NAT server. */
 #define TCP_OPTION_TOA 254
 
 /*
@@ -119,6 +120,7 @@ static __always_inline void tcp_read_syn_option(struct tcp_adjust *adj, __u8 *op
 	if (option[0] == TCP_OPTION_SACK_OK)
 		adj->sack = 1;
 	else if (option[0] == TCP_OPTION_WSCALE && (void *)(option + 3) <= end)
+		/* 14 is the largest valid scale (RFC 7323, 2.3). */
 		adj->wscale = (option[2] > 14 ? 14 : option[2]) + 1;
 	else if (option[0] == TCP_OPTION_MSS && (void *)(option + 4) <= end)
 		adj->mss = option[2] << 8 | option[3];
@@ -138,6 +140,7 @@ __noinline int tcp_adjust_next_option(CTX_TYPE *ctx, __u32 l4)
 	OPTIMIZER_HIDE_VAR(end);
 	if (!adj || adj->option_offset + 2 > adj->header_len)
 		return 0;
+	/* The masks only give the verifier a bound. */
 	option = data + (l4 & 0x1ff) + (adj->option_offset & 63);
 	if ((void *)(option + 2) > end)
 		return 0;
@@ -167,6 +170,7 @@ __noinline int tcp_adjust_next_option(CTX_TYPE *ctx, __u32 l4)
 	if (option[0] == TCP_OPTION_TIMESTAMPS && (void *)(option + 10) <= end) {
 		tcp_adjust_option_field(adj, option + 2, adj->tsval_delta);
 		adj->tsval = bpf_ntohl(*(__u32 *)(option + 2));
+		/* An echo of 0 means that nothing is echoed, and stays 0. */
 		if (*(__u32 *)(option + 6))
 			tcp_adjust_option_field(adj, option + 6, adj->tsecr_delta);
 		adj->tsecr = bpf_ntohl(*(__u32 *)(option + 6));

@@ -100,7 +100,10 @@ static __always_inline void trace_frame(CTX_TYPE *ctx)
 }
 #endif
 
-/* Notes in the current record that redispatch has moved this SYN to another server. */
+/*
+ * Notes in the current record that redispatch has moved this SYN to another server, because its first server has failed
+ * (redispatch/redispatch.h).
+ */
 static __always_inline void trace_mark_redispatched(void)
 {
 	__u32 zero = 0;

@@ -31,6 +31,7 @@ __noinline int udp_compute_checksum(CTX_TYPE *ctx, __u32 offset, __u32 bytes, __
 	if (!msg || bytes > MAX_SIP_BYTES ||
 	    ctx_load_bytes(ctx, offset, msg->text, MAX_SIP_BYTES) < bytes)
 		return 0;
+	/* The sum is taken over 32-bit words, so the last word is padded with zeros. */
 	for (__u32 i = 0; i < 3; i++)
 		msg->text[(bytes + i) & (SIP_BUFFER_SIZE - 1)] = 0;
 #pragma nounroll
@@ -40,6 +41,7 @@ __noinline int udp_compute_checksum(CTX_TYPE *ctx, __u32 offset, __u32 bytes, __
 		sum += *(__u32 *)(msg->text + i);
 	}
 	check = ~csum_fold(sum);
+	/* 0 means "no checksum" in UDP, so a checksum of 0 is sent as 0xffff (RFC 768). */
 	return check ?: 0xffff;
 }
 
@@ -49,6 +51,7 @@ __noinline int udp_compute_checksum(CTX_TYPE *ctx, __u32 offset, __u32 bytes, __
  */
 static __always_inline __u32 udp_len_without_checksum(struct packet *pkt)
 {
+	/* The checksum is at byte 6 of the UDP header. */
 	__u16 *check = pkt->l4 + 6;
 
 	if (pkt_is_ipv6(pkt) || pkt->protocol != IPPROTO_UDP || pkt->gso_size)

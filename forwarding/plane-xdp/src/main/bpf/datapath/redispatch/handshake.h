@@ -79,6 +79,10 @@ static __always_inline bool handshake_try_claim(struct handshake *hs, struct flo
 	if (!hs)
 		return false;
 	old.all = READ_ONCE(hs->progress.all);
+	/*
+	 * A record is still needed with more than 0 servers if it is unanswered, and with more than 1 if it is
+	 * answered.
+	 */
 	if (old.tried_count > (old.state == HANDSHAKE_ANSWERED) &&
 	    flow->now - old.syn_sent_at + MAX_CLOCK_SKEW < HANDSHAKE_RETENTION &&
 	    READ_ONCE(hs->key) != flow->key)
@@ -164,21 +168,28 @@ __noinline int handshake_add_attempt(struct handshake *hs, __u32 real_idx, __u32
 	return 0;
 }
 
+/* Returns whether the server is out of service: removed, failed, or drained by an operator. */
 static __always_inline bool real_is_down(const struct real *real)
 {
 	return real->flags & (REAL_REMOVED | REAL_LOST);
 }
 
+/*
+ * Returns whether the server must get no new handshake. The daemon pauses a server whose health check has begun to
+ * fail, before the check has marked the server down.
+ */
 static __always_inline bool real_is_paused_or_down(const struct real *real)
 {
 	return real_is_down(real) || real->paused;
 }
 
+/* Returns whether the scheduler is sh, dh or mh, which choose the server by a hash. */
 static __always_inline bool sched_is_hashing(__u32 policy)
 {
 	return (policy & POLICY_MASK) >= POLICY_SH && (policy & POLICY_MASK) <= POLICY_MH;
 }
 
+/* Returns whether the scheduler is ovf, which fills the servers in the order of their weights. */
 static __always_inline bool sched_is_ranking(__u32 policy)
 {
 	return (policy & POLICY_MASK) == POLICY_OVF;
@@ -210,12 +221,16 @@ __noinline __u64 redispatch_score(__u32 real_idx, __u32 service_idx, __u32 polic
 		return 0;
 	if (sched_is_ranking(policy))
 		return cand.weight;
+	/*
+	 * The shift keeps 24 fractional bits of the quotient, and the final + 1 keeps a usable server's score above 0.
+	 */
 	return sched_is_hashing(policy) ? 1 : ((__u64)cand.weight << 24) / (cand.active + 1) + 1;
 }
 
 /*
- * Scores the next POOL_LINE servers of the scheduler's ring, and keeps the best untried one in req->search. Returns 0
- * when the search is over. Only ovf continues after a batch that contained a usable server.
+ * Scores the next POOL_LINE servers of the scheduler's ring, which is the service's list of candidate servers, and
+ * keeps the best untried one in req->search. Returns 0 when the search is over. Only ovf continues after a batch that
+ * contained a usable server.
  */
 __noinline int redispatch_search_line(struct conn_request *req, struct handshake *hs)
 {
@@ -240,6 +255,7 @@ __noinline int redispatch_search_line(struct conn_request *req, struct handshake
 	return search->remaining && (!search->best_idx || sched_is_ranking(search->policy));
 }
 
+/* The maximum number of batches of POOL_LINE servers that one search examines. */
 #define REDISPATCH_MAX_LINES 64
 
 /*
@@ -298,7 +314,8 @@ __noinline int redispatch_next_server(struct conn_request *req, struct handshake
 
 /*
  * Assigns another server to a connection entry, and moves the entry between the servers' connection counts. The caller
- * holds the flow's lock. Returns 0, and changes nothing, if the entry's meta word no longer equals `meta`.
+ * holds the flow's lock. `meta` is the entry's word with its server and state, as the caller has read it. Returns 0,
+ * and changes nothing, if that word has changed since.
  */
 __noinline int conn_change_real(struct conn *conn, __u32 meta, __u32 real_idx, __u32 now)
 {

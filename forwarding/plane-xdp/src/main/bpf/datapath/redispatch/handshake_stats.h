@@ -3,20 +3,21 @@
  * handshake_stats: detects that TCP handshakes fail at a real server, and wakes the daemon to check that server.
  *
  * A periodic health check may take seconds to notice a dead server, but client traffic shows the failure sooner. For
- * services with SERVICE_REDISPATCH, this file keeps statistics for each server, and sends the daemon a signal
- * (RedispatchMonitor.java) in three cases:
+ * services with SERVICE_REDISPATCH, which retry a failed handshake at another server, this file keeps statistics for
+ * each server. It sends the daemon a signal (RedispatchMonitor.java) in three cases:
  *
  * - The server refuses a SYN.
  * - FAILURE_THRESHOLD sampled SYNs, plus the server's tolerance, go to the server without a completed handshake in
- *   between.
+ *   between. Such SYNs are called pending. The tolerance grows with each false alarm.
  * - A client retransmits its SYN, and no handshake has completed at the server for half a second.
  *
- * The file also counts the handshakes that redispatch has moved. The redispatch headers and conn/conn_stage.h call it
- * at both hooks.
+ * The file also counts the handshakes that redispatch has moved. The redispatch headers and conn/conn_stage.h call it,
+ * in the XDP and in the tc programs.
  *
  * in:       the SYNs to a server, its refusals, its completed handshakes, and moves to other servers
  * out:      a signal that wakes the daemon; the counts of moved handshakes
- * maps:     streaks (each server's struct handshake_stats; read, write), signals (a ring buffer to the daemon; write)
+ * maps:     streaks (each server's struct handshake_stats, with its streak of pending SYNs; read, write), signals (a
+ *           ring buffer to the daemon; write)
  * verdicts: none
  *
  * SYNs are sampled, so that the CPUs write a server's cache line at most a few hundred times a second. Clients can
@@ -29,8 +30,8 @@
 #include "../../include/maps.h"
 
 /*
- * Periods in jiffies, for each server: at most one SYN is sampled in about 15 ms, at most one signal is sent in 100 ms,
- * and the tolerance falls by one every 10 s.
+ * Periods in jiffies, derived from config.half_second, the number of jiffies in half a second. For each server, at most
+ * one SYN is sampled in about 15 ms, at most one signal is sent in 100 ms, and the tolerance falls by one every 10 s.
  */
 #define SAMPLE_PERIOD (config.half_second / 32)
 #define SIGNAL_PERIOD (config.half_second / 5)
@@ -84,6 +85,10 @@ __noinline int handshake_stats_sample_syn(__u32 real_idx, __u32 now, int repeate
 	return 0;
 }
 
+/*
+ * Samples a SYN to the server, unless one was sampled within SAMPLE_PERIOD. DRY_RUN is set only for `sluice which`,
+ * whose simulated packets must not be counted.
+ */
 static __always_inline void handshake_stats_on_syn(__u32 real_idx, __u32 now, bool repeated)
 {
 	struct handshake_stats *stats = TABLE_AT(streaks, real_idx);
@@ -138,8 +143,11 @@ __noinline int handshake_stats_on_refusal(__u32 real_idx, __u32 now)
 
 /*
  * Adds `delta` to the number of failed handshakes that have moved away from the server, and also counts a refusal if
- * `refused` is set. The daemon's sweep normally finds failed handshakes by their half-open entries. Without this count,
- * it would take a handshake that has moved for one that was established.
+ * `refused` is set.
+ *
+ * The daemon normally finds failed handshakes by their half-open entries, in its periodic scan of the connection tables
+ * (the sweep). A handshake that has moved leaves no such entry at its first server. Without this count, the daemon
+ * would conclude that the handshake had succeeded there.
  */
 __noinline int handshake_stats_count_abandoned(__u32 real_idx, int delta, int refused)
 {

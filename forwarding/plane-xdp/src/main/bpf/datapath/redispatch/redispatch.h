@@ -6,9 +6,12 @@
  * Suppose that a server has just crashed, and its health check has not noticed yet. The client's SYN gets a reset or no
  * response. The client's retransmitted SYN would find the half-open entry and go to the same server again. For services
  * with SERVICE_REDISPATCH, this file moves the entry to another server instead, so that the client's connection attempt
- * still succeeds.
+ * still succeeds. A handshake also leaves a server that is down, or that the daemon has paused because its health check
+ * has begun to fail.
  *
- * This file handles the client's side. The slow path of both hooks (conn/conn_stage.h) calls two functions:
+ * This file handles the client's side. The slow path of both hooks (XDP and tc) calls two functions from
+ * conn/conn_stage.h:
+ *
  * - redispatch_syn() decides what happens to a SYN whose flow already has an entry: the SYN stays with its server,
  *   moves, or is dropped.
  * - redispatch_on_open() begins to track the handshake of a new connection. The fast path calls
@@ -19,13 +22,13 @@
  *
  * in:       a SYN to a service with SERVICE_REDISPATCH
  * out:      the server and the state of the SYN's connection entry
- * maps:     those of handshake, handshake_stats and open
- * verdicts: contended, withheld
+ * maps:     the maps that handshake.h, handshake_stats.h and conn_open.h use
+ * verdicts: contended (the flow's lock is busy), withheld (the SYN may be a duplicate); both drop the SYN
  *
- * A handshake must not move once a SYN has carried data to its server (TCP Fast Open). Clients retransmit such a SYN
- * without the data, so the entry has to remember it. A half-open entry therefore has the state SYN_RECV while it may
- * move, and SYNACK after a SYN with data. The fact is stored as a state because states are copied to other data planes
- * and directors.
+ * A handshake must not move once a SYN has carried data to its server (TCP Fast Open), because a second server might
+ * then execute the same request. Clients retransmit such a SYN without the data, so the entry has to remember it. A
+ * half-open entry therefore has the state SYN_RECV while it may move, and SYNACK after a SYN with data. The fact is
+ * stored as a state because states are copied to other data planes and directors.
  */
 #ifndef SLUICE_REDISPATCH_H
 #define SLUICE_REDISPATCH_H
@@ -63,6 +66,7 @@ static __always_inline void redispatch_begin_handshake(CTX_TYPE *ctx, struct flo
 						       enum handshake_kind kind)
 {
 	handshake_stats_on_syn(real_idx, flow->now, false);
+	/* DRY_RUN is set only for `sluice which`, which simulates a packet and must change nothing. */
 	if (!DRY_RUN && real_replies_pass_here(real_idx))
 		handshake_store_syn(ctx, flow, real_idx, l4, kind);
 }
@@ -181,6 +185,7 @@ enum syn_action {
  */
 __noinline int redispatch_classify_reuse(struct conn_request *req, struct conn *conn)
 {
+	/* req->meta is the entry's server index and state. TABLE_AT() masks off all but the index. */
 	struct real *real = req ? TABLE_AT(reals, req->meta) : NULL;
 	struct handshake *hs;
 	bool maybe_duplicate;
@@ -202,8 +207,8 @@ __noinline int redispatch_classify_reuse(struct conn_request *req, struct conn *
 }
 
 /*
- * Returns whether an operator has drained the server, which is running but gets no new connections. A drained server
- * that may not be running is also marked as paused, and does not count.
+ * Returns whether an operator has drained the server, so that it is running but gets no new connections. The result is
+ * false for a drained server that may be switched off, which the daemon also marks as paused.
  */
 static __always_inline bool real_is_drained(const struct real *real)
 {

@@ -68,7 +68,12 @@ __noinline int redispatch_read_reply(CTX_TYPE *ctx, struct conn_request *req,
 	req->reply_state = SYN_REPLY_POSSIBLE;
 	req->syn_seq = bpf_ntohl(tcp->ack_seq) - 1;
 	if (lport) {
+		/*
+		 * Undo full NAT's sequence offset. The SYN comes before a PROXY header, whose length does not apply to
+		 * it.
+		 */
 		req->syn_seq -= lport->seq_delta - lport->header_len;
+		/* The slot is stored plus 1, so that 0 can mean "no local port". */
 		req->lport_slot = MASK_INDEX_local_ports(lport_slot_of(lport)) + 1;
 	}
 	return 0;
@@ -92,8 +97,8 @@ __noinline int redispatch_match_reply(struct conn_request *req, __u32 real_idx)
 
 /*
  * Returns whether the handshake may still change its server, because no server can have received more than SYNs.
- * Normally the entry's state shows that. Behind the SYN proxy an entry is established from the start, so the record
- * decides.
+ * Normally the entry's state shows that. With the SYN proxy (HANDSHAKE_PROXIED), the director has already completed the
+ * client's handshake, and the entry is established from the start. The record's state decides then.
  */
 static __always_inline bool redispatch_is_undecided(struct handshake *hs, __u32 meta)
 {
@@ -201,7 +206,8 @@ __noinline int redispatch_retry_now(struct conn_request *req, struct handshake *
 
 /*
  * Returns whether to withhold a refusal although no other server is available. That is done once, for the first
- * refusal, if the service has a paused or down server that may be back when the client retransmits its SYN.
+ * refusal, if another server of the service may be back when the client retransmits its SYN. Such a server is down, or
+ * is paused because its health check is failing.
  */
 static __always_inline bool redispatch_awaits_recovery(struct handshake *hs, struct real *real)
 {
@@ -332,6 +338,9 @@ static __always_inline bool icmp_is_unreachable(CTX_TYPE *ctx, __u32 l3, __u32 f
 	icmp = ip + (family == FAMILY_IPV6 ? sizeof(struct ipv6hdr) : (*ip & 15) * 4);
 	if ((void *)(icmp + 2) > end)
 		return false;
+	/*
+	 * "Destination unreachable" is type 1 in ICMPv6 and type 3 in ICMPv4, whose code 4 is "fragmentation needed".
+	 */
 	return family == FAMILY_IPV6 ? icmp[0] == 1 : icmp[0] == 3 && icmp[1] != 4;
 }
 

@@ -32,15 +32,19 @@ struct redispatch_scratch {
 };
 
 /*
- * Per-CPU working memory for a move. It is separate from the usual scratch memory, because the daemon runs this
- * program, and a packet may interrupt it on the same CPU.
+ * The map `movers` is the per-CPU working memory for a move. It is separate from the usual scratch memory, because the
+ * daemon runs this program, and a packet may interrupt it on the same CPU.
  */
 PERCPU_MAP(movers, struct redispatch_scratch, 1);
 
 /*
- * Returns the server that should get a waiting client's next SYN, or 0 if the client stays with `real_idx`. If that
- * server is paused or down, the client's persistence template is followed or replaced. The caller holds the flow's
- * lock.
+ * Returns the server that should get a waiting client's next SYN, or 0 if the client stays with `real_idx`. The caller
+ * holds the flow's lock.
+ *
+ * While `real_idx` is in service, the client moves only after a failed attempt. If that server is down, or is paused
+ * because its health check is failing, the client moves at once. With persistence, the client then goes to the server
+ * in its template, the entry that ties a client to a server (service/persist.h). If there is no valid template, a new
+ * one is created for the chosen server.
  */
 __noinline int redispatch_synproxy_next_server(struct conn_request *req, struct handshake *hs,
 					       __u32 real_idx)
@@ -79,6 +83,11 @@ redispatch_synproxy_init_request(struct redispatch_scratch *scratch_area,
 	struct fnat_source *source = TABLE_AT(sources, to_idx);
 	struct fnat_request *fnat = &scratch_area->fnat;
 
+	/*
+	 * delivery_method() is how the old server was to get the client's address: by a PROXY header, by the TCP option
+	 * TOA, or 0 for neither. The new server must use the same method. If the old server used plain NAT, no header
+	 * was prepared, so the new server must not expect one (header_reserve).
+	 */
 	if (!service || !from || !real || !source || !(real->flags & REAL_FNAT) ||
 	    real->family != from->family ||
 	    (delivery_method(old_lport)
@@ -88,6 +97,7 @@ redispatch_synproxy_init_request(struct redispatch_scratch *scratch_area,
 	fnat->flow = scratch_area->req.flow;
 	fnat->real_idx = to_idx;
 	fnat->protocol = IPPROTO_TCP;
+	/* Recover the port to which the client has connected, and translate it for the new server. */
 	fnat->server_port = nat_server_port(service, real,
 					    service->port && old_lport->server_port == from->port
 						    ? service->port
@@ -115,6 +125,7 @@ __noinline int redispatch_synproxy_copy_lport(struct redispatch_scratch *scratch
 	if (!lport || !proxy)
 		return 0;
 	scratch_area->auth = (struct synproxy_auth){
+		/* While the proxy is waiting, reply_seq_delta holds its SYN cookie plus 1. */
 		.cookie = old_lport->reply_seq_delta - 1,
 		.cookie_tsval = old_proxy->cookie_tsval,
 		.window = old_proxy->window,
@@ -122,10 +133,12 @@ __noinline int redispatch_synproxy_copy_lport(struct redispatch_scratch *scratch
 	};
 	lport_bind(lport, fnat->real_idx, fnat->server_port, IPPROTO_TCP, fnat->addr_flags,
 		   fnat->port);
+	/* Clear the sequence and timestamp offsets of the port's previous connection. The next steps set new ones. */
 	lport_set_deltas(lport, 0, 0, 0);
 	if (lport_in_time_wait(lport, fnat->flow.now) && !real_is_synproxy_nat(fnat->real_idx))
 		lport_continue_sequence(lport, old_lport->first_seq - 1, old_proxy->client_tsval);
 	lport_clear_close_info(lport);
+	/* Prepare to send the client's address to the new server in the same way as to the old one. */
 	delivery_reset(lport, 0);
 	delivery_begin(lport, delivery_method(old_lport), old_lport->header_len,
 		       old_lport->first_seq);
@@ -200,6 +213,7 @@ __noinline int redispatch_synproxy_move(struct redispatch_scratch *scratch_area,
 		return 0;
 	conn_lport_write(ref.conn_lport, fnat->port,
 			 fnat->addr_flags | LPORT_SLOW_PATH | LPORT_SYNPROXY, ref.owner_tag);
+	/* Remember the old port, so that a late SYN-ACK from the old server can move the connection back. */
 	*handshake_lport_slot(hs, old_lport->real_idx) = req->lport_slot;
 	handshake_add_attempt(hs, to_idx, req->flow.now);
 	stats_count_connection(to_idx);

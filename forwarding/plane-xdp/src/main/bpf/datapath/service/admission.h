@@ -78,8 +78,8 @@ static __always_inline __u64 ratelimit_client_hash(const struct flow *flow)
 }
 
 /*
- * Returns the time until the bucket is full, in the bucket's fixed-point unit. The stored time wraps around, so a
- * distance above `max_debt` means a time in the past, and the result is 0.
+ * Returns a bucket's debt, which is the time until the bucket is full, in the bucket's fixed-point unit. The stored
+ * time wraps around, so a distance above `max_debt` means a time in the past, and the result is 0.
  */
 static __always_inline __u64 ratelimit_debt(__u64 entry, __u64 now, __u64 max_debt)
 {
@@ -118,6 +118,7 @@ __noinline int ratelimit_admit_client(struct flow *flow, __u32 limit)
 		__u64 entry_debt = ratelimit_debt(
 			entry, now, second + (MAX_CLOCK_SKEW << BUCKET_FRACTION_BITS));
 
+		/* The tags are equal, so this is the client's bucket. */
 		if (!((entry ^ hash) >> BUCKET_TIME_BITS)) {
 			if (entry_debt + cost > cost * limit)
 				return 0;

@@ -25,6 +25,10 @@
 #include "../../include/maps.h"
 #include "../packet/parse.h"
 
+/*
+ * The multiplier of the tables' hash. Bits 48 and up of the product select a key's first bucket, and bits 32 and up its
+ * second.
+ */
 #define SERVICE_HASH 0x9e3779b97f4a7c15ULL
 
 /*
@@ -49,7 +53,10 @@ BUCKET_LOOKUP_INLINING __u32 endpoint_bucket_lookup(struct service_bucket *bucke
 				ADDR_DEP(&bucket->way[i], READ_ONCE(bucket->way[i].key));
 			__u32 index = READ_ONCE(way->index);
 
-			/* The daemon may be reusing the way. If the key is still the same, the index belongs to it. */
+			/*
+			 * The daemon may be reusing this slot (way) for another key. If the key is still the same, the
+			 * index belongs to it.
+			 */
 			if (READ_ONCE(ADDR_DEP(way, index)->key) == key)
 				return index;
 		}
@@ -62,6 +69,7 @@ static __always_inline __u64 endpoint_key4(__u32 address, __u16 port, __u32 prot
 	return address | (__u64)port << 32 | (__u64)protocol << 48;
 }
 
+/* A second multiplier, for hashes of two values. */
 #define SECOND_HASH 0xd6e8feb86659fd93ULL
 
 /*

@@ -9,19 +9,22 @@
  * instead derived from the client and a hash of the Call-ID.
  *
  * conn_open() (conn/conn_open.h) calls persist_find_template() for each new connection of a persistent service, at both
- * hooks. If there is no valid template, it runs the scheduler and stores the choice with persist_finish_template(). The
- * template stays locked in between, so that two simultaneous connections of a client cannot get different servers.
- *
- * This file also defines struct conn_request, the working state of all connection stages.
+ * hooks (XDP and tc). If there is no valid template, it runs the scheduler and stores the choice with
+ * persist_finish_template(). The template stays locked in between, so that two simultaneous connections of a client
+ * cannot get different servers.
  *
  * in:       a connection that is being opened, whose flow is locked
  * out:      a real server's index
- * maps:     services, reals (read), conns (read, write), locks; those of schedule
- * verdicts: those of schedule; contended
+ * maps:     services, reals, loads (read), conns (read, write), locks
+ * verdicts: contended (another CPU holds the template's lock, so the packet is dropped)
  *
  * A template stays valid if its server is overloaded or has weight 0, but not if the server is removed, down or
- * drained. The daemon's sweep extends a template while the client has connections. A grace period of two seconds after
- * the timeout gives the sweep time to do that.
+ * drained. With the IPVS setting expire_quiescent_template, weight 0 ends the template too. The daemon's sweep, its
+ * periodic scan of the connection table, extends a template while the client has connections. A grace period of two
+ * seconds after the timeout gives the sweep time to do that.
+ *
+ * The file begins with two things that are not specific to persistence: struct conn_request, the working state of all
+ * connection stages, and a part of it for redispatch. The persist_ functions follow below them.
  */
 #ifndef SLUICE_PERSIST_H
 #define SLUICE_PERSIST_H
@@ -30,14 +33,17 @@
 #include "schedule.h"
 #include "sip.h"
 
-/* The state of redispatch's search for another server. Only redispatch/handshake.h uses it. */
+/*
+ * The state of a search by redispatch, which looks for another server when a server refuses or ignores a client's SYN.
+ * Only redispatch/handshake.h uses it.
+ */
 struct redispatch_search {
 	__u64 best_score; /* score of best_idx, the best server so far */
 	__u32 best_idx;
-	__u32 base; /* base, count and policy are copied from the service's struct sched_ring */
+	__u32 base; /* base, count and policy describe the service's list of candidate servers (struct sched_ring) */
 	__u32 count;
 	__u32 policy;
-	/* The next position in the ring, and the number of positions that are left to examine. */
+	/* The next position in that list, and the number of positions that are left to examine. */
 	__u32 cursor;
 	__u32 remaining;
 };
@@ -52,27 +58,35 @@ struct conn_request {
 	__u64 destination; /* the VIP for the schedulers: folded to 32 bits, and for IPv6 a hash in the upper half */
 	__u8 event;
 	__u8 protocol;
+	/* The enum conn_side that says whether the client or the server has sent the packet. */
 	__u8 side;
 	__u8 rescheduled; /* set if the flow's server is gone, and any of its packets may reopen it at another server */
 	__u32 template_lock; /* index of the template's lock plus 1 while that is held; otherwise 0 */
 	__u8 from_icmp; /* set if an ICMP error opens the connection, whose packets went through another director */
 	__u8 lookup_skipped; /* set if conn_open() is called without a prior search for the flow's entry */
 	__u8 is_syn_ack; /* set if the packet is a SYN with the ACK flag */
-	__u8 server_lost; /* set by conn_leaves_lost_server() if the connection ends at its lost server */
+	/* set by conn_leaves_lost_server() if the connection must leave a server that is down or drained */
+	__u8 server_lost;
 	__u64 call_id_hash;  /* hash of the SIP Call-ID; 0 if there is none, or the service does not use it */
 	/*
-	 * Set if the packet completes a handshake. A function higher up then calls conn_promote(), because the BPF
-	 * stack is too small to call it from everywhere.
+	 * Set if the packet completes a handshake. A function higher up then calls conn_promote(), which moves the
+	 * entry from the table of half-open connections to the main table. The BPF stack is too small to call that
+	 * function from everywhere.
 	 */
 	__u64 should_promote;
 	/* The next fields belong to redispatch.h and redispatch_reply.h. */
 	__u32 syn_seq; /* the SYN's sequence number, in host order */
 	__u32 meta;  /* the meta word (server and state) of the flow's entry */
 	__u32 previous_idx;  /* the server that a rescheduled handshake has left; 0 if there is none */
-	/* slot of the local port that a server's response is addressed to, plus 1; 0 if there is none */
+	/*
+	 * With full NAT, a server responds to a local port of the director. This is that port's index in `local_ports`
+	 * plus 1, or 0 if the packet is not addressed to a local port.
+	 */
 	__u32 lport_slot;
 	__u16 l4;    /* offset of the TCP header in the frame, in bytes */
+	/* Set if the SYN carries data. */
 	__u8 has_data;
+	/* An enum syn_reply_state, which says whether the packet responds to a SYN that redispatch tracks. */
 	__u8 reply_state;
 	__u8 retry_now; /* set if another server may be tried without waiting for the client's retransmission */
 	struct redispatch_search search;
@@ -81,6 +95,7 @@ struct conn_request {
 	__u32 repeated_idx;  /* if the packet is a retransmitted SYN, the server of its handshake; otherwise 0 */
 };
 
+/* template_lock must be wide enough for any lock's index plus 1. The number of locks grows with that of the CPUs. */
 _Static_assert(sizeof(((struct conn_request *)0)->template_lock) * 8 > LOCK_BITS, "many processors have many locks");
 
 static __always_inline struct conn_request *conn_request_scratch(void)
@@ -114,6 +129,7 @@ static __always_inline bool persist_template_is_valid(__u32 real_idx, struct ser
 {
 	struct real *real = TABLE_AT(reals, real_idx);
 
+	/* 4 * config.half_second is the grace period of two seconds, in jiffies. */
 	if (!real || ((__s32)age > 0 && age > service->persistence + 4 * config.half_second))
 		return false;
 	if (real->flags & (REAL_REMOVED | REAL_LOST | REAL_DRAINED))
@@ -125,9 +141,10 @@ static __always_inline bool persist_template_is_valid(__u32 real_idx, struct ser
  * Returns whether a packet's connection must leave a lost server, which is still configured but is down or drained.
  * Also stores the result in req->server_lost.
  *
- * An established connection stays unless the service is configured otherwise, or a drain's deadline has passed, because
- * the server may still serve its existing connections. A SYN, an SCTP INIT and a UDP flow have nothing to lose and
- * leave, unless the service has SERVICE_LOST_DROP.
+ * A SYN, an SCTP INIT and a UDP flow have nothing to lose, and leave. An established connection stays, because the
+ * server may still serve its existing connections. For a server that is down, the service's flags can change that: with
+ * SERVICE_LOST_DROP no connection leaves, and with SERVICE_LOST_RESET or SERVICE_LOST_RESCHEDULE all do. All
+ * connections also leave once a drain's deadline has passed.
  */
 static __always_inline bool conn_leaves_lost_server(struct conn_request *req, struct real *real)
 {
@@ -248,6 +265,10 @@ __noinline int persist_find_template(struct conn_request *req)
 		__u32 idle = template->now - READ_ONCE(conn->last_seen);
 
 		WRITE_IF_CHANGED(conn->last_seen, template->now);
+		/*
+		 * Connection sync stops revisiting an idle template, so it must be notified that the template is in use
+		 * again.
+		 */
 		if (sync_was_idle(idle))
 			sync_flag_change(conn, false);
 		persist_unlock(req);
@@ -273,7 +294,10 @@ static __always_inline void persist_finish_template(struct conn_request *req, in
 	persist_unlock(req);
 }
 
-/* Marks the client's template as assured, because one of the client's connections has completed its handshake. */
+/*
+ * Marks the client's template as assured, because one of the client's connections has completed its handshake. When the
+ * table is full, templates that are not assured, such as those of a SYN flood, are evicted before assured ones.
+ */
 static __always_inline void persist_assure_template(struct conn_request *req)
 {
 	struct service *service = persist_service(req);

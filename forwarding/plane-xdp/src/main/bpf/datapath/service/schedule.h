@@ -39,6 +39,10 @@ __noinline int acl_allows(struct service *service, struct flow *flow)
 	if (!service || !flow)
 		return 0;
 	key.service_idx = flow->service_idx;
+	/*
+	 * The trie's prefix length covers the 32-bit service index and the address. For IPv4, the low 32 bits of a
+	 * flow's key are the client's address.
+	 */
 	key.bits = 32 + 32;
 	key.address[0] = (__u32)flow->key;
 	if (flow->family == FAMILY_IPV6) {
@@ -68,8 +72,8 @@ __noinline int defense_should_drop(__u32 rate)
 }
 
 /*
- * Copies the service's active ring, the client and the destination into `sched`. Returns the number of candidates,
- * which is 0 if the service has no usable server.
+ * Copies the service's active ring, the client and the destination into `sched`. Returns false if the ring is empty,
+ * which means that the service has no usable server.
  */
 static __always_inline bool sched_request_init(struct sched_request *sched, struct service *service,
 					       struct flow *flow, __u64 destination)
@@ -102,6 +106,10 @@ static __always_inline int sched_dispatch(struct sched_ring *ring, struct sched_
 	case POLICY_NQ:
 	case POLICY_FO:
 	case POLICY_OVF:
+		/*
+		 * The _small versions are shortcuts for at most POOL_LINE servers, while the CPUs do not contend for
+		 * the counts.
+		 */
 		if (!percpu_is_single_cpu() || sched->count > POOL_LINE)
 			return sched_least(sched);
 		return sched->policy == POLICY_WLC ? sched_wlc_small(sched)

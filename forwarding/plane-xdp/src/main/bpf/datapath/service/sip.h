@@ -68,6 +68,7 @@ static __always_inline struct sip_message *sip_scratch(void)
 
 static __always_inline __u32 sip_scan_name(__u32 state, __u8 ch)
 {
+	/* Header names are case-insensitive, so convert to lower case. */
 	ch |= ch >= 'A' && ch <= 'Z' ? 0x20 : 0;
 	if (state == 0 && ch == 'i')
 		return LINE_COLON;
@@ -84,6 +85,7 @@ static __always_inline __u32 sip_scan_call_id(struct sip_message *msg, __u8 ch)
 		return LINE_NONE;
 	msg->call_id.id[msg->call_id.bytes & (MAX_CALL_ID_BYTES - 1)] = ch;
 	msg->call_id.bytes++;
+	/* One step of the hash FNV-1a. */
 	msg->hash = (msg->hash ^ ch) * 0x100000001b3ULL;
 	return LINE_ID;
 }

@@ -76,6 +76,7 @@ static __always_inline bool sched_is_deterministic(struct service *service)
  */
 static __always_inline void flood_mark_stateless(struct service *service, __u32 now)
 {
+	/* 0 in last_stateless_syn means "never". */
 	now = now ?: 1;
 	if (READ_ONCE(service->last_stateless_syn) != now)
 		WRITE_ONCE(service->last_stateless_syn, now);

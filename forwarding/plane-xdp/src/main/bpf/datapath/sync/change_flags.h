@@ -40,11 +40,13 @@ static __always_inline void sync_flag_change(struct conn *conn, bool from_peer)
 	__u64 way, bit, *word;
 	void *first;
 
+	/* DRY_RUN is set only for `sluice which`, which simulates a packet and must change nothing. */
 	if (DRY_RUN || !config.sync_idle_threshold)
 		return;
 	first = TABLE_AT_MASKED(conns, 0);
 	if (!first)
 		return;
+	/* Compute the entry's position in `conns`. A position beyond that table means an entry of `embryos`. */
 	way = (void *)conn - first;
 	OPTIMIZER_HIDE_VAR(way);
 	way /= sizeof(*conn);

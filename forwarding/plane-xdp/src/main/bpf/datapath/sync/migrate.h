@@ -43,13 +43,17 @@
 
 /*
  * Where a copy comes from. The first two kinds come from the main and the half-open table of the plane that this one
- * replaces. MIGRATED_FROM_PEER comes from a scan of a peer's table.
+ * replaces. MIGRATED_FROM_PEER comes from a scan of a peer's table. Such a copy is called dated, because the peer also
+ * sends its clock, so that the copy's timestamp does not depend on the time in transit.
  */
 enum migrated_kind {
 	MIGRATED_ESTABLISHED = 0,
 	MIGRATED_HALF_OPEN = 1,
 	MIGRATED_FROM_PEER = 2,
-	/* a peer's handshake, as a sync record reports it, or the persistence template that it implies */
+	/*
+	 * A peer's handshake, or the persistence template that it implies. The peer has reported it in a sync record,
+	 * the datagram that a data plane sends for each new connection (sync_record.h).
+	 */
 	MIGRATED_RECORDED = 3,
 	/*
 	 * like MIGRATED_FROM_PEER, but the peer does not send its clock, so the time in transit makes the copy appear
@@ -87,9 +91,9 @@ static __always_inline bool migrate_is_from_peer(const struct migrated_conn *cop
 #define MIGRATE_ONE_RECYCLED 0x100
 
 /*
- * Returns whether the entry is an orphan: a handshake of a lost peer that is kept in case its connection is alive. The
- * daemon gives such an entry the state CLOSE and a timestamp in the future (XdpConnectionStore.keepOrphans()), so that
- * timestamp must not be compared with a copy's.
+ * Returns whether the entry is an orphan: a handshake that a peer reported before it failed, and that is kept because
+ * its connection may be alive. The daemon gives such an entry the state CLOSE and a timestamp in the future
+ * (XdpConnectionStore.keepOrphans()), so that timestamp must not be compared with a copy's.
  */
 static __always_inline bool migrate_is_orphan(struct conn *conn, __u32 meta, __u32 now)
 {
@@ -99,8 +103,9 @@ static __always_inline bool migrate_is_orphan(struct conn *conn, __u32 meta, __u
 
 /*
  * Returns by how many jiffies a copy may appear older than an entry and still replace it, if the two are different
- * connections from the same client port, with another server or local port. The tolerance only covers the rounding of
- * timestamps, because the copy of an ended connection must not replace the client's next connection.
+ * connections from the same client port, with another server or local port. The tolerance is about 30 ms and only
+ * covers the rounding of timestamps, because the copy of an ended connection must not replace the client's next
+ * connection.
  *
  * An undated copy keeps the full half second. The entry may itself be an ended connection from that peer, which appears
  * newer than it is by the time that it was queued on the sync link.
@@ -165,8 +170,8 @@ static __always_inline bool migrate_flow_init(struct flow *flow, const struct mi
 }
 
 /*
- * Clears the local port of the flow's new entry. An earlier connection of the same client may have left a port in the
- * same slot.
+ * Clears the local port of the flow's new entry, which is the source port that full NAT uses toward the server. An
+ * earlier connection of the same client may have left a port in the same slot.
  */
 __noinline int migrate_clear_lport(struct flow *flow)
 {
@@ -271,8 +276,9 @@ __noinline int migrate_merge_handshake(struct flow *flow, struct migrated_conn *
 	if ((__s32)(flow->last_seen - READ_ONCE(conn->last_seen)) > 0)
 		WRITE_ONCE(conn->last_seen, flow->last_seen);
 	/*
-	 * A copy from a table scan may have overtaken the sync record that reports the SYN-ACK. Without that state,
-	 * conn_is_stale_handshake() would drop the client's segments during a handover.
+	 * A copy from a table scan may have overtaken the sync record that reports the SYN-ACK, so the entry may still
+	 * lack the state SYNACK. Without that state, conn_is_stale_handshake() would drop the client's segments during
+	 * a handover.
 	 */
 	if (copy->state == ST_SYNACK)
 		conn_set_state(conn, meta, ST_SYNACK);
@@ -351,6 +357,7 @@ __noinline int migrate_delete_previous_conn(struct flow *flow, __u32 real_idx, _
 		(conn_state(meta) == ST_ESTABLISHED || state_is_closed(conn_state(meta))
 			 ? config.half_second
 			 : 0);
+	/* The margin of about 30 ms covers the rounding of timestamps. */
 	if ((__s32)(flow->last_seen - began) > (__s32)(config.half_second / 16))
 		conn_delete(conn, flow->key);
 	return 0;

@@ -2,17 +2,20 @@
 /*
  * migrate_evict: evicts an entry from the full main connection table, to make space for a peer's connection.
  *
- * If the master's table is full, the master evicts entries, but connection sync does not report which ones. The
- * backup's table then fills with connections that the master no longer has. The backup cannot repeat the master's
- * choice, because the two directors use different hash keys. So this file picks the entry that the peer has most likely
- * lost too. migrate.h calls evict_for_peer_conn() when the daemon imports a peer's connection and no way is free.
+ * Connection sync copies the master director's connections to its peers, the backups. If the master's table is full,
+ * the master evicts entries, but connection sync does not report which ones. The backup's table then fills with
+ * connections that the master no longer has. The backup cannot repeat the master's choice, because the two directors
+ * use different hash keys. So this file picks the entry that the peer has most likely lost too. migrate.h calls
+ * evict_for_peer_conn() when the daemon imports a peer's connection and finds no free slot for it.
  *
  * in:       a locked flow, and the state of its connection
- * out:      a free way in one of the flow's sets
+ * out:      a free slot in one of the flow's sets
  * maps:     conns (read, write), loads (atomics), config (table_full_at, evicted_at)
  * verdicts: none
  *
- * A flow can be stored in 18 sets of four ways. The victim is chosen in this order:
+ * The table consists of sets of four slots, which are called ways. A flow's hash selects 18 sets in which the flow can
+ * be stored: two primary sets and 16 overflow sets. The victim is chosen in this order:
+ *
  * 1. A closing or expired connection in any of these sets. All sets are searched before a live connection is evicted,
  *    which the peer may still have.
  * 2. The longest idle persistence template or UDP flow, if the sets hold many of them. These entries never close. Where
@@ -73,6 +76,10 @@ __noinline int evict_in_set_pair(struct flow *flow, __u32 choice, __u32 max_clas
 		return 0;
 	first = conn_set_index(TABLE_MAIN, flow->hash, choice);
 	second = conn_set_index(TABLE_MAIN, flow->hash, choice + 1);
+	/*
+	 * The result has the victim's class in its top bits, its way in bits 1 and 2, and its set in bit 0. Class 0 is
+	 * a free way, class 1 an expired or closed entry, and higher classes are more valuable.
+	 */
 	best = conn_best_victim(first, second, flow->now);
 	class = best >> CLASS_SHIFT;
 	set = TABLE_AT(conns, best & 1 ? second : first);
@@ -115,6 +122,7 @@ __noinline int evict_scan_set(struct evict_scan *scan, __u32 set_idx, __u32 stat
 		__s64 key = READ_ONCE(conn->key);
 		__s32 idle = now - READ_ONCE(conn->last_seen);
 
+		/* A key of 0 marks a free way. A locked key is negative, because KEY_LOCK is the sign bit. */
 		if (key <= 0 || !(states >> conn_state(READ_ONCE(conn->meta)) & 1))
 			continue;
 		if (!scan->count++ || idle > scan->idle) {
@@ -157,6 +165,7 @@ __noinline int evict_max_idle(struct flow *flow, __u32 states, __u32 min_count)
  */
 __noinline int evict_for_peer_conn(struct flow *flow, __u32 state)
 {
+	/* The flow's 18 sets have the numbers below CHOICE_BEFORE_RESIZE. */
 	state &= STATE_MASK;
 #pragma nounroll
 	for (__u32 choice = 0; choice < CHOICE_BEFORE_RESIZE; choice += 2)
@@ -164,7 +173,10 @@ __noinline int evict_for_peer_conn(struct flow *flow, __u32 state)
 			return INSERT_OK;
 	if (state_is_closed(state))
 		return INSERT_FAILED;
-	/* Templates that are not assured, such as those of a SYN flood, go first, as they do at the peer. */
+	/*
+	 * A template is assured once one of its client's connections has been established. The other templates, such as
+	 * those of a SYN flood, go first, as they do at the peer.
+	 */
 	if (evict_max_idle(flow, 1U << ST_TEMPLATE, MIN_RECYCLE_CANDIDATES) ||
 	    evict_max_idle(flow, TIMEOUT_ONLY_STATES, MIN_RECYCLE_CANDIDATES))
 		return INSERT_RECYCLED;

@@ -59,6 +59,7 @@ enum port_outcome {
 
 #define MIGRATE_PORT_BATCH 48
 
+/* Returns whether another director was serving the entry's service when its connections were last copied here. */
 static __always_inline bool migrate_is_served_by_peer(struct conn *conn)
 {
 	struct service *service = TABLE_AT(services, READ_ONCE(conn->key) >> SERVICE_SHIFT);
@@ -67,10 +68,13 @@ static __always_inline bool migrate_is_served_by_peer(struct conn *conn)
 }
 
 /*
- * Returns whether `conn`, which owns a local port here, must give up that port to the peer's connection `flow`. The
- * peer may have evicted a handshake, a closing connection or a UDP flow, and reallocated its port. If the peer serves
- * the owner's service, it may also have seen the end of an established connection, whose report was lost or has yet to
- * arrive here.
+ * Returns whether the connection `conn`, which owns a local port here, must give up that port to the peer's connection
+ * `flow`.
+ *
+ * The peer would not have allocated a port that it considered in use. It may have evicted the owner's entry, if that
+ * was a handshake, a closing connection or a UDP flow. If the peer serves the owner's service, it may also have seen
+ * the end of an established owner, whose report was lost or has yet to arrive here. Unless the owner is closed, its
+ * last packet must not be later than that of `flow`.
  */
 static __always_inline bool migrate_owner_yields_lport(struct conn *conn, struct flow *flow)
 {
@@ -118,7 +122,7 @@ __noinline int migrate_lock_lport(struct flow *flow, __u32 slot, __u32 port, __u
 	} else if (lport_lock(lport, key, flow->key)) {
 		if (owned)
 			conn_lport_write(ref.conn_lport, 0, 0, 0);
-		/* delete an established owner, so that no drain waits for it */
+		/* delete an established owner, or a drain of its server would wait for it to end */
 		if (owned && state_is_established(conn_state(READ_ONCE(ref.conn->meta))))
 			conn_delete(ref.conn, key);
 		outcome = OUTCOME_INSERTED;
@@ -156,6 +160,7 @@ static __always_inline void migrate_copy_confirmation(struct local_port *lport, 
 static __always_inline void migrate_skip_peer_lports(struct migrated_port *port_copy)
 {
 	struct fnat_source *source = TABLE_AT(sources, port_copy->conn.real_idx);
+	/* addr_range is the index of the server's first local address | the number of addresses << 16. */
 	__u32 count = source ? READ_ONCE(source->addr_range) >> 16 : 0,
 	      port = bpf_ntohs(port_copy->port);
 
@@ -164,6 +169,7 @@ static __always_inline void migrate_skip_peer_lports(struct migrated_port *port_
 		return;
 	if (port >= config.lport_gap_start)
 		port -= config.lport_gap_size;
+	/* The cursor counts pairs of port and address, so each port stands for `count` positions. */
 	WRITE_ONCE(source->port_cursor,
 		   (port - config.lport_first + config.lport_count / 4) * count);
 }

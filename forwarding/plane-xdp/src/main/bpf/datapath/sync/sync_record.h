@@ -69,6 +69,7 @@ static __always_inline void sync_count_handshake(struct sync_state *sync,
 	if (++state->handshakes % RECORD_COUNT_BATCH)
 		return;
 	if (!time_is_within(READ_ONCE(sync->period_start), now, config.half_second)) {
+		/* A timestamp of 0 means "never", so 1 is stored in its place. */
 		WRITE_ONCE(sync->period_start, now ?: 1);
 		WRITE_ONCE(sync->handshakes, 0);
 	}

@@ -3,18 +3,19 @@
  * sync_wait: drops the segments of an unknown TCP connection for one second, while a peer's sync record may still be in
  * transit.
  *
- * Just after a failover, a client's ACK can reach the new master before the sync record that describes its connection
- * (sync_record.h) has been imported. The ACK would normally pass to the host's stack, which would reset the connection.
- * So while connection sync runs, such segments are dropped for one second, counted from the flow's first segment. The
- * sender retransmits, and by then the entry may exist. After that second, the segments are handled as usual.
+ * A sync record is the datagram by which a director reports a new connection to the other directors, its peers
+ * (sync_record.h). Just after a failover, a client's ACK can reach the new master before the record for its connection
+ * has been imported. The ACK would normally pass to the host's stack, which would reset the connection. So while
+ * connection sync runs, such segments are dropped for one second, counted from the flow's first segment. The sender
+ * retransmits, and by then the entry may exist. After that second, the segments are handled as usual.
  *
- * The slow path of both hooks asks this file when it finds no entry: conn/conn_stage.h and the SYN proxy for a client's
- * segment, and nat/nat_reply.h and fnat/fnat.h for a server's.
+ * The slow path of both hooks (XDP and tc) asks this file when it finds no entry: conn/conn_stage.h and the SYN proxy
+ * for a client's segment, and nat/nat_reply.h and fnat/fnat.h for a server's.
  *
  * in:       the key of a flow that has no connection entry
  * out:      whether the flow's segment is dropped
  * maps:     sightings (read, write), recording (struct sync_state, the settings of connection sync; read)
- * verdicts: none; the caller drops the segment as awaited
+ * verdicts: none; the caller drops the segment with the verdict awaited
  *
  * The set-associative table `sightings` stores when each unknown flow was first seen. Nothing is locked: a lost update
  * only makes a connection wait once more.
@@ -24,17 +25,19 @@
 
 #include "../conn/states.h"
 
+/* The duration of the wait: one second, in jiffies. */
 #define SYNC_WAIT (2 * config.half_second)
 
 /*
- * How long a flow keeps its slot in `sightings`: 3 s. By then, a retransmission has arrived in the second after the
- * wait, so another flow may take the slot.
+ * How long a flow keeps its slot in `sightings`: 3 s. The slot must outlast the wait, or the sender's retransmission
+ * would seem to be a new flow and wait again. After 3 s, that retransmission has arrived, and another flow may take the
+ * slot.
  */
 #define FIRST_SEEN_RETENTION (3 * SYNC_WAIT)
 
 /*
- * When the daemon ends connections, it probes their clients. The clients respond within these 3 s, in which no client's
- * segment waits.
+ * When the daemon ends connections, it sends their clients a probe. A client's response finds no entry, and should be
+ * reset at once. So no client's segment waits during these 3 s after the daemon has ended connections.
  */
 #define ENDED_PROBE_WINDOW (3 * SYNC_WAIT)
 
@@ -69,7 +72,10 @@ __noinline int sync_wait_track(__u64 key, __u32 now, __u32 expired)
 		if (entry->tag == tag && entry->seen_at) {
 			if (!expired && time_is_within(entry->seen_at, now, SYNC_WAIT))
 				return 1;
-			/* keeps the wait expired, and lets a flow that continues keep its slot */
+			/*
+			 * Backdating the timestamp keeps the wait expired, and lets a flow that continues keep its
+			 * slot. A time of 0 marks a free slot, so -1 is stored in its place.
+			 */
 			WRITE_ONCE(entry->seen_at, (now - SYNC_WAIT) ?: -1);
 			return 0;
 		}

@@ -43,9 +43,12 @@ static __always_inline struct local_port *synproxy_find_entry_lport(struct flow 
 
 /*
  * Returns whether the port's connection was opened with the cookie in `auth`. Normally the client's first sequence
- * number shows that. Once the server has received the client's address, the port no longer stores that number. The
- * proxy's cookie is then reconstructed from the server's cookie and the sequence number offsets. The comparison has a
- * margin, because the kernel also accepts values next to its cookie.
+ * number shows that.
+ *
+ * Once the server has received the client's address in a PROXY header or TOA (DELIVERY_DONE), the port no longer stores
+ * that number. It stores the server's own SYN cookie instead (server_syncookie_guard.h). The proxy's cookie is then
+ * reconstructed from that value and the sequence number offsets. The comparison has a margin, because the kernel also
+ * accepts values next to its cookie.
  */
 static __always_inline bool synproxy_lport_has_cookie(const struct local_port *lport,
 						      const struct synproxy_auth *auth)

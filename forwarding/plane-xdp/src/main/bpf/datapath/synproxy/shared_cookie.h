@@ -87,8 +87,13 @@ static __always_inline bool shared_cookie_is_valid(struct cookie_input *in, __u3
 	struct sync_state *sync = sync_state_get();
 	__u32 earliest, later;
 
+	/* cookie_keys has one bit for each of the two keys, which is set while that key is valid. */
 	if (!sync || !(READ_ONCE(sync->cookie_keys) >> (cookie >> COOKIE_KEY_BIT & 1) & 1))
 		return false;
+	/*
+	 * The cookie has only two bits of its period. They select the previous, the current or the next period, for
+	 * which `later` is 0, 1 or 2.
+	 */
 	earliest = shared_cookie_period(sync) - 1;
 	later = ((cookie >> COOKIE_PERIOD_BIT) - earliest) & 3;
 	in->period = earliest + later;

@@ -103,6 +103,7 @@ static __always_inline void synproxy_write_syn_options(struct synproxy_packet *s
 						       __u32 syn_options, __u32 wscale, __u32 tsval,
 						       __u32 tsecr)
 {
+	/* `doff` is the header's length in 32-bit words: 5, plus those of the options. */
 	spkt->tcp.doff = 6;
 	spkt->option[0] = tcp_mss_option(mss);
 	if (!(syn_options & SYN_OPT_TIMESTAMPS))
@@ -252,6 +253,7 @@ static __always_inline __s64 synproxy_kernel_cookie(struct synproxy_packet *spkt
 	spkt->tcp.seq = bpf_htonl(COOKIE_INPUT_SEQ(syn_seq));
 	spkt->tcp.doff = 6;
 	spkt->option[0] = tcp_mss_option(mss);
+	/* 24 is the length of the TCP header with its MSS option, in bytes. */
 	if (family == FAMILY_IPV6)
 		return bpf_tcp_raw_gen_syncookie_ipv6(&spkt->ip6, &spkt->tcp, 24);
 	return bpf_tcp_raw_gen_syncookie_ipv4(&spkt->ip, &spkt->tcp, 24);
@@ -340,6 +342,7 @@ static __always_inline bool synproxy_build_client_synack(struct synproxy_packet 
 	if (adj->tsval)
 		syn_options = SYN_OPT_TIMESTAMPS | (adj->sack ? SYN_OPT_SACK : 0) |
 			      (adj->wscale ? adj->wscale - 1 : SYN_OPT_NO_WSCALE);
+	/* The low bits of the timestamp carry the client's options, which the client's ACK will echo. */
 	tsval = (now & ~SYN_OPT_TSVAL_MASK) | syn_options;
 	synproxy_packet_reverse(spkt, family);
 	spkt->tcp.ack_seq = bpf_htonl(adj->seq + 1);
@@ -483,8 +486,11 @@ static __always_inline void synproxy_build_server_ack(struct synproxy_packet *sp
 
 /*
  * Turns the server's SYN-ACK into an ACK that opens the client's window. The caller passes it to the reply path, which
- * translates it for the client. `header_sent` is 1 if a PROXY header has gone to the server. The ACK then acknowledges
- * one more byte, so that client_addr_on_reply() does not conclude that the server has missed the header.
+ * translates it for the client.
+ *
+ * `header_sent` is 1 if a PROXY header has gone to the server. The ACK then acknowledges one more byte than the
+ * SYN-ACK. An ACK of no header byte at all would make client_addr_on_reply() conclude that the server has missed the
+ * header.
  */
 static __always_inline void synproxy_build_window_update(struct synproxy_packet *spkt,
 							 struct tcp_adjust *adj,

@@ -126,6 +126,7 @@ static __always_inline void synproxy_set_open(struct local_port *lport, struct s
 	if (client_wscale != SYN_OPT_NO_WSCALE)
 		scales = adj->wscale ? (adj->wscale - 1) << SYNPROXY_WSCALE_SHIFT
 				     : client_wscale << SYNPROXY_WSCALE_SHIFT | SYNPROXY_UNSCALED;
+	/* In WAITING, the field held the cookie plus 1. The offset is the cookie minus the server's initial number. */
 	lport->reply_seq_delta = lport->reply_seq_delta - 1 - adj->seq;
 	proxy->reply_tsval_delta = adj->tsval ? proxy->cookie_tsval - adj->tsval : 0;
 	proxy->state = SYNPROXY_OPEN | scales;

@@ -23,10 +23,12 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores the director's configuration revisions in {@code revision.json}, so that they survive a
- * restart. A revision records which rollouts ({@code apply --all}) a director's files contain;
- * directors compare revisions to find out whether one of them is outdated. This class also sends
- * the director a digest of the installed files after each start and reload.
+ * Stores this host's configuration revisions in {@code revision.json}, so that they survive a
+ * restart. A rollout is one run of {@code apply --all}, which installs a configuration on all
+ * directors of a cluster. A revision records which rollouts a director's files contain, and
+ * directors compare revisions to find out whether one of them is outdated. After each start and
+ * reload, this class also passes a digest of the installed files to the {@code Director}, the
+ * component that makes the daemon's decisions.
  *
  * <p>{@link #start}, {@link #onFilesInstalled} and {@link #revise} block on the core thread, and
  * must be called on another thread. The file is written in the background.
@@ -98,7 +100,10 @@ final class ConfigRevisionStore {
     core.runAndWait(CoreThread.CHANGE_TIMEOUT_MILLIS, () -> director.process(input));
   }
 
-  /** Starts to write the revisions to the file, and returns without waiting. */
+  /**
+   * Starts to write the revisions to the file, and returns without waiting. Deletes the file if no
+   * revision is known.
+   */
   void store(KnownRevisions next) {
     store.save(next.equals(KnownRevisions.NONE) ? null : ApiJson.toJson(next));
   }

@@ -34,6 +34,8 @@ record ConnectionAttemptMeter(ConnectionOutcomeMeter meter, DirectorView view)
   @Override
   public boolean isLeftToPeers(String service) {
     Serving serving = view.serving(ServiceIds.service(service));
+    // STANDBY and ELSEWHERE: this host is not the VRRP master of the service's VIP. WITHDRAWN: this
+    // host does not announce the VIP to the routers.
     return serving == Serving.STANDBY
         || serving == Serving.ELSEWHERE
         || serving == Serving.WITHDRAWN;

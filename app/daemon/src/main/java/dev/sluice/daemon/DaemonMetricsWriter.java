@@ -16,9 +16,9 @@ import java.io.OutputStream;
 import java.util.Optional;
 
 /**
- * Collects the metrics of a running {@link SubsystemLifecycle} and writes them in the Prometheus
- * text format. {@link SubsystemRequestHandler} calls it for each scrape. It waits for the core
- * thread, so it may run on any thread except that one.
+ * Collects the metrics of the running daemon from its {@link Subsystems}, and writes them in the
+ * Prometheus text format. {@link SubsystemRequestHandler} calls it for each scrape. It waits for
+ * the core thread, so it may run on any thread except that one.
  */
 final class DaemonMetricsWriter {
   private final Subsystems subsystems;
@@ -36,7 +36,8 @@ final class DaemonMetricsWriter {
    * Writes the daemon's metrics.
    *
    * @param status the status report, without its list of services
-   * @param exporterNames whether to also write the metrics under the names that other exporters use
+   * @param exporterNames whether to also write the metrics under the names that the common
+   *     Prometheus exporters for keepalived and IPVS use
    */
   void write(StatusReport status, boolean exporterNames, OutputStream out) throws IOException {
     var services =

@@ -13,10 +13,11 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Collects the problems of the daemon's own components, which the director does not know about: for
- * example state files that are damaged or cannot be written, failing threads, and configuration
- * files that were edited but not reloaded. {@link SubsystemRequestHandler} adds them to the status
- * report. Runs on the core thread.
+ * Collects the problems of the daemon's own components: for example state files that are damaged or
+ * cannot be written, failing threads, and configuration files that were edited but not reloaded.
+ * The {@code Director}, which makes the load-balancing decisions, does no I/O and so does not know
+ * of these problems. {@link SubsystemRequestHandler} adds them to the status report. Runs on the
+ * core thread.
  */
 record DaemonProblemCollector(
     Subsystems subsystems, RuntimeDir runtime, EditedFileMonitor editedFiles) {

@@ -40,8 +40,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Dispatches the requests that arrive on the control socket or over HTTP. Requests that load a
  * configuration or stop the daemon are queued in {@link LifecycleCommandQueue}, and the main thread
- * executes them one at a time. All other requests go to {@link SubsystemRequestHandler}, and fail
- * with "still starting" until the engine has started.
+ * executes them one at a time. All other requests go to {@link SubsystemRequestHandler}, which is
+ * called the <em>engine</em> here. They fail with "still starting" until the daemon's subsystems
+ * have started.
  *
  * <p>Thread-safe. Each request is handled on its client's thread, which blocks until the response
  * is ready.
@@ -62,7 +63,10 @@ final class DaemonRequestHandler implements DaemonApi {
    */
   private volatile @Nullable String daemonNetns;
 
-  /** The request handler of the running engine, or null while the daemon is starting. */
+  /**
+   * The handler for requests that need the running subsystems, or null while the daemon is
+   * starting.
+   */
   private volatile @Nullable SubsystemRequestHandler engine;
 
   DaemonRequestHandler(
@@ -79,8 +83,8 @@ final class DaemonRequestHandler implements DaemonApi {
   }
 
   /**
-   * Begins to pass requests to the engine. Must be called on the thread that started the engine,
-   * because that thread is in the network namespace in which the daemon forwards.
+   * Begins to pass requests to the given handler. Must be called on the thread that started the
+   * subsystems, because that thread is in the network namespace in which the daemon forwards.
    */
   void onStarted(SubsystemRequestHandler handler) {
     daemonNetns = CurrentNetns.id();
@@ -102,6 +106,7 @@ final class DaemonRequestHandler implements DaemonApi {
    */
   private static boolean includesTrafficRates(Request request) {
     return switch (request) {
+      // An empty name requests the status without any service.
       case Request.Status(@Nullable String name) -> !"".equals(name);
       case Request.Why(String kind, String _) -> kind.equals("service") || kind.equals("vip");
       case Request.Text(List<String> commandLine) -> !commandLine.contains("ipvsadm");
@@ -116,6 +121,9 @@ final class DaemonRequestHandler implements DaemonApi {
     if (waitReason != null && !(request instanceof Request.Stop)) {
       return Answer.of(new Failure(waitReason));
     }
+    // An Order is a command about the daemon itself, such as a reload or a stop. Guarded wraps a
+    // command to make it a dry run, or conditional on the generation (the counter of configuration
+    // changes).
     boolean queued = request instanceof Request.Order || request instanceof Request.Guarded;
     String mismatch = queued ? checkNamespace(clientNetns) : null;
     if (mismatch != null) {
@@ -225,8 +233,9 @@ final class DaemonRequestHandler implements DaemonApi {
       case Request.Reload(boolean force) -> dryRun(null, force);
       case Request.Apply apply -> dryRun(apply.candidate(), apply.force());
       case Request.Rollback _ -> Answer.of(queryReloader(Reloader::dryRunRollback));
-      // The rollback handler replaces the configuration file only after a trial has begun. Here all
-      // its requests become dry runs, so no trial begins and the file stays as it is.
+      // A real restore applies the saved file provisionally (a trial), and overwrites the
+      // configuration file only after that has succeeded. Here all requests of the rollback handler
+      // become dry runs, so no trial begins and the file stays as it is.
       case Request.Restore _ ->
           Answer.of(
               new RollbackHandler(
@@ -289,7 +298,7 @@ final class DaemonRequestHandler implements DaemonApi {
     }
   }
 
-  /** A request that only a running engine can serve. */
+  /** A request that can be served only after the subsystems have started. */
   private interface EngineRequest {
     Answer execute(SubsystemRequestHandler handler);
   }

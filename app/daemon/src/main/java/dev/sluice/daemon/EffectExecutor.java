@@ -10,9 +10,10 @@ import dev.sluice.lvs.DataPlane;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes the director's effects. The director does no I/O: it returns each action that it needs
- * as a {@link DirectorEffect}, and this class passes the effect to the subsystem that implements
- * it, such as the data plane, VRRP, the health checks or a state file.
+ * Executes the effects of the director, the component that makes all of the daemon's decisions. The
+ * director does no I/O: it returns each action that it needs as a {@link DirectorEffect}, and this
+ * class passes the effect to the subsystem that implements it, such as the data plane, VRRP, the
+ * health checks or a state file.
  *
  * <p>A {@link DirectorEffect.Immediate} has a result, such as counters read from the kernel, which
  * goes back to the director as a {@link DirectorInput}. {@code DirectorLoop} calls this class on
@@ -34,6 +35,8 @@ final class EffectExecutor {
       }
       case DirectorEffect.OpenPlane _ -> subsystems.plane.open();
       case DirectorEffect.ConfigurePlane e -> subsystems.plane.configure(e.spec());
+      // While a peer's connections are still on their way here, TCP segments of unknown connections
+      // are dropped instead of reset.
       case DirectorEffect.HoldResets e -> {
         subsystems.plane.holdResets(e.hold());
         subsystems.sync.holdResets(e.hold().held());
@@ -43,6 +46,7 @@ final class EffectExecutor {
       case DirectorEffect.ProbeChecks e -> subsystems.checks.probe(e.checks());
       case DirectorEffect.ExpediteChecks e -> subsystems.checks.expedite(e.checks());
       case DirectorEffect.RetryChecks _ -> subsystems.checks.retryDownChecks();
+      // ID 0 means that the director does not wait for these checks to finish.
       case DirectorEffect.Recheck e when e.recheckId() == 0 ->
           subsystems.checks.verify(e.resumed());
       case DirectorEffect.Recheck e ->
@@ -60,6 +64,7 @@ final class EffectExecutor {
       case DirectorEffect.AllocateAddresses e -> subsystems.kubernetes.allocates(e.allocates());
       case DirectorEffect.SetSyncScope e -> subsystems.sync.setSyncScope(e.scope());
       case DirectorEffect.PublishSummary e -> subsystems.sync.publishSummary(e.summary());
+      // A call to the API of the cloud provider that moves a floating IP between hosts.
       case DirectorEffect.CallProvider e -> subsystems.floating.start(e, subsystems.director::post);
       case DirectorEffect.StoreRevisions e -> subsystems.revisions.store(e.known());
       case DirectorEffect.StoreDrain e -> subsystems.handovers.storeDrain(e.since());
@@ -90,6 +95,7 @@ final class EffectExecutor {
         checkHostFaults();
         yield applied;
       }
+      // The placement is the list of interfaces to which the data plane is attached.
       case DirectorEffect.ReadPlacement _ ->
           new DirectorInput.Placement(subsystems.plane.opened().attachmentStatus());
       case DirectorEffect.ReadHandshakes e ->

@@ -40,8 +40,8 @@ sealed interface LifecycleCommand {
       implements LifecycleCommand {}
 
   /**
-   * Applies a candidate file on trial ({@code sluice apply}). The file is rolled back unless it is
-   * confirmed in time.
+   * Applies a candidate file on trial ({@code sluice apply}). A trial is a provisional run: the
+   * file is active, but is rolled back unless it is confirmed in time.
    *
    * @param trialDuration the time until the automatic rollback
    * @param force whether to accept the file even if it removes everything that is running
@@ -58,7 +58,8 @@ sealed interface LifecycleCommand {
 
   /**
    * A read-only query that must run on the thread that loads configurations. Examples are a dry
-   * run, and reading the generation after all earlier commands have finished.
+   * run, and reading the generation (the counter of configuration changes) after all earlier
+   * commands have finished.
    */
   record Query<T>(Function<Reloader, T> function, CompletableFuture<T> result)
       implements LifecycleCommand {}

@@ -14,8 +14,9 @@ import dev.sluice.report.status.ServiceSnapshotPager;
 import dev.sluice.report.status.WhichResponseBuilder;
 
 /**
- * Serves {@code sluice trace} and {@code sluice which}, the two requests that ask the data plane
- * how it handles packets. It runs on the client's thread, and queries the plane through the core
+ * Serves the two requests that ask the data plane how it handles packets: {@code sluice trace}
+ * shows what happened to real packets, and {@code sluice which} predicts the real server that a
+ * client would get. The handler runs on the client's thread, and queries the plane through the core
  * thread.
  */
 final class PacketTraceRequestHandler {

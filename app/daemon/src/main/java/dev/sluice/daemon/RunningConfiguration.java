@@ -27,9 +27,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the active configuration, and distributes each new configuration to the subsystems and the
- * director. It also passes on the changes that do not come from the file: servers that discovery
- * has found, Kubernetes Services, and VRRP settings changed through SNMP.
+ * Holds the active configuration, and distributes each new configuration to the subsystems and to
+ * the director, the component that makes the daemon's decisions. It also passes on the changes that
+ * do not come from the file: servers that discovery has found, Kubernetes Services, and VRRP
+ * settings changed through SNMP.
  *
  * <p>It does not validate anything: {@code Reloader} has already decided that a file may run.
  * Methods run on the core thread unless their comments say otherwise.
@@ -39,7 +40,10 @@ final class RunningConfiguration {
   private final Subsystems subsystems;
   private Configuration running = EmptyConfiguration.get();
 
-  /** The services as the file defines them, without discovered servers and runtime overrides. */
+  /**
+   * The services as the file defines them, without discovered servers and without runtime
+   * overrides, which are changes made by commands, such as a drain.
+   */
   private ServicePlan filePlan = ServicePlan.empty();
 
   private @Nullable LoadResult loaded;

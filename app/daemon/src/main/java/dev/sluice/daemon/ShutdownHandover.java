@@ -7,12 +7,12 @@ import dev.sluice.director.port.DirectorInput;
 import java.time.Duration;
 
 /**
- * Hands this director's work to its peers when the daemon stops. {@link SubsystemLifecycle} first
- * calls {@link #prepare}, during which the director keeps serving, and then {@link
- * #releaseAddresses}, which releases the VIPs.
+ * Hands this host's VIPs and connections to the other directors when the daemon stops. {@link
+ * SubsystemLifecycle} first calls {@link #prepare}, during which this host keeps serving, and then
+ * {@link #releaseAddresses}, which releases the VIPs.
  *
- * <p>The director's {@link ShutdownHandoverRules} decide when each wait ends. The timeouts in this
- * class apply only if the director fails or stalls. Runs on the main thread.
+ * <p>The {@link ShutdownHandoverRules} decide on the core thread when each wait ends. The timeouts
+ * in this class apply only if those rules fail or the core thread stalls. Runs on the main thread.
  */
 final class ShutdownHandover {
   private final Subsystems subsystems;
@@ -34,8 +34,8 @@ final class ShutdownHandover {
   }
 
   /**
-   * Blocks until the peers are prepared to take over and the floating addresses have moved. The
-   * director keeps serving meanwhile.
+   * Blocks until the peers are prepared to take over, and the floating addresses, which a cloud
+   * provider's API moves between hosts, have moved. This host keeps serving meanwhile.
    *
    * @param keepsPlane whether the data plane continues to forward after the daemon has exited
    */

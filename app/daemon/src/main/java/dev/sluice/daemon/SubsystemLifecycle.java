@@ -48,11 +48,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Manages the life cycle of the {@link Subsystems}, which are the director, the data plane and the
- * protocol drivers. It applies the first configuration, schedules the housekeeping tasks, connects
- * the {@link Reloader} to the subsystems, and shuts everything down in order.
+ * Manages the life cycle of the {@link Subsystems}, which are the director (the component that
+ * makes all decisions), the data plane and the protocol drivers. It applies the first
+ * configuration, schedules the housekeeping tasks, connects the {@link Reloader} to the subsystems,
+ * and shuts everything down in order.
  *
- * <p>{@link Daemon} starts and closes the engine on the main thread. The methods of {@link
+ * <p>{@link Daemon} starts and closes this object on the main thread. The methods of {@link
  * ServiceManagerNotifier.SupervisedDaemon} are called on the thread that reports to systemd. Work
  * that touches the director's state is passed to the {@link CoreThread}.
  */
@@ -67,7 +68,10 @@ final class SubsystemLifecycle implements ServiceManagerNotifier.SupervisedDaemo
   /** The total time that notify scripts, pipes and mail get after the services are removed. */
   private static final long NOTIFY_TIMEOUT_MILLIS = 1_500;
 
-  /** The time that the journal gets for its last events, just before the process exits. */
+  /**
+   * The time that the journal, the daemon's event bus, gets for its last events just before the
+   * process exits.
+   */
   private static final long JOURNAL_CLOSE_TIMEOUT_MILLIS = 200;
 
   private final RunOptions options;

@@ -68,12 +68,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves the requests that need a running {@link SubsystemLifecycle}: status, {@code why}, metrics
- * and other reports, changes by ipvsadm, runtime overrides, and handovers (planned moves of VIPs).
- * {@link DaemonRequestHandler} calls it on the client's thread.
+ * Serves the requests that need the daemon's {@link Subsystems} to be running: status, {@code why},
+ * metrics and other reports, changes by ipvsadm, runtime overrides, and handovers (planned moves of
+ * VIPs). {@link DaemonRequestHandler} calls it on the client's thread.
  *
- * <p>The director's state is confined to the core thread, so the request methods submit a task to
- * the {@link CoreThread} and block for its result. They may be called on any other thread.
+ * <p>The state of the director, the component that makes the daemon's decisions, is confined to the
+ * core thread. The request methods therefore submit a task to the {@link CoreThread} and block for
+ * its result. They may be called on any other thread.
  */
 final class SubsystemRequestHandler implements CommandTextProvider.DaemonState {
   private static final Path HOST_NAME_FILE = Path.of("/proc/sys/kernel/hostname");
@@ -260,8 +261,9 @@ final class SubsystemRequestHandler implements CommandTextProvider.DaemonState {
   /**
    * Returns an overview of the cluster.
    *
-   * @param since the edition that the client already has, as in {@link
-   *     dev.sluice.api.request.Request.Overview}
+   * @param since the edition (a rising version number) of the overview that the client already has,
+   *     so that only the services that have changed since then are returned; 0 returns all services
+   *     with an edition, and null returns all without one
    */
   Overview overview(@Nullable Long since) {
     if (since == null) {

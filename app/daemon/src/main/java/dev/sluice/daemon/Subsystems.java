@@ -68,10 +68,11 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates all components of a running daemon and wires them together: the director, the data plane,
- * the protocol drivers (VRRP, BFD, health checks, connection sync), the stores and the management
- * interfaces. It makes no decisions. Drivers post their state to the director as inputs, and {@link
- * EffectExecutor} passes the director's effects back to the drivers.
+ * Creates all components of a running daemon and wires them together: the director, which makes all
+ * decisions, the data plane, the protocol drivers (VRRP, BFD, health checks, connection sync), the
+ * stores and the management interfaces. This class decides nothing itself. Drivers post their state
+ * to the director as inputs, and {@link EffectExecutor} passes the director's effects, which are
+ * the actions that it requests, back to the drivers.
  *
  * <p>{@link SubsystemLifecycle} creates one instance on the main thread, and starts and stops the
  * components. Each component documents its own threading. The {@code poll} methods and {@link
@@ -267,8 +268,8 @@ final class Subsystems {
 
     @Override
     public void routine(CheckResult result) {
-      // A routine result changes no pool. With ten thousand servers, forwarding these results would
-      // only load the core thread.
+      // A routine result changes no server's state. With ten thousand servers, forwarding these
+      // results would only load the core thread.
     }
   }
 
@@ -292,8 +293,9 @@ final class Subsystems {
   }
 
   /**
-   * Appends an event from VRRP to the journal, and passes it to the monitors and the IPVS sync
-   * daemons. The director does not use these events: it receives VRRP's complete state instead.
+   * Appends an event from VRRP to the journal (the daemon's event bus), and passes it to the
+   * monitors and the IPVS sync daemons. The director does not use these events: it receives VRRP's
+   * complete state instead.
    */
   private void onVrrpEvent(JournalEvent event) {
     journal.append(event);
@@ -335,6 +337,8 @@ final class Subsystems {
     if (serviceMonitor.needsVrrpSnapshot()) {
       vrrp.requestSnapshot(states -> core.execute(() -> serviceMonitor.onVrrp(states)));
     }
+    // A probe has found that another director claims one of the VIPs by answering ARP for it.
+    // VRRP's state shows whether that may be a former master whose addresses are about to expire.
     if (serviceMonitor.hasUndecidedClaims()) {
       vrrp.requestSnapshot(states -> core.execute(() -> serviceMonitor.evaluateClaims(states)));
     }

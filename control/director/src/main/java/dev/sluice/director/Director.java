@@ -56,11 +56,17 @@ public final class Director {
 
   private PeerProblems problems = PeerProblems.UNKNOWN;
 
-  /** Whether a configuration has arrived whose services have not been resolved yet. */
+  /**
+   * Whether a configuration has arrived whose services have not yet been merged with the other
+   * sources of services, such as runtime overrides and Kubernetes.
+   */
   private boolean reloaded;
 
   private long nextTickNanos;
+
+  /** When the daemon began to stop, or {@link ClockReading#NEVER} while it runs normally. */
   private long stoppingSinceNanos = ClockReading.NEVER;
+
   private boolean stopped;
 
   /**
@@ -223,7 +229,8 @@ public final class Director {
         parts.services().skipAlphaWarmup();
       }
       // The previous data plane was of the other kind (eBPF or IPVS), so its connections are lost
-      // until lvs_sync_daemon repeats them. connection_sync has its own wait for this.
+      // until the master sends them again over lvs_sync_daemon. Delay preemption for that time.
+      // connection_sync has its own wait for this.
       if (environment.predecessor().otherKind()
           && next.hasSyncDaemon()
           && !parts.peers().isSyncRunning()) {
@@ -269,8 +276,9 @@ public final class Director {
   }
 
   private void onVrrpStatus(VrrpStatus status, ClockReading now) {
-    // VRRP updates are ignored during a stop. An instance that ends with the daemon must not end a
-    // stored switchover, and its connections must still be sent to the peers.
+    // VRRP updates are ignored during a stop, in which every instance ends. Processing them would
+    // erase the stored standby of an instance that an operator has switched over, and would stop
+    // sending the instance's connections to the peers.
     if (!isStopping()) {
       parts.addresses().on(status);
       parts.instances().on(status);
@@ -327,9 +335,9 @@ public final class Director {
   }
 
   /**
-   * Asks cloud providers to move floating addresses. This step runs before the service table is
-   * built, which can take long. It need not wait for the table, because the data plane already
-   * forwards on a backup.
+   * Asks cloud providers to move floating addresses, which move by a call to the provider's API
+   * instead of by ARP. This step runs before the service table is built, which can take long. It
+   * need not wait for the table, because the data plane already forwards on a backup.
    */
   private void reconcileFloatingAddresses(ClockReading now) {
     if (!isStopping()) {
@@ -365,8 +373,9 @@ public final class Director {
   }
 
   /**
-   * Runs the parts that keep connections alive when VIPs move: the timed holds, the dual-master
-   * tracking and the rules for connection sync.
+   * Runs the parts that keep connections alive when VIPs move. They delay a takeover until the
+   * peers' connections have arrived, detect that two masters have met, and choose the connections
+   * that are sent to the peers.
    */
   private void protectConnections(ClockReading now) {
     parts.timedHolds().onResumed(parts.services().takeResumedChecks());
@@ -410,6 +419,10 @@ public final class Director {
     }
   }
 
+  /**
+   * Sends the peers this director's summary, the message that describes its current state, if it
+   * has changed.
+   */
   private void publishSummary() {
     if (parts.peers().isSyncRunning()) {
       out.addIfChanged(

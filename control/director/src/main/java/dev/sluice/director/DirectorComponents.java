@@ -49,10 +49,11 @@ import dev.sluice.sync.SharedChangeVersion;
 import java.util.function.Supplier;
 
 /**
- * Creates and holds the components of a {@link Director}. Each part owns some of the director's
- * state, and reads only parts that are created before it, so the dependencies have no cycles. All
- * parts write their effects to one {@link EffectOutbox}, and run on the core thread. The table in
- * docs/architecture.md says what each part owns.
+ * Creates and holds the components (parts) of a {@link Director}, the decision-making core of one
+ * load balancer host. Each part owns some of the director's state, and reads only parts that are
+ * created before it, so the dependencies have no cycles. All parts write their effects, the actions
+ * that they ask the daemon to carry out, to one {@link EffectOutbox}, and run on the daemon's core
+ * thread. The table in docs/architecture.md says what each part owns.
  */
 record DirectorComponents(
     VipOwnershipTable addresses,
@@ -114,6 +115,8 @@ record DirectorComponents(
     var services = new ServiceReconciler(sources, catalog, addresses, loader, plane, out);
     var peers = new PeerTracker(out);
     var revisions = new ConfigRevisionTracker(peers, out);
+    // The origin identifies this process in the changes that it shares with its peers. One value is
+    // reserved for "unknown", and is replaced.
     long origin = seed == SharedChangeVersion.UNKNOWN_ORIGIN ? 1 : seed;
     var sharedOverrides = new SharedOverrides(sources, catalog, plane, peers, origin, out);
     var blocks =

@@ -30,8 +30,8 @@ record DirectorProblemCollector(DirectorComponents parts) {
    */
   List<Problem> collect(List<InetAddress> unreachableVips) {
     AnnounceReporter announced = parts.announcements().reporter();
-    // An unreachable VIP is critical only if all instances are MASTER here. Otherwise a notify
-    // script may have added the address on the master of another instance.
+    // An unreachable VIP is critical only if all VRRP instances are MASTER here. Otherwise another
+    // host is the master of some instance, and a notify script may have added the address there.
     boolean masterOfAll =
         parts.instances().all().stream().allMatch(i -> i.state() == VrrpState.MASTER);
     return Stream.of(

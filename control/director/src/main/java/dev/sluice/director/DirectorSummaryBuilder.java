@@ -10,10 +10,11 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Builds the {@link DirectorSummary} that this director publishes to its peers over {@code
- * connection_sync}. The summary contains its VRRP instances, announced addresses, health, drains,
- * problems and shared overrides. {@link Director} builds the summary in the last step of each
- * round.
+ * Builds the {@link DirectorSummary}, the message in which this director (load balancer host)
+ * describes its state to its peers over {@code connection_sync}. The summary contains its VRRP
+ * instances, the addresses that it announces to routers, its health, drains and problems, and the
+ * runtime overrides that the directors share. {@link Director} builds the summary in the last step
+ * of each round of reconciliation.
  */
 final class DirectorSummaryBuilder {
   private DirectorSummaryBuilder() {}
@@ -25,6 +26,8 @@ final class DirectorSummaryBuilder {
       boolean handingOver,
       boolean stopping) {
     Set<Long> peerRequestIds = parts.healthReporter().peerRequestIds();
+    // A summary carries one request for the peers' health reports, and the ID 0 means no request. A
+    // handover's request takes precedence over the preemption guard's.
     long handoverRequestId = parts.handover().healthRequestId();
     return new DirectorSummary(
         directorName,

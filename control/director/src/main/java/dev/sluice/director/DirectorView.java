@@ -97,8 +97,8 @@ public final class DirectorView {
   }
 
   /**
-   * Returns the revision of the configuration files, and the revisions that this director has
-   * missed.
+   * Returns the revision of the configuration files, which says which runs of {@code apply --all}
+   * they include, and the peers' revisions that this director has missed.
    */
   public KnownRevisions revisions() {
     return parts.revisions().known();
@@ -175,7 +175,7 @@ public final class DirectorView {
 
   /**
    * Returns whether this server of a service is missing here by design, because it is meant only
-   * for the peer's site.
+   * for the peer's site (data center).
    */
   public boolean isOtherSiteServer(InetAddress peer, VirtualServer.Key service, RealKey server) {
     return parts.sites().isOtherSiteServer(peer, service, server);
@@ -195,12 +195,18 @@ public final class DirectorView {
     return parts.services().serversDownByBfd(service);
   }
 
-  /** Returns the servers of a pool that {@code redispatch} has paused, each with the reason. */
+  /**
+   * Returns the servers of a pool that get no new clients for the moment because several handshakes
+   * have failed there ({@code redispatch}), each with the reason.
+   */
   public Map<RealKey, ServerPauseReason> pausedServers(VirtualServer.Key pool) {
     return parts.catalog().paused(pool);
   }
 
-  /** Returns the number of connections that {@code redispatch} has moved away from a server. */
+  /**
+   * Returns the number of connections that {@code redispatch} has moved to other servers because
+   * their handshake failed at this server.
+   */
   public long redispatchedCount(VirtualServer.Key service, RealKey server) {
     return parts.redispatches().total(service, server);
   }
@@ -238,8 +244,8 @@ public final class DirectorView {
   }
 
   /**
-   * Returns the state of servers that an operator waits for. {@link DirectorInput.ServersAwaited}
-   * must have registered the servers.
+   * Returns the response to an operator who waits until servers are drained or back in service.
+   * {@link DirectorInput.ServersAwaited} must have registered the servers.
    */
   public ServerWaitAnswer serverWaitStatus(
       ServerWait.Until until, List<DrainedServerUsage.ServerId> servers) {
@@ -382,7 +388,10 @@ public final class DirectorView {
     return parts.announcements().reporter();
   }
 
-  /** Returns the state of the floating addresses. */
+  /**
+   * Returns the state of the floating addresses, which a cloud provider moves between hosts through
+   * its API.
+   */
   public List<FloatingReport> floating() {
     return parts.floating().reports();
   }
@@ -438,7 +447,8 @@ public final class DirectorView {
 
   /**
    * Returns whether the peers have received the last connections after {@link
-   * DirectorInput.Stopping}, including those that were exempt from connection sync.
+   * DirectorInput.Stopping}. That includes the connections that sync normally withholds because the
+   * peers' {@code maglev} tables choose the same server.
    */
   public boolean hasSyncedAllConnections() {
     return parts.stopRules().isFinalSyncDone()

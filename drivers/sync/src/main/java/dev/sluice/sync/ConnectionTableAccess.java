@@ -39,7 +39,8 @@ public interface ConnectionTableAccess {
   }
 
   /**
-   * Inserts the half-open connections that peers have reported in sync datagrams. Implementations
+   * Inserts the half-open connections that peers have reported in sync records. A sync record is
+   * the UDP report of one new connection, which a data plane sends by itself. Implementations
    * should not wait for another thread.
    */
   default void insertSyncRecords(List<SyncedConnection> handshakes) {
@@ -47,8 +48,9 @@ public interface ConnectionTableAccess {
   }
 
   /**
-   * Returns whether a handover of VIPs is in progress, or the data plane is delaying resets until a
-   * peer's connections have arrived. Must not block.
+   * Returns whether a handover (a planned move of VIPs) is in progress, or the data plane is
+   * delaying its resets of unknown connections until a peer's connections have arrived. Must not
+   * block.
    */
   default boolean isAwaitingPeers() {
     return false;
@@ -61,8 +63,8 @@ public interface ConnectionTableAccess {
   default void configureSyncRecords(PlaneSyncSettings settings) {}
 
   /**
-   * Keeps the unfinished handshakes of a lost peer from expiring; see {@link
-   * ConnectionStore#keepOrphans}. Must not block.
+   * Keeps the half-open connections of a lost peer from expiring, because the peer can no longer
+   * report which of them were established; see {@link ConnectionStore#keepOrphans}. Must not block.
    */
   default void keepOrphans(Duration minAge, Duration maxAge) {}
 

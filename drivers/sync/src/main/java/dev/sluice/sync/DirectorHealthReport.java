@@ -41,6 +41,8 @@ public record DirectorHealthReport(
   /**
    * A service, as the reporting director sees it.
    *
+   * @param forwarded whether the director's data plane forwards the service
+   * @param quorum whether enough of the service's servers are healthy
    * @param unrouted whether the service's replies have no default route, or one whose gateway does
    *     not respond; false from a release that does not report this
    */
@@ -63,14 +65,17 @@ public record DirectorHealthReport(
   /**
    * A real server of a service, as the reporting director sees it.
    *
+   * @param up whether the director would continue the server's connections, as it does for a
+   *     healthy or a drained server. It is also true while {@code ha_suspend} suspends the server's
+   *     checks.
    * @param busy whether the server has established connections, and keeps them
    * @param presumed whether the server counts as up only because its first health checks have no
    *     result yet
    * @param scheduled whether the server is alive and gets new clients; false from a release that
    *     does not report this
    * @param alive the result of the server's health checks. It can differ from {@code up}, which is
-   *     true during a drain and false right after it. A release that does not report this has
-   *     {@code alive} equal to {@code up}.
+   *     true during a drain, and false after the drain until a check has passed. A release that
+   *     does not report this has {@code alive} equal to {@code up}.
    */
   public record Server(
       RealKey key, boolean up, boolean busy, boolean presumed, boolean scheduled, boolean alive) {

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * this state, because backups send no adverts.
  *
  * <p>The director builds its summary in {@code DirectorSummaryBuilder}, and the sync driver sends
- * it whenever it has changed. The peers use it to plan handovers, to detect drift and to show the
- * cluster's status.
+ * it whenever it has changed. The peers use it to plan handovers (planned moves of VIPs), to detect
+ * drift (unintended differences between directors) and to show the cluster's status.
  *
  * @param name the director's host name
  * @param handingOver whether the director is about to hand VIPs to another director, or to take
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  *     announces as a last resort
  * @param tables the digests of its services that use {@code maglev}; null if it does not report
  *     them, or has no service table yet
- * @param site the director's site, or null if it has none
+ * @param site the director's site (data center), or null if it has none
  * @param siteCommands the last drain or undrain command that the director knows for each site
  * @param health what the director can serve; null if its release does not report that
  * @param handover why the director is moving VRRP instances; null if it is moving none, or does not

@@ -3,8 +3,9 @@ package dev.sluice.sync;
 import java.util.Set;
 
 /**
- * The reason why a director is moving VRRP instances. It is part of the {@link DirectorSummary}, so
- * that the director at the other end of the handover can log the reason.
+ * The reason why a director is moving VRRP instances in a handover, a planned move of VIPs such as
+ * a switchover or a drain. It is part of the {@link DirectorSummary}, so that the director at the
+ * other end of the handover can log the reason.
  *
  * @param reason a message for operators, such as "switchover by alice"
  * @param returning true if the VIPs move to the director that sends this notice, false if they move

@@ -64,7 +64,8 @@ public record PeerReport(
   }
 
   /**
-   * The revision of a director's configuration.
+   * The revision of a director's configuration, which numbers the configurations that {@code apply
+   * --all} and {@code rollback --all} have installed.
    *
    * @param director the director's address in the {@code cluster} block
    * @param line the revision, in the text form that the API uses
@@ -110,7 +111,8 @@ public record PeerReport(
       @Nullable InetAddress instanceAddress) {}
 
   /**
-   * A director's state for {@code track_quorum}.
+   * A director's state for {@code track_quorum}, which keeps a VRRP instance from preempting while
+   * one of its services has too few healthy servers.
    *
    * @param tracksQuorum whether one of its VRRP instances has that keyword
    * @param servicesWithoutQuorum the services that have lost their quorum, or have not proven it

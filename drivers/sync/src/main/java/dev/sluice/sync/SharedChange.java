@@ -113,6 +113,8 @@ public record SharedChange(
    * change's version, so whatever replaces this change also replaces the tombstone.
    */
   public SharedChange toSetAsideTombstone() {
+    // Versions are ordered by time, and then by origin as an unsigned number. So add 1 to the
+    // origin, and carry into the time if it wraps to 0.
     long origin = version.origin() + 1;
     Map<Long, Long> seen = SharedChangeVersion.after(List.of(version), origin, 0).seen();
     var next = new SharedChangeVersion(version.millis() + (origin == 0 ? 1 : 0), origin, seen);

@@ -24,10 +24,12 @@ import org.jspecify.annotations.Nullable;
  * The runtime overrides (drains, weights, added or removed servers, client blocks) that directors
  * replicate to each other, as an immutable last-writer-wins map.
  *
- * <p>The set keeps the winning change of each item. The end of an override is stored as a
- * tombstone, a change without a value. Merging is commutative, associative and idempotent, so
- * directors that exchange their sets in any order end up with the same set. The director's {@code
- * SharedOverrides} holds the current set. This class does no I/O and reads no clock.
+ * <p>The set keeps the winning change of each {@link Item}, which is one property of one service or
+ * server, such as its weight. The item of a drain ({@code Aspect.ADMIN}) may have wildcards for the
+ * site and the service. The end of an override is stored as a tombstone, a change without a value.
+ * Merging is commutative, associative and idempotent, so directors that exchange their sets in any
+ * order end up with the same set. The director's {@code SharedOverrides} holds the current set.
+ * This class does no I/O and reads no clock.
  */
 public record SharedChangeSet(Map<Item, SharedChange> byItem) {
   /** The set without any change. */
@@ -89,21 +91,26 @@ public record SharedChangeSet(Map<Item, SharedChange> byItem) {
    * the changes that precede it in {@code values}.
    *
    * @param values the new value of each item; a null value ends the override
+   * @param origin the random ID of this director's process
    */
   public SharedChangeSet with(
       Map<Item, @Nullable String> values, String author, long origin, long nowMillis) {
     return with(values, Map.of(), author, origin, nowMillis);
   }
 
-  /** Returns this set plus new local changes, some of which have {@link Terms}. */
+  /**
+   * Returns this set plus new local changes, some of which have {@link Terms}. Terms are the
+   * conditions of a command that reach beyond one item, such as {@code --keep}.
+   */
   public SharedChangeSet with(
       Map<Item, @Nullable String> values,
       Map<Item, Terms> terms,
       String author,
       long origin,
       long nowMillis) {
-    // Terms relate changes of different items, so the versions of such changes must record which of
-    // the other changes their author had seen.
+    // Terms relate changes of different items. For example, two drains of different servers with
+    // --keep are a problem only if they are concurrent. So the versions of such changes must record
+    // which of the other changes their author had seen.
     boolean hasKeepTerm = terms.values().stream().anyMatch(t -> t.keep() > 0);
     Map<Long, SharedChangeVersion> relatedByOrigin = new HashMap<>();
     Map<String, SharedChangeVersion> byHost = new HashMap<>();

@@ -6,9 +6,10 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * The version of a replicated change. It orders the changes of one item, and the greater version
- * wins (docs/adr/025-changes-are-shared-without-consensus.md). The version vector does not affect
- * the order; it only detects concurrent changes.
+ * The version of a change that directors replicate, such as a drain or a new weight. It orders the
+ * changes of one setting, and the greater version wins
+ * (docs/adr/025-changes-are-shared-without-consensus.md). The version vector does not affect the
+ * order; it only detects concurrent changes.
  *
  * @param millis the author's wall-clock time in milliseconds since the epoch, raised if necessary
  *     above that of every change that the author had seen
@@ -66,6 +67,10 @@ public record SharedChangeVersion(long millis, long origin, Map<Long, Long> seen
     return origin != UNKNOWN_ORIGIN && !hasSeen(other) && !other.hasSeen(this);
   }
 
+  /**
+   * Returns whether this version's author had seen the other change. The change may have arrived
+   * through an older release, which drops its origin.
+   */
   private boolean hasSeen(SharedChangeVersion other) {
     return (origin == other.origin && millis >= other.millis)
         || seen.getOrDefault(other.origin, -1L) >= other.millis

@@ -1,12 +1,13 @@
 package dev.sluice.sync;
 
 /**
- * A director's view of its own site. It is sent to the peers, so that every director can show the
- * status of all sites.
+ * A director's view of its own site (data center). It is sent to the peers, so that every director
+ * can show the status of all sites.
  *
  * @param hasClients whether the clients of some service come to this director, in which case its
- *     view takes precedence
- * @param standby whether the {@code site} block declares a backup site
+ *     view takes precedence over those of the site's other directors
+ * @param standby whether the {@code site} block declares a backup site, which normally gets no
+ *     clients
  * @param borrows whether servers of other sites also get this site's clients
  * @param healthy whether the site wants clients on at least one of its VIPs
  * @param serversUp how many of the {@code servers} take clients in all of their services

@@ -10,8 +10,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable view of the state of connection sync with all peers. {@code SyncDriver} creates it.
- * The director bases its decisions about handovers on it, and the status reports show it.
+ * An immutable view of the state of connection sync with all peers. Connection sync copies
+ * connections between directors, so that they survive a failover. With each peer it has two
+ * directions, each from a <em>sender</em> to a <em>receiver</em>. {@code SyncDriver} creates the
+ * view. The director consults it before it moves VIPs, and the status reports show it.
  *
  * @param port the TCP port on which peers connect to this director
  * @param fault what keeps peers from connecting, now or after the next start; null if nothing does
@@ -58,9 +60,10 @@ public record SyncSnapshot(
   /**
    * The reason why a receiver could not continue some of the connections that it has received.
    *
-   * <p>A gap does not block a move of VIPs. Missing servers are covered by the preemption guard,
-   * which compares only the services of the VIPs that move. A port clash can last as long as a
-   * connection does, and evictions as long as the load does.
+   * <p>A gap does not block a move of VIPs. Missing servers are found by the comparison of the two
+   * directors before the move, which covers only the services of the VIPs that move. The other gaps
+   * could block the move indefinitely: a port clash can last as long as a connection does, and
+   * evictions as long as the load does.
    */
   public enum Gap {
     NONE,
@@ -119,8 +122,8 @@ public record SyncSnapshot(
     }
 
     /**
-     * Describes the {@link #describeShortfall}, or else the gap, as a phrase that follows the
-     * receiver's name in a message. Returns null if there is neither.
+     * Describes why the receiver does not keep up ({@link #describeShortfall}), or else its gap, as
+     * a phrase that follows the receiver's name in a message. Returns null if there is neither.
      */
     public @Nullable String describeDefect() {
       String shortfall = describeShortfall();

@@ -24,12 +24,13 @@ import java.util.Map;
  * @param global the {@code global_defs} settings, which all instances share
  * @param garpGroups the groups of interfaces that share a rate limit for gratuitous ARP
  * @param statics the static addresses, routes and rules, which exist in every VRRP state
- * @param planeDependencies the instances, by name, that have addresses which are useless without
- *     the data plane
+ * @param planeDependencies the instances, by name, with addresses of virtual servers. Such
+ *     addresses are useless without the data plane, the kernel code that forwards their packets.
  * @param hasBfdSessions whether any BFD session is configured, even if no instance tracks it. The
  *     remote end of any session may report that it has lost contact, and a MASTER then responds
  *     with an advert.
- * @param copies the directors that may receive copies of the adverts over UDP
+ * @param copies the peers to which each advert may be sent a second time over UDP, in case the
+ *     network filters VRRP
  */
 public record DesiredVrrpConfig(
     List<VrrpInstance> instances,

@@ -2,12 +2,16 @@ package dev.sluice.vrrp;
 
 /**
  * How much a VRRP instance depends on the data plane, the kernel code that forwards the packets of
- * virtual servers. An instance whose addresses belong to no virtual server has no such dependency.
+ * virtual servers. The dependency decides what happens to the instance when the data plane is
+ * missing.
+ *
+ * <p>An instance whose addresses belong to no virtual server needs no data plane. There is no
+ * constant for that case; callers use null, or leave the instance out of their map.
  */
 public enum PlaneDependency {
   /**
    * Some of the instance's addresses belong to virtual servers. Without a data plane, the instance
-   * has priority 1.
+   * has priority 1, so it still serves its other addresses if no other router can.
    */
   SOME_ADDRESSES,
 

@@ -3,10 +3,10 @@ package dev.sluice.vrrp;
 import java.util.Set;
 
 /**
- * Describes a handover in progress, that is, a planned move of VIPs such as a switchover or a
- * drain.
+ * Describes a handover in progress, that is, a planned move of virtual addresses (VIPs) to another
+ * router, as when an operator switches the master over or drains this host for maintenance.
  *
- * <p>The director passes it to VRRP in {@link VrrpTakeoverHolds}. It changes no VRRP decision, only
+ * <p>The daemon passes it to VRRP in {@link VrrpTakeoverHolds}. It changes no VRRP decision, only
  * the cause that is recorded for a state change. VRRP cannot know that cause by itself, because an
  * advert with priority 0 is the same on the wire whether the master stops or an operator moves its
  * addresses.

@@ -20,10 +20,11 @@ public interface VrrpListener {
   default void onStatusChanged(VrrpStatus status) {}
 
   /**
-   * Signals that addresses are about to move between two live routers, and that this router gets
-   * the other's clients, because it preempts or wins against another master. Called before the
-   * advert and the gratuitous ARP that attract the clients, so that the data plane can stop
-   * resetting connections that it does not know yet.
+   * Signals a "dual master": addresses are about to move between two live routers, and this router
+   * gets the other's clients, because it preempts or wins against another master. Called before the
+   * advert and the gratuitous ARP that attract the clients. The other router's connections may not
+   * have been replicated to this host yet, so the data plane (the kernel's forwarding code) must
+   * stop resetting connections that it does not know.
    *
    * @param dualMasterCount how often this has happened since startup
    */
@@ -32,7 +33,8 @@ public interface VrrpListener {
   /**
    * Acts as the heartbeat of a MASTER that uses a virtual MAC. If the VRRP thread stalls, the
    * kernel keeps answering ARP requests from that MAC, which would attract the next master's
-   * clients to this host. A missed heartbeat reveals such a stall.
+   * clients to this host. The daemon therefore passes the deadline to the data plane, which
+   * silences the MAC if no later deadline arrives in time.
    *
    * @param nanos the {@link System#nanoTime} at which the next call is overdue, or 0 if the
    *     instance has stopped sending adverts

@@ -129,15 +129,16 @@ public record VrrpSnapshot(
    * @param received the number of adverts that reached the instance, including dropped ones
    */
   public record Adverts(boolean unicast, int sendErrno, long received, Copies copies) {
-    /** Creates the value for a router without connection sync, which sends no copies of adverts. */
+    /** Creates the value for a router that sends no {@link Copies} of its adverts. */
     public Adverts(boolean unicast, int sendErrno, long received) {
       this(unicast, sendErrno, received, Copies.NONE);
     }
   }
 
   /**
-   * The state of the copies of an instance's adverts. Directors send these copies over UDP, as a
-   * second path besides the VRRP protocol.
+   * The state of the copies of an instance's adverts. Load balancers that replicate their
+   * connections to each other (connection sync) also send each advert a second time over UDP, in
+   * case the network filters VRRP.
    *
    * @param unavailableReason why the instance has no copies although connection sync is on, or null
    *     if nothing prevents them
@@ -190,10 +191,11 @@ public record VrrpSnapshot(
   public record Lease(int seconds, boolean active) {}
 
   /**
-   * The state of one tracker, which either adjusts the instance's priority or puts the instance
-   * into FAULT.
+   * The state of one tracker: a script, interface or other monitored object that either adjusts the
+   * instance's priority or puts the instance into FAULT.
    *
    * @param weight the configured weight; 0 means that a failure puts the instance into FAULT
+   * @param reverse whether the keyword {@code reverse} inverts the tracker's effect
    * @param processes the number of running processes, or 0 for other kinds of tracker
    * @param evidence the details of the last result; may be empty
    * @param term the amount that the tracker currently adds to the priority

@@ -7,16 +7,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of all VRRP instances, on which the director bases its decisions. The VRRP thread
- * publishes it to {@link VrrpListener#onStatusChanged}. Unlike {@link VrrpSnapshot} it has no
- * packet counters, history or texts, so it is cheap enough to publish at every change.
+ * The state of all VRRP instances, on which the rest of the daemon bases its decisions. The VRRP
+ * thread pushes it to {@link VrrpListener#onStatusChanged} at every change.
+ *
+ * <p>{@link VrrpSnapshot}, in contrast, is the detailed report for operators, which is built only
+ * on request. A status has no packet counters, history or texts, so it is cheap to build.
  *
  * @param instances the instances in configuration order; an unchanged instance is the same object
  *     as in the previous status
  * @param dualMasterCount how often this router has met another live master; see {@link
  *     VrrpListener#onDualMaster}
- * @param revision the last revision number that was passed to the driver. The status reflects all
- *     calls to the driver that preceded that number.
+ * @param revision the number of the last request that this status reflects. The daemon numbers each
+ *     configuration and each command that it sends to the driver, and knows that a request has
+ *     taken effect when a status carries that number or a higher one.
  */
 public record VrrpStatus(List<Instance> instances, long dualMasterCount, long revision) {
   /** The status before any instance runs. */
@@ -27,9 +30,11 @@ public record VrrpStatus(List<Instance> instances, long dualMasterCount, long re
   }
 
   /**
-   * The status of one instance. Its two counts let a receiver that has skipped a status detect a
-   * short period as MASTER or in FAULT.
+   * The status of one instance. A receiver may skip statuses, and so miss a short period as MASTER
+   * or in FAULT. It can detect such a period because {@code masterTerms} or {@code recoveries} has
+   * risen.
    *
+   * @param group the name of the instance's sync group, or null if it has none
    * @param interfaceName the instance's interface, or empty if a unicast instance has none
    *     configured
    * @param priority the effective priority

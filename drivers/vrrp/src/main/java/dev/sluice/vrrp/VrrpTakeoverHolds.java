@@ -8,30 +8,32 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The conditions outside VRRP that keep instances from preempting or from becoming MASTER.
+ * The conditions outside VRRP, called holds, that keep instances from preempting or from becoming
+ * MASTER. For example, a host that has just rebooted must not take the addresses back before it can
+ * forward packets and has the current master's connections.
  *
- * <p>VRRP runs its elections on a thread of its own and cannot wait for the director, the component
- * that decides who serves what. The director therefore sends these conditions in advance, and each
- * value replaces the previous one.
+ * <p>VRRP runs its elections on a thread of its own, and cannot wait for the rest of the daemon.
+ * The daemon therefore sends these conditions in advance, and each value replaces the previous one.
  *
- * @param plane the state of the data plane, which matters to instances with a {@link
- *     PlaneDependency}. Such instances wait while the state is {@code Pending}, which means that
- *     the plane is loading.
+ * @param plane the state of the data plane (the kernel's forwarding code), which matters to
+ *     instances with a {@link PlaneDependency}. Such instances wait while the state is {@code
+ *     Pending}, which means that the plane is loading.
  * @param planeEvidence why the data plane is not up
  * @param connectionsWait how long at most an instance that needs the data plane delays preempting a
- *     live master while the connections of other directors are still being received; zero for no
- *     delay
- * @param sharesConnections whether the directors synchronize their connections, and wait for them
- *     before they preempt
- * @param unforwardedAddresses the addresses whose services this director cannot forward or, with
- *     {@code track_quorum}, cannot serve, each with the reason as a phrase. An instance with such
- *     an address is ineligible: neither it nor its sync group preempts, unless it is the address
- *     owner.
+ *     live master while the peers' connections are still being received; zero for no delay
+ * @param sharesConnections whether the peers replicate their connections to each other (connection
+ *     sync), and wait for them before they preempt
+ * @param unforwardedAddresses the addresses whose services this host cannot forward or, with {@code
+ *     track_quorum}, cannot serve, each with the reason as a phrase. An instance with such an
+ *     address is ineligible: neither it nor its sync group preempts, unless it is the address owner
+ *     (priority 255).
  * @param preemptionBlockers the instances, by name, that must not preempt a live master, each with
- *     the reason. Unlike ineligible instances, they keep their normal timers.
+ *     the reason. They keep their normal timers, whereas ineligible instances use the long timers
+ *     of priority 1.
  * @param keptAddresses the floating IPs that stay in the kernel when their instance leaves MASTER,
  *     because a cloud provider may still deliver their traffic to this host
- * @param move the handover in progress, or null if there is none
+ * @param move the planned move of addresses (handover) that is in progress, or null if there is
+ *     none
  * @param stopping whether the daemon is about to stop, in which case no backup takes over, even if
  *     there is no master
  */

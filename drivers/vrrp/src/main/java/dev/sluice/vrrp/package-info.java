@@ -1,9 +1,9 @@
 /**
- * sluice's implementation of VRRP (RFC 2338, 3768, 5798, 9568), which elects the director that owns
- * each group of virtual addresses.
+ * sluice's implementation of VRRP (RFC 2338, 3768, 5798, 9568), which elects the load balancer that
+ * owns each group of virtual addresses.
  *
  * <p>This package has the types through which the rest of the daemon uses VRRP. The configuration
- * comes in as a {@link DesiredVrrpConfig}, and the director's conditions on taking over as {@link
+ * comes in as a {@link DesiredVrrpConfig}, and the daemon's conditions on taking over as {@link
  * VrrpTakeoverHolds}. {@link VrrpEvent}s and the {@link VrrpStatus} go out to a {@link
  * VrrpListener}, and a {@link VrrpSnapshot} has the details for reports.
  *

@@ -3,9 +3,9 @@ package dev.sluice.lvs;
 import java.util.Map;
 
 /**
- * Counts the outcomes of one service's new connections between two ticks of the data plane. The
- * diagnostics read these counts from {@link InspectablePlane#attempts} to work out how many clients
- * were served and how many failed.
+ * Counts the outcomes of one service's new connections between two ticks of the data plane, which
+ * are a second apart. The diagnostics read these counts from {@link InspectablePlane#attempts} to
+ * work out how many clients were served and how many failed.
  *
  * @param opened the connections and UDP flows that were assigned a server
  * @param completed the handshakes that clients completed, including those of connections opened in
@@ -14,7 +14,8 @@ import java.util.Map;
  * @param pending the handshakes that, at the end of the interval, may still complete in time
  * @param replies the packets from servers other than ICMP errors, capped for each server at its
  *     number of new connections
- * @param drops the number of dropped packets by verdict name; verdicts without drops are omitted
+ * @param drops the number of dropped packets by the name of their verdict, which is the data
+ *     plane's reason for the drop; verdicts without drops are omitted
  */
 public record ConnectionAttempts(
     long opened,

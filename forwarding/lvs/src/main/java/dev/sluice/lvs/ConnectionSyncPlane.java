@@ -23,10 +23,10 @@ public interface ConnectionSyncPlane {
   }
 
   /**
-   * Configures what the data plane does for connection sync without the daemon, such as sending a
-   * sync record for each new connection. Call this on the thread that owns the data plane. A data
-   * plane that was adopted from an earlier daemon keeps its previous settings for a few seconds,
-   * and then behaves as with {@link PlaneSyncSettings#OFF}.
+   * Configures what the data plane does for connection sync without the daemon, such as sending the
+   * peers a sync record (a UDP datagram) for each new connection. Call this on the thread that owns
+   * the data plane. A data plane that was adopted from an earlier daemon keeps its previous
+   * settings for a few seconds, and then behaves as with {@link PlaneSyncSettings#OFF}.
    */
   default void configureSyncRecords(PlaneSyncSettings settings) {}
 

@@ -151,7 +151,8 @@ public interface DataPlane
   /**
    * The counters of one service and of its real servers.
    *
-   * @param drops the service's dropped packets by verdict name; verdicts without drops are omitted
+   * @param drops the service's dropped packets by the name of their verdict, which is the data
+   *     plane's reason for the drop; verdicts without drops are omitted
    */
   record ServiceCounters(
       VirtualServer.Key key, Counters counters, List<RealCounters> reals, Map<String, Long> drops) {

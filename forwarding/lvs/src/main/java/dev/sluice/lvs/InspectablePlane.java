@@ -98,7 +98,8 @@ public interface InspectablePlane {
    * core thread, because the kernel may take long.
    *
    * @param from the {@code next} value of the previous page, or 0 for the first page
-   * @param templates whether to return only persistence templates
+   * @param templates whether to return only persistence templates, the entries that keep a
+   *     persistent client on its server
    */
   Page connections(long from, boolean templates);
 

@@ -7,8 +7,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A batch of traced packets, each with the data plane's verdict on it. A client that traces packets
- * polls {@link InspectablePlane#trace} for these batches.
+ * A batch of traced packets, each with its verdict, which says what the data plane did with the
+ * packet. A client that traces packets ({@code sluice trace}) polls {@link InspectablePlane#trace}
+ * for these batches.
  *
  * @param lastSequence the sequence number of the newest packet, to be passed to the next call
  * @param missed the number of packets that were overwritten before they were read; while several

@@ -11,7 +11,10 @@ public sealed interface PlaneEvent {
   /** Links, neighbors or routes have changed. The data plane has already adapted to the change. */
   record NetworkChanged() implements PlaneEvent {}
 
-  /** The data plane has finished growing for a table that did not fit, or has failed to grow. */
+  /**
+   * The data plane has finished enlarging its fixed-size tables for services that did not fit, or
+   * has failed to enlarge them.
+   */
   record GrowthEnded() implements PlaneEvent {}
 
   /**
@@ -39,9 +42,9 @@ public sealed interface PlaneEvent {
       implements PlaneEvent {}
 
   /**
-   * In a service with {@code redispatch}, several handshakes in a row have failed at a server. The
-   * event repeats while more handshakes fail. Clients can provoke it, so it does not prove that the
-   * server is down.
+   * Several handshakes in a row have failed at a server, in a service with {@code redispatch},
+   * which retries a failing handshake at another server. The event repeats while more handshakes
+   * fail. Clients can provoke it, so it does not prove that the server is down.
    */
   record HandshakesFailed(VirtualServer.Key service, ServiceTable.RealKey server)
       implements PlaneEvent {}

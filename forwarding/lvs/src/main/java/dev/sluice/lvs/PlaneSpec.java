@@ -84,12 +84,13 @@ public record PlaneSpec(
   }
 
   /**
-   * An address of a VRRP instance, and the device on which it is configured.
+   * An address of a VRRP instance, and the device on which it is configured. Full NAT can use such
+   * an address as the source of its packets to the servers.
    *
    * @param unusableFor the services whose servers also have this address, so that full NAT must not
    *     use it as the source
-   * @param movesWith the full NAT services whose VIPs a director owns only together with this
-   *     address
+   * @param movesWith the full NAT services whose VIPs always move between directors together with
+   *     this address
    */
   public record VirtualAddress(
       String device,

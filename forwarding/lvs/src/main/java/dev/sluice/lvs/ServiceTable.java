@@ -146,6 +146,7 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules, Blocked
      * sh-port} or {@code mh-fallback}.
      */
     public static Scheduling of(String name, List<String> flags) {
+      // flag-1 and flag-2 are the generic names that IPVS gives the same two flags.
       boolean fallback =
           flags.stream().anyMatch(f -> f.endsWith("-fallback") || f.equals("flag-1"));
       boolean port = flags.stream().anyMatch(f -> f.endsWith("-port") || f.equals("flag-2"));

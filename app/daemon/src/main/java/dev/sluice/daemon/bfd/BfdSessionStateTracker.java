@@ -127,6 +127,7 @@ final class BfdSessionStateTracker {
           reportIfKnown(e.party(), ReportedState.DOWN, BfdLogText.downReason(e));
       case BfdEvent.PeerSaidDown e ->
           reportIfKnown(e.party(), ReportedState.DOWN, BfdLogText.downReason(e));
+      // The peer gave up on the session because this host stalled.
       case BfdEvent.StoodStill e -> scheduleStallCheck(e);
       case BfdEvent.SessionWaits(BfdEvent.Party party, String reason) -> {
         if (ReportedState.isDown(reported.get(party.name()))) {

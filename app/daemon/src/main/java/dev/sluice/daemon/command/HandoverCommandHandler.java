@@ -41,10 +41,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes an operator's handover commands ({@code switchover}, {@code drain director}, {@code drain
- * site} and their reverse) to the director, and waits for the outcome. It also stores the resulting
- * drains, so that a restarted daemon does not take back the addresses that an operator has moved
- * away. A VRRP instance that was moved away is on <em>standby</em>: it does not preempt.
+ * Passes an operator's handover commands, which move VIPs between hosts, to the director (the
+ * component that makes the daemon's decisions), and waits for the outcome. The commands are {@code
+ * switchover}, {@code drain director}, {@code drain site} and their reverse. This class also stores
+ * the resulting drains, so that a restarted daemon does not take back the addresses that an
+ * operator has moved away.
+ *
+ * <p>A VRRP instance that was moved away is on <em>standby</em>: it does not preempt. A <em>host
+ * drain</em> ({@code sluice drain machine}) is a {@code drain director} that also survives a
+ * reboot.
  *
  * <p>{@link #execute} blocks the client's thread. The director's outcomes and store requests, and
  * {@link #tick}, arrive on the core thread, which leaves the writing of the drains to a background
@@ -64,7 +69,10 @@ public final class HandoverCommandHandler {
   private final Consumer<JournalEvent> journal;
   private final Executor disk = StateFile.thread();
 
-  /** Stores since when the announced addresses are drained by {@code drain director}. */
+  /**
+   * Stores since when {@code drain director} applies to the announced addresses, which are the VIPs
+   * that are advertised to routers through BIRD or FRR.
+   */
   private final StateFile drainFile;
 
   private final SiteDrainFile siteDrains;

@@ -10,16 +10,19 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores a drain that must survive a reboot ({@code sluice drain machine}). The ordinary record of
- * the VRRP instances on standby, which do not preempt, is in the runtime directory and is lost at a
- * reboot. While a host drain is active, this class keeps a copy in the state directory.
+ * Stores a <em>host drain</em> ({@code sluice drain machine}), which moves this host's VIPs to
+ * other directors and must survive a reboot. A drain puts VRRP instances on <em>standby</em>, so
+ * that they do not preempt. The ordinary record of these instances is in the runtime directory and
+ * is lost at a reboot. While a host drain is active, this class keeps a copy in the state
+ * directory.
  *
  * <p>Only an operator ends the drain. If an instance becomes master because no other director is
  * available, the drain is <em>interrupted</em>, and {@link HandoverCommandHandler} returns the
  * instance to standby as soon as possible.
  *
  * <p>The file has one line per instance, with a time and the name. A line with only a time means
- * that the announced addresses are drained. Thread-safe.
+ * that the announced addresses, which are advertised to routers through BIRD or FRR, are drained.
+ * Thread-safe.
  */
 final class HostDrainStore {
   private final StateFile file;
@@ -36,6 +39,7 @@ final class HostDrainStore {
     file.load(HostDrainStore::parse)
         .ifPresent(stored -> {
           active = true;
+          // parse() stores the line without an instance's name under the empty key.
           announcedDrainedSince = stored.remove("");
           instances = Map.copyOf(stored);
         });

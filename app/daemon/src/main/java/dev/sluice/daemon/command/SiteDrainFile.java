@@ -14,21 +14,23 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores the latest {@code drain site} or {@code undrain site} command for each site, so that the
- * commands survive a restart and a reboot. {@link HandoverCommandHandler} calls it on the core
- * thread, and the files are written in the background.
+ * Stores the latest {@code drain site} or {@code undrain site} command for each site (data center),
+ * so that the commands survive a restart and a reboot. {@link HandoverCommandHandler} calls it on
+ * the core thread, and the files are written in the background.
  *
- * <p>The main file is in the state directory. A second copy, without the version vectors, is kept
- * in the runtime directory, where older releases read and write it. Both files are merged when they
- * are loaded, so that the commands survive an upgrade and a downgrade.
+ * <p>The main file is in the state directory. It also has each command's version vector, by which
+ * directors detect concurrent commands. A second copy, without the version vectors, is kept in the
+ * runtime directory, where older releases read and write it. Both files are merged when they are
+ * loaded, so that the commands survive an upgrade and a downgrade.
  */
 final class SiteDrainFile {
   private static final String DESCRIPTION = "drain commands for sites";
 
   /**
    * One line of the file: the time in milliseconds, the command and the site. The version may
-   * follow after a tab: the command's origin, and then pairs of an origin and the time seen from
-   * it.
+   * follow after a tab. It begins with the command's origin, which is the random ID of the daemon
+   * that issued it. Then come pairs of an origin and the time of the last command that this daemon
+   * had seen from that origin.
    */
   private static final Pattern LINE =
       Pattern.compile("(\\d{1,18}) (drain|undrain) ([^\t]+)(?:\t(.+))?");

@@ -14,10 +14,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a site's {@code health_file}, which has one line per address in the form {@code ADDRESS =>
- * UP} or {@code ADDRESS => DOWN}. DNS servers read the file to decide whether to send clients to
- * this site. The director supplies the health. Called on the core thread; the file is written in
- * the background.
+ * Writes the {@code health_file} of a site, which consists of the directors and servers of one data
+ * center. The file has one line per address in the form {@code ADDRESS => UP} or {@code ADDRESS =>
+ * DOWN}. DNS servers read the file to decide whether to send clients to this site. The director
+ * supplies the health. Called on the core thread; the file is written in the background.
  */
 public final class SiteHealthFileWriter {
   private final Executor disk;
@@ -39,6 +39,7 @@ public final class SiteHealthFileWriter {
   public void setPath(@Nullable Path path) {
     if (!Objects.equals(path, file == null ? null : file.path())) {
       if (file != null) {
+        // Saving null deletes the file.
         file.save(null);
       }
       file =

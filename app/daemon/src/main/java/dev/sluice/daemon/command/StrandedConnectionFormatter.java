@@ -6,7 +6,8 @@ import java.util.Set;
 
 /**
  * Formats the message that explains what moving a VIP does to stranded connections. These
- * connections end at a tracked program on the director itself, so they break when the VIP moves.
+ * connections are not forwarded to a real server. They end at a program on this host, such as a
+ * proxy that VRRP monitors with {@code vrrp_track_program}, so they break when the VIP moves.
  * {@link StrandedConnectionReporter} adds the message to a command's response.
  */
 final class StrandedConnectionFormatter {
@@ -19,6 +20,7 @@ final class StrandedConnectionFormatter {
   static String describeLeaving(
       Set<InetAddress> vips, StrandedConnectionResetter.Count count, boolean happened) {
     String destination = " to " + StrandedConnectionResetter.text(vips);
+    // The counts are missing if the kernel does not list its sockets.
     if (!count.byAddress().keySet().containsAll(vips)) {
       return "all connections"
           + destination

@@ -12,10 +12,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds the stranded connections to the responses of {@code switchover} and {@code drain director}.
- * A connection is <em>stranded</em> if it ends at a tracked program on the director itself, such as
- * a local proxy, and so cannot follow its VIP to another host. The director cannot report these
- * connections, because it knows only those that it forwards.
+ * Adds the stranded connections to the responses of {@code switchover} and {@code drain director},
+ * the commands that move VIPs to another host. A connection is <em>stranded</em> if it ends at a
+ * program on this host, such as a proxy that VRRP monitors with {@code vrrp_track_program}, and so
+ * cannot follow its VIP. The commands' own responses omit these connections, because they cover
+ * only the connections that the data plane forwards.
  *
  * <p>{@link HandoverCommandHandler} uses this class on the client's thread, with one instance per
  * command.
@@ -25,7 +26,13 @@ final class StrandedConnectionReporter {
       Set.of(MoveResult.DONE, MoveResult.BEGUN, MoveResult.POSSIBLE);
 
   private final StrandedConnectionResetter stranded;
+
+  /**
+   * Whether the command reverses an earlier move, so that the VIPs come to this host instead of
+   * leaving it.
+   */
   private final boolean movesBack;
+
   private final StrandedConnectionResetter.Count countBefore;
 
   private StrandedConnectionReporter(StrandedConnectionResetter stranded, boolean movesBack) {

@@ -46,7 +46,9 @@ final class ConnectionLogFile {
    */
   private volatile boolean lastWriteSucceeded;
 
+  /** Whether the last attempt to open the file failed. */
   private volatile boolean unusable;
+
   private volatile String lastError = "";
 
   ConnectionLogFile(Path path) {

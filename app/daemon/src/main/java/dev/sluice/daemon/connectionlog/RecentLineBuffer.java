@@ -43,6 +43,7 @@ final class RecentLineBuffer {
    * @param since the last ID that the client has seen, or null for future lines only
    */
   synchronized LogLines awaitAfter(@Nullable Long since, Duration timeout) {
+    // An ID outside this buffer's range comes from another daemon. The client then gets all lines.
     long from = since == null ? lastId : since < baseId || since > lastId ? baseId : since;
     long deadlineNanos = System.nanoTime() + timeout.toNanos();
     try {

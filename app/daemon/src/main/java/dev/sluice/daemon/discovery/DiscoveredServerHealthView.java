@@ -17,9 +17,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports the health of a running service's servers to server discovery, which needs it to choose
- * an SRV priority. The health comes from the service's pool, and the active connections come from
- * the data plane.
+ * Reports the health of a running service's servers to server discovery. DNS SRV records group
+ * servers by priority, and discovery needs their health to decide when to switch to a fallback
+ * priority and back. The health comes from the service's pool, which holds the results of the
+ * health checks, and the active connections come from the data plane.
  *
  * <p>Each of the two is read only when first needed, and is then cached, so an instance serves one
  * evaluation only. {@link ServerDiscoveryService} uses it on the core thread.
@@ -41,7 +42,8 @@ public final class DiscoveredServerHealthView implements ServerHealth {
   /**
    * Returns the current health of a service's servers. Must be called on the core thread.
    *
-   * @param planned the service before runtime overrides are applied
+   * @param planned the service without its runtime overrides, which are an operator's changes by
+   *     command, such as an added or a removed server
    */
   public static ServerHealth of(
       DirectorView view, @Nullable DataPlane plane, VirtualServer planned) {

@@ -37,12 +37,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Discovers real servers from the DNS names and files that the configuration lists, and merges them
- * into the configured services.
+ * into the configured services. Each such name or file is a <em>source</em>.
  *
- * <p>Each distinct name or file gets one {@link ServerSourcePoller}, which watches it on a thread
- * of its own. When a source's servers change, this class runs a callback, and the daemon passes the
- * result of {@link #services} to the director. The callback also runs when the servers' health
- * requires a switch to another SRV priority.
+ * <p>Each distinct source gets one {@link ServerSourcePoller}, which watches it on a thread of its
+ * own. When a source's servers change, this class runs a callback, and the daemon passes the result
+ * of {@link #services} to the director. The callback also runs when the servers' health requires a
+ * switch to another priority of a source's DNS SRV records, such as the fallback servers.
  *
  * <p>The last good server list of each source is stored on disk, because the next daemon may start
  * while a source is down. All methods run on the core thread, except {@link #onHealthChange}.

@@ -40,7 +40,7 @@ public final class FloatingIpCallExecutor {
 
   private record Client(FloatingAddress settings, FloatingIpClient provider) {}
 
-  /** Creates a service that runs provider scripts with the given runner. */
+  /** Creates an executor that runs provider scripts with the given runner. */
   public FloatingIpCallExecutor(ScriptRunner scripts) {
     this.scripts = scripts;
   }

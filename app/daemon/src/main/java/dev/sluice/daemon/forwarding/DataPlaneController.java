@@ -29,16 +29,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Owns the data plane (the kernel code that forwards packets, eBPF or IPVS), and connects it to the
- * director.
+ * director, the component that makes the daemon's decisions.
  *
- * <p>The adapter carries out the director's effects: it loads the plane in the background with
+ * <p>This class carries out the director's requests: it loads the plane in the background with
  * {@link BackgroundPlaneLoader}, configures it, and applies service tables. In the other direction,
- * it turns the plane's results and events into inputs for the director or into journal events.
+ * it turns the plane's results and events into inputs for the director or into events for the log.
  *
- * <p>The adapter also combines the two sources of the reset hold. During a reset hold the plane
- * drops TCP segments of unknown connections instead of resetting them, because a peer may still
- * sync these connections. VRRP's thread begins the hold when two masters meet, since it cannot wait
- * for the director, and the director ends the hold.
+ * <p>This class also controls the <em>reset hold</em>. During a reset hold the plane drops TCP
+ * segments of unknown connections instead of resetting them, because a peer may still sync these
+ * connections. The director normally begins and ends the hold. When two VRRP masters meet, however,
+ * the other master's clients arrive before the director learns of it. VRRP's thread therefore
+ * begins the hold itself, and the director ends it later.
  *
  * <p>Methods run on the core thread unless their comments name another thread.
  */
@@ -65,7 +66,7 @@ public final class DataPlaneController {
   private long dualMasterCount;
 
   /**
-   * Creates an adapter that has no plane yet.
+   * Creates a controller that has no plane yet.
    *
    * @param planeAllowed false with {@code --plane none}
    * @param applyManualSettings gives a new plane the settings that were made with ipvsadm
@@ -269,10 +270,11 @@ public final class DataPlaneController {
   }
 
   /**
-   * Begins the reset hold, if the director has armed it, because another master's clients are about
-   * to arrive. Called on VRRP's thread.
+   * Begins the reset hold, because this host has met another VRRP master, whose clients are about
+   * to arrive. The hold begins only if the director has armed it, which requires connection sync.
+   * Called on VRRP's thread.
    *
-   * @param count the number of dual-master events since the start
+   * @param count the number of times that two masters have met since the start
    */
   public synchronized void onDualMaster(long count) {
     dualMasterCount = count;
@@ -280,9 +282,10 @@ public final class DataPlaneController {
   }
 
   /**
-   * Sets the time from which the plane treats this daemon as frozen or dead, because another
-   * director may have taken over its virtual MAC by then. Called on VRRP's thread, which keeps
-   * postponing the deadline while it advertises.
+   * Sets a watchdog deadline, after which the plane treats this daemon as frozen or dead. A daemon
+   * that stops sending adverts loses its VRRP virtual MAC to another director, so the plane then
+   * keeps the kernel from answering for that MAC. Called on VRRP's thread, which keeps postponing
+   * the deadline while it advertises.
    *
    * @param nanos the deadline on the scale of {@link System#nanoTime}, or 0 for none
    */

@@ -46,9 +46,9 @@ public final class HostAddressReader {
      * for each interface address.
      *
      * <p>The dumps are taken at different moments, so a VIP that is added between them appears with
-     * its route but without its address. A local address that is on no interface would be mistaken
-     * for a real server's VIP, and the VIP's services would be deactivated just when the VIP has
-     * arrived.
+     * its route but without its address. An address that is local, but is not in {@code owned},
+     * normally means that this host has the VIP only as a real server, as on its loopback. The
+     * director would then deactivate the VIP's services just when the VIP has arrived.
      */
     static KernelLists of(List<InterfaceAddress> addresses, List<Route> localRoutes) {
       var lists = new KernelLists(new HashSet<>(), new HashSet<>(), new ArrayList<>());

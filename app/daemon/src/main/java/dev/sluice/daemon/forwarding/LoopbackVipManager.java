@@ -19,15 +19,16 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts VIPs on the loopback interface of a director that is also a real server, and keeps the host
- * from answering ARP requests for them. The host can then accept the packets that the master
- * forwards to it. {@code sluice realserver add} prepares ordinary servers in the same way.
+ * Puts VIPs on the loopback interface of a host that is both a director and a real server, and
+ * keeps the host from answering ARP requests for them. The host can then accept the packets that
+ * the master forwards to it. {@code sluice realserver add} prepares ordinary servers in the same
+ * way.
  *
- * <p>The director supplies the VIPs through {@link #setVips}. The addresses and the sysctls stay in
- * place when the daemon stops, so that the server keeps its connections. A file records what sluice
- * has changed, so that a later daemon can undo the changes when the host is no longer a real
- * server. Addresses and sysctls that somebody else has set up are never undone. This class runs on
- * the core thread.
+ * <p>The {@code Director} class decides which VIPs these are, and the daemon passes them to {@link
+ * #setVips}. The addresses and the sysctls stay in place when the daemon stops, so that the server
+ * keeps its connections. A file records what sluice has changed, so that a later daemon can undo
+ * the changes when the host is no longer a real server. Addresses and sysctls that somebody else
+ * has set up are never undone. This class runs on the core thread.
  */
 public final class LoopbackVipManager {
   private static final System.Logger LOG = System.getLogger(LoopbackVipManager.class.getName());

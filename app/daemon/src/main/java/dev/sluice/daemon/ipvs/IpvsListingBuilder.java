@@ -191,7 +191,8 @@ final class IpvsListingBuilder {
   }
 
   /**
-   * Counts the persistence templates that point to each server. Must not be called on the core
+   * Counts the persistence templates that point to each server. A template is the entry of the
+   * connection table that keeps a persistent client on its server. Must not be called on the core
    * thread.
    */
   Map<ServerRef, Long> countTemplates() {
@@ -236,6 +237,8 @@ final class IpvsListingBuilder {
   /** Iterates over the plane's whole connection table, one page at a time. */
   private final class ConnectionPageIterator implements Iterator<DataPlane.Page> {
     private final boolean templates;
+
+    /** The position at which the next page begins, or -1 after the last page. */
     private long cursor;
 
     ConnectionPageIterator(boolean templates) {

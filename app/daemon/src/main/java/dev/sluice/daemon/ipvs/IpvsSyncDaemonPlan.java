@@ -9,8 +9,9 @@ import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The IPVS sync daemon that a configuration requests, which {@link SyncDaemonManager} then runs.
- * This record also validates the settings of a sync daemon that ipvsadm requests.
+ * The IPVS sync daemon that a configuration requests, which {@link SyncDaemonManager} then runs. A
+ * sync daemon multicasts connections to other directors, or receives theirs, in the protocol of
+ * IPVS. This record also validates the settings of a sync daemon that ipvsadm requests.
  *
  * @param instance the VRRP instance whose state decides between sending and receiving, or null to
  *     do both at once
@@ -31,6 +32,8 @@ record IpvsSyncDaemonPlan(SyncSettings settings, @Nullable String instance) {
       if (wanted == null && device != null) {
         wanted =
             new GlobalDefs.SyncDaemon(
+                // No sync ID (the VRID is used), the default length and port, TTL 1 and the default
+                // group.
                 device, instance.name(), null, 0, SyncSettings.DEFAULT_PORT, 1, null);
       }
       if (wanted != null && instance.name().equals(wanted.vrrpInstance())) {

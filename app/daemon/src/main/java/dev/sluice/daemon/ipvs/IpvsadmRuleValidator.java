@@ -53,6 +53,7 @@ final class IpvsadmRuleValidator {
    * why it does not. Loads the plane if there is none yet.
    */
   IpvsOutcome validateSupported(IpvsRules.Rule rule) {
+    // A service without a scheduler is only listed, and never reaches the plane.
     if (rule.service().scheduler().equals("none")) {
       return IpvsOutcome.DONE;
     }

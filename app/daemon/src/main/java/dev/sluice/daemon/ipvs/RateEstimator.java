@@ -59,10 +59,13 @@ final class RateEstimator {
   }
 
   private static long countRateStep(long delta, long average) {
+    // The delta covers two seconds, so "<< 9" gives the rate per second times 1024. ">> 2" takes a
+    // quarter of the difference.
     return ((delta << 9) - average) >> 2;
   }
 
   private static long byteRateStep(long delta, long average) {
+    // The delta covers two seconds, so "<< 4" gives the rate per second times 32.
     return ((delta << 4) - average) >> 2;
   }
 
@@ -97,6 +100,7 @@ final class RateEstimator {
         current.outPackets() - from.outPackets(),
         current.inBytes() - from.inBytes(),
         current.outBytes() - from.outBytes(),
+        // Remove the scale of 1024 or 32, and round to the nearest integer.
         (connectionRate + 511) >> 10,
         (inPacketRate + 511) >> 10,
         (outPacketRate + 511) >> 10,

@@ -168,7 +168,9 @@ public final class SyncDaemonManager {
     String instance = currentPlan.instance();
     boolean master = instance != null && isMasterByInstance.getOrDefault(instance, false);
     if (selector.isIpvs()) {
-      userSpaceDaemons.close(); // They may have been started before the eBPF plane failed to load.
+      // The sync daemons of this process may have been started before the eBPF plane failed to
+      // load.
+      userSpaceDaemons.close();
       var role = master ? KernelSyncDaemon.Role.MASTER : KernelSyncDaemon.Role.BACKUP;
       kernelSync.setRoles(
           instance == null ? Set.of(KernelSyncDaemon.Role.values()) : Set.of(role),

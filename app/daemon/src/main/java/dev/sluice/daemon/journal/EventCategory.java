@@ -11,13 +11,19 @@ import java.util.Locale;
 enum EventCategory {
   /** A VRRP instance becomes MASTER or stops being MASTER. */
   FAILOVERS,
-  /** The route class of an announced address changes. */
+  /**
+   * The route class of a VIP that is announced through BIRD or FRR changes. The class says how
+   * strongly routers should prefer this director.
+   */
   ROUTES,
   /** Events about health checks, real servers and quorums. */
   SERVICES,
   /** A problem begins, changes its severity or ends. */
   PROBLEMS,
-  /** Connections were redispatched to another server. Clients can cause these events. */
+  /**
+   * Connections were redispatched: their server did not accept them, so they went to another
+   * server. Clients can cause these events.
+   */
   REDISPATCHES,
   /** The list of blocked clients changes, which scripts may cause all day long. */
   BLOCKS,

@@ -31,9 +31,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Keeps the history of recent events, and lets clients read it or wait for new events.
  *
- * <p>The history reads the {@link JournalEventBus}, and keeps a bounded buffer for each {@link
- * EventCategory}. A client never delays the journal: events that a slow client has not fetched in
- * time are discarded, and the response says how many the client has missed.
+ * <p>The history reads the journal, which is the daemon's event bus ({@link JournalEventBus}), and
+ * keeps a bounded buffer for each {@link EventCategory}. A client never delays the journal: events
+ * that a slow client has not fetched in time are discarded, and the response says how many the
+ * client has missed.
  *
  * <p>Events are also appended to files in the background. The events of earlier daemons are loaded
  * from these files when a client first asks for them. Event IDs keep increasing across restarts:
@@ -150,7 +151,8 @@ public final class EventHistory implements JournalEventBus.Reader {
    * Returns the events after an ID. If there are none, waits for an event until the timeout
    * expires.
    *
-   * @param since the last ID that the client has seen, or null for future events only
+   * @param since the last ID that the client has seen, 0 for all events, or null for future events
+   *     only
    */
   public EventList after(@Nullable Long since, Duration timeout) {
     if (since != null && since < baseId) {

@@ -35,8 +35,9 @@ public final class JournalLogger implements JournalEventBus.Reader {
   }
 
   /**
-   * Returns whether another event already logs the cause of a problem. The exception is adverts
-   * that arrive only as UDP copies: VRRP has no event for that, so the problem itself is logged.
+   * Returns whether another event already logs the cause of a problem. That is so for all problems
+   * but one. If a firewall drops VRRP, and only the copies of the adverts that directors also send
+   * over UDP arrive, VRRP has no event, so the problem itself is logged.
    */
   private static boolean isLoggedElsewhere(Problem problem) {
     return !problem.is(ProblemCode.ADVERTS_FILTERED);

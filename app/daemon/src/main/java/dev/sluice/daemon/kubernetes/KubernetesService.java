@@ -159,6 +159,7 @@ public final class KubernetesService {
     KubernetesAddressPolicy configured = Objects.requireNonNull(configuredScope);
     KubernetesAddressPolicy scope = configured.withHostNetwork(host.network(configured.settings()));
     currentSource.configure(scope);
+    // Whether the cluster's state comes from the API server, and not from the stored file.
     boolean listed = currentSource.hasListed();
     KubernetesSnapshot cluster = currentSource.cluster();
     KubernetesPlan next =
@@ -186,7 +187,10 @@ public final class KubernetesService {
     return !input.equals(before);
   }
 
-  /** Sets whether this director is the one that allocates addresses to Services. */
+  /**
+   * Sets whether this director is the one that allocates addresses to Services. Allocation waits
+   * until the host's gateways have been read, because a Service must not get a gateway's address.
+   */
   public void allocates(boolean enabled) {
     allocates = enabled;
     if (source != null) {

@@ -33,7 +33,9 @@ final class ServicePortFirewall {
    */
   private static final int LINGER_TICKS = 3;
 
+  /** Netfilter's number of the address family, NFPROTO_IPV4. The next constant is NFPROTO_IPV6. */
   private static final int IPV4 = 2;
+
   private static final int IPV6 = 10;
   private static final int ICMP = 1;
   private static final int TCP = 6;
@@ -130,6 +132,8 @@ final class ServicePortFirewall {
               new Expression.EqualTo(protocol),
               Expression.Verdict.ACCEPT));
     }
+    // The numbers are the offset of the source address in the IP header, and its length in bytes.
+    // The destination address follows the source address.
     rules.addAll(rules(IPV4, "services4", 12, 4));
     rules.addAll(rules(IPV6, "services6", 8, 16));
     return new NftTable(

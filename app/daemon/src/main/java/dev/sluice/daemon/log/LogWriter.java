@@ -38,6 +38,8 @@ public final class LogWriter {
   private volatile System.Logger.Level threshold = System.Logger.Level.INFO;
 
   private LogWriter() {
+    // The supervisor restarts run() after a failure. The lambda is its "stopped" test, which is
+    // never true, because the writer runs until the process exits.
     ThreadSupervisor.start("sluice-log", () -> false, this::run);
   }
 

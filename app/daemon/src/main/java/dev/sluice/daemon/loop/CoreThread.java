@@ -13,10 +13,10 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Submits tasks to the core thread, the single thread that runs the director and owns the data
- * plane. Their state needs no locks, because other threads reach it through tasks: they either
- * queue a task and continue ({@link #execute}), or block for its result ({@link #callAndWait},
- * {@link #runAndWait}).
+ * Submits tasks to the core thread, the single thread that runs the director (the component that
+ * makes the daemon's decisions) and owns the data plane. Their state needs no locks, because other
+ * threads reach it through tasks: they either queue a task and continue ({@link #execute}), or
+ * block for its result ({@link #callAndWait}, {@link #runAndWait}).
  *
  * <p>Thread-safe. The blocking methods must not be called on the core thread itself, which would
  * wait for its own queue.

@@ -20,10 +20,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The event loop of the {@link Director}. The director makes all decisions, but has no thread,
- * clock or I/O of its own. This class queues {@link DirectorInput}s from any thread, passes them to
- * the director on the core thread together with the current time, and executes the {@link
- * DirectorEffect}s that the director returns until there are no more. It then sets a timer for the
- * director's next deadline.
+ * clock or I/O of its own. This class queues {@link DirectorInput}s from any thread, and passes
+ * them to the director on the core thread together with the current time. It then
+ * <em>reconciles</em>: it executes the {@link DirectorEffect}s, which are the actions that the
+ * director requests, until there are no more. Finally it sets a timer for the director's next
+ * deadline.
  *
  * <p>Health check results have a queue of their own and are processed in batches, so that a flood
  * of results does not delay other inputs, such as a VRRP transition.

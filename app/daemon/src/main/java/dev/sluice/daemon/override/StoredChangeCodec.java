@@ -13,9 +13,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts between a {@link SharedChange}, which is a runtime override that is replicated to all
- * directors, and its record in {@code overrides.json}. {@link OverrideStore} uses this codec when
- * it writes and reads the file.
+ * Converts between a {@link SharedChange} and its record in {@code overrides.json}. A shared change
+ * is an operator's change by command, such as a drain or a new weight, that is replicated to all
+ * directors. {@link OverrideStore} uses this codec when it writes and reads the file.
  */
 final class StoredChangeCodec {
   private StoredChangeCodec() {}
@@ -23,7 +23,9 @@ final class StoredChangeCodec {
   static StoredChange encode(SharedChange change) {
     Item item = change.item();
     SharedChangeVersion version = change.version();
-    // The map is stored as a flat list of pairs: origin, time, origin, time and so on.
+    // The version vector has, for each daemon that makes changes (an origin), the time of its last
+    // change that the author had seen. It is stored as a flat list of pairs: origin, time, origin,
+    // time and so on.
     List<Long> seen = new ArrayList<>();
     version.seen().forEach((origin, millis) -> seen.addAll(List.of(origin, millis)));
     return new StoredChange(

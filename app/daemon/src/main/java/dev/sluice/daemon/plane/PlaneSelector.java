@@ -97,8 +97,8 @@ public final class PlaneSelector implements PlaneFactory {
   }
 
   /**
-   * Sets the callback that runs on the plane owner's thread after a fallback, when the kernel has
-   * rejected the eBPF programs and {@link #isIpvs} has become true.
+   * Sets the callback that runs on the thread that owns the plane after a fallback, when the kernel
+   * has rejected the eBPF programs and {@link #isIpvs} has become true.
    */
   public void onFallback(Runnable callback) {
     onFallback = callback;

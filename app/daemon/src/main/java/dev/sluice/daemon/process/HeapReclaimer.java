@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>There are three triggers: the start with a large configuration ({@link #collectAtStart}), a
  * reload that leaves much garbage ({@link #tick}), and steady growth of the heap ({@link
- * #limitGrowth}). The closer the expected pause comes to the silence that the peers tolerate, the
- * more growth is accepted before a collection.
+ * #limitGrowth}). If the expected pause comes close to the time after which the peers declare this
+ * director dead, each collection risks a failover. The heap may then grow further, so that
+ * collections are rarer.
  *
  * <p>The core thread calls {@link #tick} and {@link #limitGrowth} once a second. The main thread
  * reports reloads.
@@ -63,6 +64,7 @@ public final class HeapReclaimer {
   /** The heap growth that is tolerated if a collection may cause a failover. */
   private final long riskySlackBytes;
 
+  /** The time of the collection that follows a reload, or null if none is scheduled. */
   private volatile @Nullable Long collectAtNanos;
 
   /** The memory in use after the last collection, or 0 if there has been none. */

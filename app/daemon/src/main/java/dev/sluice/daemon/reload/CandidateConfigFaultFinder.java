@@ -16,10 +16,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Lists the faults of a candidate configuration on this host: its errors, and the scripts,
- * certificates and other files that it names but that are missing here. Each fault is marked as
- * known if the running configuration has it too, so that {@code apply --all} can distinguish new
- * faults from old ones. Called by {@link CandidateConfigInspector}.
+ * Lists the faults that a new configuration, the <em>candidate</em>, would have on this host: its
+ * errors, and the scripts, certificates and other files that it names but that are missing here.
+ * Each fault is marked as known if the running configuration has it too. {@code apply --all}, the
+ * command that installs a configuration on all directors, can thus distinguish new faults from old
+ * ones. Called by {@link CandidateConfigInspector}.
  */
 final class CandidateConfigFaultFinder {
   private static final String NOPREEMPT_CODE = "weight-with-nopreempt";
@@ -86,8 +87,9 @@ final class CandidateConfigFaultFinder {
   /**
    * Returns whether the diagnostic is the warning about a weight combined with {@code nopreempt},
    * and such an instance tracks a program with a weight. A failure of that program would cause no
-   * failover. For other trackers this stays a warning, because keepalived configurations may use
-   * the combination on purpose.
+   * failover: it only lowers the master's priority, and with {@code nopreempt} the backup does not
+   * take over from a master that still runs. For other trackers this stays a warning, because
+   * keepalived configurations may use the combination on purpose.
    */
   private static boolean disablesProgramFailover(Diagnostic d, LoadResult loaded) {
     Configuration file = loaded.configuration();

@@ -14,10 +14,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Checks what a candidate configuration of {@code apply --all} needs from this host and from the
- * real servers. The result lists the candidate's errors and missing files, the referenced files
- * that should be identical on all directors, and the servers that must newly accept a VIP. {@link
- * RolloutPreview} sends it to the command.
+ * Checks what a new configuration, the <em>candidate</em>, needs from this host and from the real
+ * servers, before {@code apply --all} installs it on all directors. The result lists the
+ * candidate's errors and missing files, the referenced files that should be identical on all
+ * directors, and the servers that must newly accept a VIP. {@link RolloutPreview} sends the result
+ * to the command.
  */
 final class CandidateConfigInspector {
   private CandidateConfigInspector() {}

@@ -40,8 +40,8 @@ public final class ClientLossMonitor {
   private static final int MONITOR_SECONDS = 60;
 
   /**
-   * A service that is still fully served this long after the change has survived it, and is no
-   * longer monitored.
+   * A service that serves its clients this long after the change, with no more failures than
+   * before, has survived the change and is no longer monitored.
    */
   private static final int SURVIVAL_SECONDS = 10;
 
@@ -92,9 +92,10 @@ public final class ClientLossMonitor {
    *
    * @param description what has changed, as the log reports it
    * @param duplicated selects the services for which the change adds a second {@code
-   *     virtual_server} block
-   * @param monitor whether to monitor the services; false for a trial of {@code apply --all}, which
-   *     that command monitors itself, and for the rollback of a trial
+   *     virtual_server} block, which suggests that another service's address was mistyped as theirs
+   * @param monitor whether to monitor the services. It is false for the provisional run (the trial)
+   *     that {@code apply --all} starts on each director, because that command monitors the clients
+   *     itself, and for the rollback of any trial
    */
   public record Change(
       Instant at,

@@ -99,9 +99,10 @@ public final class ClusterAddressWaiter {
   }
 
   /**
-   * Returns why this director would become a second master, if it would. When the operator corrects
-   * the director's address only in the local file, the other directors still send their adverts to
-   * the old address.
+   * Returns why this director would become a second master, or an empty result if it would not.
+   * When the operator corrects the director's address only in the local file, the other directors
+   * still send their adverts to the old address. This director would then receive none, and take
+   * over.
    */
   private static Optional<String> secondMasterRisk(LoadResult loaded) {
     return Optional.ofNullable(

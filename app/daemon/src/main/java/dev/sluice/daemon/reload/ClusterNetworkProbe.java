@@ -30,8 +30,9 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Probes the real network for {@link SplitBrainConfigRule}: it queries the peers on the sync port,
- * asks by ARP who owns a VIP, and listens for VRRP adverts on raw sockets. If a probe fails or is
+ * Probes the real network for {@link SplitBrainConfigRule}, which refuses a configuration that
+ * would make a director a second VRRP master. This class queries the peers on the sync port, asks
+ * by ARP who owns a VIP, and listens for VRRP adverts on raw sockets. If a probe fails or is
  * inconclusive, its result is the one that does not cause a refusal.
  *
  * <p>The probes block the calling thread, which is the daemon's main thread, for up to several
@@ -130,10 +131,12 @@ final class ClusterNetworkProbe implements SplitBrainConfigRule.Network {
   }
 
   /**
-   * Returns the virtual router ID of an advert's UDP copy, or -1 if the packet contains no advert.
-   * As with the adverts themselves, the signature is not verified.
+   * Returns the virtual router ID in the copy of an advert that directors also send over UDP, or -1
+   * if the packet contains no advert. As with the adverts themselves, the signature is not
+   * verified.
    */
   private static int copiedRouterId(MemorySegment packet, InetAddress localAddress) {
+    // The low four bits of an IPv4 header's first byte are its length in 32-bit words.
     int ipHeader = localAddress instanceof Inet4Address ? (packet.get(JAVA_BYTE, 0) & 0xf) * 4 : 0;
     int start = ipHeader + AdvertCopyCodec.UDP_HEADER + AdvertCopyCodec.HEADER_BYTES;
     var decoder = new AdvertDecoder();

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record ConfigFileReplacer(Path file) {
 
-  /** Returns the installer for a configuration file, resolving symbolic links if possible. */
+  /** Returns the replacer for a configuration file, resolving symbolic links if possible. */
   public static ConfigFileReplacer of(String configFile) {
     Path named = Path.of(configFile);
     try {
@@ -87,10 +87,10 @@ public record ConfigFileReplacer(Path file) {
   }
 
   /**
-   * Replaces the file's text, and keeps the old text as the {@link #previousCopy} copy. The owner,
-   * mode and security label are preserved. There is one exception: if the text is restored from a
-   * previous copy that fewer users may read than the file, the file gets the stricter attributes of
-   * that copy.
+   * Replaces the file's text, and keeps the old text at {@link #previousCopy}. The owner, mode and
+   * security label are preserved. There is one exception: if the text is restored from a previous
+   * copy that fewer users may read than the file, the file gets the stricter attributes of that
+   * copy.
    *
    * @throws IOException if the replacement fails; the file and its previous copy are then unchanged
    */
@@ -100,7 +100,7 @@ public record ConfigFileReplacer(Path file) {
 
   /**
    * Replaces the file's text as {@link #install(byte[])} does. If {@code keepOld} is false, the
-   * {@link #previousCopy} copy is not updated.
+   * file at {@link #previousCopy} is not updated.
    */
   public void install(byte[] text, boolean keepOld) throws IOException {
     byte[] oldText = Files.exists(file) ? Files.readAllBytes(file) : null;

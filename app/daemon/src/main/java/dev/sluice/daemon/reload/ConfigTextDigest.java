@@ -10,8 +10,8 @@ import java.util.Map;
 /**
  * Computes two FNV-1a digests of a configuration's main file and includes. The byte digest changes
  * with any edit. The token digest ignores comments and layout. Directors exchange the digests as
- * part of their {@link Revision} to find out whether they have the same files, so all versions of
- * sluice must compute the same values.
+ * part of their {@link Revision}, the version of their configuration files, to find out whether
+ * they have the same files. All versions of sluice must therefore compute the same values.
  */
 public final class ConfigTextDigest {
   private static final long FNV_OFFSET_BASIS = 0xcbf29ce484222325L;

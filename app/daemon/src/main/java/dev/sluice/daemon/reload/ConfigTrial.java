@@ -9,12 +9,14 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of a running trial, in which a candidate configuration is active for a limited time.
- * Unless a reload confirms or replaces the candidate, {@link Reloader} rolls it back.
+ * The state of a running trial, in which a new configuration (the candidate) is active for a
+ * limited time. Unless a reload confirms or replaces the candidate, {@link Reloader} rolls it back.
+ * An operator starts a trial with {@code sluice apply}. A rollout ({@code apply --all}) starts one
+ * on every director.
  *
  * @param before the configuration that a rollback restores
  * @param deadline the time of the automatic rollback
- * @param generation the generation with which the trial began
+ * @param generation the value of the counter of configuration changes with which the trial began
  */
 record ConfigTrial(
     Candidate candidate, Reloader.ConfigSnapshot before, Instant deadline, long generation) {

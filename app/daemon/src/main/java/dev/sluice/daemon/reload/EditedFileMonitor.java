@@ -90,8 +90,8 @@ public final class EditedFileMonitor {
   }
 
   /**
-   * Returns a problem if an incomplete {@code apply --all} may have left the directors with
-   * different files.
+   * Returns a problem if a rollout ({@code apply --all}, which installs a configuration on all
+   * directors) is incomplete, and may have left the directors with different files.
    */
   public List<Problem> rolloutProblems() {
     return rolloutWarning.problems();

@@ -11,10 +11,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Keeps unicast VRRP working while {@code apply --all} changes a director's address. That director
- * listens at its old address until its own trial of the new file begins, and at its new address
- * afterwards. During their trials, the other directors therefore send their adverts to both
- * addresses.
+ * Keeps unicast VRRP working while {@code apply --all} changes a director's address. That command
+ * first runs the new file provisionally (on <em>trial</em>) on each director, and the trials do not
+ * begin at the same moment. The readdressed director listens at its old address until its own trial
+ * begins, and at its new address afterwards. During their trials, the other directors therefore
+ * send their adverts to both addresses.
  */
 final class FormerPeerAddresses {
   private FormerPeerAddresses() {}

@@ -12,8 +12,8 @@ import java.util.Optional;
 
 /**
  * A script, certificate, key, token or server list that a configuration refers to. {@code apply
- * --all} does not copy these files, so sluice checks that they exist on each director, and compares
- * their contents between directors.
+ * --all}, which installs a configuration on all directors, does not copy these files. sluice
+ * therefore checks that they exist on each director, and compares their contents between directors.
  *
  * @param name the path or command name as it is written in the configuration
  */

@@ -31,7 +31,13 @@ import org.jspecify.annotations.Nullable;
 final class ReferencedFileCollector {
   private static final Pattern INTERPRETER =
       Pattern.compile("(.*/)?(env|(ba|da|k|z)?sh|python[0-9.]*|perl|ruby|php|node)");
+
+  /**
+   * Matches interpreter options that take no argument, so that the script's path still follows
+   * them.
+   */
   private static final Pattern HARMLESS_OPTION = Pattern.compile("-[euxwB]+");
+
   private static final String KEY_FILE_PREFIX = "file:";
 
   private final Map<String, ReferencedFile> filesByName = new LinkedHashMap<>();

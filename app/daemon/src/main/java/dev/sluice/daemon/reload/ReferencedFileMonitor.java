@@ -23,9 +23,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Computes digests of the scripts, certificates and other files that a cluster's configuration
- * refers to, and posts them to the director, which compares them with the peers' digests to detect
- * differences. The digests are keyed with the cluster key, so that an outsider cannot use them to
- * test a guessed token or password.
+ * refers to. It posts them to the {@code Director}, which compares them with the digests of the
+ * other hosts to detect differences. The digests are keyed with the cluster key, the secret that
+ * all directors share, so that an outsider cannot use them to test a guessed token or password.
  *
  * <p>{@link #tick} runs on the core thread, and starts a poll on the disk executor every two
  * seconds. A file is read again only if its metadata has changed.

@@ -57,6 +57,7 @@ public final class ReloadControlFiles {
     GlobalDefs.Reload reload = next.global().files().reload();
     settings =
         new Settings(
+            // An empty name selects the default path, and null means that no marker is used.
             "".equals(reload.reloadFile()) ? defaultMarker(next) : path(reload.reloadFile()),
             path(reload.reloadTimeFile()),
             reload.reloadRepeat());

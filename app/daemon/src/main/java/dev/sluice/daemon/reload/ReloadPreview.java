@@ -126,8 +126,9 @@ final class ReloadPreview {
 
   /**
    * Returns the configuration that actually runs for a file. Unchanged services are replaced by the
-   * running objects, which makes later comparisons fast. For a rollout, {@link FormerPeerAddresses}
-   * adds the old addresses of readdressed peers.
+   * running objects, which makes later comparisons fast. For a rollout ({@code apply --all}, which
+   * changes all directors), {@link FormerPeerAddresses} adds the old addresses of readdressed
+   * peers.
    */
   static Configuration effectiveConfiguration(
       LoadResult file, ConfigSnapshot running, @Nullable Candidate candidate) {
@@ -190,8 +191,8 @@ final class ReloadPreview {
     if (loss != null || !options.vrrp()) {
       return loss;
     }
-    // Skip this check for a rollout (apply --all). It compares all directors itself, and may be
-    // bringing this director back into agreement.
+    // Skip this check for a rollout (apply --all). That command compares all directors itself, and
+    // may be bringing this director back into agreement.
     Diagnosis disagreement =
         candidate != null && candidate.rollsOut()
             ? null
@@ -214,8 +215,8 @@ final class ReloadPreview {
   }
 
   /**
-   * Returns the instances that receive only the UDP copies of adverts, each with the port of the
-   * copies.
+   * Returns the instances that receive no adverts directly, but only the copies that directors also
+   * send over UDP. The value for each instance is the port of the copies.
    */
   private Map<String, Integer> copyPorts() {
     Map<String, Integer> ports = new HashMap<>();

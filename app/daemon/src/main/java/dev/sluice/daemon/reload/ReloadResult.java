@@ -6,8 +6,10 @@ import dev.sluice.linux.Diagnosis;
 import java.util.List;
 
 /**
- * The outcome of a reload, of the start of a trial, or of a rollback. {@link Reloader} returns it,
- * and {@link #toResponse} converts it into the response that the command prints.
+ * The outcome of a reload, of the start of a trial (a provisional run of a file), or of a rollback.
+ * {@link Reloader} returns it, and {@link #toResponse} converts it into the response that the
+ * command prints. Each outcome has the current generation, a counter that rises with each change of
+ * the configuration.
  */
 public sealed interface ReloadResult {
   /**

@@ -65,7 +65,10 @@ public final class Reloader {
     /** Returns the active configuration. Requires that the daemon has a file. */
     ConfigSnapshot running();
 
-    /** Returns the generation of the active configuration, even if the daemon has no file. */
+    /**
+     * Returns the generation, a counter that rises with each change of the active configuration.
+     * This works even if the daemon has no file.
+     */
     long generation();
 
     /**
@@ -78,7 +81,8 @@ public final class Reloader {
     void apply(String name, LoadResult loaded, KeyFileSnapshot keyFiles, String changes);
 
     /**
-     * Returns one sentence for each runtime override that takes precedence over the active file.
+     * Returns one sentence for each runtime override that takes precedence over the active file. A
+     * runtime override is a change made by a command, such as a drain.
      *
      * @param dropObsolete whether to drop the overrides of objects that the file no longer has
      */
@@ -291,7 +295,10 @@ public final class Reloader {
     return preview.dryRun(candidate, force, daemonConflict);
   }
 
-  /** Returns the handler for the queries of {@code apply --all}. */
+  /**
+   * Returns the handler for the queries of {@code apply --all}, the command that rolls a
+   * configuration out to all directors.
+   */
   public RolloutPreview rolloutPreview() {
     return new RolloutPreview(options, namespace, target, preview);
   }

@@ -14,13 +14,18 @@ import java.util.Set;
 
 /**
  * Finds the real servers that a new configuration removes from their services, which would break
- * their connections. A service loses all its servers if it is removed, or if its VIP is no longer
- * owned by VRRP or announced. {@link RolloutPreview} reports the result to {@code apply --all}.
+ * their connections. A service loses all its servers if it is removed, or if its VIP no longer
+ * belongs to a VRRP instance and is not announced to routers either. {@link RolloutPreview} reports
+ * the result to {@code apply --all}, the command that installs a configuration on all directors.
  */
 final class RemovedServerFinder {
   private RemovedServerFinder() {}
 
-  /** Returns one entry for each service of {@code before} that loses servers in {@code next}. */
+  /**
+   * Returns one entry for each service of {@code before} that loses servers in {@code next}. If an
+   * entry's {@code allBut} is true, the entry lists the servers that stay, and otherwise the
+   * servers that are removed.
+   */
   static List<Departure> between(ServicePlan before, ServicePlan next) {
     Map<VirtualServer.Key, VirtualServer> remaining = poolsByService(next);
     List<Departure> all = new ArrayList<>();
@@ -44,8 +49,8 @@ final class RemovedServerFinder {
   }
 
   /**
-   * Returns the pool of each service. The services of a {@code virtual_server_group} share one
-   * pool.
+   * Returns the pool of each service, which is the {@code virtual_server} block that lists its real
+   * servers. The services of a {@code virtual_server_group} share one pool.
    */
   static Map<VirtualServer.Key, VirtualServer> poolsByService(ServicePlan plan) {
     Map<VirtualServer.Key, VirtualServer> services = new LinkedHashMap<>();

@@ -17,9 +17,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Performs {@code sluice rollback} inside the daemon, for API clients that have no shell on this
- * host. If a trial is running, it only ends the trial. Otherwise it restores the previous
- * configuration in three steps: it applies the saved copy on trial, overwrites the daemon's file
- * with it, and reloads that file, which confirms the trial.
+ * host. If a configuration is on <em>trial</em>, which means that it runs provisionally until it is
+ * confirmed, the rollback only ends the trial. Otherwise it restores the previous configuration in
+ * three steps: it applies the saved copy on trial, overwrites the daemon's file with it, and
+ * reloads that file, which confirms the trial.
  *
  * <p>Runs on the client's thread, and performs the steps as ordinary requests to the daemon.
  *

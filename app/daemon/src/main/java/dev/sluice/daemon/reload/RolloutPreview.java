@@ -57,8 +57,11 @@ public final class RolloutPreview {
   }
 
   /**
-   * Returns the active files with their checksums, the kind of trial that is running, and the
-   * cluster that the files define.
+   * Returns the active files with their checksums, and the cluster that the files define. The
+   * response also says whether a configuration is on trial (active provisionally), and whether an
+   * operator or {@code apply --all} began that trial.
+   *
+   * @param trial the running trial, or null if there is none
    */
   Answer listActiveFiles(@Nullable ConfigTrial trial) {
     Path file = options.configFile();

@@ -9,9 +9,10 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Reports an incomplete rollout as a problem. {@code apply --all} writes a warning file on every
- * director before it installs the first configuration file, and removes the warning after the last
- * one. If the warning remains, the directors' files may differ.
+ * Reports an incomplete rollout as a problem. A rollout is a run of {@code apply --all}, which
+ * installs a configuration on all directors. The command writes a warning file on every director
+ * before it installs the first configuration file, and removes the warning after the last one. If
+ * the warning remains, the directors' files may differ.
  *
  * <p>{@link EditedFileMonitor} calls {@link #poll} on its disk executor. {@link #problems} may be
  * called on any thread.

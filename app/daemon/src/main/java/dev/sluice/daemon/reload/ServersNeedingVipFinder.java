@@ -32,6 +32,10 @@ final class ServersNeedingVipFinder {
    */
   private static final int MAX_REFERENCE_SERVERS = 8;
 
+  /**
+   * The result of {@link #probeBlocker} for a server that can be probed. A blocker is a reason why
+   * a server cannot be probed.
+   */
   private static final String NO_BLOCKER = "";
 
   private final Set<InetAddress> directors;

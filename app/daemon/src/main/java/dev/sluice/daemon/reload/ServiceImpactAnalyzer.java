@@ -76,9 +76,10 @@ public final class ServiceImpactAnalyzer {
   }
 
   /**
-   * Records the servers that the change adds to a service. For a service with a second block, all
-   * servers count as added, because a block whose address was mistyped as this service's may
-   * contain only servers that the service already had.
+   * Records the servers that the change adds to a service. If a removed service's servers turn up
+   * in this way, its address was probably mistyped. The mistyped address may be that of an existing
+   * service, which then has a second block ({@code duplicated}). That block may contain only
+   * servers that the service already had, so all servers of such a service count as added.
    */
   private void recordAddedServers(
       VirtualServer.Key key, VirtualServer service, boolean duplicated) {

@@ -29,13 +29,15 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Predicts how this director would take part in VRRP and connection sync under a candidate
- * configuration. The result, a {@link Links}, lists each instance's role, effective priority,
- * source address and peers, before and after the change. {@code apply --all} compares the
- * predictions of all directors before it changes any of them.
+ * Predicts how this director would take part in VRRP and connection sync under a new configuration,
+ * the <em>candidate</em>. The result, a {@link Links}, lists each instance's role, effective
+ * priority, source address and peers, before and after the change. {@code apply --all}, which
+ * installs the candidate on all directors, compares their predictions before it changes any of
+ * them.
  *
- * <p>The prediction starts from the current state of the instances and their trackers. {@link
- * RolloutPreview} creates one forecast per request, on the main thread.
+ * <p>The prediction starts from the current state of the instances and of their trackers, which are
+ * the scripts, files and other objects that change a priority. {@link RolloutPreview} creates one
+ * forecast per request, on the main thread.
  */
 final class VrrpAndSyncForecast {
   private final Configuration running;
@@ -175,8 +177,9 @@ final class VrrpAndSyncForecast {
   }
 
   /**
-   * Returns whether an instance is on standby, or remains a backup although it preempts and
-   * outranks the master. Whatever prevents the preemption is assumed to continue after the change.
+   * Returns whether an instance is on standby (an operator has moved its VIPs away), or remains a
+   * backup although it preempts and outranks the master. Whatever prevents the preemption is
+   * assumed to continue after the change.
    */
   private static boolean isPreemptionBlocked(VrrpSnapshot.Instance current) {
     return current.election().standbySince() != null

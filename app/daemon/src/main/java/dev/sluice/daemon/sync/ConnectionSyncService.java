@@ -31,13 +31,14 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs connection sync ({@code connection_sync}), and connects it to the director. Connection sync
- * copies connections to the other directors, so that they survive a failover. Its links also carry
- * each director's status summary and traffic counts.
+ * Runs connection sync ({@code connection_sync}), which copies connections to the other directors
+ * (the peers), so that they survive a failover. Its links also carry each director's status summary
+ * and traffic counts.
  *
- * <p>{@link #apply} starts, updates or stops the {@link SyncDriver}. The director decides which
- * connections the peers get ({@link #setSyncScope}) and what they learn about this director ({@link
- * #publishSummary}). Whenever the state of a peer changes, the director gets the state of all peers
+ * <p>This class connects the {@link SyncDriver} to the {@code Director} class, which makes the
+ * daemon's decisions. {@link #apply} starts, updates or stops the driver. {@code Director} decides
+ * which connections the peers get ({@link #setSyncScope}) and what they learn about this host
+ * ({@link #publishSummary}). Whenever the state of a peer changes, it gets the state of all peers
  * as an input.
  *
  * <p>{@link #apply} and {@link #close} must be called by one thread at a time: the core thread, and
@@ -96,7 +97,8 @@ public final class ConnectionSyncService implements SyncStateSource, AutoCloseab
     if (settings == null) {
       SyncDriver running = driver;
       if (running != null) {
-        running.apply(null); // Unlike a stop of the daemon, this also informs the plane.
+        // Unlike a stop of the daemon, this also turns off the plane's part of connection sync.
+        running.apply(null);
       }
       close();
       return peersInput();
@@ -200,8 +202,9 @@ public final class ConnectionSyncService implements SyncStateSource, AutoCloseab
   }
 
   /**
-   * Sets whether the plane is holding back TCP resets. During that time the director is notified of
-   * each round of connections from a peer.
+   * Sets whether the plane drops the TCP segments of unknown connections instead of resetting them,
+   * because a peer's connections are still on their way. During that time the director is notified
+   * of each batch of connections from a peer.
    */
   public void holdResets(boolean held) {
     connections.holdResets(held);

@@ -8,11 +8,11 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Implements {@code sluice diff --peer}, which shows how the peers' services differ from those of
- * this director.
+ * Implements {@code sluice diff --peer}, which shows how the services of the other directors (the
+ * peers) differ from those of this host.
  *
- * <p>This class makes the director request the peers' settings, and then polls the director until
- * all peers have responded or five seconds have passed. It blocks the thread that serves the
+ * <p>This class makes the local {@code Director} request the peers' settings, and then polls it
+ * until all peers have responded or five seconds have passed. It blocks the thread that serves the
  * request, so the core thread keeps running.
  */
 public final class PeerDiffHandler {

@@ -28,17 +28,17 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives connection sync access to the connection table of the current data plane, which may not be
- * loaded yet.
+ * Gives connection sync, which copies connections between directors, access to the connection table
+ * of the current data plane. That plane may not be loaded yet.
  *
  * <p>In the outbound direction, {@link #store} returns a view of the table that is limited to the
- * connections that the director wants the peers to get. In the inbound direction, {@link #insert}
- * inserts a peer's connections, and notes any servers that these connections use but that are not
- * configured here.
+ * connections that the peers should get. In the inbound direction, {@link #insert} inserts a peer's
+ * connections, and notes any servers that these connections use but that are not configured here.
  *
  * <p>{@link ConnectionSyncService} creates this object, and the sync threads call it. Because the
- * core thread owns the plane, insertions are submitted to that thread. Sync records, which each
- * describe one new connection, are inserted directly where the plane allows it.
+ * core thread owns the plane, insertions are submitted to that thread. The exception is sync
+ * records, the UDP datagrams with which a peer's data plane reports each new connection at once.
+ * They are inserted on the calling thread where the plane allows it.
  */
 final class PlaneConnectionAccess implements ConnectionTableAccess {
   /**
@@ -165,8 +165,9 @@ final class PlaneConnectionAccess implements ConnectionTableAccess {
   }
 
   /**
-   * Returns access for the sync protocol of IPVS. That protocol cannot skip connections that a peer
-   * finds through its Maglev tables, and does not report which servers are still in use.
+   * Returns access for the sync protocol of IPVS. sluice's own protocol omits the connections whose
+   * server a peer would find anyway by hashing the client into its {@code maglev} table. The
+   * protocol of IPVS cannot do that, and does not report which servers are still in use.
    */
   ConnectionTableAccess forIpvsSync() {
     return new ConnectionTableAccess() {
@@ -259,12 +260,14 @@ final class PlaneConnectionAccess implements ConnectionTableAccess {
   }
 
   /**
-   * Adds the time spent waiting for the core thread to the idle time of each connection. Otherwise
-   * a delayed handshake would appear newer than the end of its connection, which is reported only
-   * once.
+   * Adds the time spent waiting for the core thread to the idle time of each connection. Of two
+   * reports about one connection, the newer one wins. Without this correction, a handshake that has
+   * waited in the queue could appear newer than the end of the same connection, and revive it.
+   * Nothing would correct that, because the end is reported only once.
    */
   private static List<SyncedConnection> addIdleTime(
       List<SyncedConnection> connections, long waitedNanos) {
+    // Idle times are in hundredths of a second.
     int waited = (int) (waitedNanos / 10_000_000);
     return waited == 0 ? connections : connections.stream().map(c -> c.agedBy(waited)).toList();
   }

@@ -20,11 +20,11 @@ import java.util.stream.Collectors;
  * Tracks the connections that a local program accepted on a VIP before a reload turned the same
  * address and port into a virtual server.
  *
- * <p>When a VIP moves, the connections of a virtual server normally survive, because the next
- * master forwards them back to this host. These older connections never passed through a data
- * plane, so no director has an entry for them, and the next master cannot forward them. {@link
- * StrandedConnectionResetter} therefore resets them, like any other connection of a tracked program
- * ({@code vrrp_track_program}).
+ * <p>When a VIP moves, a virtual server's connections to a real server on this host normally
+ * survive, because the next master forwards them back to this host. The older connections never
+ * passed through a data plane, so no director has an entry for them, and the next master cannot
+ * forward them. {@link StrandedConnectionResetter} therefore resets them, like any other connection
+ * of a local program that VRRP monitors ({@code vrrp_track_program}).
  *
  * <p>The core thread calls {@link #configure} and {@link #onTable}. The open sockets are recorded
  * on the reset thread, and VRRP's thread calls {@link #mayExistAt}. The collections are concurrent

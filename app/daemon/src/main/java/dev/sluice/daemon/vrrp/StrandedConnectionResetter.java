@@ -26,12 +26,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Resets the TCP connections of a tracked program ({@code vrrp_track_program}) when its VIP moves
- * to another director.
+ * Resets the TCP connections of a tracked program when its VIP moves to another director. A tracked
+ * program ({@code vrrp_track_program}) is one that runs on this host and that VRRP monitors, such
+ * as a proxy.
  *
- * <p>These connections end in a local socket, so they cannot follow the VIP. Without a reset, a
- * client that is only receiving would hang until its own timeout. {@link TrackedProgramVips} and
- * {@link PreexistingConnections} determine which connections are affected.
+ * <p>These connections are <em>stranded</em>: they end in a local socket, so they cannot follow the
+ * VIP. Without a reset, a client that is only receiving would hang until its own timeout. {@link
+ * TrackedProgramVips} and {@link PreexistingConnections} determine which connections are affected.
  *
  * <p>VRRP's thread calls {@link #start} before it removes a VIP, and the resets run on a dedicated
  * thread. The core thread passes in configurations and tables. Commands that move VIPs call {@link
@@ -210,6 +211,8 @@ public final class StrandedConnectionResetter implements ConnectionResetter {
     if (current.hasMarkedService()) {
       leaving.removeAll(loopbackAddresses());
     }
+    // These connections came straight to the program, because no virtual server has their address
+    // and port.
     List<Connection> unforwarded =
         sockets.connections(
             local -> leaving.contains(local.getAddress()) && !current.isForwarded(local));

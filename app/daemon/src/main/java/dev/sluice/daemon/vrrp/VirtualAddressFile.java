@@ -41,7 +41,8 @@ final class VirtualAddressFile {
    */
   Predicate<InetAddress> predecessorFilter() {
     if (!ConflictingDaemonFinder.mayShareNetwork(runtime)) {
-      // No other daemon can own them. Earlier releases and new containers have no file.
+      // No other daemon can own the marked addresses, so accept them all. This also works without
+      // the file, which earlier releases did not write and a new container lacks.
       return _ -> true;
     }
     Set<InetAddress> recorded =

@@ -44,14 +44,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the VRRP driver, which elects the master of each instance and adds or removes its VIPs, and
- * connects the driver to the director.
+ * Runs the VRRP driver, which elects the master of each instance and adds or removes its VIPs. This
+ * class connects the driver to the director, the component that makes the daemon's decisions.
  *
- * <p>The director's effects arrive through {@link #apply} (the configuration), {@link #setHolds}
+ * <p>The director's requests arrive through {@link #apply} (the configuration), {@link #setHolds}
  * (the reasons not to become MASTER) and {@link #move} (planned handovers). In the other direction,
- * the state of all instances goes to the director, and events go to the journal. {@link
- * VrrpTrackers} gives the driver the state of tracked scripts and other objects, which change
- * priorities.
+ * the state of all instances goes to the director, and events go to the journal, which is the
+ * daemon's event bus. {@link VrrpTrackers} gives the driver the state of tracked scripts and other
+ * objects, which change priorities.
  *
  * <p>The driver starts with the first configuration that has an instance or static addresses,
  * routes or rules, so a daemon without these needs no raw socket. After a killed daemon, the driver
@@ -86,7 +86,8 @@ public final class VrrpService implements VrrpStateSource, BfdService.NeighborLo
   private VrrpTakeoverHolds holds = VrrpTakeoverHolds.NONE;
 
   /**
-   * The keys that authenticate the UDP copies of adverts. Null until the key file has been read.
+   * The keys that authenticate the copies of adverts that directors also send each other over UDP.
+   * Null until the key file has been read.
    */
   private @Nullable List<byte[]> copyKeys;
 
@@ -200,7 +201,9 @@ public final class VrrpService implements VrrpStateSource, BfdService.NeighborLo
   }
 
   /**
-   * Makes instances enter standby, leave standby or step down. Each instance moves together with
+   * Makes instances hand their VIPs to a backup, or take them back. {@code LEAVE} hands the VIPs
+   * over and puts the instance on standby, where it does not preempt. {@code STEP_DOWN} hands them
+   * over without a standby, and {@code COME_BACK} ends a standby. Each instance moves together with
    * its sync group.
    */
   public void move(DirectorEffect.MoveInstances effect) {

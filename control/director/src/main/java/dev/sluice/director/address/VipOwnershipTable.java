@@ -50,7 +50,8 @@ public final class VipOwnershipTable {
 
   /**
    * The service addresses whose packets may arrive before the director learns that the address is
-   * here: those without a VRRP instance, and those with a virtual MAC.
+   * here: those that no VRRP instance manages, which another program may add at any moment, and
+   * those with a virtual MAC.
    */
   private Set<InetAddress> expectedAddresses = Set.of();
 
@@ -199,8 +200,8 @@ public final class VipOwnershipTable {
 
   /**
    * Returns the state of a firewall-mark service. Such a service belongs to another director only
-   * if all of its addresses do. The data plane keeps forwarding it in every VRRP state, because a
-   * route lookup is not possible for such a service.
+   * if all of its addresses do. The data plane keeps forwarding it in every VRRP state, because the
+   * route lookup of {@link #forPlane} is not possible for such a service.
    */
   private Serving servingByMark(VirtualServer.Key service) {
     List<Serving> states = addressesOf(service).stream().map(this::serving).toList();
@@ -217,6 +218,11 @@ public final class VipOwnershipTable {
     return FirewallMarkRules.addressesOf(firewallMarkRules, service);
   }
 
+  /**
+   * Returns the state of one address. The first matching case wins: its VRRP instance is MASTER
+   * here, an interface has it, its instance is not MASTER, the kernel treats it as local, its route
+   * is withdrawn, or the host does not have it.
+   */
   private Serving serving(InetAddress address) {
     boolean ownedByInstance = !owners.of(address).isEmpty();
     HostAddresses snapshot = hostAddresses;
@@ -281,8 +287,9 @@ public final class VipOwnershipTable {
   }
 
   /**
-   * Returns whether {@code ha_suspend} currently suspends a service's checks. The checks of an
-   * announced address always run, because only they can bring a withdrawn route back.
+   * Returns whether {@code ha_suspend} currently suspends a service's checks, which it does while
+   * the service's VIP is not here. The checks of an address that is announced to routers always
+   * run, because only they can bring a withdrawn route back.
    */
   public boolean suspendsChecks(VirtualServer service) {
     VirtualServer.Key key = service.key();

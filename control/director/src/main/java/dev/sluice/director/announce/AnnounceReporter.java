@@ -27,12 +27,13 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A snapshot of the addresses that this director announces to routers, with methods that turn it
- * into API responses: the status, the problems, the output of {@code sluice why}, and the result of
- * a drain. {@link AnnouncementController#reporter} creates it.
+ * A snapshot of the VIPs that this director announces to routers as routes, through BIRD or FRR.
+ * Its methods turn the snapshot into API responses: the status, the problems, the output of {@code
+ * sluice why}, and the result of a drain. {@link AnnouncementController#reporter} creates it.
  *
- * <p>Each route has a <em>class</em> that says how strongly routers should prefer it: up, backup,
- * drain or last.
+ * <p>Each route has a <em>class</em> that says how strongly routers should prefer it. From best to
+ * worst, the classes are up, backup, drain and last. An address whose class ({@code announced()})
+ * is null has no route.
  *
  * @param settings the {@code announce} block of the configuration
  * @param router the last state reported by the routing daemon (BIRD or FRR)
@@ -92,8 +93,9 @@ public record AnnounceReporter(
   }
 
   /**
-   * Returns a warning if an address is exported only as part of an aggregate route, because a
-   * change of its class may then not move the clients. Returns null if no address is affected.
+   * Returns a warning if the routing daemon exports an address only as part of an aggregate route.
+   * The aggregate carries no class, so a change of the address's class may not move the clients.
+   * Returns null if no address is affected.
    */
   public @Nullable String aggregationWarning() {
     return addresses.stream()

@@ -34,9 +34,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which VIPs of the {@code announce} block are advertised to routers through BIRD or FRR,
- * and with which route class. A ready address gets its configured class, up or backup. A
- * <em>hold</em>, which is a reason for not being ready such as a lost quorum, delays the route,
- * lowers its class or withdraws it.
+ * and with which <em>route class</em>. The class says how strongly routers prefer the route: up,
+ * backup, drain or last, from best to worst. A ready address gets its configured class, up or
+ * backup, once it has been ready for the {@code hold_up} delay. A <em>hold</em>, which is a reason
+ * for not being ready such as a lost quorum, delays the route, lowers its class or withdraws it.
  *
  * <p>{@link #reconcile} collects the conditions of each address from {@link ReadinessEvaluator},
  * lets the address's {@link AnnouncedAddress} choose the class, and emits {@link
@@ -44,14 +45,15 @@ import org.jspecify.annotations.Nullable;
  * journal.
  *
  * <p>When this director starts to attract clients that peers have served so far, routers rehash
- * their flows. This period is called <em>joining</em>, and the peers treat it like a handover. The
+ * their flows, and established connections arrive here. This period is called <em>joining</em>. The
+ * peers treat it like a planned move of VIPs (a handover), and so protect those connections. The
  * director calls this class on the core thread.
  */
 public final class AnnouncementController {
   /**
    * How long before an address gets its configured class the peers start to prepare. In that time
-   * they send the connections that {@code maglev} had exempted from sync, and older data planes
-   * stop resetting unknown connections.
+   * they send the connections that they normally withhold because {@code maglev} finds their server
+   * anyway, and older data planes stop resetting unknown connections.
    */
   private static final long JOIN_LEAD_TIME_NANOS = 2 * ClockReading.SECOND;
 
@@ -68,9 +70,10 @@ public final class AnnouncementController {
           "repair its network connection");
 
   /**
-   * Replaces the wait for the peers if a withdrawn address could return but no peer is reachable.
-   * With the lowered class, this director gets the clients if the peers are dead, and leaves them
-   * with the peers if only connection sync is broken.
+   * Replaces the wait for the peers' connections and overrides if a withdrawn address could return
+   * but no peer is reachable. The address is then announced with a lowered class. If the peers are
+   * dead, that route is the only one and attracts the clients. If only connection sync is broken,
+   * the peers' better routes keep the clients.
    */
   private static final AnnounceCondition LAST_RESORT =
       new AnnounceCondition(
@@ -101,15 +104,22 @@ public final class AnnouncementController {
   private Map<InetAddress, AnnounceCondition> guardConditions = Map.of();
 
   /**
-   * The pending addresses that no peer announced when all peers were last in sync, and that no peer
-   * is known to have announced since. Nobody serves their clients, so they do not wait for the
+   * The {@link #pendingAddresses pending addresses} that no peer is known to announce. An address
+   * enters the set only while the peers are in sync, and leaves it when a peer announces the
+   * address. Nobody serves the clients of these addresses, so their routes do not wait for the
    * peers' connections or overrides.
    */
   private Set<InetAddress> unservedAddresses = Set.of();
 
   private boolean allPeersDisconnected;
   private boolean isolated;
+
+  /**
+   * When the classes must be chosen again. The value 0 makes the next {@link #reconcile} choose
+   * them.
+   */
   private long nextEvaluationNanos = ClockReading.NEVER;
+
   private long joiningUntilNanos = ClockReading.NEVER;
 
   /** Creates a controller that announces nothing yet. */
@@ -203,7 +213,8 @@ public final class AnnouncementController {
    * time, if peers may have clients of that address.
    */
   private void scheduleJoin(InetAddress address, long atNanos) {
-    // While all directors announce only a lowered class, the peers have clients, too.
+    // A peer reports only its routes of the class up or backup. If this director already has a
+    // lowered route, connected peers may have lowered routes too, and therefore clients.
     if (isAnnouncedByPeer(address)
         || (hasRoute(address) && peers.isSyncRunning() && !peers.areAllDisconnected())) {
       joiningUntilNanos =
@@ -293,6 +304,8 @@ public final class AnnouncementController {
               // The drain is passed to decide() separately, so that an undrain does not wait for
               // hold_up.
               case DRAIN -> false;
+              // A host fault, such as disabled IP forwarding, is ignored if no peer can forward the
+              // address either.
               case MACHINE -> !faultOnAllDirectors;
               // If nobody serves the address, a peer that disconnects or connects must not prolong
               // the outage.

@@ -28,8 +28,8 @@ import java.util.stream.Collectors;
  *
  * <p>A host counts as powered off only if neither its server nor its sync port responds, so that a
  * stopped daemon or a blocked sync port takes no server out. A check through the VIP would be more
- * direct, but would fail the first trial of a rollout, when the other director has no configuration
- * file yet.
+ * direct, but would fail when {@code apply --all} tests the very first configuration on one
+ * director, because the other director has no configuration file yet and so lacks the VIP.
  *
  * <p>{@link UnusableServerFinder} owns the instance and uses it on the core thread.
  */
@@ -58,6 +58,7 @@ final class BootingPeerDetector {
     List<InetAddress> addresses = next.stream().map(Peer::address).toList();
     lastTimeoutNanos.keySet().retainAll(addresses);
     lastPassNanos.keySet().retainAll(addresses);
+    // A peer that refuses the sync link, for example because of another key, has a running daemon.
     Set<InetAddress> unreachable =
         next.stream()
             .filter(peer -> peer.absence() != null && !peer.absence().refused())

@@ -69,8 +69,8 @@ public final class ColocatedRealServers {
           findLocalServices(sources.plan(), runningConfiguration.get().cluster()));
     }
     // After a boot the local server may already be getting clients, so do not wait for the data
-    // plane to load. The exception is a plane adopted from a killed daemon: it may be IPVS, and may
-    // still be forwarding.
+    // plane to load. The exception is a data plane that a killed daemon has left behind: it may be
+    // IPVS, and may still be forwarding. behindFirewall() is true if IPVS forwards.
     if (!loader.isFirstLoadPending() || !loader.isAdopting()) {
       Set<InetAddress> vips = loader.behindFirewall() ? Set.of() : addresses.localServerVips();
       if (out.addIfChanged(new DirectorEffect.KeepOnLoopback(vips))) {
@@ -97,7 +97,7 @@ public final class ColocatedRealServers {
 
   /**
    * Returns the services that have a local server and whose VIP moves by VRRP. After a runtime
-   * override, only the changed pools are scanned again.
+   * override, only the virtual servers that have changed are examined again.
    */
   private Set<VirtualServer.Key> findLocalServices(ServicePlan next, @Nullable Cluster cluster) {
     Cluster.Director self =
@@ -105,6 +105,7 @@ public final class ColocatedRealServers {
     InetAddress address = self == null ? null : self.address();
     List<VirtualServer> changed =
         Objects.equals(address, localAddress) ? next.changedSince(lastPlan) : null;
+    // Null means that the changes cannot be listed, so all virtual servers are examined.
     if (changed == null) {
       localPools.clear();
     }

@@ -30,7 +30,8 @@ import org.jspecify.annotations.Nullable;
  * interval.
  *
  * <p>This class turns a {@link ServicePlan} into the list of checks that the daemon runs ({@link
- * DirectorEffect.RunChecks}). With {@code ha_suspend}, the checks of a service are suspended while
+ * DirectorEffect.RunChecks}). The results go to each service's <em>pool</em>, which tracks the
+ * health of its real servers. With {@code ha_suspend}, the checks of a service are suspended while
  * its VIP is not on this host, and its servers keep their last state. Immediate checks are
  * requested with {@link DirectorEffect.Recheck}.
  *
@@ -90,8 +91,8 @@ final class HealthCheckPlanner {
   }
 
   /**
-   * Treats the first plan's checks with {@code alpha} as resumed checks, so that they start without
-   * their warmup delay.
+   * Makes the first plan's checks with {@code alpha}, whose servers start as down, start without
+   * their warmup delay. They are treated like checks that have resumed after a suspension.
    */
   void skipAlphaWarmup() {
     skipsAlphaWarmup = true;
@@ -177,7 +178,10 @@ final class HealthCheckPlanner {
                     .toList()));
   }
 
-  /** Marks as resumed the checks of the service's servers that are down or wait for a check. */
+  /**
+   * Marks as resumed the checks of the service's servers that are down, or that are on probation,
+   * which means that they get no new clients until a check has passed.
+   */
   private void resume(VirtualServer.Key service) {
     ServicePool pool = catalog.poolOf(service);
     Targets targets = targetsByPool.get(service);
@@ -247,6 +251,7 @@ final class HealthCheckPlanner {
     });
     if (!toStart.isEmpty()) {
       startedEarly.addAll(toStart);
+      // The ID 0 runs only the listed checks, and asks for no notification when they have finished.
       out.add(new DirectorEffect.Recheck(0, toStart));
     }
   }

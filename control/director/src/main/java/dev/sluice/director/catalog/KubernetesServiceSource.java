@@ -52,6 +52,8 @@ public final class KubernetesServiceSource {
 
   private long digest;
   private int serverCount;
+
+  /** The number of entries that the Services need in the data plane's scheduling tables. */
   private int slotCount;
 
   public KubernetesServiceSource() {}
@@ -188,6 +190,7 @@ public final class KubernetesServiceSource {
    */
   public Map<InetAddress, String> preemptionBlockers(Predicate<InetAddress> isMaster) {
 
+    // The origin MEMORY means that this daemon received the Services before it lost the API server.
     if (settings == null
         || isConnected()
         || state.origin() == DirectorInput.Kubernetes.Origin.MEMORY) {
@@ -270,6 +273,10 @@ public final class KubernetesServiceSource {
     return digest;
   }
 
+  /**
+   * Hashes one address. The multiplier (2^64 divided by the golden ratio) and the shift mix the
+   * bits, so that the hashes can be summed.
+   */
   private static long digest(InetAddress address) {
     long hash = 0;
     for (byte b : address.getAddress()) {

@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A director <em>rejoins</em> when it starts, leaves FAULT, reaches its peers again or wakes
  * from a stall. It may have been cut off until then, so its earlier results cannot be trusted. For
  * each server it uses the master's result until a local check that began after the rejoin has
- * finished. The rules are in docs/development/behavior.md#checks-after-a-return.
+ * finished. The results go to each service's <em>pool</em>, which tracks the health of its servers.
+ * The rules are in docs/development/behavior.md#checks-after-a-return.
  *
  * <p>{@link ServiceReconciler} owns the instance and uses it on the core thread.
  */
@@ -83,8 +84,9 @@ final class MasterCheckResultAdopter {
 
   /**
    * Adopts the master's results for the pools whose checks {@code ha_suspend} has suspended. No
-   * check runs there before the takeover, so a server that is down on the master has to wait for a
-   * local check. An "up" is adopted only for a server that is already waiting.
+   * check runs there before the takeover, so a server that is down on the master is put on
+   * probation: it gets no new clients until a local check has passed. An "up" is adopted only for a
+   * server that is already on probation.
    */
   void adoptForSuspended(List<DirectorHealthReport.Service> masterReport, long now) {
     Set<VirtualServer.Key> handled = new HashSet<>();
@@ -126,12 +128,15 @@ final class MasterCheckResultAdopter {
   }
 
   /**
-   * Returns the usable results in the master's report, as true for up and false for down. An "up"
-   * counts only if the server also gets new clients, because a dead server is reported as up while
-   * a drain or {@code fail_open} keeps its connections. Older versions do not report which servers
-   * get new clients, so their "up" always counts.
+   * Returns the usable results in the master's report, as true for up and false for down. A server
+   * that the master only presumes to be up, because its first check has not finished, is left out.
+   * An "up" counts only if the server also gets new clients, because a dead server is reported as
+   * up while a drain or {@code fail_open} keeps its connections. Older versions do not report which
+   * servers get new clients, so their "up" always counts.
    */
   private static Map<RealKey, Boolean> reportedHealth(DirectorHealthReport.Service service) {
+    // A service with a quorum normally has a server that gets new clients. If the report shows
+    // none, the master's version is taken not to report that.
     boolean olderVersion =
         service.quorum()
             && service.servers().stream().noneMatch(DirectorHealthReport.Server::scheduled);

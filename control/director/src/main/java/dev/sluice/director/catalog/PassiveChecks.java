@@ -75,6 +75,7 @@ public final class PassiveChecks {
       for (PassiveCheck.Finding finding : step.findings()) {
         RealKey server =
             switch (finding) {
+              // Silent ejects a server. Trial readmits it, to find out whether it answers again.
               case PassiveCheck.Finding.Silent silent -> silent.real();
               case PassiveCheck.Finding.Trial trial -> trial.real();
             };

@@ -22,8 +22,8 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Decides which real servers of one pool are paused, that is, get no new clients although their
- * health check has not marked them down yet.
+ * Decides which real servers of one pool (the servers of one virtual server) are paused, that is,
+ * get no new clients although their health check has not marked them down yet.
  *
  * <ol>
  *   <li>A server whose client handshakes fail becomes a <em>suspect</em> and is probed: its checks
@@ -44,8 +44,8 @@ final class PoolPauseTracker {
   private static final int MAX_REFERENCE_SERVERS = 3;
 
   /**
-   * How long a server that was late and then passed is not used as a reference. Such a server
-   * passes only now and then, so it is no measure for the others.
+   * How long a server is not used as a reference after it has responded late to a probe and then
+   * passed. Such a server passes only now and then, so it is no measure for the others.
    */
   private static final int FLAPPING_SECONDS = 10;
 
@@ -75,6 +75,11 @@ final class PoolPauseTracker {
   private long lastPassNanos = Long.MIN_VALUE;
 
   private boolean passedThisSecond;
+
+  /**
+   * Whether the next {@link #reconcile} must probe reference servers, unless one has already passed
+   * since each suspect began to fail.
+   */
   private boolean needsComparison;
 
   /** Whether anything has changed since the last {@link #reconcile}. */
@@ -121,7 +126,8 @@ final class PoolPauseTracker {
 
   /**
    * Marks a server as a suspect, and returns whether that starts a new probe. Does nothing if the
-   * server cannot be probed, if no other server could take its clients, or if the pool fails open.
+   * server cannot be probed, if no other server could take its clients, or if the pool fails open,
+   * that is, {@code fail_open} sends clients to servers that are down.
    */
   boolean markSuspect(RealKey key) {
     boolean isNewProbe = !probed.containsKey(key);
@@ -269,6 +275,11 @@ final class PoolPauseTracker {
         .toList();
   }
 
+  /**
+   * Returns whether a suspect's failure is its own. A prompt failure shows that by itself. A slow
+   * response could also come from the network or a general overload, so another server must have
+   * passed since. If no other server can be probed, a late failure is enough.
+   */
   private boolean shouldPause(ServerProbeProgress server) {
     return server.hasFailure(Kind.FAILED)
         || hasOtherServerPassed(server)

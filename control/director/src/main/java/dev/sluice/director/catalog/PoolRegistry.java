@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
  * configuration changes to it.
  *
  * <p>A pool is an immutable state machine for the health of one service's real servers. {@link
- * #applyInput} gives it an input, stores the next state, logs the resulting events, and notifies
- * the owner whether the data plane's table may be affected. {@link ServiceCatalog} owns the
+ * #applyInput} gives it an input, stores the next state, logs the resulting events, and reports
+ * through callbacks whether the data plane's table may be affected. {@link ServiceCatalog} owns the
  * registry and uses it on the core thread.
  */
 final class PoolRegistry {
@@ -45,12 +45,16 @@ final class PoolRegistry {
   /** The pools that have a server in slow start. */
   private final Set<VirtualServer.Key> slowStartPools = new LinkedHashSet<>();
 
-  /** The servers that have begun to wait for a check which has not been started yet. */
+  /**
+   * The servers whose checks must be started immediately: those that were added again, and those
+   * that were put on probation and so get no new clients until a check has passed.
+   */
   private final Map<VirtualServer.Key, Set<RealKey>> serversToCheck = new HashMap<>();
 
   /**
-   * The removed servers whose checks still run. If such a server is added again, its check has no
-   * change to report, so the check has to be started explicitly.
+   * The removed servers whose checks still run, because the list of checks is updated later than
+   * the pools. If such a server is added again, its check has no change to report, so the check has
+   * to be started explicitly.
    */
   private final Map<VirtualServer.Key, Set<RealKey>> removedServers = new HashMap<>();
 
@@ -188,7 +192,7 @@ final class PoolRegistry {
     }
   }
 
-  /** Returns the servers that have begun to wait for a check since the last call. */
+  /** Returns the servers whose checks must be started immediately, and forgets them. */
   Map<VirtualServer.Key, Set<RealKey>> takeServersToCheck() {
     var taken = Map.copyOf(serversToCheck);
     serversToCheck.clear();
@@ -244,8 +248,8 @@ final class PoolRegistry {
   }
 
   /**
-   * Queues a check for each server that has begun to wait for one, and returns whether the set of
-   * waiting servers has changed.
+   * Queues a check for each server that has just been put on probation, and returns whether the set
+   * of servers on probation has changed.
    */
   private boolean trackWaitingServers(ServicePool before, ServicePool after) {
     Set<RealKey> waitingBefore = before.serversOnProbation();

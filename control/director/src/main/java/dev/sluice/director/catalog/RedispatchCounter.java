@@ -46,8 +46,8 @@ public final class RedispatchCounter {
   }
 
   /**
-   * Adds redispatched connections to a server's total, and logs them at once if the server has no
-   * open interval.
+   * Adds redispatched connections to a server's total, and logs them at once unless a logging
+   * interval is running for the server.
    */
   public void on(DirectorInput.Redispatched moved, ClockReading now) {
     var server = new Server(moved.service(), moved.server());

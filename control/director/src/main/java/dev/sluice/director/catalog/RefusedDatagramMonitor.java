@@ -22,12 +22,12 @@ import java.util.Set;
 
 /**
  * Briefly pauses a UDP server whose clients get ICMP errors, so that its health check can receive
- * such an error too.
+ * such an error too. A paused server gets no clients, but is not marked down.
  *
  * <p>Linux sends each address only one ICMP error a second. If clients and checks share a source
  * address, as with full NAT, the clients use up these errors, and a UDP check that passes on
  * silence never notices the closed port. So the server gets no clients until the check has tried it
- * alone. Only the check marks the server down, so forged errors cannot
+ * alone. Only the check marks the server down, so forged errors cannot do that
  * (docs/development/full-nat.md#refused-datagrams).
  *
  * <pre>
@@ -193,6 +193,8 @@ public final class RefusedDatagramMonitor {
       case WAITING -> {
         state.stage = Stage.CHECKING;
         state.untilNanos = now.nanos() + ICMP_ERROR_TIMEOUT_NANOS;
+        // The ID 0 runs only the listed checks, and asks for no notification when they have
+        // finished.
         out.add(new DirectorEffect.Recheck(0, checksPassingOnSilence(server)));
       }
       case CHECKING -> resume(server, state, "its health check has not marked it down", now);

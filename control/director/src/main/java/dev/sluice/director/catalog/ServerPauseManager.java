@@ -19,8 +19,9 @@ import java.util.function.Predicate;
  * <p>Failed handshakes alone pause nothing. When the data plane reports them, the server is
  * <em>probed</em>: its health checks make an extra attempt immediately. Only a failed probe pauses
  * the server. This class limits the rate of probes, and passes inputs to one {@link
- * PoolPauseTracker} per affected pool, which makes the decisions. It holds no state while
- * handshakes succeed. The rules are in docs/development/behavior.md#pausing-a-server.
+ * PoolPauseTracker} per affected pool (the servers of one virtual server), which makes the
+ * decisions. It holds no state while handshakes succeed. The rules are in
+ * docs/development/behavior.md#pausing-a-server.
  *
  * <p>{@code Director} calls it on the core thread.
  */

@@ -25,6 +25,8 @@ public record ServerPauseReason(String evidence, boolean unreachable) {
     if (protocol == Protocol.UDP) {
       return real.exclusion() == Exclusion.NONE ? real.withExclusion(Exclusion.DRAINED) : real;
     }
+    // PAUSED moves unanswered handshakes, and DRAINED_WITH_FLOWS keeps them. A method that
+    // "translates" is NAT or full NAT.
     return real.withExclusion(
         unreachable || real.method().translates()
             ? Exclusion.PAUSED

@@ -25,7 +25,7 @@ final class ServerProbeProgress {
 
   /**
    * Whether client handshakes have failed at this server. If not, the server is probed only as a
-   * reference for a suspect.
+   * reference, to show whether a suspected server fails alone.
    */
   boolean suspected;
 
@@ -41,8 +41,16 @@ final class ServerProbeProgress {
   private final Set<Integer> pendingIndexes = new TreeSet<>();
 
   private final Map<Integer, ProbeReport> failures = new TreeMap<>();
+
+  /**
+   * The start time of the first attempt that did not pass, or {@code Long.MAX_VALUE} if there was
+   * none.
+   */
   private long failingSinceNanos = Long.MAX_VALUE;
+
+  /** Whether any attempt was overdue, or failed only after a long wait. */
   private boolean wasLate;
+
   private boolean unreachable;
   private long firstAttemptNanos = Long.MAX_VALUE;
 

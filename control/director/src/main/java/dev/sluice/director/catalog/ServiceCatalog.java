@@ -26,11 +26,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Holds the state of all running services, and builds the table by which the data plane forwards.
  *
- * <p>Each virtual server of the {@link ServicePlan} has a <em>pool</em>, which tracks the health of
- * its real servers. The services of a {@code virtual_server_group} share one pool. Services created
- * with ipvsadm, called <em>manual</em> services, have none. {@link #buildTable} combines all of
- * these with whatever else keeps clients from a server: pauses, {@code passive_check}, forwarding
- * loops and client blocks.
+ * <p>The {@link ServicePlan}, or <em>plan</em>, lists the virtual servers that should run. Each of
+ * them has a <em>pool</em>, which tracks the health of its real servers. The services of a {@code
+ * virtual_server_group} share one pool. Services created with ipvsadm, called <em>manual</em>
+ * services, have none. {@link #buildTable} combines all of these with whatever else keeps clients
+ * from a server: pauses of servers that are suspected of having failed, {@code passive_check},
+ * forwarding loops and client blocks.
  *
  * <p>{@link ServiceReconciler} drives the catalog, and watches its version counters to decide when
  * to rebuild the table. Other parts of the director query it. It is used only on the core thread.
@@ -84,6 +85,8 @@ public final class ServiceCatalog {
   private List<VirtualServer.Key> applyToPools(long now) {
     ServicePlan before = plan;
     plan = sources.plan();
+    // Take the fast path if only a few virtual servers have changed, and their pool settings have
+    // not. Null means that more has changed.
     List<VirtualServer> changed = plan.changedSince(before);
     if (changed != null
         && changed.stream()
@@ -201,8 +204,9 @@ public final class ServiceCatalog {
   }
 
   /**
-   * Returns whether IPVS would send clients of this service to a server with weight 0. IPVS has
-   * only one switch against that, and it applies to the persistent clients of all services.
+   * Returns whether IPVS would send clients of this service to a server with weight 0. That happens
+   * with persistence and with the hash schedulers, unless these have a fallback. IPVS has only one
+   * switch against that, and it applies to the persistent clients of all services.
    */
   private static boolean ignoresWeightZero(ServiceTable.Service s) {
     String scheduler = s.scheduling().name();
@@ -217,6 +221,7 @@ public final class ServiceCatalog {
    */
   private ServiceTable.Service desiredService(ServicePool pool) {
     ServiceTable.Service s = pool.desiredService();
+    // behindFirewall() is true if IPVS forwards.
     if (!loader.behindFirewall() || !ignoresWeightZero(s)) {
       return s;
     }
@@ -276,8 +281,8 @@ public final class ServiceCatalog {
   }
 
   /**
-   * Returns the manual services that no configured service shadows, with weight 0 for unusable
-   * servers.
+   * Returns the manual services, except those whose key a configured service also has. Their
+   * unusable servers have weight 0.
    */
   public List<ServiceTable.Service> manualServices() {
     return sources.manualServices().stream()

@@ -28,9 +28,11 @@ import org.jspecify.annotations.Nullable;
  * Propagates changes in the services' configuration and health to the data plane and the health
  * checks.
  *
- * <p>{@code Director} first passes inputs to the {@code on…} methods, which update the pools in the
- * {@link ServiceCatalog} or set a flag. In each reconcile round it then calls these steps, on the
- * core thread:
+ * <p>The <em>plan</em> lists the virtual servers that should run, a <em>pool</em> tracks the health
+ * of one virtual server's real servers, and the <em>table</em> is what the data plane forwards by.
+ * {@code Director} first passes inputs to the {@code on…} methods, which update the pools in the
+ * {@link ServiceCatalog} or set a flag. In each round of its reconciliation, it then calls these
+ * steps, on the core thread:
  *
  * <ol>
  *   <li>{@link #applyPlan} applies a new service plan to the pools.
@@ -42,9 +44,9 @@ import org.jspecify.annotations.Nullable;
  * </ol>
  *
  * <p>Only the pools that have changed are evaluated, so that one change among ten thousand services
- * costs no more than building a table. After a table that took long, tables for health changes wait
- * for a backoff. An <em>iteration</em> is a series of rounds that ends when a round produces no
- * effect.
+ * costs no more than building a table. After a table that took long to apply, the next table for a
+ * health change waits for a backoff. An <em>iteration</em> is a series of rounds that ends when a
+ * round has nothing more for the daemon to do.
  */
 public final class ServiceReconciler {
   /** No backoff follows a table that took less than this time. */
@@ -192,7 +194,7 @@ public final class ServiceReconciler {
   }
 
   /**
-   * Immediately checks the servers that wait for a check. They get no clients meanwhile, and their
+   * Immediately checks the servers that get no new clients until a check has passed, because their
    * next regular check may be a whole {@code delay_loop} away. Does nothing until the checks are
    * updated to the plan, because the checks of a new server do not run before that.
    */
@@ -390,7 +392,10 @@ public final class ServiceReconciler {
     awaitsResult = false;
   }
 
-  /** Returns the time at which the steps have work to do without a new input. */
+  /**
+   * Returns the time at which the steps have work to do without a new input. The value 0 means at
+   * once.
+   */
   public long nextDeadline() {
     if (deferredPools != null) {
       return 0;

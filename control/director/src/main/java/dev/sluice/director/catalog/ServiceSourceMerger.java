@@ -101,8 +101,8 @@ public final class ServiceSourceMerger {
   }
 
   /**
-   * Removes the client blocks that have expired, and returns a message for each. This need not be
-   * stored, because the next daemon expires them again by itself.
+   * Removes the client blocks that have expired, and returns a message for each. The result need
+   * not be stored, because a restarted daemon finds by itself that the blocks have expired.
    */
   public List<String> expireBlocks(ClockReading now) {
     ClientBlocks before = overrides.blocks();

@@ -22,7 +22,7 @@ import java.util.Set;
 
 /**
  * Finds the real servers that must get no clients whatever their health checks say, and marks them
- * in their pools.
+ * in their pools. A pool tracks the health of one virtual server's real servers.
  *
  * <p>A server is unusable if its BFD session is down ({@link BfdChecks}), if it is on a peer
  * director that is still booting ({@link BootingPeerDetector}), or if the data plane cannot reach

@@ -90,12 +90,14 @@ public final class ClientBlockValidator {
     if (blocks.isEmpty()) {
       return null;
     }
+    // behindFirewall() is true if the loaded data plane is IPVS.
     if (ipvs || loader.behindFirewall()) {
       throw new IllegalArgumentException(
           IPVS_CANNOT_BLOCK
               + ": drop them in the firewall's input chain, which IPVS obeys; or 'lvs_plane xdp'");
     }
     // A daemon without any configuration may get its services next, so it only gets a warning.
+    // force() is null unless the command has --force.
     if (hasNoService()
         && !running.get().vrrpInstances().isEmpty()
         && blocks.stream().anyMatch(block -> block.force() == null)) {
@@ -127,6 +129,8 @@ public final class ClientBlockValidator {
   }
 
   private static void validate(Net network, NavigableMap<InetAddress, String> protectedHosts) {
+    // If the network contains any protected address, it contains the lowest one at or above its
+    // start.
     Map.Entry<InetAddress, String> first = protectedHosts.ceilingEntry(network.address());
     if (network.bits() == 0 || (first != null && network.contains(first.getKey()))) {
       String victim =

@@ -48,6 +48,7 @@ final class ReplacedServiceTracker {
    *     operator; such services keep their overrides
    */
   void on(DirectorInput.Kubernetes cluster, Predicate<VirtualServer.Key> isDefinedLocally) {
+    // NOWHERE means that the Services are not known yet, neither from the API server nor from disk.
     if (cluster.origin() == DirectorInput.Kubernetes.Origin.NOWHERE) {
       return;
     }
@@ -75,8 +76,9 @@ final class ReplacedServiceTracker {
   }
 
   /**
-   * Returns the overrides without those of the replaced Services. A drain that comes from an
-   * address-wide drain is kept. Shared changes that remain valid are applied again afterward.
+   * Returns the overrides without those of the replaced Services. A drain is kept if it comes from
+   * a command that drained the server's address in all services. The caller applies the remaining
+   * shared changes again afterward.
    */
   RuntimeOverrides removeStale(RuntimeOverrides overrides, List<AddressOrder> addressDrains) {
     List<ServiceOverride> kept = new ArrayList<>();
@@ -105,8 +107,8 @@ final class ReplacedServiceTracker {
   }
 
   /**
-   * Returns the changes that are shared with the peers, with a tombstone for each change to a
-   * replaced Service.
+   * Returns the changes that are shared with the peers, with a tombstone (a change without a value,
+   * which ends an override) for each change to a replaced Service.
    *
    * <p>A peer may have seen the new Service first, and already changed it. Therefore a peer's
    * changes from after the new Service's creation are kept, and each tombstone supersedes only the

@@ -39,8 +39,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Executes the commands that change services at runtime, such as a drain or a new weight, as
- * transactions. It is the only writer of the runtime overrides, and of the <em>generation</em>,
- * which counts the accepted configurations and changes.
+ * transactions. It is the only writer of the runtime overrides, which record these changes and take
+ * precedence over the file, and of the <em>generation</em>, which counts the accepted
+ * configurations and changes.
  *
  * <p>Commands run one at a time:
  *
@@ -53,7 +54,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>In each reconcile round, {@code Director} calls {@link #apply}, then {@link #resolve}, and,
  * after the data plane has its table, {@link #commitOrRollBack}. {@link #apply} also merges the
- * changes that peers have made. Everything runs on the core thread.
+ * <em>shared</em> changes, which peers have made and replicated to this director. Everything runs
+ * on the core thread.
  */
 public final class RuntimeChangeManager {
   private final ServiceSourceMerger sources;
@@ -86,16 +88,16 @@ public final class RuntimeChangeManager {
   private @Nullable ServicePlan appliedBasePlan;
 
   /**
-   * Whether a reload has read the whole file, so that overrides of absent services and servers can
-   * go.
+   * Whether a reload has read the whole file and is not a temporary trial, so that the overrides of
+   * absent services and servers can be removed.
    */
   private boolean fileComplete;
 
   private boolean needsStore;
 
   /**
-   * Whether the next reconcile round is the first of an iteration. Only such a round starts a
-   * command.
+   * Whether the next reconcile round is the first of an iteration, the series of rounds that runs
+   * until the director has nothing more to do. Only such a round starts a command.
    */
   private boolean firstRound = true;
 
@@ -475,7 +477,9 @@ public final class RuntimeChangeManager {
     firstRound = true;
   }
 
-  /** Returns the time at which there is work to do without a new input. */
+  /**
+   * Returns the time at which there is work to do without a new input. The value 0 means at once.
+   */
   public long nextDeadline() {
     return queuedCommands.isEmpty() ? shared.nextDeadline() : 0;
   }

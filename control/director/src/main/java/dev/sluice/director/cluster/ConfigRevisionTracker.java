@@ -28,10 +28,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Detects that this director runs outdated configuration files, for example because it was down
- * during {@code apply --all}. A {@link Revision} identifies the files and the rollouts that
- * produced them. This class compares the local revision with those that the other members of the
- * {@code cluster} block report, stores the revisions that were missed, and raises a problem for
- * them.
+ * during a <em>rollout</em>. A rollout is a run of {@code apply --all}, which installs the same
+ * files on all directors. A {@link Revision} identifies the files and lists the rollouts that they
+ * include. This class compares the local revision with those that the other members of the {@code
+ * cluster} block report, stores the revisions that were missed, and raises a problem for them.
  *
  * <p>A peer that is not a member of the block, or whose version has no revisions, is never
  * considered ahead or behind. The director calls this class on the core thread.
@@ -231,9 +231,13 @@ public final class ConfigRevisionTracker {
   }
 
   /**
-   * Returns whether a peer was already ahead when its link came up, so that the VRRP election
-   * cannot have taken that into account. A master that an operator has just skipped in a rollout
-   * does not qualify, and neither does one whose files were edited after the peer's rollout.
+   * Returns whether a peer already had a newer revision when its sync link came up. The VRRP
+   * election may then have made this director master before anybody knew that its files are
+   * outdated, which is a reason to step down.
+   *
+   * <p>The result is false if the peer got ahead while it was connected, as when an operator skips
+   * this director in a rollout. It is also false if the local files have a change of their own,
+   * such as an edit after the peer's rollout.
    */
   public boolean wasFoundOutdated() {
     return !aheadAtConnect.isEmpty()

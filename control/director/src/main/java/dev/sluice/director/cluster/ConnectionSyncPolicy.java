@@ -76,7 +76,8 @@ public final class ConnectionSyncPolicy {
   }
 
   /**
-   * Emits the sync scope and the hold on resets, if they have changed.
+   * Emits which connections are sent and whether resets of unknown connections are suppressed, if
+   * either has changed.
    *
    * @param handingOver whether this director itself has begun a handover
    * @param checkingServers whether this director is a new master that has yet to find out which
@@ -100,6 +101,8 @@ public final class ConnectionSyncPolicy {
                 handoverActive,
                 maglevSync.exemptServices(),
                 !loader.isWanted())));
+    // If armed, the VRRP thread suppresses resets by itself when it wins against a live master. If
+    // held, they are suppressed right now.
     boolean armed = !peers.syncWait().isZero();
     boolean held =
         checkingServers
@@ -130,9 +133,10 @@ public final class ConnectionSyncPolicy {
             }
           });
     }
-    // A service may return while it still counts as leaving. That must count as a takeover, too,
-    // because only a takeover passes on the connections that another master has sent here in the
-    // meantime.
+    // Count a takeover if any service has moved here. That includes a service that comes back while
+    // its connections are still being sent, and so was never excluded. Another master may have sent
+    // connections of that service here in the meantime. Received connections do not count as
+    // changes, so they are passed on only when a takeover makes the peers request everything again.
     takeovers +=
         nextExcluded.containsAll(excludedServices) && nextRemote.containsAll(remoteServices)
             ? 0

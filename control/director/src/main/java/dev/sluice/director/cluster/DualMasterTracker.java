@@ -80,7 +80,8 @@ public final class DualMasterTracker {
 
   /**
    * Returns whether an instance has been MASTER and is BACKUP now. The director may have missed a
-   * short time as MASTER, which then shows only in the instance's count of terms.
+   * short time as MASTER, which then shows only in {@code masterTerms}, the number of times that
+   * the instance has become MASTER.
    */
   private static boolean hasLost(VrrpStatus.Instance previous, VrrpStatus.Instance current) {
     return current.state() == VrrpState.BACKUP
@@ -90,9 +91,9 @@ public final class DualMasterTracker {
   /**
    * Ends the winner's wait and the loser's sending when they are complete or have timed out.
    *
-   * @param recheckRunning whether servers that are down are being checked again. This can outlast
-   *     the loser's handover, because older releases end the handover after a second, and checks
-   *     may be slow.
+   * @param recheckRunning whether servers that are down are being checked again. The winner waits
+   *     for that separately, because the checks may take longer than the loser's sending, which
+   *     older releases end after a second.
    */
   public void reconcile(boolean recheckRunning, ClockReading now) {
     if (wonAtNanos != ClockReading.NEVER) {
@@ -115,9 +116,11 @@ public final class DualMasterTracker {
   }
 
   /**
-   * Returns whether a peer has finished its handover and all its connections are here. The peer's
-   * summary may date from before the split, so it is trusted only once the link has stayed in sync
-   * for longer than a stalled link takes to time out.
+   * Returns whether a peer has finished sending, and all its connections are here. The peer reports
+   * in its summary, the state that it publishes, whether it is still handing over. That summary may
+   * date from before the split, because a broken link counts as connected until it times out. The
+   * summary is therefore trusted only once the link has stayed in sync for longer than that
+   * timeout.
    */
   private boolean hasFinishedSending(Peer peer) {
     DirectorSummary summary = peer.summary();

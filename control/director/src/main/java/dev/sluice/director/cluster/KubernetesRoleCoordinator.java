@@ -48,7 +48,7 @@ public final class KubernetesRoleCoordinator {
   private boolean isAllocator;
 
   /**
-   * Creates the role of a director that does not allocate yet.
+   * Creates a coordinator for a director that does not allocate yet.
    *
    * @param tieBreaker a number that is unique among the directors, and decides between directors
    *     with the same name
@@ -69,7 +69,7 @@ public final class KubernetesRoleCoordinator {
 
   /**
    * Compares our Services with those that the peers report, and updates {@link
-   * #ineligibleAddresses}. Call this before the holds are sent to VRRP.
+   * #ineligibleAddresses}. Call this before VRRP is informed which instances must not preempt.
    */
   public void compareWithPeers() {
     remedies.clear();
@@ -128,8 +128,8 @@ public final class KubernetesRoleCoordinator {
           peer.label() + " serves Kubernetes Services in this instance",
           "copy its 'kubernetes' block to this director, or remove it there, too");
     }
-    // A master stays eligible even if the digests differ, because the peer may be the one that
-    // lags.
+    // Equal digests mean equal sets of Services. If they differ and this director is the master,
+    // nothing is blocked, because the peer may be the one that lags.
     if (addresses.isMasterOf(carrier) || peerReport.digest() == cluster.digest()) {
       return null;
     }
@@ -208,8 +208,9 @@ public final class KubernetesRoleCoordinator {
   }
 
   /**
-   * Returns whether every peer that could allocate receives our summary. A peer that does not
-   * receive it would go on allocating.
+   * Returns whether every peer that could allocate receives the state that this director publishes.
+   * A peer to which our link is down ({@code APART}) would not learn of this director, and would go
+   * on allocating.
    */
   private boolean isConnectedToAllCandidates() {
     return peers.all().stream()

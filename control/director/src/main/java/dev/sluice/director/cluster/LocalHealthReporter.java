@@ -30,13 +30,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds this director's health report: for every service, whether it is forwarded and has its
- * quorum, and the state of each of its servers. Directors compare their reports before a VIP moves,
- * to make sure that the new owner can serve the clients.
+ * Builds this director's health report: for every service, whether the data plane forwards it and
+ * it has its quorum of healthy servers, and the state of each of its servers. Directors compare
+ * their reports before a VIP moves, to make sure that the new owner can serve the clients.
  *
- * <p>With ten thousand services the report is large, so it is published only while a peer's summary
- * contains a request for it. This class also keeps the data plane's counters, which the report and
- * the handover rules use. The director calls it on the core thread.
+ * <p>Each director continuously publishes a <em>summary</em> of its state to its peers. With ten
+ * thousand services the report is large, so it is included only while a peer's summary contains a
+ * request for it, in the form of a request ID other than 0. This class also keeps the data plane's
+ * counters, which the report and the handover rules use. The director calls it on the core thread.
  */
 public final class LocalHealthReporter {
   private final ServiceCatalog catalog;
@@ -93,8 +94,8 @@ public final class LocalHealthReporter {
   }
 
   /**
-   * Prepares a comparison: checks at once the servers that are only presumed alive, and reads the
-   * counters.
+   * Prepares a comparison of directors. It reads the counters, and checks at once the servers that
+   * are only presumed alive because their first check has no result yet.
    */
   public void refreshInputs() {
     services.checkPresumedServers();
@@ -121,8 +122,8 @@ public final class LocalHealthReporter {
   }
 
   /**
-   * Returns the local addresses and ports that the full NAT servers saw from this director when the
-   * counters were read.
+   * Returns the source addresses and ports that this director used for full NAT when the counters
+   * were read.
    */
   public List<DataPlane.LocalPorts> localPorts() {
     return localPorts;
@@ -151,8 +152,9 @@ public final class LocalHealthReporter {
   }
 
   /**
-   * Returns whether all clients of a service are certain to fail here. A service that counts as not
-   * forwarded may still be served by an older table or data plane.
+   * Returns whether all clients of a service are certain to fail here. That is stricter than "not
+   * forwarded", because an older table or the data plane of a killed daemon may still serve such a
+   * service.
    */
   public boolean failsAllClients(VirtualServer.Key service) {
     return plane.failsAllClients(service);
@@ -199,8 +201,8 @@ public final class LocalHealthReporter {
           .forEach(r -> up.put(groups.serverEndpoint(pool.key(), key, r.key()), checksSuspended));
     }
     for (ServiceTable.Real real : service.reals()) {
-      // A sorry server replaces the suspended servers only until they are checked, so it does not
-      // count as scheduled.
+      // The sorry server, a service's fallback, replaces the suspended servers only until they are
+      // checked. It therefore does not count as scheduled, that is, as getting new clients.
       boolean sorryServer = checksSuspended && !up.containsKey(real.key());
       boolean keepsConnections = real.exclusion() == Exclusion.NONE || real.exclusion().isDrained();
       up.put(real.key(), (keepsConnections || checksSuspended) && plane.isLoaded(key, real.key()));
@@ -208,8 +210,8 @@ public final class LocalHealthReporter {
         scheduled.add(real.key());
       }
     }
-    // Connection entries of a failed server are not live clients, but those of a server that waits
-    // for a check are.
+    // A server is busy if it has live clients. The connection entries of a failed server do not
+    // count, but those of a server that waits for a check do.
     Set<RealKey> busy = new HashSet<>();
     DataPlane.ServiceCounters serviceCounters = counters.get(key);
     if (serviceCounters != null) {

@@ -39,10 +39,10 @@ import org.jspecify.annotations.Nullable;
  * connection that goes to the table's server survives a move without being synchronized.
  *
  * <p>Once a second, this class computes a {@link MaglevDigest} for each {@code maglev} service if
- * the services have changed, and compares the digests with those in the peers' summaries. {@link
- * ConnectionSyncPolicy} passes the resulting {@link #exemptServices exempt services} on to
- * connection sync. Lasting differences become problems. The director calls this class on the core
- * thread.
+ * the services have changed, and compares the digests with those that the peers publish in their
+ * summaries. {@link ConnectionSyncPolicy} passes the resulting {@link #exemptServices exempt
+ * services} on to connection sync, which then <em>withholds</em> their connections. Lasting
+ * differences are reported as problems. The director calls this class on the core thread.
  */
 public final class MaglevSyncPolicy {
   private final ServiceCatalog catalog;
@@ -54,7 +54,13 @@ public final class MaglevSyncPolicy {
   private final MaglevMismatchDetector mismatchDetector;
   private MaglevSyncExemption exemption = MaglevSyncExemption.NONE;
   private @Nullable String site;
+
+  /**
+   * The version of the services from which the digests were computed, or -1 if they must be
+   * computed again.
+   */
   private long servicesVersion = -1;
+
   private @Nullable ServiceTable digestedTable;
   private List<MaglevDigest> digests = List.of();
   private @Nullable List<DirectorSummary.MaglevSummary> publishedTables;
@@ -102,8 +108,8 @@ public final class MaglevSyncPolicy {
 
   /** Compares the tables and updates the exempt services, if a comparison is needed. */
   public void reconcile(ClockReading now) {
-    // Compare at once when redispatch pauses a server. Only this director knows of the pause, so
-    // its table differs from those of its peers.
+    // Compare at once when redispatch pauses a server whose handshakes fail. Only this director
+    // knows of the pause, so its table differs from those of its peers.
     comparisonNeeded |=
         catalog.hasPausedServers()
             && !exemptServices.isEmpty()
@@ -172,8 +178,8 @@ public final class MaglevSyncPolicy {
     if (stopping) {
       return "the daemon is stopping";
     }
-    // The tables of a director without a peer line are unknown, and a director in another site has
-    // different tables.
+    // An unlisted director receives our connections but has no peer line in our configuration, so
+    // its tables are unknown. A director in another site has different tables.
     if (!peers.unlisted().isEmpty()) {
       return Addresses.text(peers.unlisted().getFirst()) + " has no peer line";
     }

@@ -30,9 +30,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Delays the response to a command, such as a server drain, until the peers have confirmed the
- * command's shared changes or a timeout expires. The response then lists the result at each peer.
+ * command's changes or a timeout expires. This applies to runtime overrides that {@code
+ * share_changes} replicates to all directors. The response then lists the result at each peer.
  *
- * <p>There is no explicit acknowledgment. A peer has confirmed a change when the change appears in
+ * <p>There is no explicit acknowledgment. Each director publishes a <em>summary</em> of its state,
+ * which lists the changes that it knows. A peer has confirmed a change when the change appears in
  * the peer's own summary, which the peer publishes only after its data plane has the new table.
  * {@link SharedOverrides} owns this tracker, and calls it on the core thread.
  */
@@ -84,8 +86,9 @@ final class PeerConfirmationTracker {
   }
 
   /**
-   * Responds to each pending command that is confirmed, has timed out, or had a change set aside
-   * because it would break a {@code --keep} limit.
+   * Responds to each pending command that is confirmed, has timed out, or had a change canceled
+   * ("set aside"). A change is canceled if, together with a concurrent change on another director,
+   * it would leave fewer servers in service than {@code --keep} demands.
    */
   void reconcile(SharedChangeSet known, ClockReading now) {
     pendingCommands.removeIf(command -> {
@@ -127,7 +130,10 @@ final class PeerConfirmationTracker {
     return pendingCommands.isEmpty() ? ClockReading.NEVER : pendingCommands.getFirst().deadline;
   }
 
-  /** Returns the peers that changes of these items would go to, each with its reachability. */
+  /**
+   * Returns the peers that changes of these items would go to, each with its reachability. An item
+   * is one setting of a service or server, such as its weight.
+   */
   List<PeerResult> recipients(Set<Item> items, String site) {
     return peerResults(items, site, peer -> result(peer, State.REACHABLE, null));
   }

@@ -8,14 +8,18 @@ import java.util.Collections;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a peer director can serve a set of VIPs. The value is derived from the part of the peer's
- * summary that is always sent, so it needs no request for a full health report.
+ * Whether a peer, another director of the cluster, can serve a set of VIPs. The value is derived
+ * from the state that the peer always publishes (its summary), so it needs no request for the
+ * peer's full list of services and servers.
  */
 public enum PeerServingAbility {
   /** The peer is disconnected, or runs a version that does not report this. */
   UNKNOWN,
   ABLE,
-  /** The peer forwards the addresses, but {@code track_quorum} keeps it from preempting. */
+  /**
+   * The peer forwards the addresses, but one of their services lacks its quorum of healthy servers
+   * there, so {@code track_quorum} keeps the peer from preempting.
+   */
   LACKS_QUORUM,
   CANNOT_FORWARD;
 

@@ -23,7 +23,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Holds the latest known state of the peers, the other directors that {@code connection_sync}
  * connects to. Each {@link Peer} has the state of the inbound and the outbound sync link, and the
- * summary that the peer publishes about itself.
+ * <em>summary</em> in which the peer describes its own state. A link is disconnected ({@code
+ * APART}), catching up ({@code SNAPSHOT}) or in sync ({@code IN_STEP}). The summary is null while
+ * the peer is disconnected or has not sent one.
  *
  * <p>The sync driver delivers the state of all peers as {@link DirectorInput.Peers}, and the other
  * parts of the director query it here. This class also emits the effect that configures the driver.
@@ -46,8 +48,9 @@ public final class PeerTracker {
   private long updatedAtNanos;
 
   /**
-   * The peers that are on standby after a switchover. They are tracked here because their summary
-   * shows them as drained, just as after a real drain.
+   * The peers that are on standby: they have handed their VIPs over in a switchover, and do not
+   * preempt. Their summary shows them as drained, just as after {@code drain director}, so only the
+   * notice that they published during the move distinguishes the two cases.
    */
   private final Set<InetAddress> switchedOver = new HashSet<>();
 
@@ -180,8 +183,9 @@ public final class PeerTracker {
   }
 
   /**
-   * Returns whether the receiving end of a link is in sync, and has all connections up to some
-   * point after the given monotonic time.
+   * Returns whether a link is in sync, and its receiving end has all connections that existed at
+   * some point after the given monotonic time. That point is the time of the last update minus the
+   * link's lag.
    */
   public boolean isSyncedPast(Direction link, long nanos) {
     Duration behind = link.behind();

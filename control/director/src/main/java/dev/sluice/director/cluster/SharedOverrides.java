@@ -45,9 +45,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Replicates runtime overrides, such as server drains and weights, between the directors when
- * {@code share_changes} is on. There is no consensus: each director publishes all changes that it
- * knows in its summary, and keeps the newer version of each item when it merges a peer's changes
- * (docs/adr/025-changes-are-shared-without-consensus.md).
+ * {@code share_changes} is on. A <em>change</em> sets one <em>item</em>, such as the weight of one
+ * server, and a change with a null value ends the override. There is no consensus: each director
+ * publishes all changes that it knows in the summary of its state, and keeps the newer version of
+ * each item when it merges a peer's changes (docs/adr/025-changes-are-shared-without-consensus.md).
  *
  * <p>{@code RuntimeChangeManager} drives this class on the core thread. It calls {@link #merge} for
  * the peers' changes and {@link #withLocalChanges} for local ones, applies the result, and reports
@@ -94,8 +95,9 @@ public final class SharedOverrides {
   private boolean caughtUp;
 
   /**
-   * The undrains and newly set-aside changes whose servers do not get clients again yet. Merging
-   * pauses until the servers do, or until {@link #returnDeadlineNanos}.
+   * The changes that bring servers back (undrains, and drains that were just set aside), for as
+   * long as those servers get no clients. Merging pauses until the servers get clients, or until
+   * {@link #returnDeadlineNanos}.
    */
   private List<SharedChange> awaitedUndrains = List.of();
 
@@ -173,9 +175,11 @@ public final class SharedOverrides {
 
   /**
    * Returns the known changes with the obsolete overrides ended. An override is obsolete when no
-   * director has its server or service anymore. A command for a server's address has one change for
-   * each port, and these end only together; otherwise a port that returns would be exempt from the
-   * command.
+   * director has its server or service anymore.
+   *
+   * <p>A command that names only a server's address produces one change for each of the server's
+   * ports, and these changes end only together. Otherwise a port that is removed from the
+   * configuration and added again would get clients, although the whole server is drained.
    */
   public KnownSharedChanges withoutObsolete(ClockReading now) {
     Set<String> coveredInUse =
@@ -250,8 +254,9 @@ public final class SharedOverrides {
       awaitedUndrains = rule.undrainsToAwait(localChanges, next);
     }
     if (!awaitedUndrains.isEmpty()) {
-      // A returning server must pass a check first, and until then the other servers must stay in
-      // service. So merge only the changes that bring servers back, and the rest later.
+      // A returning server must pass a check before it gets clients. If a peer has undrained server
+      // A and then drained server B, merging both changes at once would leave neither in service
+      // for that time. So merge only the changes that bring servers back, and the rest later.
       next = localChanges.merged(awaitedUndrains);
       returnDeadlineNanos = now.nanos() + SERVER_RETURN_TIMEOUT_NANOS;
     }

@@ -14,7 +14,10 @@ import java.util.Arrays;
 public final class VrrpInstanceSummarizer {
   private VrrpInstanceSummarizer() {}
 
-  /** Returns the entry for an instance, without its full priority. */
+  /**
+   * Returns the entry for an instance. The entry does not include the full priority, which is the
+   * priority while no tracker has failed.
+   */
   public static Router of(VrrpStatus.Instance instance) {
     return new Router(
         instance.virtualRouterId(),

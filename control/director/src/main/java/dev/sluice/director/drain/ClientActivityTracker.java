@@ -23,13 +23,16 @@ import org.jspecify.annotations.Nullable;
 final class ClientActivityTracker {
   private final long quietPeriodNanos;
 
+  /** The packet counter of the last sample, or -1 if the next sample must count as activity. */
   private long lastPackets = -1;
+
   private long silentSinceNanos;
   private int connections;
   private Traffic traffic = Traffic.ACTIVE;
 
   /**
-   * A reading of a server's counters, summed over all services of its pool.
+   * A reading of a server's counters, summed over all services that share its virtual server's list
+   * of servers.
    *
    * @param connections the connections that a drain waits for
    * @param entries all entries in the connection table, including those of closing connections
@@ -62,8 +65,8 @@ final class ClientActivityTracker {
   /**
    * Updates the traffic state from a new sample.
    *
-   * @param sample null if the server is not in the table; its connections then still count, because
-   *     it may return to them
+   * @param sample null if the server is not in the data plane's table; its last known connections
+   *     then still count, because they would continue if the server came back
    * @param serves whether the server's packets pass through this director, so that silence is
    *     meaningful
    * @param drained whether the server gets no new clients

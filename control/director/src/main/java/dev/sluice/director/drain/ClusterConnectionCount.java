@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
  * The number of connections that a real server has across all directors. {@link ServerDrainTracker}
  * uses it to decide whether a drain has finished.
  *
- * <p>Only the directors that serve the server's service are counted, if there are any. Through
- * connection sync each of them also has the others' connections, so the result is the highest count
- * and not the sum.
+ * <p>Each director contributes one {@link Row} with its count. Only the directors to which the
+ * service's clients come are counted, if there are any. Through connection sync each of them also
+ * has the others' connections, so the result is the highest count and not the sum.
  *
  * @param empty whether no connection is left that a drain waits for
  * @param connections the number of active connections

@@ -18,8 +18,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the report on whether this director and its site are drained, which the peers receive, and
- * detects when all directors are drained.
+ * Builds the report on whether this director and its site (data center) are drained, which the
+ * peers receive, and detects when all directors are drained. A drained director or site has moved
+ * its clients to another one.
  *
  * <p>This record has no state of its own. It reads the given parts of the director, on the core
  * thread.
@@ -43,8 +44,8 @@ public record LocalDrainStatus(
 
   /**
    * Returns since when this director has been drained, or null if it is not. Without an explicit
-   * drain, a director also counts as drained if all its VRRP instances are on standby after a
-   * switchover.
+   * drain, a director also counts as drained if all its VRRP instances are on standby, that is,
+   * have handed their VIPs over in a switchover and do not take them back.
    */
   public @Nullable Instant drainedSince() {
     Instant last = null;

@@ -71,6 +71,7 @@ final class PeerServerUsageIndex {
         if (summary != null && summary.serverUsage() != null) {
           reports.put(summary.name() + " (" + address + ")", summary.serverUsage());
         } else {
+          // APART means disconnected. A connected peer without a report runs an older version.
           (peer.inbound().stage() == SyncSnapshot.Stage.APART ? unreachable : older).add(address);
         }
       }
@@ -95,6 +96,7 @@ final class PeerServerUsageIndex {
             if (row.requestsReport()) {
               requestedServers.add(row.id());
             }
+            // The admission OUT means that an operator has drained the server on that peer.
             if (row.servesClients()
                 && row.admission() == DrainedServerUsage.Admission.OUT
                 && !hasService.test(row.id().service())) {

@@ -118,6 +118,7 @@ public record RemainingServersCheck(@Nullable String refusal, @Nullable String w
         servers.stream().map(DrainedServerUsage.ServerId::service).distinct().toList()) {
       for (RealServer real : Objects.requireNonNull(plan.pools().get(service)).realServers()) {
         var key = new RealKey(real.address(), real.port());
+        // replacedWeight() is the weight from before the operator's override, or null without one.
         if (real.weight() == 0
             && Objects.requireNonNullElse(real.replacedWeight(), 0) > 0
             && selected.contains(new DrainedServerUsage.ServerId(service, key))) {
@@ -131,8 +132,8 @@ public record RemainingServersCheck(@Nullable String refusal, @Nullable String w
   }
 
   /**
-   * Returns the first of these servers that has drained itself, through its agent or a weight
-   * header.
+   * Returns the first of these servers that has drained itself. A server does that through its
+   * response to an agent check, or through the weight header in its response to an HTTP check.
    */
   private static Optional<RealKey> firstSelfDrained(
       List<DrainedServerUsage.ServerId> servers,
@@ -162,6 +163,8 @@ public record RemainingServersCheck(@Nullable String refusal, @Nullable String w
 
   private static Optional<String> warning(
       String label, PoolStatus service, List<PoolStatus.Real> remaining, Set<RealKey> leaving) {
+    // The sorry server is the fallback of a service without a quorum. The quorum is compared with
+    // checkedWeight, which ignores the weight that a server reports for itself.
     String sorry = "the sorry server gets its new clients";
     long weight =
         service.reals().stream()

@@ -16,9 +16,9 @@ import java.util.TreeSet;
  * Tracks the other sites (data centers) and their servers' networks, as the peer directors report
  * them.
  *
- * <p>A site may borrow servers from other sites, but should stop using those of a drained site.
- * {@code Director} passes {@link #drainedNetworks} to the pools for that purpose. This class is
- * used on the core thread.
+ * <p>A site with too few healthy servers may use servers of other sites, but should stop using
+ * those of a site that an operator has drained. {@code Director} passes {@link #drainedNetworks} to
+ * the services for that purpose. This class is used on the core thread.
  */
 public final class RemoteSiteTracker {
   private static final List<Net> ALL_NETWORKS =

@@ -30,12 +30,10 @@ final class ServerDrainProgress {
    */
   @Nullable RealServer config;
 
-  /**
-   * Whether this director serves the server's service, that is, the service's clients come here.
-   */
+  /** Whether the clients of the server's service come to this director, and not to a peer. */
   boolean serves;
 
-  /** The names of the peers that serve the server's service. */
+  /** The names of the peers to which the clients of the server's service come. */
   Set<String> servingPeers = Set.of();
 
   /** Whether the VIP left this director while the server still had connections. */
@@ -63,6 +61,10 @@ final class ServerDrainProgress {
     this.id = id;
   }
 
+  /**
+   * Returns the server's drain or maintenance state, or null if the server is in service or not
+   * configured here.
+   */
   @Nullable AdminState admin() {
     return config == null ? null : config.admin();
   }
@@ -87,8 +89,8 @@ final class ServerDrainProgress {
   }
 
   /**
-   * Sets the directors that serve the server's service. After a change, the silence observed so far
-   * proves nothing and is discarded.
+   * Sets the directors to which the service's clients come. After a change, the time without
+   * packets that was observed so far says nothing about the clients, and is discarded.
    */
   void setServingDirectors(boolean here, Set<String> peers, ClockReading now) {
     if (here != serves || !peers.equals(servingPeers)) {
@@ -160,6 +162,8 @@ final class ServerDrainProgress {
       return "passes its checks, but has not answered clients";
     }
     String source = state.weightSource() == null ? "" : ": " + state.weightSource();
+    // A reserve server belongs to another site, and has weight 0 only because the local site has
+    // enough servers.
     return state.weight() > 0 || state.reserve() ? "" : "is up, but has weight 0" + source;
   }
 
@@ -179,8 +183,10 @@ final class ServerDrainProgress {
   }
 
   /**
-   * Stores the cluster-wide count, with two exceptions. An empty count is ignored while it may rest
-   * on stale peer reports. A drained server that was empty stays empty while the count is unknown.
+   * Stores the cluster-wide count, with two exceptions. Just after the VIP has left this director,
+   * an empty count is ignored while connections remain here, because the peers' reports may date
+   * from before the move. And a drained server that was empty stays empty while the count is
+   * unknown.
    */
   void updateCount(ClusterConnectionCount next, ClockReading now) {
     if (next.empty()

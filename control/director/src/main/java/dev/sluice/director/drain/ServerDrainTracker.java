@@ -53,8 +53,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ServerDrainTracker {
   /**
-   * How long a server stays watched after a command has asked for it. A waiting command renews the
-   * lease repeatedly, and may be killed without notice.
+   * How long a server stays watched after a command has asked for it. A waiting command renews this
+   * lease repeatedly. The lease must expire by itself, because the command may be killed without
+   * notice.
    */
   private static final long LEASE_NANOS = 10 * ClockReading.SECOND;
 
@@ -253,6 +254,8 @@ public final class ServerDrainTracker {
     watched.values().stream()
         .filter(server -> server.needsCounting(peers.isSyncRunning()))
         .forEach(server -> services.addAll(catalog.plan().members(server.id.service())));
+    // Poll less often if no command waits and no watched server has local connections left to
+    // count.
     boolean settled =
         leaseDeadlines.isEmpty()
             && watched.values().stream().noneMatch(server -> server.needsCounting(false));
@@ -358,6 +361,8 @@ public final class ServerDrainTracker {
                   catalog.plan().groups().serverEndpoint(pool.key(), service, id.server())));
       if (real != null) {
         int entries = real.active() + real.inactive();
+        // A drain waits for no UDP flows, because they move to other servers. The exception is
+        // drain_udp, which keeps them.
         boolean flowsMoveAway = service.mark() == 0 && service.protocol() == Protocol.UDP;
         int connections =
             pool.config().keepsFlowsInDrain() ? entries : flowsMoveAway ? 0 : real.active();
@@ -370,7 +375,10 @@ public final class ServerDrainTracker {
     return sum;
   }
 
-  /** Returns the time at which {@link #reconcile} has work to do without a new input. */
+  /**
+   * Returns the time at which {@link #reconcile} has work to do without a new input. The value 0
+   * means at once.
+   */
   public long nextDeadline() {
     if (watched.isEmpty()) {
       return ClockReading.NEVER;

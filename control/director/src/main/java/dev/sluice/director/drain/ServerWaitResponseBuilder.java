@@ -12,12 +12,23 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Builds the response for a command that waits until real servers are drained, or until they are
- * up.
+ * Builds the response to an operator's command that blocks until some real servers are drained, or
+ * until they are up. The command asks repeatedly, and each response ({@link ServerWaitAnswer})
+ * describes the progress so far.
  *
- * <p>The response lists what is still being waited for, and the wait is over when that list is
- * empty. Notes are caveats that do not prolong the wait, such as a peer that cannot be reached.
- * {@link ServerDrainTracker} creates a builder for each response, on the core thread.
+ * <p>The builder examines each server on this director ({@link ServerDrainProgress}) and on each
+ * peer. A peer reports one {@link Row} per server, whose {@link Admission} is {@code READY} if the
+ * server gets new clients there, {@code NOT_READY} if it is in service but down or without weight,
+ * and {@code OUT} if it is drained. Each finding goes into one of two lists:
+ *
+ * <ul>
+ *   <li>{@code waitingFor} has the reasons to keep waiting. The wait is over when this list is
+ *       empty.
+ *   <li>{@code notes} has caveats that do not prolong the wait, such as a peer that cannot be
+ *       reached.
+ * </ul>
+ *
+ * <p>{@link ServerDrainTracker} creates a builder for each response, on the core thread.
  */
 final class ServerWaitResponseBuilder {
   /** The maximum number of messages in each list. A server may be in ten thousand services. */
@@ -37,9 +48,15 @@ final class ServerWaitResponseBuilder {
     return names.label(id.service(), id.server()) + " of " + names.label(id.service());
   }
 
-  /** Returns the response for a wait until no director has a connection to the servers. */
+  /**
+   * Returns the response for a wait until no director has a connection to the servers.
+   *
+   * @param sharesChanges whether {@code share_changes} is on, so that a drain reaches the peers by
+   *     itself
+   */
   ServerWaitAnswer untilDrained(List<ServerDrainProgress> servers, boolean sharesChanges) {
     for (ServerDrainProgress server : servers) {
+      // Without an administrative state, the server is not drained here, so waiting cannot help.
       if (server.admin() == null) {
         return new ServerWaitAnswer(
             /* done= */ false,
@@ -95,6 +112,7 @@ final class ServerWaitResponseBuilder {
   }
 
   private void reportUndrainedPeers(ServerDrainProgress server, boolean sharesChanges) {
+    // "serves" says whether the service's clients come to this director.
     if (!server.serves && !peers.isSyncEnabled()) {
       notes.add(
           "this director does not have the address of "
@@ -105,8 +123,10 @@ final class ServerWaitResponseBuilder {
       Row row = peer.row(server.id);
       if (row != null
           && (row.admission() == Admission.READY || row.admission() == Admission.NOT_READY)) {
-        // Without share_changes, a script drains the server on one director after the other. It
-        // must get to the next director, so an undrained peer is then only a note.
+        // The server is not drained on this peer. With share_changes the drain is about to arrive
+        // there, so wait if the peer has the clients. Without it, a script drains the server on one
+        // director after the other. Waiting for the peer would keep the script from ever reaching
+        // that peer, so only add a note.
         (sharesChanges && row.servesClients() ? waitingFor : notes)
             .add(
                 names.label(server.id.service(), server.id.server())
@@ -120,8 +140,11 @@ final class ServerWaitResponseBuilder {
   }
 
   /**
-   * Returns the response for a wait until the servers get clients, both from this director and from
-   * each director that serves their service.
+   * Returns the response for a wait until the servers can get clients, both from this director and
+   * from each director to which their service's clients come.
+   *
+   * @param suspended tests whether {@code ha_suspend} has suspended a server's checks on this
+   *     director
    */
   ServerWaitAnswer untilUp(List<ServerDrainProgress> servers, Predicate<ServerId> suspended) {
     for (ServerDrainProgress server : servers) {
@@ -148,7 +171,7 @@ final class ServerWaitResponseBuilder {
   }
 
   /**
-   * Reports that no known director serves the server's service. For a backup that cannot ask its
+   * Reports that the service's clients come to no known director. For a backup that cannot ask its
    * master, this is only a note and the wait succeeds, because a script may undrain the server on
    * one director after the other.
    */
@@ -166,6 +189,10 @@ final class ServerWaitResponseBuilder {
     }
   }
 
+  /**
+   * Builds the response. {@code futile} says that waiting longer will not help, {@code remaining}
+   * counts the connections that are waited for, and {@code idle} those that are not.
+   */
   private ServerWaitAnswer build(boolean futile, long remaining, long idle) {
     return new ServerWaitAnswer(
         waitingFor.isEmpty(),

@@ -28,13 +28,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the clients that still come to a drained site, so that a command can wait until they have
- * left.
+ * Counts the clients that still come to a drained site (data center), so that a command can wait
+ * until they have left.
  *
- * <p>Name servers and their caches move clients to other sites over minutes, so this wait is not
- * part of the handover that drains the site. While the local site is drained, this class polls the
- * data plane's counters and reports the result to the peers. {@link #buildWaitResponse} combines
- * the reports of all directors of a site.
+ * <p>Name servers and their caches move clients to other sites over minutes, so the command that
+ * drains the site finishes first, and this wait is a separate step. While the local site is
+ * drained, this class polls the data plane's counters and reports the result to the peers. {@link
+ * #buildWaitResponse} combines the reports of all directors of a site.
  *
  * <p>{@code Director} calls it on the core thread.
  */
@@ -118,8 +118,8 @@ public final class SiteDrainMonitor {
           && service.key().protocol() != Protocol.UDP
           && addresses.addressesOf(service.key()).stream()
               .anyMatch(vip -> !addresses.owners().announced().contains(vip))) {
-        // Connections to an announced VIP are not counted: they continue through another site, and
-        // leave stale entries here.
+        // Connections to a VIP that is announced as a route are not counted: they continue through
+        // another site, and leave stale entries here.
         connections += service.reals().stream().mapToInt(DataPlane.RealCounters::active).sum();
       }
     }

@@ -16,7 +16,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Compares the drain state of real servers with directors of other sites.
+ * Compares the drain state of real servers with directors of other sites (data centers), to find a
+ * server that is drained at one site but in service at another.
  *
  * <p>Different sites may have different services, so they compare only whether a server that both
  * have is drained or in maintenance. Each director sends a list with its own drained servers, plus

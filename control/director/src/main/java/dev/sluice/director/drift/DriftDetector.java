@@ -134,6 +134,7 @@ public final class DriftDetector {
     long differing = differingBuckets(_ -> true);
     long listed = before == null ? 0 : before.listedBuckets();
     if (ticked) {
+      // List the services only of those buckets that also differed in the previous comparison.
       listed = differing & previouslyDifferingBuckets;
       previouslyDifferingBuckets = differing;
       compare(now);
@@ -220,6 +221,7 @@ public final class DriftDetector {
       } else {
         tracker.update(drainMismatches(remote), _ -> false, now.nanos());
       }
+      // Log only when the drift begins or ends.
       if (hadDrifted == tracker.persistent().isEmpty()) {
         out.addEvent(
             new JournalEvent.Sync(
@@ -255,6 +257,8 @@ public final class DriftDetector {
   private Map<String, Mismatch> drainMismatches(ServiceDigests remote) {
     Map<String, Mismatch> found = new HashMap<>();
     for (Difference difference : crossSiteDrains.differences(remote.drains())) {
+      // Drains have no digests. The hash of the server's name stands in for both, so the grace
+      // period restarts when another server differs.
       long server = DriftHasher.of(0, String.valueOf(difference.real()));
       found.putIfAbsent(
           difference.service(),

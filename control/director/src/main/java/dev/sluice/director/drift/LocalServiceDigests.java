@@ -126,7 +126,7 @@ final class LocalServiceDigests {
 
   /**
    * Returns the entries that are still valid after a reload, which may have changed the members of
-   * a group.
+   * a {@code virtual_server_group}.
    */
   private Map<VirtualServer.Key, Entry> entriesWithUnchangedMembers(ServicePlan next) {
     ServicePlan before = plan;
@@ -212,6 +212,7 @@ final class LocalServiceDigests {
     List<Setting> settings = new ArrayList<>();
     long includedBuckets = 0;
     for (int i = 0; i < ServiceDigests.BUCKETS && settings.size() < MAX_SETTINGS; i++) {
+      // The mask is empty if bucket i was not requested.
       List<Setting> bucketSettings = settings(requestedBuckets & 1L << i);
       if (settings.size() + bucketSettings.size() <= PeerReport.MAX_ENTRIES) {
         settings.addAll(bucketSettings);

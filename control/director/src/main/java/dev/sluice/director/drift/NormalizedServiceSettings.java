@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The settings of one service that must be equal on all directors of a site, normalized to text.
- * Drift detection compares them with the peers', first by {@link #digest} and on request by {@link
- * #settings}.
+ * Drift detection, which looks for unintended differences between directors, compares them with the
+ * peers', first by {@link #digest} and on request by {@link #settings}.
  *
  * <p>Settings that may legitimately differ are left out: health checks and their results, names,
  * scripts, and the local addresses of full NAT. Any change to what is included needs a new {@link

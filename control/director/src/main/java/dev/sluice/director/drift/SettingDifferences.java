@@ -37,6 +37,8 @@ final class SettingDifferences {
     names.addAll(remote.keySet());
     List<Difference> found = new ArrayList<>();
     for (Name name : names) {
+      // Each service has one entry that only says that it exists. An empty server name means the
+      // service itself.
       var presence = new Name(name.service, "", NormalizedServiceSettings.SERVICE);
       if (!Objects.equals(local.get(name), remote.get(name))
           && (name.equals(presence)

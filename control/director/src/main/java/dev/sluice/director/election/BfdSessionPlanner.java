@@ -41,6 +41,8 @@ public final class BfdSessionPlanner {
   /**
    * Identifies a multicast VRRP instance as it appears on the network, independently of its local
    * name.
+   *
+   * @param id the virtual router ID
    */
   public record RouterKey(String device, int id, boolean ipv6) {}
 

@@ -31,6 +31,7 @@ final class BfdSettingsConverter {
             null,
             transport.multihop()),
         new BfdSettings.Timing(
+            // A zero echo interval turns BFD's echo function off.
             timing.minTx(), timing.minRx(), timing.idleTx(), timing.multiplier(), Duration.ZERO),
         new BfdSettings.Hops(transport.ttl(), minTtl(transport)),
         instance.passive(),

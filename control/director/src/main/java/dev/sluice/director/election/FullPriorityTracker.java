@@ -9,13 +9,15 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Tracks the <em>full priority</em> of each VRRP instance: its priority while no tracker has
- * failed. Peers compare it with the effective priority to see whether the instance is degraded.
+ * Tracks the <em>full priority</em> of each VRRP instance: its priority while no tracker, such as a
+ * tracked script or interface, has failed. Peers compare it with the effective priority to see
+ * whether the instance is <em>degraded</em>, which means that a failed tracker has reduced its
+ * priority.
  *
  * <p>The full priority is the highest of the configured priority and all priorities observed so
  * far. The configured value alone is not enough, because a tracker with a positive weight adds to
- * it while the tracker succeeds. {@link VrrpController} owns this tracker, and calls it on the core
- * thread.
+ * it while the tracker succeeds. For example, priority 100 and a script with weight 20 give a full
+ * priority of 120. {@link VrrpController} owns this tracker, and calls it on the core thread.
  */
 final class FullPriorityTracker {
   private record Entry(VrrpInstance configured, int fullPriority) {}

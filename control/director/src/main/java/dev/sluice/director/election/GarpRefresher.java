@@ -16,22 +16,30 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Makes a VRRP master repeat its gratuitous ARP (GARP) when a peer reconnects, or when a peer stops
- * being a second master.
+ * Makes a VRRP master repeat its gratuitous ARP (GARP) when a peer director reconnects, or when a
+ * peer stops being a second master.
  *
  * <p>If this director was cut off from the network when it became master, nobody received its
- * GARPs. Routers then keep sending clients to the backup. The backup forwards them, so the routers'
- * ARP entries never expire, but with NAT the servers' replies arrive at the master. The same
- * happens when a second master, whose adverts were lost, leaves. A new GARP corrects the ARP
- * entries.
+ * GARPs. The gateways on the segment then keep sending the clients' packets to the backup. A backup
+ * forwards such packets, so the gateways see no failure and keep their stale ARP entries. With NAT,
+ * however, the servers' replies arrive at the master, which can translate them only if it knows the
+ * connection. The same happens when a second master, whose adverts were lost, leaves. A new GARP
+ * corrects the ARP entries.
  *
- * <p>The director calls {@link #reconcile} on the core thread.
+ * <p>Each connected peer publishes a <em>summary</em> of its state, in which a {@link Router} is
+ * one of its VRRP instances. {@link #reconcile} compares these instances with those of its previous
+ * call. The director calls it on the core thread.
  */
 public final class GarpRefresher {
   private final PeerTracker peers;
   private final VrrpController instances;
   private final EffectOutbox out;
   private Map<InetAddress, List<Router>> routersByPeer = new HashMap<>();
+
+  /**
+   * When the GARPs for a reconnected peer are due, or {@link ClockReading#NEVER} if none are
+   * pending.
+   */
   private long sendAtNanos = ClockReading.NEVER;
 
   public GarpRefresher(PeerTracker peers, VrrpController instances, EffectOutbox out) {
@@ -41,8 +49,8 @@ public final class GarpRefresher {
   }
 
   /**
-   * Detects peers whose summary has reappeared or that are no longer MASTER, and requests GARPs for
-   * the affected instances.
+   * Detects peers that have reconnected or are no longer MASTER, and requests GARPs for the
+   * affected local masters. A peer has reconnected if it has a summary now and had none before.
    */
   public void reconcile(ClockReading now) {
     Map<InetAddress, List<Router>> before = routersByPeer;
@@ -86,8 +94,9 @@ public final class GarpRefresher {
 
   /**
    * Returns how long to delay the GARP: one advert interval if some peer is still disconnected, and
-   * otherwise zero. That peer may be a second master, whose connections a GARP would draw here to
-   * be reset. Its next advert resolves the question.
+   * otherwise zero. That peer may be a second master. A GARP would draw its clients here, where
+   * their connections are unknown and would be reset. If the peer is a master, its advert arrives
+   * within the interval, and VRRP decides which of the two stays.
    */
   private long garpDelayNanos() {
     return routersByPeer.size() == peers.electionPeers().size()

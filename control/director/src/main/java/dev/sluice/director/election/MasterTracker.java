@@ -13,13 +13,15 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the master that each local backup instance follows: which peer director it is, and whether
- * it is <em>degraded</em>, which means that a failed tracker has reduced its priority.
+ * Tracks the master that each local VRRP instance in the BACKUP state follows: which peer director
+ * it is, and whether it is <em>degraded</em>. A master is degraded if a failed tracker, such as a
+ * script, has reduced its priority below its <em>full priority</em>, the value that it has while
+ * all trackers succeed.
  *
  * <p>Adverts give only a source address and a priority, so this class matches them with the
- * instances in the peers' summaries. Connection sync may break, so the peer and its full priority
- * are remembered for as long as the adverts come from the same source. {@link VrrpController}
- * updates this tracker on the core thread.
+ * instances ({@link Router}s) that the peers report over connection sync. Connection sync may
+ * break, so the peer and its full priority are remembered for as long as the adverts come from the
+ * same source. {@link VrrpController} updates this tracker on the core thread.
  */
 public final class MasterTracker {
   private Map<String, Master> byInstance = Map.of();
@@ -104,8 +106,8 @@ public final class MasterTracker {
     Master previous = byInstance.get(instance.name());
     boolean sameSource = previous != null && previous.source.equals(source);
     InetAddress masterPeer = previous != null && sameSource ? previous.peer : null;
-    // Unless the master reports its full priority, assume the highest priority in its adverts, so
-    // that any drop counts as a tracker's.
+    // Unless the master reports its full priority (0 means that it does not), use the highest
+    // priority seen in its adverts. Any later drop then counts as the effect of a tracker.
     int highest = previous != null && sameSource ? previous.router.fullPriority() : 0;
     int fullPriority = Math.max(instance.masterPriority(), highest);
     for (Peer peer : peers) {

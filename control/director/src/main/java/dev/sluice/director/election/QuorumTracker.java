@@ -31,13 +31,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Implements {@code track_quorum}: finds the services that have lost their quorum of healthy
- * servers here while a peer still has it, so that their VIPs can move to that peer. A tracked
- * service goes through these states:
+ * servers here while a peer director still has it, so that their VIPs can move to that peer. A
+ * missing quorum is called a <em>gap</em>, and an address for which this director must not preempt
+ * is <em>ineligible</em>. A tracked service goes through these states:
  *
  * <ol>
- *   <li>The quorum is missing here, and a peer may have it. The instance does not preempt.
+ *   <li>The quorum is missing here, and a peer may have it. The VRRP instance does not preempt.
  *   <li>The quorum has been lost for a round of checks while a peer had it. The loss is
- *       <em>confirmed</em>, and a master tries to step down.
+ *       <em>confirmed</em>, and a master tries to step down, that is, to hand its VIPs to a backup.
  *   <li>If the peers then lose the quorum, too, the instance still does not preempt, so nothing
  *       moves back.
  *   <li>The quorum has been back here for {@link #RECOVERY_HOLD_NANOS}. The instance may preempt
@@ -225,8 +226,8 @@ public final class QuorumTracker {
   }
 
   /**
-   * Records that the quorum is back, and returns whether the hold after a confirmed loss still
-   * lasts.
+   * Records that the quorum is back, and returns whether the instance must still wait before it
+   * preempts, as it must after a confirmed loss.
    */
   private static boolean isInRecoveryHold(GapState gapState, long now) {
     gapState.peerQuorumSinceNanos.clear();
@@ -248,8 +249,9 @@ public final class QuorumTracker {
       }
     });
     gapState.recoveredAtNanos = ClockReading.NEVER;
-    // A peer stays in this set after it disconnects. If a master with the same failure dies, the
-    // backup must not become ineligible, which would delay its takeover.
+    // A peer stays in this set after it disconnects. Suppose that master and backup both lack the
+    // quorum, and the master dies. If the backup forgot the master's report, it would assume that
+    // the master may have the quorum, and become ineligible. That would delay its takeover.
     gapState.peersWithoutQuorum.addAll(peerReports.keySet());
     peersWithQuorum.forEach(gapState.peersWithoutQuorum::remove);
     if (!gap.lost()) {

@@ -17,10 +17,11 @@ import java.util.Set;
 
 /**
  * Describes a service whose quorum, the required weight of healthy servers, is lost or not proven
- * yet. {@link QuorumTracker} compares these gaps with those of the peers.
+ * yet. The code calls such a shortfall a <em>gap</em>. {@link QuorumTracker} compares the gaps with
+ * those of the other directors, to decide whether a VIP should move.
  *
- * @param lost true if the quorum is lost; false if it is reached only by counting servers whose
- *     first checks have no result yet
+ * @param lost true if the quorum is lost; false if it is reached only by counting presumed servers,
+ *     whose first checks have no result yet
  * @param roundNanos the duration of one round of the service's checks, which is how much later
  *     another director may detect the same failure
  */
@@ -45,6 +46,9 @@ record ServiceQuorumShortfall(boolean lost, long roundNanos) {
     return all;
   }
 
+  /**
+   * Returns whether a pool would keep its quorum without the servers that are only presumed alive.
+   */
   private static boolean isProven(ServicePool pool) {
     Set<RealKey> presumed = Set.copyOf(pool.presumedServers());
     if (presumed.isEmpty()) {

@@ -42,13 +42,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * The director's interface to the VRRP driver. It keeps the last reported state of all instances,
  * and emits the effects that configure VRRP and BFD, hold instances back, and move them in a
- * handover.
+ * <em>handover</em>, a planned move of VIPs to or from another director.
  *
  * <p>VRRP runs its elections on its own thread, so the director learns of a new master only
  * afterward and cannot veto it. This class therefore sends VRRP the <em>holds</em> in advance: all
- * reasons that must keep an instance from becoming MASTER. They come from {@link
- * ReadinessEvaluator}, from {@link QuorumTracker}, and from the handover rules through the setters
- * of this class.
+ * reasons that must keep an instance from becoming MASTER, such as a service that this director
+ * cannot forward. They come from {@link ReadinessEvaluator}, from {@link QuorumTracker}, and from
+ * the handover rules through the setters of this class.
  *
  * <p>Each configuration and move that is sent to VRRP carries a rising revision number, which VRRP
  * returns in its status. That shows whether a status already reflects the request. The director
@@ -116,7 +116,8 @@ public final class VrrpController {
 
   /**
    * Records the switchovers that the previous daemon stored, so that they are not stored again
-   * unchanged.
+   * unchanged. A switchover is stored because the former master stays on <em>standby</em>, and does
+   * not preempt, even after a restart.
    */
   public void on(DirectorInput.Restored restored) {
     out.assumeApplied(new DirectorEffect.StoreSwitchovers(restored.switchovers()));
@@ -164,8 +165,9 @@ public final class VrrpController {
   }
 
   /**
-   * Emits the BFD sessions of a new configuration and ends the round, so that no instance starts
-   * before the state of its sessions is known.
+   * Emits the BFD sessions of a new configuration. It then ends the round of reconciliation, so
+   * that the daemon starts the sessions first, and no instance starts before the state of its
+   * sessions is known.
    */
   public void configureBfd() {
     if (bfdUpdateNeeded) {
@@ -243,9 +245,12 @@ public final class VrrpController {
   }
 
   /**
-   * Returns the dead gateway that keeps an instance from preempting, if there is one. The master
-   * cannot be asked and may have the same fault, so trackers keep their effect: the hold does not
-   * apply if the master is degraded. It also does not apply to the address owner (priority 255).
+   * Returns the dead gateway that keeps an instance from preempting, if there is one.
+   *
+   * <p>No peer reports its health in this case, so the master may have the same dead gateway. The
+   * hold therefore does not overrule trackers: if a failed tracker has reduced the master's
+   * priority (the master is degraded), the instance preempts anyway. The hold also does not apply
+   * to the address owner (priority 255).
    */
   private Optional<Diagnosis> gatewayHold(Instance instance) {
     return masters.isDegraded(instance) || instance.priority() == 255
@@ -281,15 +286,16 @@ public final class VrrpController {
   }
 
   /**
-   * Sets the instances that the preemption guard keeps from preempting, by name, each with the
-   * reason.
+   * Sets the instances that must not preempt because they would serve the clients worse than their
+   * master, by name, each with the reason. The preemption guard decides that.
    */
   public void setGuardHolds(Map<String, String> reasons) {
     guardHolds = reasons;
   }
 
   /**
-   * Sets the instances that must not preempt because they step down. The hold lasts until the
+   * Sets the instances that must not preempt because they step down for a better backup. Without
+   * the hold, such an instance would take its VIPs straight back. The hold lasts until the
    * successor is master and can be compared with this director.
    */
   public void setStepDownHolds(Map<String, String> reasons) {
@@ -297,7 +303,8 @@ public final class VrrpController {
   }
 
   /**
-   * Sets the instances that must not preempt because of their floating addresses.
+   * Sets the instances that must not preempt because this director cannot move their floating
+   * addresses through the cloud provider's API.
    *
    * @param addresses the addresses that former masters keep in the kernel, because a provider may
    *     still deliver their traffic here
@@ -351,7 +358,8 @@ public final class VrrpController {
   }
 
   /**
-   * Gives VRRP the reason for a handover before the handover happens.
+   * Gives VRRP the reason for a handover before the handover happens, so that VRRP can log the
+   * reason with its transitions.
    *
    * @param move the planned move, or null if no handover is in progress
    */

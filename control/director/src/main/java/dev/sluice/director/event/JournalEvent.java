@@ -53,8 +53,8 @@ public sealed interface JournalEvent {
   record ServicesChanged(long generation, String by, String changes) implements JournalEvent {}
 
   /**
-   * A command has blocked or unblocked clients. Unlike a change of services, this starts no new
-   * generation.
+   * A command has blocked or unblocked clients. Unlike a change of services, this does not
+   * increment the generation, the counter of accepted configurations and overrides.
    */
   record BlocksChanged(String by, String changes) implements JournalEvent {}
 
@@ -174,8 +174,8 @@ public sealed interface JournalEvent {
   record PlaneChanged(int added, int changed, int removed) implements JournalEvent {}
 
   /**
-   * A fault of the data plane was repaired: its next hops differed from the kernel's and were
-   * corrected, or it is attached to an interface that had refused it.
+   * A fault of the data plane was repaired. Either its next hops differed from the kernel's and
+   * were corrected, or it is now attached to an interface to which attaching had failed.
    */
   record PlaneRepaired(String text) implements JournalEvent {}
 

@@ -12,11 +12,15 @@ import java.util.stream.Collectors;
 
 /**
  * Schedules the API calls for all floating IPs of one cloud provider account, which share a rate
- * limit.
+ * limit. A floating IP is an address that the provider moves between hosts. The main calls are
+ * {@code READ}, which asks which host has an address, and {@code TAKE}, which moves the address to
+ * this host.
  *
- * <p>Each address decides by itself which call it needs next, and when. This record batches the
- * reads, honors the provider's retry-after time for all addresses, and lets moves go first while
- * the rate limit is exhausted. {@link FloatingAddressManager} calls it on the core thread.
+ * <p>Each address's reconciler decides by itself which call it needs next, and when. This record
+ * batches the reads, and honors the provider's retry-after time for all addresses. If the provider
+ * has refused a {@code TAKE} because of the rate limit, routine calls pause, so that they do not
+ * use up the calls that the failover needs. {@link FloatingAddressManager} calls this record on the
+ * core thread.
  *
  * @param reconcilers one reconciler for each floating IP of the account
  */
@@ -62,8 +66,9 @@ record CloudApiCallScheduler(List<FloatingAddressReconciler> reconcilers) {
   }
 
   /**
-   * Returns the addresses that may call the provider. While a move is waiting for the rate limit,
-   * these are only the addresses that may still have to move here.
+   * Returns the reconcilers that may call the provider, which are normally all. While a {@code
+   * TAKE} waits for the rate limit, only two kinds may call: those whose next call is a {@code
+   * TAKE}, and those of a VRRP master whose address may still be assigned to another host.
    */
   private List<FloatingAddressReconciler> allowedToCall() {
     return reconcilers.stream().anyMatch(CloudApiCallScheduler::isThrottled)
@@ -76,9 +81,14 @@ record CloudApiCallScheduler(List<FloatingAddressReconciler> reconcilers) {
         : reconcilers;
   }
 
+  /**
+   * Returns whether the rate limit has refused a master's last {@code TAKE}, and the retry is still
+   * to come or in progress.
+   */
   private static boolean isThrottled(FloatingAddressReconciler reconciler) {
     Refused last = reconciler.failures.last(FloatingIpOperation.TAKE);
-    // The next call is null while one is running, so this stays true during the retry.
+    // The test is "not READ" instead of "TAKE", because nextCall() returns null while a call is in
+    // progress. The address must still count as throttled while its TAKE is being retried.
     return reconciler.role() == FloatingAddressReconciler.Role.MASTER
         && reconciler.nextCall() != FloatingIpOperation.READ
         && last != null

@@ -10,11 +10,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the failed provider API calls for one floating IP, and computes the backoff before a
- * retry.
+ * Tracks the failed calls to a cloud provider's API for one floating IP, and computes the backoff
+ * before a retry. A floating IP is an address that the provider moves between hosts on request.
  *
- * <p>Consecutive failures are counted separately for each kind of call. {@link
- * FloatingAddressReconciler} owns the tracker and uses it on the core thread.
+ * <p>Consecutive failures form a <em>streak</em>, and are counted separately for each kind of call.
+ * {@link FloatingAddressReconciler} owns the tracker and uses it on the core thread.
  */
 final class CloudApiFailureTracker {
   /**
@@ -48,6 +48,7 @@ final class CloudApiFailureTracker {
     Duration retryAfter = refused.retryAfter();
     retryAfterNanos =
         now + (retryAfter.compareTo(MAX_RETRY_AFTER) > 0 ? MAX_RETRY_AFTER : retryAfter).toNanos();
+    // 1 s, 2 s, 4 s and so on. The cap on the shift prevents an overflow.
     long doubled = ClockReading.SECOND << Math.min(length - 1, 12);
     long backoff =
         switch (refused.reason()) {

@@ -11,12 +11,14 @@ import org.jspecify.annotations.Nullable;
  * Schedules the periodic check that this director is permitted to move a floating IP, and holds the
  * result.
  *
- * <p>The probe is a call to the cloud provider that changes nothing. It reveals a bad API token
- * before a failover depends on it, and a backup does not preempt until a probe has passed. A probe
- * cannot see every fault, so after a real move has failed, passing probes are not trusted for a
- * while.
+ * <p>The probe is a {@code CHECK} call to the cloud provider, which changes nothing. It reveals a
+ * bad API token before a failover depends on it, and a VRRP backup does not preempt until a probe
+ * has passed. A probe cannot see every fault, so after a real move (a {@code TAKE} call) has
+ * failed, passing probes are not trusted for a while.
  *
- * <p>{@link FloatingAddressReconciler} owns the instance and uses it on the core thread.
+ * <p>A <em>term</em> is one uninterrupted period as VRRP master. It has failed if the director gave
+ * the role up because it could not move the address. {@link FloatingAddressReconciler} owns the
+ * instance and uses it on the core thread.
  */
 final class CloudPermissionProbe {
   /**
@@ -25,12 +27,17 @@ final class CloudPermissionProbe {
    */
   private static final long PROBE_INTERVAL_NANOS = 600 * ClockReading.SECOND;
 
+  /**
+   * When the next probe is due. {@code Long.MIN_VALUE} requests a probe at the next opportunity,
+   * even if the rate limit is nearly used up.
+   */
   private long nextProbeNanos = Long.MIN_VALUE;
+
   private boolean passed;
 
   /**
-   * The failure that ended a term as MASTER without the address, or null if there was none or the
-   * fault is over.
+   * The API failure because of which this director gave up the MASTER role, or null if there was
+   * none or the fault is over.
    */
   private @Nullable Refused failedMove;
 
@@ -73,7 +80,8 @@ final class CloudPermissionProbe {
       passed = false;
       nextProbeNanos = retryAt;
     } else if (call == FloatingIpOperation.READ && denied) {
-      // The token that replaces the denied one may be read-only, so it has to be probed.
+      // An operator will replace the denied API token. The new token may be read-only, so a
+      // successful read is not enough, and a probe has to pass again.
       passed = false;
       probeAgain();
     }
@@ -89,7 +97,8 @@ final class CloudPermissionProbe {
 
   /**
    * Records that a term as MASTER has ended without the address. Passing probes are distrusted for
-   * a backoff that doubles. If the move was denied and the provider has no dry run, they are
+   * a backoff that doubles with each failed term. If the move was denied and the provider cannot
+   * test a move without making it (a dry run), a passing probe proves nothing, and probes are
    * distrusted indefinitely.
    */
   void onFailedTerm(Refused failure, FloatingAddress settings, long now) {

@@ -20,11 +20,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * A view, at one moment, of the floating IPs of VRRP instances that fail over together. Floating
  * IPs are moved through a cloud provider's API, so a director can be master and still be unable to
- * get them.
+ * get them. The API call {@code READ} asks which host has an address (its <em>holder</em>), {@code
+ * TAKE} moves the address here, and {@code CHECK} tests the permission to do that.
  *
  * <p>The handover rules ask this view whether this director may preempt, whether it should step
- * down as master, and which VIPs it must keep afterward. {@link FloatingAddressManager#groupOf}
- * creates it, on the core thread.
+ * down as master in favor of a backup, and which VIPs it must keep afterward. {@link
+ * FloatingAddressManager#groupOf} creates it, on the core thread.
  */
 public final class FloatingAddressGroup {
   private final List<FloatingAddressReconciler> reconcilers;
@@ -73,6 +74,10 @@ public final class FloatingAddressGroup {
         .orElse(null);
   }
 
+  /**
+   * Returns the addresses that this director would have to move here: all except those that the
+   * provider confirms to be here, and those that seem to be deleted.
+   */
   private Stream<FloatingAddressReconciler> addressesToMove() {
     return reconcilers.stream()
         .filter(reconciler ->
@@ -113,7 +118,8 @@ public final class FloatingAddressGroup {
     }
     return peer.summary().report().problems().stream()
         .filter(line -> line.code().equals(ProblemCode.FLOATING_API_FAILED.wireName()))
-        // A line that summarizes several problems names only the first address.
+        // A line can stand for several problems of the same kind, and then names only the first
+        // address. Such a line may concern any address.
         .filter(line ->
             line.count() > 1
                 || reconcilers.stream()
@@ -172,8 +178,8 @@ public final class FloatingAddressGroup {
    * the provider may still send clients here.
    */
   public Stream<InetAddress> vipsToKeep(Stream<InetAddress> vips) {
-    // All addresses are released together, because one may be the full NAT local address for the
-    // others.
+    // All addresses are kept for as long as one is needed, because with full NAT one of them may be
+    // the source address for the connections of the others.
     return reconcilers.stream().anyMatch(reconciler -> reconciler.isNeeded(now))
         ? vips.filter(vip ->
             reconcilers.stream().anyMatch(reconciler -> deliversTo(reconciler.settings(), vip)))
@@ -184,7 +190,7 @@ public final class FloatingAddressGroup {
     if (floating.provider() == ProviderKind.HETZNER
         && floating.address() instanceof Inet6Address
         && vip instanceof Inet6Address) {
-      // the same /64
+      // At Hetzner, a floating IPv6 address stands for its whole /64, so compare the first 8 bytes.
       return Arrays.equals(floating.address().getAddress(), 0, 8, vip.getAddress(), 0, 8);
     }
     return vip.equals(floating.address()) || vip.equals(floating.access().privateAddress());

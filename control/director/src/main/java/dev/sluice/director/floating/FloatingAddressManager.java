@@ -156,8 +156,9 @@ public final class FloatingAddressManager {
     if (entries.isEmpty()) {
       return;
     }
-    // Read all addresses again when a peer connects. The loser of a split brain may leave MASTER
-    // without sending an advert, but it does come back as a peer.
+    // Read all addresses again when a peer connects, because it may have taken them during a split
+    // brain. VRRP does not always notice the end of a split brain: the other master may leave
+    // MASTER without sending an advert. Its sync link does come back, though.
     Set<InetAddress> before = connectedPeers;
     connectedPeers =
         peers.all().stream()
@@ -255,8 +256,8 @@ public final class FloatingAddressManager {
   }
 
   /**
-   * Returns a message about the first address of these instances whose move a handover has waited
-   * for in vain, or null if there is none.
+   * Returns a message about the first address of these instances whose move the provider has not
+   * confirmed within a handover's wait, or null if there is none.
    */
   public @Nullable String describeUnmovedAddress(Collection<String> instances) {
     return unconfirmed(instances)

@@ -14,7 +14,9 @@ import java.util.Optional;
 
 /**
  * Derives the problems of one floating IP that need an operator, each with a message and a
- * suggested fix, from the state of its {@link FloatingAddressReconciler}.
+ * suggested fix, from the state of its {@link FloatingAddressReconciler}. A floating IP is an
+ * address that a cloud provider assigns to one host, its <em>holder</em>, and that should follow
+ * the VRRP master.
  *
  * <p>{@link FloatingAddressManager} calls {@link #of} in every reconcile round, logs new problems,
  * and shows them in the status. This class has no state.
@@ -27,8 +29,8 @@ final class FloatingAddressProblems {
   private static final long SLOW_SECONDS = 15;
 
   /**
-   * Identifies a problem from one round to the next. Its message cannot do that, because it may
-   * count seconds.
+   * Identifies a problem from one round to the next. Its message cannot do that, because the
+   * message may contain an elapsed time.
    */
   enum Kind {
     /** The provider cannot be asked who holds the address. */
@@ -75,6 +77,8 @@ final class FloatingAddressProblems {
               "could not take it as MASTER, and released the VIPs: " + failed.message(),
               remedy(failed)));
     }
+    // The time since which the provider has not confirmed the move after a change of master, or
+    // NEVER if no move is outstanding.
     long since = reconciler.unconfirmedSince();
     long seconds = since == ClockReading.NEVER ? 0 : (now - since) / ClockReading.SECOND;
     Refused move = reconciler.failures.last(FloatingIpOperation.TAKE);

@@ -45,6 +45,10 @@ import org.jspecify.annotations.Nullable;
  * starts their calls, on the core thread.
  */
 final class FloatingAddressReconciler {
+  /**
+   * A time before any reading of the clock. It is only half of the minimum, so that {@code now -
+   * LONG_AGO} does not overflow.
+   */
   private static final long LONG_AGO = Long.MIN_VALUE / 2;
 
   /**
@@ -84,7 +88,10 @@ final class FloatingAddressReconciler {
   private FloatingAddress settings;
   private Role role = Role.NOT_MASTER;
 
-  /** How often the instance had become MASTER at its last update. */
+  /**
+   * How often the instance had become MASTER at its last update. Each period as MASTER is called a
+   * term.
+   */
   private long masterTerms;
 
   private @Nullable InetAddress master;
@@ -95,6 +102,8 @@ final class FloatingAddressReconciler {
   private long callCount;
   private long nextCallNanos;
   private long earliestTakeNanos = LONG_AGO;
+
+  /** When this former master learned that another host has the address. */
   private long movedAwayNanos = LONG_AGO;
 
   /**
@@ -142,8 +151,8 @@ final class FloatingAddressReconciler {
    */
   void configure(FloatingAddress reloaded, long now) {
     if (!Objects.equals(settings.serverId(), reloaded.serverId())) {
-      // The address is still assigned to the old server ID. Do not count that as a loss to another
-      // master.
+      // The reload has changed this host's ID at the provider, and the address is still assigned to
+      // the old ID. Do not count that as a loss to another master.
       missingSinceNanos = role == Role.MASTER ? now : missingSinceNanos;
       resetAfterElection(now);
     }
@@ -163,7 +172,8 @@ final class FloatingAddressReconciler {
         instance == null || instance.state() != VrrpState.MASTER
             ? Role.NOT_MASTER
             : isHandingOver(instance) ? Role.RESIGNING : Role.MASTER;
-    // A director that gets this update late may have missed a whole term as MASTER.
+    // Updates can be skipped, so the instance may have left MASTER and returned since the last one.
+    // Only the counter of terms shows that.
     boolean newTerm = instance != null && instance.masterTerms() != masterTerms;
     InetAddress currentMaster = instance == null ? null : instance.master();
     if (role == Role.MASTER && (previousRole != role || newTerm)) {
@@ -190,7 +200,7 @@ final class FloatingAddressReconciler {
   /**
    * Returns whether the master is handing its role over, and so must not take the address. A master
    * that resigns only because it cannot get the address keeps trying, because there may be no
-   * backup.
+   * backup. That exception ends when an operator's command puts the instance on standby.
    */
   private boolean isHandingOver(VrrpStatus.Instance instance) {
     return instance.resigning()
@@ -318,7 +328,8 @@ final class FloatingAddressReconciler {
     permissionProbe.onMoved();
     stepDownPolicy.onAddressAcquired();
     takenSinceLastRead = true;
-    // The doubt remains if an election during the call has reset the attempts.
+    // An election during the call has reset takeAttempts to 0. Another director may then have taken
+    // the address after this move, so mayBeElsewhere stays true in that case.
     mayBeElsewhere &= takeAttempts == 0;
     // Back off before another move: reads may lag behind, and each needless move counts against the
     // provider's rate limit.
@@ -343,7 +354,7 @@ final class FloatingAddressReconciler {
       }
       case TAKE -> {
         if (role == Role.NOT_MASTER) {
-          // The term as MASTER ended during the call, so no later move would clear this failure.
+          // This director left MASTER during the call, so no later move would clear this failure.
           failures.clear(call);
         }
         delayTake(retryAt);

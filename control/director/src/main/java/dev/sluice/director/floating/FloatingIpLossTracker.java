@@ -28,7 +28,8 @@ final class FloatingIpLossTracker {
 
   /**
    * Resets the count after VRRP has decided who is MASTER. One loss within the next minute is not
-   * counted, because the loser's last call may still take effect.
+   * counted, because the last API call of the director that lost the election may still take
+   * effect.
    */
   void resetAfterElection(long now) {
     count = 0;
@@ -47,11 +48,16 @@ final class FloatingIpLossTracker {
     lossExpected = false;
     lastEventNanos = now;
     lastTaker = taker;
-    // The backoff is capped at four intervals, because the other master may die unnoticed and leave
-    // the address with a host that does not serve it.
+    // After the first counted loss, the address is taken back at once. The backoff then starts at
+    // half a polling interval and doubles. It is capped at four intervals, because the other master
+    // may die unnoticed and leave the address with a host that does not serve it.
     return count < 2 ? now : now + ((intervalNanos / 2) << Math.min(count - 2, 3));
   }
 
+  /**
+   * Stops expecting a loss after one minute without an event, and resets the count after ten
+   * minutes.
+   */
   void expire(long now) {
     lossExpected &= now - lastEventNanos < RESET_AFTER_NANOS / 10;
     if (now - lastEventNanos >= RESET_AFTER_NANOS) {

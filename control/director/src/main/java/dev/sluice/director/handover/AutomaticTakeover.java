@@ -12,29 +12,40 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A takeover that this director would perform without a command: it would preempt a peer's VRRP
- * master, or start to announce an address that the peer already announces. {@link PreemptionGuard}
- * evaluates each claim and holds back those that would harm clients.
+ * A move of clients from a peer to this director that would happen without an operator's command.
+ * Either this director's VRRP backup would preempt the peer's master, or this director would start
+ * to announce a route (through BIRD or FRR) to an address that the peer already announces.
+ *
+ * <p>The code also calls such a pending takeover a <em>claim</em>. {@link PreemptionGuard}
+ * evaluates each claim, and holds back those that would harm clients.
  *
  * @param rule the rule that decides whether the takeover may happen
  * @param peer the director that currently serves the clients
  * @param addresses the VIPs whose clients would move here
- * @param group the instances that would preempt, or null if the claim is for one announced address
+ * @param group the VRRP instances that would preempt, or null if the claim is for one announced
+ *     address
  */
 record AutomaticTakeover(
     VipMovePolicy rule,
     InetAddress peer,
     Set<InetAddress> addresses,
     @Nullable VrrpFailoverGroup group) {
-  /** Returns all takeovers that this director would currently perform. */
+  /**
+   * Returns all takeovers that this director would currently perform. A preemption is omitted if
+   * its master is not known to be a peer, or if the group contains the address owner (priority
+   * 255), which must always preempt.
+   */
   static List<AutomaticTakeover> findAll(HandoverContext context) {
     List<AutomaticTakeover> claims = new ArrayList<>();
     VrrpController instances = context.instances();
     if (instances.all().stream().anyMatch(instances::wouldPreempt)) {
       for (VrrpFailoverGroup group : context.groups()) {
         boolean masterDegraded = group.members().stream().anyMatch(instances.masters()::isDegraded);
-        // PREEMPT_DEGRADED can only stop a director that fails to forward. A director that forwards
-        // all of the group's addresses therefore preempts without waiting for a health report.
+        // A master is degraded if a failed tracker has reduced its priority. The lenient rule for
+        // that case, PREEMPT_DEGRADED, stops a takeover only if this director cannot forward a
+        // service. If it forwards all services of the group's addresses, the rule can find nothing,
+        // so no claim is made and the group preempts without waiting for the master's health
+        // report.
         boolean exempt =
             masterDegraded
                 && Collections.disjoint(

@@ -21,7 +21,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Ends a {@code drain director --until-restart} after the daemon has restarted, by issuing {@code
- * undrain director} on the operator's behalf.
+ * undrain director} on the operator's behalf. The drain has moved this director's VIPs to its
+ * peers, for example for an upgrade, and has left its VRRP instances on <em>standby</em>, in which
+ * they do not preempt. The undrain lets the VIPs return.
  *
  * <p>The command passes through {@link Handover} and is subject to the same rules as an operator's.
  * If it is refused, this class reports a problem and retries every few seconds. {@link Handover}
@@ -46,8 +48,8 @@ public final class AutomaticUndrain {
   private long firstAttemptAt = ClockReading.NEVER;
 
   /**
-   * Whether the current attempt uses {@code --force}, and so covers only groups with a degraded
-   * master.
+   * Whether the current attempt uses {@code --force}. Such an attempt covers only the VRRP groups
+   * whose master is degraded, which means that a failed tracker has reduced its priority.
    */
   private boolean forced;
 
@@ -165,7 +167,11 @@ public final class AutomaticUndrain {
     return group.members().stream().anyMatch(context.instances().masters()::isDegraded);
   }
 
-  /** Until an instance knows its master, it is unknown whose clients the undrain would take. */
+  /**
+   * Returns whether an instance has seen its master's advert, or is in FAULT and so takes no
+   * clients. Until an instance knows its master, it is unknown whose clients the undrain would
+   * take.
+   */
   private static boolean knowsMasterOrIsFaulty(Instance instance) {
     return instance.master() != null || instance.state() == VrrpState.FAULT;
   }

@@ -3,8 +3,10 @@ package dev.sluice.director.handover;
 import dev.sluice.director.port.ClockReading;
 
 /**
- * Schedules the periodic comparison with a backup, for the two reasons for stepping down that only
- * a health report can confirm.
+ * Schedules when a VRRP master compares itself with a backup, to decide whether it should step down
+ * and hand its VIPs to that backup. The comparison needs the backup's health report, its list of
+ * working services and servers, which is sent only on request. Two reasons for stepping down need
+ * such a comparison:
  *
  * <ul>
  *   <li>All directors have a forwarding fault, but the backup may forward more services ({@link
@@ -16,7 +18,10 @@ import dev.sluice.director.port.ClockReading;
  * trigger and calls it on the core thread.
  */
 final class BackupComparisonTrigger {
-  /** Only a new report shows that a backup with the same fault has begun to forward more. */
+  /**
+   * The time between two comparisons while all directors have a fault. They are repeated because
+   * only a new report shows that the backup has begun to forward more.
+   */
   private static final long SHARED_FAULT_INTERVAL_NANOS = 30 * ClockReading.SECOND;
 
   private final ConditionTimer timer = new ConditionTimer();
@@ -29,7 +34,10 @@ final class BackupComparisonTrigger {
         forwardingFault || configOutdated, now.nanos() + StepDownPolicy.GRACE_PERIOD_NANOS);
   }
 
-  /** Fixes whether the next attempt includes the comparison. */
+  /**
+   * Decides whether the next attempt to step down includes the comparison. {@link #isDue} keeps
+   * that result for the whole attempt.
+   */
   void prepareAttempt(ClockReading now) {
     due = timer.hasExpired(now);
   }

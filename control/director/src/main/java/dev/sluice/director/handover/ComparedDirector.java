@@ -2,7 +2,10 @@ package dev.sluice.director.handover;
 
 import dev.sluice.sync.SyncSnapshot.Peer;
 
-/** One side of a comparison between directors: either this director or one of its peers. */
+/**
+ * One of the two directors (load balancer hosts) that are compared before VIPs move from one to the
+ * other: either this director or one of its peers.
+ */
 sealed interface ComparedDirector {
   /** The director that runs this code. */
   ComparedDirector LOCAL = new Local();

@@ -3,11 +3,12 @@ package dev.sluice.director.handover;
 import dev.sluice.director.port.ClockReading;
 
 /**
- * Decides when a dead gateway becomes a reason for stepping down.
+ * Decides when a gateway that does not respond becomes a reason for a VRRP master to step down,
+ * that is, to hand its VIPs to a backup.
  *
- * <p>A backup probably uses the same gateway, and may simply not have noticed the failure yet. The
- * master therefore waits until every director must have noticed it. {@link StepDownPolicy} owns the
- * trigger and calls it on the core thread.
+ * <p>The backup probably uses the same gateway, and may look healthy only because it has not
+ * noticed the failure yet. The master therefore waits until every director must have noticed it.
+ * {@link StepDownPolicy} owns the trigger and calls it on the core thread.
  */
 final class DeadGatewayTrigger {
   /**
@@ -24,8 +25,8 @@ final class DeadGatewayTrigger {
   }
 
   /**
-   * Returns whether this director has been unable to forward for so long that a dead gateway counts
-   * too.
+   * Returns whether this director has been unable to forward for so long that it may step down even
+   * if the only cause is a dead gateway.
    */
   boolean isDue() {
     return due;

@@ -15,12 +15,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What clients would lose and gain if they moved from one director to another (the successor).
+ * What clients would lose and gain if they moved from one director (load balancer host) to another,
+ * the successor.
  *
- * <p>{@link #of} is a pure function of the two directors' capabilities. It compares services and
- * servers by identity rather than by count, and a fault that both directors have is not a
- * difference. A {@link VipMovePolicy} then decides which of the differences block a particular kind
- * of move.
+ * <p>{@link #of} is a pure function of the two directors' {@link DirectorServingState}s. It
+ * compares services and servers by identity rather than by count, and a fault that both directors
+ * have is not a difference. A {@link VipMovePolicy} then decides which of the differences block a
+ * particular kind of move.
  *
  * @param differences what clients would lose, and what is not known yet
  * @param gains for each service that works only at the successor, the reason why it fails at the

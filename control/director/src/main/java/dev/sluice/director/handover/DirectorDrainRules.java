@@ -22,12 +22,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether {@code sluice drain director} or {@code undrain director} may proceed, and builds
- * its plan.
+ * its plan. A drain moves all clients of this director (load balancer host) to other directors, its
+ * <em>successors</em>. An undrain lets the clients return.
  *
- * <p>A drain hands all VRRP instances to other directors, and gives the routes of all announced
- * addresses the class {@code drain}, so that routers prefer another director. It is all or nothing:
- * without {@code --force}, one instance or address that cannot move refuses the whole command.
- * Instances that are not MASTER go on standby too, so that none of them takes over later.
+ * <p>A drain hands all VRRP instances over. It also gives the routes of all addresses that are
+ * announced through BIRD or FRR the class {@code drain}, so that routers prefer another director.
+ * It is all or nothing: without {@code --force}, one instance or address that cannot move refuses
+ * the whole command. Instances that are not MASTER go on standby too, so that none of them preempts
+ * later.
  *
  * <p>An object collects the findings of a single evaluation, on the core thread. {@link Handover},
  * {@link ShutdownHandoverRules} and {@link AutomaticUndrain} create a new one each time.
@@ -110,9 +112,10 @@ final class DirectorDrainRules {
   }
 
   /**
-   * Chooses the peers that prepare for the drain, which are normally the successors. A backup whose
-   * group has no master may be elected just as the drain begins, and must then hand over too. If
-   * there is such a group and no successor, all reporting peers prepare.
+   * Chooses the peers that must prepare for the drain, by no longer resetting connections that they
+   * do not know yet. These are normally the successors. A local backup whose group has no master
+   * may be elected just as the drain begins, and must then hand over too. If there is such a group
+   * and no successor, all connected peers prepare.
    */
   private HandoverPlan.Preparation preparation() {
     boolean electionPending = successors.isEmpty() && groups.stream().anyMatch(this::lacksMaster);
@@ -167,9 +170,11 @@ final class DirectorDrainRules {
     String refusal = null;
     if (reason != null) {
       successorsInSync = false;
-      // A peer learns a second or two late that its routing daemon has begun to export.
+      // The refusal may be premature, because a peer learns a second or two late that its routing
+      // daemon has begun to export the address.
       refusalMayClear |= context.peers().isSyncRunning();
-      // If no peer announces the address, what the peers lack may be the cause.
+      // If no peer announces the address, add what the peers lack, such as a service or a quorum,
+      // because that may be why they do not announce it.
       VipMoveBlockers causes =
           announcers.isEmpty()
               ? blockersOfMove(address, context.peers().all())

@@ -9,8 +9,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates the decisions that end a {@code drain} or {@code undrain} command without moving
- * anything: refusals and the results of dry runs.
+ * Creates the decisions that end a {@code drain} or {@code undrain} of a director or a site without
+ * moving any VIP: refusals and the results of dry runs. The rules that evaluate these commands call
+ * it.
  */
 final class DrainDecisionFactory {
   private DrainDecisionFactory() {}

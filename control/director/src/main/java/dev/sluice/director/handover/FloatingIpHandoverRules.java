@@ -22,15 +22,20 @@ import org.jspecify.annotations.Nullable;
  * addresses. A floating address moves by a call to the provider's API instead of by gratuitous ARP,
  * so winning the election is not enough to receive its clients.
  *
- * <p>This class decides which instances must not preempt, when a master steps down because the
- * provider refuses it, and how long a former or stopping master keeps serving. None of this
- * requires connection sync. The director and {@link Handover} call it on the core thread.
+ * <p>This class decides three things. It finds the instances that must not preempt, and gives each
+ * a <em>hold</em> with the reason. It makes a master resign (advertise priority 0) if the provider
+ * refuses to move an address to it. And it decides how long a former or stopping master keeps
+ * serving. None of this requires connection sync. The director and {@link Handover} call this class
+ * on the core thread.
  */
 public final class FloatingIpHandoverRules {
   private final HandoverContext context;
   private final ShutdownHandoverRules stop;
 
-  /** Whether the single handover of a stop has been planned, or was found unnecessary. */
+  /**
+   * Whether the daemon is stopping, and its floating addresses have been planned to move or need no
+   * move. A stop does that only once.
+   */
   private boolean stopHandoverPlanned;
 
   public FloatingIpHandoverRules(HandoverContext context, ShutdownHandoverRules stop) {
@@ -50,7 +55,8 @@ public final class FloatingIpHandoverRules {
     }
     Map<String, String> holds = new HashMap<>();
     Set<InetAddress> keptAddresses = new HashSet<>();
-    // The groups below contain only instances that VRRP has reported, which these may not be yet.
+    // Handle the configured instances one by one first. The groups below contain only instances
+    // that VRRP has already reported, and a new instance needs its hold before it starts.
     floatingInstances.forEach(name -> addHolds(List.of(name), holds));
     for (VrrpFailoverGroup group : context.groups()) {
       addHolds(group.names(), holds);
@@ -110,8 +116,9 @@ public final class FloatingIpHandoverRules {
   }
 
   /**
-   * Without connection sync no successor is known, and only resigning shows whether a backup is
-   * alive.
+   * Returns whether a master should resign because it cannot take a floating address. With
+   * connection sync, it does so only for a suitable backup. Without sync no successor is known, and
+   * only resigning shows whether a backup is alive.
    */
   private boolean shouldStepDown(VrrpFailoverGroup group) {
     return floatingAddresses(group).shouldStepDown()

@@ -33,21 +33,30 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state machine that moves VIPs between directors without losing connections. It carries out
- * {@code switchover}, {@code drain director}, {@code drain site} and their reversals, a master's
- * stepping down, and the handover of a stop.
+ * The state machine that moves VIPs between directors (load balancer hosts) without losing
+ * connections. It carries out the commands {@code switchover}, {@code drain director} and {@code
+ * drain site} and their reversals. It also moves VIPs without a command, when a failing master
+ * steps down or the daemon is about to stop.
  *
  * <p>One handover runs at a time, and further commands wait in a queue. Each passes through these
  * {@link HandoverStage}s, and skips those that it does not need:
  *
- * <pre>
- * idle, Evaluating, Preparing, Flushing, Moving, Confirming, Emptying, idle
- * </pre>
+ * <ol>
+ *   <li>Evaluating: the peers send health reports, which list their working services and servers,
+ *       and the rules accept or refuse the move.
+ *   <li>Preparing: the peers stop resetting TCP connections that they do not know yet.
+ *   <li>Flushing: connection sync sends the connections that it normally withholds because {@code
+ *       maglev} finds their server anyway.
+ *   <li>Moving: VRRP elects the new master, and cloud providers move the floating addresses. A
+ *       drain then makes this director's or its site's routes less preferred.
+ *   <li>Confirming: the peers confirm the drain or undrain of a site.
+ *   <li>Emptying: routers stop sending packets to the drained routes.
+ * </ol>
  *
  * <p>A refusal ends the handover in Evaluating or Preparing, and Flushing returns to Evaluating if
  * the successor may have changed. The director calls {@link #reconcile} on the core thread. Each
- * call advances by at most one stage, so that the effects of a stage are carried out before the
- * next stage examines their results.
+ * call advances by at most one stage, so that the actions (effects) of a stage are carried out
+ * before the next stage examines their results.
  */
 public final class Handover {
   /** How long the peers may take to send a health report, to prepare, or to confirm. */
@@ -59,20 +68,32 @@ public final class Handover {
   private static final long MOVE_TIMEOUT_MARGIN_NANOS = 10 * ClockReading.SECOND;
 
   /**
-   * Routers that still send clients here after this time have no other route, or ignore the route's
-   * class.
+   * How long a drain waits for the packets to stop. Routers that still send clients here after this
+   * time have no other route, or ignore that this route has become less preferred.
    */
   private static final int EMPTYING_TIMEOUT_SECONDS = 15;
 
   private final HandoverContext context;
+
+  /** Knows whether the connections that sync normally withholds have been sent. */
   private final MaglevSyncPolicy tables;
+
   private final PlaneLoader loader;
   private final StepDownPolicy stepDown;
   private final AutomaticUndrain automaticUndrain;
   private final FloatingIpHandoverRules floating;
+
+  /** The rules for handing the VIPs over before the daemon stops. */
   private final ShutdownHandoverRules stop;
+
   private final EffectOutbox out;
+
+  /**
+   * Passes the cause of a handover, such as "switchover by alice", to VRRP and the peers for their
+   * logs.
+   */
   private final HandoverCauseTracker notices = new HandoverCauseTracker();
+
   private final Queue<DirectorInput.CommandReceived> queue = new ArrayDeque<>();
   private long lastRequestId;
 
@@ -81,7 +102,7 @@ public final class Handover {
 
   /**
    * The command being carried out. It is null while idle and during a handover without a command,
-   * such as stepping down or a stop.
+   * as when a master steps down or the daemon stops.
    */
   private DirectorInput.@Nullable CommandReceived command;
 
@@ -89,14 +110,15 @@ public final class Handover {
   private boolean stageChanged;
 
   /**
-   * The earliest time of the next move. By then, all other routers have seen an advert of ours
-   * after our return.
+   * The earliest time of the next move. After this director has taken VIPs back, the next move
+   * waits until all other VRRP routers have received one of its adverts.
    */
   private long nextMoveAllowedAt = Long.MIN_VALUE;
 
   /**
-   * Whether the peers are kept prepared although the handover has ended, because packets may still
-   * arrive at either director.
+   * Whether this director still reports a handover to its peers although the handover has ended.
+   * Packets may arrive at either director for a few more seconds, so the peers must go on
+   * tolerating connections that they do not know.
    */
   private boolean lingering;
 
@@ -127,7 +149,10 @@ public final class Handover {
     this.out = out;
   }
 
-  /** Queues an operator's command. Its response is sent as an effect when the handover ends. */
+  /**
+   * Queues an operator's command. When the handover ends, a {@link DirectorEffect.RespondToCommand}
+   * carries the response.
+   */
   public void enqueue(DirectorInput.CommandReceived newCommand) {
     queue.add(newCommand);
   }
@@ -167,12 +192,14 @@ public final class Handover {
         () -> stage != null || !context.instances().isStatusCurrent() || context.isResigning(),
         now);
     context.instances().setPlannedMove(notices.plannedMove(context.peers().electionPeers()));
-    // With --no-wait and a long advert_int, the resignation outlasts the command.
+    // With --no-wait and a long advert_int, the command ends while the master still waits for a
+    // backup to take over. Keep lingering until after that.
     if (lingering && context.isResigning()) {
       lingerUntil = now.nanos() + DualMasterTracker.CONVERGENCE_NANOS;
     }
-    // Lingering must not end while a health request is open. The reports would still show the peers
-    // as prepared, although they no longer are.
+    // Lingering must not end during Evaluating. The peers' reports would still say that they are
+    // prepared, so Preparing would not wait, although the end of lingering makes the peers reset
+    // unknown connections again.
     lingering = now.nanos() < lingerUntil || (handoverPublished && stage instanceof Evaluating);
   }
 
@@ -308,9 +335,10 @@ public final class Handover {
     List<String> names = plan.currentInstanceNames(context.instances().all());
     if (!names.isEmpty()) {
       context.instances().move(plan.vrrpMove(), names);
-      // After a return, a third router may go by the former master's last advert until our next one
-      // arrives. If we resigned in that time, it could take over ahead of the healthy backups even
-      // though it cannot forward. The next move therefore waits a little over one advert interval.
+      // After this director has taken VIPs back, a third VRRP router may go by the former master's
+      // last advert until our next one arrives. If we resigned in that time, it could take over
+      // ahead of the healthy backups even though it cannot forward. The next move therefore waits a
+      // little over one advert interval.
       boolean thirdRouterMayLag = plan.isReturn() && context.peers().electionPeers().size() > 1;
       nextMoveAllowedAt = now.nanos() + (thirdRouterMayLag ? interval * 5 / 4 : 0);
     }
@@ -409,7 +437,8 @@ public final class Handover {
       return respond(
           HandoverResults.stillServing(plan, emptying.moves(), routes, EMPTYING_TIMEOUT_SECONDS));
     }
-    // The kernel's IPVS updates its counters only every two seconds.
+    // The kernel's IPVS, which is the data plane behind the firewall, updates its counters only
+    // every two seconds.
     int intervalSeconds = loader.behindFirewall() ? 3 : 1;
     return emptying.withNextSample(packets, intervalSeconds, now);
   }
@@ -486,8 +515,8 @@ public final class Handover {
   }
 
   /**
-   * Returns whether addresses are moving or have just moved. The peers stay prepared for as long as
-   * this is true.
+   * Returns whether addresses are moving or have just moved. For as long as this is true, the peers
+   * do not reset connections that they do not know.
    */
   public boolean isHandingOver() {
     return lingering || stop.isHandover() || (stage != null && !(stage instanceof Evaluating));

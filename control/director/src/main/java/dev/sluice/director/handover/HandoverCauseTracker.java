@@ -14,17 +14,17 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the cause of the current handover, such as "switchover by alice", so that both directors
- * can log it with their VRRP transitions.
+ * Tracks the cause of the current handover (a planned move of VIPs between directors), such as
+ * "switchover by alice", so that both directors can log it with their VRRP transitions.
  *
- * <p>The cause reaches the peers as a {@link HandoverNotice} in this director's sync summary, and
- * the local VRRP driver as a {@link PlannedVipMove}. {@link Handover} owns the instance and calls
- * it on the core thread.
+ * <p>The cause reaches the peers as a {@link HandoverNotice} in the summary of its state that this
+ * director publishes over connection sync. It reaches the local VRRP driver as a {@link
+ * PlannedVipMove}. {@link Handover} owns the instance and calls it on the core thread.
  */
 final class HandoverCauseTracker {
   /**
-   * The notice outlives the handover by this time, so that its withdrawal cannot overtake the last
-   * advert.
+   * The notice outlives the handover by this time. Notices and VRRP adverts travel separately, and
+   * a peer must still have the notice when the handover's last advert arrives.
    */
   private static final long GRACE_PERIOD_NANOS = ClockReading.SECOND;
 
@@ -58,9 +58,11 @@ final class HandoverCauseTracker {
   /**
    * Returns a notice for a command that is still being evaluated.
    *
-   * <p>Peers that are still prepared from the previous handover are not waited for again, so a
-   * notice sent after the evaluation could arrive later than the advert. This early notice travels
-   * with the health request, to which the peers must respond first.
+   * <p>Normally a handover publishes its notice and then waits for the peers to prepare, so they
+   * have the notice before VRRP moves. If the peers are still prepared from the previous handover,
+   * there is no such wait, and the advert could arrive before the notice. This early notice travels
+   * with the request for the peers' health reports, to which they must respond before anything
+   * moves.
    *
    * @param instances all instances that might move
    * @return the notice, or null if the command moves nothing

@@ -3,8 +3,8 @@ package dev.sluice.director.handover;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the warning that tells an operator what a handover does to established connections which
- * the successor may not know.
+ * Builds the warning that tells an operator what a handover, a planned move of VIPs to another
+ * director, does to established connections which that director may not know.
  *
  * @param openConnections the number of affected connections through this director
  * @param protection the best configured mechanism that lets a connection survive on another

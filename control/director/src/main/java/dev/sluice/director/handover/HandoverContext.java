@@ -35,12 +35,14 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives the handover rules access to the other parts of the director, and offers the queries that
- * several rules share.
+ * Gives the handover rules, which decide whether VIPs may move between directors (load balancer
+ * hosts), access to the other parts of the director. It also offers the queries that several rules
+ * share.
  *
- * <p>The components are the live, mutable parts rather than a snapshot, and the rules also publish
- * their holds and moves through them. The director creates one context at startup. It may be used
- * only on the core thread.
+ * <p>The components are the live, mutable parts rather than a snapshot, and the rules also use them
+ * to move VRRP instances or keep them from preempting. A peer's <em>summary</em> is the state that
+ * it publishes about itself, and is null while the peer is disconnected. The director creates one
+ * context at startup. It may be used only on the core thread.
  *
  * @param configuration supplies the active configuration
  * @param instances the local VRRP instances
@@ -212,8 +214,9 @@ public record HandoverContext(
   }
 
   /**
-   * Returns the preparation for taking addresses back. Only peers that send summaries can take part
-   * in it.
+   * Returns how the peers prepare before this director takes addresses back: they stop resetting
+   * unknown connections, and send the connections that they have withheld. Only peers that send
+   * summaries can take part in that.
    */
   HandoverPlan.Preparation preparationForReturn() {
     return peers.isSyncRunning()

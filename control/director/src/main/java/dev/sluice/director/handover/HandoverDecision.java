@@ -3,8 +3,9 @@ package dev.sluice.director.handover;
 import dev.sluice.director.port.HandoverCommand;
 
 /**
- * The result of evaluating a command against the health reports that have arrived so far. The rule
- * classes return it, and {@link Handover} acts on it.
+ * The result of evaluating a command that moves VIPs between directors, such as a switchover or a
+ * drain. The evaluation uses the health reports (lists of working services and servers) that the
+ * peers have sent so far. The rule classes return a decision, and {@link Handover} acts on it.
  */
 sealed interface HandoverDecision {
 

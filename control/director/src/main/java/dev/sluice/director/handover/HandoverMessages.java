@@ -3,7 +3,10 @@ package dev.sluice.director.handover;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Text helpers for the refusals and warnings that the handover rules show to an operator. */
+/**
+ * Text helpers for the refusals and warnings that an operator sees when a command, such as a
+ * switchover or a drain, would move VIPs to another director.
+ */
 final class HandoverMessages {
   /** The end of a refusal that the operator can override. */
   static final String FORCE_HINT = "; --force does it anyway";

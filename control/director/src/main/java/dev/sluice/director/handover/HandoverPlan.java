@@ -10,15 +10,17 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The immutable description of an accepted handover. One of the rule classes, such as {@link
- * SwitchoverRules}, creates the plan, and {@link Handover} carries it out.
+ * The immutable description of an accepted handover, a planned move of VIPs between directors. One
+ * of the rule classes, such as {@link SwitchoverRules}, creates the plan, and {@link Handover}
+ * carries it out.
  *
  * @param direction whether the addresses leave this director or return to it
  * @param preparation what the peers do before anything moves
  * @param groups the VRRP groups to move, in their state at the time of the evaluation
  * @param reportedGroups the groups that the handover waits for and reports on. A drain also puts
- *     backups on standby, but reports only on masters
- * @param drain the drain of announced routes to begin or, for a return, to end
+ *     backups on standby, so that they do not preempt, but reports only on masters
+ * @param drain the drain of the routes that are announced through BIRD or FRR, which begins or, for
+ *     a return, ends
  * @param impact a warning about what happens to clients and connections, or null if none is harmed
  * @param announcedAddresses the announced addresses that move, for the response
  */
@@ -48,8 +50,9 @@ record HandoverPlan(
   record NoPreparation() implements Preparation {}
 
   /**
-   * The handover waits until these peers have stopped resetting unknown connections, and until the
-   * connections that sync has withheld are sent.
+   * The handover waits until these peers have stopped resetting unknown connections. It then waits
+   * until sync has sent the connections that it normally withholds because {@code maglev} finds
+   * their server anyway.
    *
    * @param required whether the command is refused if a peer does not prepare in time
    */

@@ -18,8 +18,12 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the response that an operator receives for a command that {@link Handover} has accepted
- * and carried out, successfully or not.
+ * Builds the response that an operator receives for a switchover, drain or undrain that {@link
+ * Handover} has accepted and carried out, successfully or not.
+ *
+ * <p>Each VRRP group gets a result. {@code DONE} means that its VIPs have moved, and {@code BEGUN}
+ * that the command did not wait for that. {@code NOBODY} means that no other director took the
+ * clients, and {@code STAYS} that VIPs which could return remain with the current master.
  */
 final class HandoverResults {
 

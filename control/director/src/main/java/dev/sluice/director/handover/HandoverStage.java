@@ -6,19 +6,24 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The states of the {@link Handover} state machine, in the order in which a handover passes through
- * them. Each stage waits for one thing, and has a deadline.
+ * The states of the {@link Handover} state machine, which moves VIPs between directors without
+ * losing connections. They are listed in the order in which a handover passes through them. Each
+ * stage waits for one thing, and has a deadline on the monotonic clock.
  */
 sealed interface HandoverStage {
   long deadline();
 
-  /** Waits for the peers' health reports, until the rules accept or refuse the handover. */
+  /**
+   * Waits for the peers' health reports, which list their working services and servers, until the
+   * rules accept or refuse the handover.
+   */
   record Evaluating(long requestId, long deadline) implements HandoverStage {}
 
   /**
-   * Waits until the peers have stopped resetting unknown connections and have begun to share their
-   * handshakes. Without this, a data plane would reset such a connection at once if it is flooded
-   * or belongs to a release without sync records.
+   * Waits until the peers have stopped resetting unknown connections, and have begun to send their
+   * half-open connections. Without this, a connection that opens just before the move could be
+   * reset at once. That happens at a data plane that is flooded, or whose release lacks sync
+   * records, the datagrams that report each new connection to the peers immediately.
    */
   record Preparing(HandoverPlan plan, long deadline) implements HandoverStage {}
 
@@ -67,7 +72,10 @@ sealed interface HandoverStage {
       return new Emptying(plan, moves, -1, 0, /* countersRequested= */ false, firstSampleAt);
     }
 
-    /** Returns the state in which the next round reads the counters. */
+    /**
+     * Returns the state in which the next round reads the counters. Its deadline of 0 makes that
+     * round due at once.
+     */
     Emptying withCountersRequested() {
       return new Emptying(
           plan, moves, lastPacketCount, elapsedSeconds, /* countersRequested= */ true, 0);

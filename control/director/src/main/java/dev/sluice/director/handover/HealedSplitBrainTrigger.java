@@ -3,13 +3,14 @@ package dev.sluice.director.handover;
 import dev.sluice.director.port.ClockReading;
 
 /**
- * The reason for stepping down that this director became master during a network split and kept the
- * role when the split healed.
+ * Detects that this director became VRRP master during a network split, and kept the role when the
+ * split healed. That may be a reason to step down, that is, to hand the VIPs back.
  *
  * <p>A director that is cut off elects itself. When the network returns and it wins against the
- * other master, it has in effect preempted without passing {@link PreemptionGuard}. This class
- * detects that sequence (a new election, no reachable peer, then a dual master), so that {@link
- * StepDownPolicy} compares the two directors afterward. It runs on the core thread.
+ * other master, it has in effect preempted without {@link PreemptionGuard} checking that it serves
+ * the clients as well. This class detects the sequence of three steps: a new election, then no
+ * reachable peer, and then a dual master (two masters receive each other's adverts). {@link
+ * StepDownPolicy} then compares the two directors. The class runs on the core thread.
  */
 final class HealedSplitBrainTrigger {
   /**

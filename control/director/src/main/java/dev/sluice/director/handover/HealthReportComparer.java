@@ -22,14 +22,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares directors by their health reports. A health report lists the services and servers that a
- * peer can serve, and arrives in the peer's sync summary after this director has published a
- * request ID.
+ * Compares two directors by their health reports, to find out what clients would lose if VIPs moved
+ * from one to the other. A health report lists the services and servers that a director can serve.
+ * Directors continuously publish a <em>summary</em> of their state over connection sync, and a peer
+ * adds its report to its summary after this director has published a request ID.
  *
- * <p>This class builds a {@link DirectorServingState} for each side, from the report for a peer and
- * from local state for this director, and passes both to {@link DirectorComparison}. It caches
- * indexes of the services, so an object is valid for one round of the director only, on the core
- * thread.
+ * <p>This class builds a {@link DirectorServingState}, here also called a <em>capability</em>, for
+ * each side: from the report for a peer, and from local state for this director. It passes both to
+ * {@link DirectorComparison}. It caches indexes of the services, so an object is valid for one
+ * round of the director only, on the core thread.
  */
 final class HealthReportComparer {
   private final HandoverContext context;
@@ -109,8 +110,9 @@ final class HealthReportComparer {
   }
 
   /**
-   * Returns what blocks a command that ends a group's standby. Nothing does if the group would not
-   * preempt anyway.
+   * Returns what blocks a command that ends a group's standby, the state after a switchover or
+   * drain in which it does not preempt. Nothing does if the group's priority is too low to preempt
+   * anyway.
    */
   VipMoveBlockers blockersOfReturn(VrrpFailoverGroup group) {
     if (!group.outranksMaster()) {
@@ -119,7 +121,8 @@ final class HealthReportComparer {
     List<Peer> masters =
         context.peers().electionPeers().stream().filter(group::isMasteredBy).toList();
     if (masters.isEmpty() && group.masterAddress() != null) {
-      // A peer that has only just taken over will show that in its pending report.
+      // There is a master, but no peer reports itself as that master. A peer may have only just
+      // taken over, so compare with every peer whose report is still to arrive.
       masters = context.peers().electionPeers().stream().filter(this::isPending).toList();
     }
     if (masters.isEmpty()) {
@@ -255,8 +258,8 @@ final class HealthReportComparer {
 
   /**
    * Like {@link #servicesOf}, but adds a peer's firewall-mark services that this director lacks.
-   * Without their match lines it is unknown which instance they belong to, so they may belong to
-   * this one.
+   * Only the {@code match} lines of the peer's configuration say which addresses such a service
+   * covers, so it may belong to the addresses that move.
    */
   private Map<VirtualServer.Key, Service> servicesWithUnknownMarks(
       List<Service> all, Set<InetAddress> addresses) {

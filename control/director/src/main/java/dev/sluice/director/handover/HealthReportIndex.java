@@ -12,7 +12,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Indexes the services in one director's health report by key and by address.
+ * Indexes the services in one director's health report, the list of services and servers that it
+ * can serve, by key and by address. A firewall-mark service (its mark is not 0) has no address of
+ * its own, and is listed separately.
  *
  * <p>A drain compares directors once for each VRRP group and each announced address. {@link
  * HealthReportComparer} builds this index so that those comparisons do not each scan all services.

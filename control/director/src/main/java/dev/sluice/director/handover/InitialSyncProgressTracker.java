@@ -44,8 +44,12 @@ final class InitialSyncProgressTracker {
   }
 
   /**
-   * Returns whether the snapshot of the claim's peer has advanced within {@code sync_wait}. A peer
-   * that is degraded or cannot forward is not worth waiting for, and yields false.
+   * Returns whether the snapshot of the peer from which this director wants to take clients has
+   * advanced within {@code sync_wait}. Returns false if that peer is not worth waiting for: a
+   * failed tracker has reduced its priority, it cannot forward the addresses, or it lacks a tracked
+   * quorum.
+   *
+   * @param claim the pending takeover
    */
   boolean hasAdvancedRecently(AutomaticTakeover claim, ClockReading now) {
     Progress progress = lastProgress.get(claim.peer());

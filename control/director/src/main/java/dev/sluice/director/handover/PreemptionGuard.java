@@ -28,40 +28,47 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The preemption guard, which the manual calls the fitness test. It keeps this director from taking
- * clients away from a peer that serves them better.
+ * Keeps this director from taking clients away from a peer that serves them better. For example, a
+ * restarted director with the higher VRRP priority stays BACKUP while it cannot reach servers that
+ * the master uses. The manual and the output call this check the <em>fitness test</em>.
  *
  * <p>Two kinds of takeover happen without a command: a VRRP backup preempts the master, and a
- * director starts to announce an address. Each is an {@link AutomaticTakeover}. For as long as it
- * has a claim, the guard requests health reports from the peers, compares them with the local
- * state, and puts a hold on the instance or the announcement while the claim's {@link
- * VipMovePolicy} finds blockers. For example, a restarted director with the higher priority stays
- * BACKUP while it cannot reach servers that the master uses.
+ * director starts to announce a route to an address. Each pending takeover is an {@link
+ * AutomaticTakeover}, here called a <em>claim</em>. While there is a claim, the guard requests
+ * health reports (lists of working services and servers) from the peers, and compares them with the
+ * local state. The claim's {@link VipMovePolicy} finds the blockers. A blocker either
+ * <em>stops</em> the claim for as long as it lasts, or <em>delays</em> the claim, normally for at
+ * most {@code sync_wait}. In both cases the guard puts a <em>hold</em> on the instance or the
+ * announcement.
  *
  * <p>A hold only makes VRRP leave a live master in place, so it never delays the takeover from a
- * dead one. The director calls {@link #reconcile} in each round, on the core thread.
+ * dead one. The guard also passes the peers' check results to the local services if their own
+ * results are missing or stale. The director calls {@link #reconcile} in each round, on the core
+ * thread.
  */
 public final class PreemptionGuard {
   /**
-   * The request is renewed at this interval, because peers count their connections only for a new
-   * request.
+   * The request gets a new ID at this interval. A report says which servers have connections, and a
+   * peer reads its connection counters only when it sees a new ID.
    */
   private static final long REQUEST_INTERVAL_NANOS = 15 * ClockReading.SECOND;
 
   /**
-   * A claim counts as a problem only after it has been stopped for this long. First checks, and a
-   * reload of all directors, cause brief differences.
+   * A claim counts as a problem only after a blocker has stopped it for this long. First checks,
+   * and a reload of all directors, cause brief differences.
    */
   private static final long GRACE_PERIOD_NANOS = 5 * ClockReading.SECOND;
 
   /**
-   * A peer whose daemon restarts in place keeps its routes, and is back in sync within this time.
+   * How long a peer's daemon may take to restart and get back in sync. The peer's routes stay
+   * announced during such a restart.
    */
   private static final long PEER_RESTART_TIMEOUT_NANOS = 30 * ClockReading.SECOND;
 
   /**
-   * Older reports are discarded. A master that is out of contact may have stopped serving, and
-   * cannot step down without sync.
+   * Reports older than this are discarded, so that they stop blocking a claim. A master whose sync
+   * link is down may have stopped serving since its last report. It does not hand over by itself,
+   * because it sees no successor without that link.
    */
   private static final long MAX_REPORT_AGE_NANOS = 120 * ClockReading.SECOND;
 
@@ -76,8 +83,8 @@ public final class PreemptionGuard {
   private long requestedAt;
 
   /**
-   * The last health report of each peer. It is kept when the sync link breaks, as it does during a
-   * restart in place.
+   * The last health report of each peer. It is kept when the sync link breaks, as it does while the
+   * peer's daemon restarts.
    */
   private final Map<InetAddress, ReceivedReport> lastReports = new HashMap<>();
 
@@ -101,6 +108,8 @@ public final class PreemptionGuard {
   /**
    * Everything that {@link #evaluations} depends on. The claims are evaluated again only when this
    * changes.
+   *
+   * @param returnedNanos when this director last regained contact with the network
    */
   private record EvaluationInputs(
       long servicesVersion,
@@ -109,7 +118,14 @@ public final class PreemptionGuard {
       List<AutomaticTakeover> claims,
       List<PeerInputs> peers) {}
 
-  /** One peer's part of {@link EvaluationInputs}. */
+  /**
+   * One peer's part of {@link EvaluationInputs}.
+   *
+   * @param report the peer's state with its last health report, or null if there is none
+   * @param current whether the peer's state has not changed since that report
+   * @param syncShortfall why the peer's connections do not all arrive here, or null if sync keeps
+   *     up
+   */
   private record PeerInputs(
       @Nullable DirectorSummary report, boolean current, @Nullable String syncShortfall) {}
 
@@ -140,8 +156,8 @@ public final class PreemptionGuard {
     boolean enabled = forwardingEnabled && context.peers().isSyncRunning();
     List<AutomaticTakeover> claims =
         enabled ? withClaimsOnSilentPeers(AutomaticTakeover.findAll(context), now) : List.of();
-    // A director whose checks are suspended needs the peers' check results before addresses come
-    // here, whether by a claim or by a command.
+    // With ha_suspend, a backup runs no checks. It needs the peers' check results before addresses
+    // come here, whether by a claim or by a command.
     boolean lacksCheckResults =
         context.services().hasSuspendedChecks() && (!claims.isEmpty() || handoverRequestId != 0);
     boolean adoptsCheckResults = lacksCheckResults || context.services().needsMasterHealth();
@@ -155,6 +171,8 @@ public final class PreemptionGuard {
     collectReports(handoverRequestId != 0 ? handoverRequestId : requestId, now);
     updateRequest(needsReports, now);
     if (evaluations.isEmpty() && !claims.isEmpty()) {
+      // At the first claim, check at once the servers that count as up only because their first
+      // check has no result yet.
       context.services().checkPresumedServers();
     }
     List<PeerInputs> peers =
@@ -181,9 +199,10 @@ public final class PreemptionGuard {
   }
 
   /**
-   * Adds the stopped announcement claims whose peer has recently fallen silent, because that peer
-   * may only be restarting. Keeping the claim is safe if the peer is dead: the local route exists
-   * as a last resort, and attracts the clients.
+   * Adds the claims for announced addresses that a blocker has stopped, and whose peer has recently
+   * fallen silent. That peer may only be restarting, and still serves its clients. Keeping the
+   * claim is safe if the peer is dead: a stopped claim still has a less preferred route, which then
+   * attracts the clients.
    */
   private List<AutomaticTakeover> withClaimsOnSilentPeers(
       List<AutomaticTakeover> current, ClockReading now) {
@@ -301,7 +320,8 @@ public final class PreemptionGuard {
         addressHolds.putIfAbsent(claim.announcedAddress(), hold);
       } else if (hold != null && group != null) {
         group.names().forEach(name -> instanceHolds.put(name, hold.text()));
-        // A degraded announcement, and an instance that cannot forward, raise their own problems.
+        // An announcement with a weakened route, and an instance that cannot forward, raise their
+        // own problems.
         if (hold.effect() == AnnounceCondition.Effect.DEGRADED && !context.cannotForward(group)) {
           String master = context.findPeer(claim.peer()).orElseThrow().label();
           String summary =
@@ -319,9 +339,9 @@ public final class PreemptionGuard {
   /** Returns the hold for a claim that a blocker stops. */
   private AnnounceCondition holdForStop(
       AutomaticTakeover claim, Evaluation evaluation, ClockReading now) {
-    // After the grace period, an address is announced with a weaker route, as a last resort in case
-    // the peer dies. An existing route is weakened at once, because merely waiting would not stop
-    // its hold_up timer.
+    // After the grace period, an address is announced with a less preferred route, as a last resort
+    // in case the peer dies. An existing route is weakened at once. A merely pending condition
+    // would leave its hold_up timer running, which counts toward the route's full preference.
     boolean weakens =
         isPastGracePeriod(claim, now)
             || (claim.group() == null
@@ -353,8 +373,9 @@ public final class PreemptionGuard {
     String peer = Addresses.text(claim.peer());
     List<SuccessorShortcoming> delays = evaluation.blockers.delays();
     String text;
-    // A peer sends its report only between rounds of sync, so the wait continues after the last
-    // page of the snapshot until the report has arrived.
+    // A peer sends its report only between rounds of sync, and the initial copy of its connections
+    // (the snapshot) is one long round. The wait therefore continues after the snapshot's last page
+    // until the report has arrived.
     if (snapshots.hasAdvancedRecently(claim, now)
         && !(isInSync(claim.peer()) && lastReports.containsKey(claim.peer()))) {
       text = "the connections of " + peer + " are still being copied";

@@ -27,7 +27,8 @@ final class ResignWithoutSyncTrigger {
   }
 
   /**
-   * Fixes whether the next attempt resigns blindly.
+   * Decides whether the next attempt to step down resigns without a known backup. {@link #isDue}
+   * keeps that result for the whole attempt.
    *
    * @param needed whether a master has cause to resign. It is called only after the backoff,
    *     because it scans the services
@@ -41,7 +42,7 @@ final class ResignWithoutSyncTrigger {
     backoffNanos = Math.min(2 * backoffNanos, MAX_BACKOFF_NANOS);
   }
 
-  /** Returns whether the current attempt resigns blindly. */
+  /** Returns whether the current attempt resigns without a known backup. */
   boolean isDue() {
     return due;
   }

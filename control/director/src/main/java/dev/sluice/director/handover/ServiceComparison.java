@@ -16,11 +16,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds what the clients of one service would lose by moving from the director that serves them
- * (the source) to a successor. {@link DirectorComparison} calls {@link #compare} for each service.
+ * (the source) to a successor (the target). {@link DirectorComparison} calls {@link #compare} for
+ * each service.
  *
  * <p>The tests run from the worst loss to the mildest, and only the first match is reported: a
- * missing address or service, no forwarding, no quorum, and then individual real servers. A server
- * is <em>presumed</em> if it counts as up only because its first check has no result yet.
+ * missing address or service, no forwarding, no quorum, and then individual real servers. In a
+ * director's report, a server is <em>busy</em> if it has connections, <em>scheduled</em> if it gets
+ * new clients, and <em>presumed</em> if it counts as up only because its first check has no result
+ * yet.
  */
 final class ServiceComparison {
   private static final String UNCHECKED_FORMAT = "has no check result yet for %2$s of %1$s";
@@ -51,8 +54,9 @@ final class ServiceComparison {
   }
 
   /**
-   * Returns up to two differences for a service of {@code from}: its worst loss, and whether the
-   * state of a server is unsettled.
+   * Returns up to two differences for a service of {@code from}: its worst loss, and whether a
+   * server is unsettled, which means that the directors disagree about it in a way that the next
+   * checks may resolve.
    */
   static List<SuccessorShortcoming> compare(
       Service service,
@@ -82,7 +86,8 @@ final class ServiceComparison {
     }
     if (target == null) {
       boolean inUse = source.quorum() || source.servers().stream().anyMatch(Server::busy);
-      // A firewall mark that this director does not know may belong to addresses that do not move.
+      // This director cannot know which addresses a peer's firewall-mark service covers if it lacks
+      // that service. They may be addresses that do not move, so the loss gets the milder kind.
       boolean mayBeUnrelated = source.key().mark() != 0 && successor.isLocal();
       return inUse
           ? loss(mayBeUnrelated ? Kind.SERVER : Kind.SERVICE, "has no service %s", "")
@@ -104,10 +109,11 @@ final class ServiceComparison {
     if (!unchecked.isEmpty()) {
       return loss(quorumUnverified ? Kind.QUORUM : Kind.SERVER, UNCHECKED_FORMAT, unchecked);
     }
-    // Within a site, idle servers must match too, because one may get a client before the move.
+    // Within a site (data center), servers without connections must match too, because one may get
+    // a client before the move.
     boolean serversMustMatch = sameSite && source.quorum();
-    // An older version does not report its default route. It reports no server as scheduled either,
-    // so the last condition excludes it.
+    // An older source does not report a missing default route (unrouted), and so would seem better
+    // than the target. It reports no server as scheduled either, so the last condition excludes it.
     if (serversMustMatch
         && target.unrouted()
         && !source.unrouted()
@@ -179,8 +185,9 @@ final class ServiceComparison {
   }
 
   /**
-   * Compares {@code alive} as well as {@code up}, because a draining server stays up even on a
-   * director that cannot reach it.
+   * Returns whether a server is missing or in a worse state at the successor. It compares {@code
+   * alive}, the result of the checks, as well as {@code up}, because a draining server stays up
+   * even on a director that cannot reach it.
    */
   private boolean isWorseAtTarget(Server server) {
     Server atTarget = targetServers.get(server.key());

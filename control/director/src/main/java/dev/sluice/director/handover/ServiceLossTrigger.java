@@ -13,12 +13,14 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reason for stepping down that this master is failing its clients: it cannot forward an
- * address, or it has lost a quorum ({@code track_quorum}) that a peer still has.
+ * Decides when a VRRP master that is failing its clients should try to step down, that is, to hand
+ * its VIPs to a backup. The master fails its clients if it cannot forward an address, or has lost a
+ * quorum of healthy servers ({@code track_quorum}) that a peer still has.
  *
- * <p>A lost quorum counts at once, and a forwarding fault after a grace period. The trigger also
- * remembers which backups an attempt has evaluated, and skips each of them until the retry interval
- * has passed. {@link StepDownPolicy} owns it and calls it on the core thread.
+ * <p>A lost quorum counts at once, and a forwarding fault after a grace period. In an
+ * <em>attempt</em>, {@link StepDownPolicy} asks the backups for their health reports and evaluates
+ * them. The trigger remembers which backups an attempt has evaluated, and skips each of them until
+ * the retry interval has passed. {@link StepDownPolicy} owns it and calls it on the core thread.
  */
 final class ServiceLossTrigger {
   private final ConditionTimer timer = new ConditionTimer();
@@ -50,8 +52,8 @@ final class ServiceLossTrigger {
   }
 
   /**
-   * Fixes whether this reason counts in the next attempt, and starts the backoff of the candidates
-   * that the previous attempt evaluated.
+   * Decides whether this reason counts in the next attempt, and starts the backoff of the
+   * candidates that the previous attempt evaluated.
    *
    * @param backoffEndsAt the time at which those candidates may be evaluated again
    */

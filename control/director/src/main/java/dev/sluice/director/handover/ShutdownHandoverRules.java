@@ -12,12 +12,14 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Turns a stop of the daemon into a graceful handover, provided that {@code drain director} would
- * be accepted at that moment.
+ * Hands this director's VIPs to a peer without breaking connections when the daemon is asked to
+ * stop. That happens only if the command {@code drain director} would be accepted at that moment;
+ * otherwise the daemon simply stops.
  *
- * <p>Unlike a drain, a stop is never refused and stores nothing. It also does not ask the instances
- * to leave, because they would become BACKUP and run the notify scripts of that state. Instead the
- * peers prepare first, and the shutdown of VRRP then moves the addresses.
+ * <p>Unlike a drain, a stop is never refused and stores nothing. It also does not ask the VRRP
+ * instances to leave, because they would become BACKUP and run the notify scripts of that state.
+ * Instead the peers <em>prepare</em> first, by no longer resetting connections that they do not
+ * know yet, and the shutdown of VRRP then moves the addresses. A stop has these phases:
  *
  * <ol>
  *   <li>RUNNING changes to REQUESTED on {@link #request}.
@@ -25,8 +27,8 @@ import java.util.stream.Stream;
  *       LEAVING otherwise.
  *   <li>PREPARING changes to LEAVING when {@link Handover} has finished, the successors are gone,
  *       or the time is up.
- *   <li>In LEAVING the floating addresses move, VRRP ends, and the peers receive the last
- *       connections.
+ *   <li>In LEAVING, cloud providers move the floating addresses, VRRP ends, and the peers receive
+ *       the last connections.
  * </ol>
  *
  * <p>The director and {@link Handover} call this class on the core thread.
@@ -56,7 +58,7 @@ public final class ShutdownHandoverRules {
    */
   private static final long MARGIN_NANOS = ClockReading.SECOND / 10;
 
-  /** The command as which a stop is evaluated. */
+  /** A {@code drain director} without options. A stop is evaluated as if it were this command. */
   private static final DirectorOrder PLAIN_DRAIN =
       new DirectorOrder(
           /* back= */ false, /* force= */ false, /* waits= */ true, /* dryRun= */ false);
@@ -262,7 +264,10 @@ public final class ShutdownHandoverRules {
                 && context.peers().all().stream().allMatch(this::isFinalSyncDoneFor));
   }
 
-  /** A peer that is not in sync is not waited for. */
+  /**
+   * Returns whether a peer has all connections up to the release of the VIPs. A peer that is not in
+   * sync is not waited for.
+   */
   private boolean isFinalSyncDoneFor(Peer peer) {
     return peer.outbound().stage() != Stage.IN_STEP
         || context.peers().isSyncedPast(peer.outbound(), addressesReleasedAt + MARGIN_NANOS);

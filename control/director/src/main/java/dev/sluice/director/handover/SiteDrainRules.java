@@ -32,7 +32,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether {@code sluice drain site NAME} or {@code undrain site NAME} may proceed, and
- * builds its plan.
+ * builds its plan. A site is the directors (load balancer hosts) and servers of one data center. A
+ * drain moves the site's clients to other sites, by making its routes less preferred or by
+ * reporting it as down to DNS servers.
  *
  * <p>The command can run on a director of any site. Once accepted, it is published to all peers,
  * and the directors of the named site change their routes. Because any of them may lose clients to
@@ -189,7 +191,8 @@ record SiteDrainRules(
     // If no other site announces anything, no connections move to this one.
     boolean alone = topology.otherDirectors().stream().allMatch(d -> d.announced().isEmpty());
     boolean unconditional = command.force() || alone || context.reportingPeers().isEmpty();
-    // The rule for an undrain is lenient. Whatever the stricter rule finds is shown as a warning.
+    // The rule for an undrain is lenient. Apply the stricter rule for a drain as well, and show
+    // what it finds as warnings.
     VipMoveBlockers warnings =
         blockersOfAllPairs(
             topology,
@@ -346,8 +349,9 @@ record SiteDrainRules(
                 Addresses.text(peer.address()), summary.site(), summary.announced(), inSync));
       }
     }
-    // Peers do not report what they announce with the class drain. For another site, that may
-    // therefore be any address in the local configuration.
+    // Collect the addresses that the site may serve through less preferred routes (the class
+    // drain). Peers do not report such routes. For another site, that may therefore be any address
+    // in the local configuration.
     AnnounceReporter routes = context.announcements().reporter();
     Set<InetAddress> weakAddresses =
         routes == null

@@ -14,15 +14,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A snapshot of which directors are in which site and what they announce, as far as this director
- * knows. {@link SiteDrainRules} uses it to find out whether other sites can take the clients of one
- * site. It is immutable.
+ * A snapshot of which directors are in which site (data center) and which addresses they announce
+ * to routers, as far as this director knows. {@link SiteDrainRules} uses it to find out whether
+ * other sites can take the clients of one site. It is immutable.
  *
  * @param site the site that is to be drained or undrained
  * @param directors this director and all peers that report to it
  * @param siteDrains which sites are currently drained
- * @param weakAddresses addresses that the site may be serving through routes of the class {@code
- *     drain}, because no other site is healthier
+ * @param weakAddresses addresses that the site may announce only with a less preferred route (the
+ *     class {@code drain}). Such a route still attracts the clients if no other site has a better
+ *     one
  */
 record SiteTopology(
     String site,
@@ -101,7 +102,8 @@ record SiteTopology(
 
   /**
    * Returns the addresses that the site announces, each with the directors that would take its
-   * clients. A weak address is included only if no other site announces it.
+   * clients. One of the {@code weakAddresses} is included only if no other site announces it,
+   * because its clients are elsewhere already otherwise.
    */
   List<Announced> addressMoves() {
     return Stream.concat(

@@ -16,17 +16,19 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when a VRRP master hands its VIPs to a backup without a command, because the backup would
- * serve the clients better.
+ * Decides when a VRRP master <em>steps down</em>: it hands its VIPs to a backup without a command,
+ * because the backup would serve the clients better.
  *
  * <p>Each reason keeps its state in a trigger of its own:
  *
  * <ul>
- *   <li>{@link ServiceLossTrigger}: the master cannot forward, or has lost a tracked quorum.
+ *   <li>{@link ServiceLossTrigger}: the master cannot forward, or has lost a quorum of healthy
+ *       servers under {@code track_quorum}.
  *   <li>{@link DeadGatewayTrigger}: the master's gateway has been dead for long enough to count as
  *       such a fault.
  *   <li>{@link ResignWithoutSyncTrigger}: the master forwards nothing, and has no connection sync
- *       to find a backup.
+ *       to find a backup. It then resigns <em>blindly</em>, by advertising priority 0 in case a
+ *       backup exists.
  *   <li>{@link BackupComparisonTrigger}: all directors have a fault, or the master's configuration
  *       is outdated.
  *   <li>{@link HealedSplitBrainTrigger}: the master won its role in a network split.
@@ -34,8 +36,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>{@link Handover} drives the policy on the core thread. It calls {@link #update} in every
  * round. When it is free to start a handover, it calls {@link #prepareAttempt} and tests {@link
- * #isDue}. It then requests health reports, calls {@link #evaluate} as they arrive, and reports
- * each try with {@link #onAttempted}.
+ * #isDue}. In an <em>attempt</em>, it then requests the backups' health reports (their working
+ * services and servers), calls {@link #evaluate} as they arrive, and reports each try with {@link
+ * #onAttempted}.
  */
 final class StepDownPolicy {
   /**
@@ -86,8 +89,8 @@ final class StepDownPolicy {
   }
 
   /**
-   * Releases the expired holds of the previous attempt, and fixes which reasons count in the next
-   * one. Call this before {@link #isDue}.
+   * Lets the groups that stepped down in the previous attempt preempt again once the backoff is
+   * over, and decides which reasons count in the next attempt. Call this before {@link #isDue}.
    */
   void prepareAttempt(ClockReading now) {
     if (now.nanos() >= backoffEndsAt) {
@@ -159,8 +162,8 @@ final class StepDownPolicy {
       Peer compared = backupToCompare(group);
       if (healthy != null && shouldStepDownFor(healthy, group, reports, beforeDeadline)) {
         leaving.add(group);
-        // A stalled backup neither reports nor prepares, so the handover must not wait for it. Its
-        // VRRP thread and its data plane keep working, and can take over.
+        // A backup whose core thread is stalled neither reports nor prepares, so the handover must
+        // not wait for it. Its VRRP thread and its data plane keep working, and can take over.
         if (!reports.isPending(healthy)) {
           successors.add(healthy.address());
         }

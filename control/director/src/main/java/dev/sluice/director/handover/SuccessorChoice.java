@@ -15,12 +15,14 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Predicts which peer becomes master when this director resigns, or explains why it should not
- * resign.
+ * Predicts which peer becomes VRRP master when this director resigns by advertising priority 0, or
+ * explains why it should not resign.
  *
  * <p>VRRP gives the addresses to the backup with the highest priority, and the master cannot choose
- * another one. A handover is therefore safe only if that backup is ready, and {@code --to} can only
- * verify the prediction. The static methods are pure functions of the peers' summaries.
+ * another one. A handover is therefore safe only if that backup is ready, and the option {@code
+ * --to} of {@code sluice switchover} can only verify the prediction. The static methods are pure
+ * functions of the peers' <em>summaries</em>, the state that each connected peer publishes. A
+ * {@link Router} in a summary is one VRRP instance.
  */
 sealed interface SuccessorChoice {
   /**
@@ -77,7 +79,8 @@ sealed interface SuccessorChoice {
         if (peerRouter == null || blocker != null) {
           return new Candidate(peer, name, blocker, /* mayClear= */ false, NOT_IN_ELECTION);
         }
-        // A backup that cannot forward takes over only after all others.
+        // A backup that cannot forward, or lacks a tracked quorum, takes over only after all
+        // others, as if it had priority 1.
         boolean ineligible = PeerServingAbility.of(summary, peerRouter.addresses()).isIneligible();
         priority = Math.min(priority, ineligible ? 1 : peerRouter.priority());
       }
@@ -170,8 +173,8 @@ sealed interface SuccessorChoice {
               + " leave the addresses to any router that responds",
           /* mayClear= */ false);
     }
-    // A peer that reports MASTER may have yielded a moment ago. It would then take over ahead of
-    // the predicted successor.
+    // A peer that reports MASTER may have become BACKUP a moment ago. It would then take part in
+    // the election, and could take over ahead of the predicted successor.
     for (Candidate candidate : candidates) {
       if (candidates.size() > 1 && candidate.isMaster(leaving)) {
         return new Refusal(candidate.name() + " " + candidate.blocker(), /* mayClear= */ true);

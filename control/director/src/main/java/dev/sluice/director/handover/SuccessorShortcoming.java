@@ -2,10 +2,10 @@ package dev.sluice.director.handover;
 
 /**
  * One thing that clients would lose by moving to another director (the successor), or one fact
- * about the move that is not known yet. {@link DirectorComparison} finds differences, and {@link
- * VipMovePolicy} decides by their kind whether they block a move.
+ * about the move that is not known yet. {@link DirectorComparison} finds these shortcomings, which
+ * it calls differences, and {@link VipMovePolicy} decides by their kind whether they block a move.
  *
- * @param text a clause for the operator that describes the difference and names the director
+ * @param text a clause for the operator that describes the shortcoming and names the director
  * @param remedy the advice that follows the text, including its leading punctuation
  */
 record SuccessorShortcoming(Kind kind, String text, String remedy) {
@@ -38,19 +38,22 @@ record SuccessorShortcoming(Kind kind, String text, String remedy) {
      */
     REMOTE_SERVER,
     /**
-     * The successor's configuration has missed a rollout, whose change need not be visible in the
-     * services.
+     * The successor has missed a configuration that {@code apply --all} installed on the other
+     * directors. The missed change need not be visible in the services.
      */
     REVISION,
     /** The successor lacks connections, because sync lags or its connection table is full. */
     CONNECTIONS,
     /** A tracked program that serves the clients is down at the successor. */
     PROGRAM,
-    /** The successor cannot move a floating address through its provider's API. */
+    /** The successor cannot move a floating address through its cloud provider's API. */
     FLOATING,
     /** An operator has drained the successor. */
     DRAINED,
-    /** The successor is on standby after its own switchover. */
+    /**
+     * The successor has handed its VIPs over in a switchover of its own, and is on standby until an
+     * operator ends that.
+     */
     STANDBY,
     /** A tracker has reduced the successor's VRRP priority. */
     DEGRADED,

@@ -17,12 +17,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether {@code sluice switchover} may proceed, and builds its plan. A switchover moves
- * one VRRP instance, together with its sync group, from this master to a backup.
+ * one VRRP instance, together with its sync group, from this master to a backup. The former master
+ * is then on <em>standby</em>, which means that it does not preempt.
  *
  * <p>Without {@code --force}, the command is refused unless the backup that would win the election
  * is ready and serves the clients as well as this director. With {@code --back}, the command ends
- * the standby that a switchover began, and the comparison runs in the other direction. {@link
- * Handover} creates this record for each evaluation.
+ * the standby, and the comparison runs in the other direction. {@link Handover} creates this record
+ * for each evaluation.
  */
 record SwitchoverRules(
     HandoverContext context,

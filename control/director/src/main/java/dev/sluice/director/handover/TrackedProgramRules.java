@@ -18,12 +18,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rules that {@code track_program} adds to handovers.
+ * The rules that {@code track_program} adds to handovers, the planned moves of VIPs between
+ * directors.
  *
  * <p>A tracked program, such as a proxy on the director, serves the clients itself, so a director
  * fails its clients while the program is down. This distinguishes it from other trackers, which may
- * fail by design and only influence the election. A failed program is recognized by the reduced
- * VRRP priority, which works for peers as well as for this director. The class has no state.
+ * fail by design and only influence the election. A failed program is recognized by a VRRP priority
+ * below the <em>full priority</em>, the value while all trackers succeed. That works for peers as
+ * well as for this director. The class has no state.
  */
 public final class TrackedProgramRules {
   private TrackedProgramRules() {}
@@ -89,8 +91,9 @@ public final class TrackedProgramRules {
   }
 
   /**
-   * Returns a plan that ends the standby of a group whose current master has a failed program, or
-   * null if there is no such group.
+   * Returns a plan that takes VIPs back from a master whose tracked program has failed, or null if
+   * there is no such master. It applies to a group on standby, which has handed its VIPs over on a
+   * command and would otherwise not preempt.
    */
   static @Nullable HandoverPlan planReturnFromStandby(HandoverContext context) {
     MasterTracker masters = context.instances().masters();
@@ -108,8 +111,9 @@ public final class TrackedProgramRules {
   }
 
   /**
-   * No health report is needed here, because {@link VipMovePolicy#PREEMPT_DEGRADED} cannot stop a
-   * director that forwards all addresses of the group.
+   * Returns whether a group on standby should take its VIPs back. The master's health report is not
+   * needed: the rule for this move, {@link VipMovePolicy#PREEMPT_DEGRADED}, stops only a director
+   * that cannot forward, and this method tests that locally.
    */
   private static boolean shouldReturn(HandoverContext context, VrrpFailoverGroup group) {
     return group.isOnStandby()

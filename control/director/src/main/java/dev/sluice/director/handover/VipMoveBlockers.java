@@ -10,8 +10,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The differences between directors that block a move under a {@link VipMovePolicy}. This record
- * also formats them for the operator, either as a refusal or, for a forced move, as warnings.
+ * The differences between two directors that block a move of VIPs from one to the other under a
+ * {@link VipMovePolicy}, such as a server that is down at the new director. This record also
+ * formats them for the operator, either as a refusal or, for a forced move, as warnings.
  *
  * @param stops the differences that prevent the move
  * @param delays the differences that postpone the move until they clear or a timeout expires

@@ -23,21 +23,25 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The policy table that says, for each kind of move between directors, which {@link
- * SuccessorShortcoming}s block it.
+ * The policy table that says, for each kind of move of VIPs between directors, which {@link
+ * SuccessorShortcoming}s of the new director (the successor) block it.
  *
- * <p>Each constant is a row. A kind of difference can stop the move, stop it unless the move also
- * brings a gain, or delay it. Some moves additionally need a particular gain. The same table is in
- * docs/architecture.md#the-comparison, and a test keeps the two equal. There is no row for a dead
- * master, because VRRP replaces it unconditionally.
+ * <p>Each constant is a row. A kind of shortcoming can stop the move, stop it unless the move also
+ * brings a gain, or delay it. A <em>gain</em> is something that works at the successor but not at
+ * the current director, such as forwarding a service. Some moves additionally need a particular
+ * gain. The same table is in docs/architecture.md#the-comparison, and a test keeps the two equal.
+ * There is no row for a dead master, because VRRP replaces it unconditionally.
  */
 enum VipMovePolicy {
-  /** A switchover, or the return of a VRRP instance from standby. */
+  /**
+   * A switchover, or a command that lets a VRRP instance take its VIPs back after a switchover or a
+   * drain.
+   */
   SWITCHOVER(
       stops(FORWARDING, SERVICE, QUORUM, SERVER, REMOTE_SERVER, REVISION, CONNECTIONS),
       stops(PROGRAM, FLOATING, DRAINED, NO_REPORT)),
 
-  /** A drain of a director or a site, or the handover of a stop. */
+  /** A drain of a director or a site, or the handover before the daemon stops. */
   DRAIN(
       stops(FORWARDING, SERVICE, QUORUM, SERVER, REMOTE_SERVER, REVISION, CONNECTIONS),
       stops(PROGRAM, FLOATING, DRAINED, STANDBY, NO_REPORT)),
@@ -62,7 +66,7 @@ enum VipMovePolicy {
    */
   PREEMPT_DEGRADED(stops(FORWARDING), delays(NO_REPORT)),
 
-  /** This director starts to announce an address that a peer already announces. */
+  /** This director starts to announce a route to an address that a peer already announces. */
   ANNOUNCE(
       stops(FORWARDING, SERVICE, QUORUM),
       stopsUnlessGain(SERVER, REVISION, CONNECTIONS),

@@ -103,7 +103,8 @@ record VrrpFailoverGroup(List<Instance> members) {
     List<DirectorSummary.Router> peerRouters = peer.routers();
     Set<InetAddress> missing = new HashSet<>();
     for (Instance member : members) {
-      // A summary truncates a long list of addresses, and a truncated list proves nothing.
+      // A peer reports at most MAX_ADDRESSES addresses for an instance. A list of that length may
+      // be truncated, and so does not prove that an address is missing.
       if (peerRouters.stream()
           .filter(VrrpInstanceSummarizer.of(member)::isSameVirtualRouter)
           .anyMatch(router -> router.addresses().size() < DirectorSummary.MAX_ADDRESSES)) {

@@ -31,7 +31,10 @@ import org.jspecify.annotations.Nullable;
  * services to the director.
  */
 public final class IpvsadmServiceTable {
+  /** The scheduler names that are accepted besides those of {@link SchedulerKind}. */
   private static final Set<String> OTHER_SCHEDULERS = Set.of("none", "lblc", "lblcr");
+
+  /** The persistence engines that are accepted. */
   private static final Set<String> ENGINES = Set.of("sip");
 
   private final Map<IpvsKey, Rule> rules;

@@ -69,8 +69,8 @@ public final class AddedServerValidator {
 
   /**
    * Throws if the server cannot be added to the service, which is given without overrides. The new
-   * server copies the settings of the first server, so it is also rejected if that one is checked
-   * by a script.
+   * server copies the settings of the service's first server. It is therefore also rejected if the
+   * first server is checked by a script, which would be specific to that server.
    */
   static void requireAddable(VirtualServer service, InetSocketAddress server) {
     if (hasServer(service, server)) {

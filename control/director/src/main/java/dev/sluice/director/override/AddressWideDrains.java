@@ -26,10 +26,12 @@ import java.util.stream.Collectors;
  * <p>A drain or maintenance command that names no service is <em>address-wide</em>, and is
  * remembered as an {@link AddressOrder}. If a reload or service discovery later adds a matching
  * server, that server is drained too. The drain is applied to each server only once, so an undrain
- * in one service lasts. It ends when none of its servers is drained any more.
+ * in one service lasts. The address-wide drain ends when none of its servers is drained any more.
  *
  * <p>This class handles drains that are not shared with the peers; {@link SharedDrainExtender}
- * handles shared ones. All methods are pure functions.
+ * handles shared ones. It borrows two types from sharing: an {@link Item} identifies one property
+ * of one server, and the property {@link Aspect#ADMIN} is its drain state. All methods are pure
+ * functions.
  */
 public final class AddressWideDrains {
   private AddressWideDrains() {}
@@ -158,6 +160,7 @@ public final class AddressWideDrains {
         if (!member.matches(drain.real())) {
           continue;
         }
+        // The site is empty, because the item is used only on this director.
         Item item = member.drainItem("");
         String server = item.subject();
         servers.add(server);

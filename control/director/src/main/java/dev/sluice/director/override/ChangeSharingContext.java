@@ -21,16 +21,19 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The context in which a director makes and applies runtime changes: whether it shares them with
- * its peers, its site, and the shared changes that it knows. The methods resolve the items of
- * shared changes to this director's services and servers.
+ * The context in which a director makes and applies runtime changes, such as drains and weights:
+ * whether it shares them with its peers, its site, and the shared changes that it knows.
+ *
+ * <p>A shared change sets one {@link Item}, which is one aspect (presence, weight, drain state or
+ * client block) of one service, server or network. An item may have wildcards for the site and the
+ * service. The methods resolve such items to this director's services and servers.
  *
  * @param shared whether new changes are sent to the peers
- * @param site the name of this director's site, or empty if it has none
+ * @param site the name of this director's site (data center), or empty if it has none
  * @param known the winning shared change for each item
  */
 public record ChangeSharingContext(boolean shared, String site, SharedChangeSet known) {
-  /** Returns this scope for a change with {@code --local}, which is not sent to the peers. */
+  /** Returns this context for a change with {@code --local}, which is not sent to the peers. */
   public ChangeSharingContext asLocal() {
     return new ChangeSharingContext(false, site, known);
   }
@@ -46,6 +49,7 @@ public record ChangeSharingContext(boolean shared, String site, SharedChangeSet 
 
   /**
    * Returns the items of this site's services and servers that a shared change currently overrides.
+   * A change whose value is null has ended its override, and is left out.
    */
   Stream<Item> activeItems() {
     return known.all().stream()

@@ -26,13 +26,15 @@ import org.jspecify.annotations.Nullable;
  * Computes the next {@link ClientBlocks}, the networks whose clients the data plane drops, from a
  * {@code block} or {@code unblock} command or from the changes that peers have shared.
  *
- * <p>Each block is one shared change that includes its end time, so it expires on each director by
- * itself, without a second change. The static methods are pure functions; an instance only holds
+ * <p>A block is identified by an {@link Item}, which names the network and either one service or
+ * all. Each block is one shared change that includes its end time, so it expires on each director
+ * by itself, without a second change. The static methods are pure functions; an instance only holds
  * the working state of one command.
  */
 public final class ClientBlockEditor {
   /**
-   * The maximum number of blocks. It is lower than the number of tombstones that are kept, so that
+   * The maximum number of blocks. Removing a block leaves a tombstone, a record that tells the
+   * peers of the removal. This limit is lower than the number of tombstones that are kept, so that
    * all blocks can be removed at once.
    */
   private static final int MAX_BLOCKS = 20_000;
@@ -250,6 +252,7 @@ public final class ClientBlockEditor {
         continue;
       }
       String value = change.value();
+      // endMillis() also returns NEVER for a value that it cannot parse.
       long endMillis = change.endMillis();
       if (endMillis == ClientBlocks.NEVER && value != null && !value.equals(SharedChange.FOREVER)) {
         skipped.put(

@@ -27,9 +27,9 @@ import org.jspecify.annotations.Nullable;
  * An immutable set of the client networks that operators have blocked with {@code sluice block}. A
  * block applies to one service or to all, and may have an end time.
  *
- * <p>The blocks are part of the runtime {@link RuntimeOverrides}. {@link ClientBlockEditor}
- * computes the next set, and {@link #forPlane} converts the set for the data plane, which drops the
- * clients' packets.
+ * <p>The blocks are part of the {@link RuntimeOverrides}. {@link ClientBlockEditor} computes the
+ * next set, and {@link #forPlane} converts the set for the data plane, which drops the clients'
+ * packets.
  */
 public final class ClientBlocks {
   /** The set in which nobody is blocked. */
@@ -90,7 +90,7 @@ public final class ClientBlocks {
 
   /**
    * Returns the key of a block among the changes that directors share. A null service means all
-   * services.
+   * services. The key applies to all sites, and holds the network in its {@code real} component.
    */
   static Item item(Net network, VirtualServer.@Nullable Key service) {
     return new Item(

@@ -27,8 +27,9 @@ public final class DrainedDirectorHosts {
   }
 
   /**
-   * Returns the advice for bringing back a peer that is drained or on standby. If the peer's host
-   * is also a drained real server, the advice covers that server too.
+   * Returns the advice for bringing back a peer that is drained, or that is on standby because a
+   * switchover has moved its VIPs away. If the peer's host is also a drained real server, the
+   * advice covers that server too.
    */
   public static String undrainAdvice(Configuration running, RuntimeOverrides overrides, Peer peer) {
     var cluster = running.cluster();

@@ -19,8 +19,9 @@ import java.util.stream.Collectors;
  * share_changes}), plus its local exceptions. The value is immutable, and is stored across
  * restarts.
  *
- * <p>A change with {@code --local} hides the shared change of the same item on this director, until
- * a newer shared change of that item arrives. {@link #apply} turns the changes into {@link
+ * <p>Each change sets one {@link Item}, such as the weight or the drain state of one server. A
+ * change with {@code --local} hides the shared change of the same item on this director, until a
+ * newer shared change of that item arrives. {@link #apply} turns the changes into {@link
  * RuntimeOverrides}.
  *
  * @param set the winning shared change for each item

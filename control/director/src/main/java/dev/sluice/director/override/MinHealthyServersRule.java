@@ -45,7 +45,7 @@ public record MinHealthyServersRule(
 
   /**
    * Two concurrent changes that take different servers out, at least one of them with {@code
-   * --keep}.
+   * --keep}. A change's {@code terms().keep()} is the N of that option, or 0 without it.
    */
   private record Race(SharedChange local, SharedChange remote) {
     int keep() {
@@ -142,9 +142,10 @@ public record MinHealthyServersRule(
       boolean unknownToPeer = peerChange == null || localChange.supersedes(peerChange);
       for (SharedChange remoteChange : remoteChanges) {
         var race = new Race(localChange, remoteChange);
-        // A change without --keep may come from an older release, whose version vector omits other
-        // items, and so only seems concurrent. Count a race only if the peer does not know the
-        // local change, or if the later change has --keep.
+        // Two changes are concurrent if neither version records that its author had seen the other.
+        // But a change without --keep may come from an older release, which records only the
+        // changes of the same server and property, and so only seems concurrent. Count a race only
+        // if the peer does not know the local change, or if the later change has --keep.
         if (race.keep() > 0
             && (unknownToPeer
                 || (localChange.supersedes(remoteChange) ? localChange : remoteChange)
@@ -161,8 +162,9 @@ public record MinHealthyServersRule(
   }
 
   /**
-   * Returns whether both directors have taken the item's server out, by different changes.
-   * Canceling the winning change would also undo the change that it supersedes, so it is exempt.
+   * Returns whether both directors have taken the item's server out, by different changes. Such an
+   * item is never canceled, because canceling the winning change would also undo the change that it
+   * supersedes.
    */
   private static boolean isTakenOutOnBothSides(
       Item item, SharedChangeSet local, SharedChangeSet remote) {
@@ -175,6 +177,10 @@ public record MinHealthyServersRule(
         && mayTakeServerOut(remoteChange);
   }
 
+  /**
+   * Returns whether a change is a drain, maintenance, a weight of 0 or a server's removal. A null
+   * value ends an override, which for the presence of an added server removes that server.
+   */
   private static boolean mayTakeServerOut(SharedChange change) {
     return switch (change.item().aspect()) {
       case ADMIN -> change.value() != null;
@@ -211,7 +217,10 @@ public record MinHealthyServersRule(
         .orElse(null);
   }
 
-  /** Returns the services from which a change takes a server out. */
+  /**
+   * Returns the services from which a change takes a server out. In {@code running}, a removed
+   * server must be absent, and a server that is taken out in another way must be present.
+   */
   private static Set<VirtualServer.Key> servicesReducedBy(
       SharedChange change,
       ChangeSharingContext scope,

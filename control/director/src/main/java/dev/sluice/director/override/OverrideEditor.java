@@ -25,11 +25,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Applies an operator's changes (set, drain, maintenance, undrain, add, remove and reset) to the
- * runtime {@link RuntimeOverrides}, and returns the new overrides.
+ * {@link RuntimeOverrides}, which take precedence over the configuration file, and returns the new
+ * overrides.
  *
  * <p>A change selects services and servers by name or address; see {@link ServiceSelectors}. If a
  * change cannot be made, an {@link IllegalArgumentException} says why and what to do, and none of
- * the changes takes effect. Client blocks are left to {@link ClientBlockEditor}.
+ * the changes takes effect. Blocks of client networks are left to {@link ClientBlockEditor}.
  *
  * <p>The static entry points are pure functions. An instance only holds the working copy for one
  * call.
@@ -39,14 +40,26 @@ public final class OverrideEditor {
   private static final int MAX_OVERRIDES = 10_000;
 
   private final Map<VirtualServer.Key, VirtualServer> baseServices;
+
+  /**
+   * Parses the text of a {@code virtual_server} configuration block, with which a service is added.
+   */
   private final Function<String, VirtualServer> blockParser;
+
   private final Instant now;
+
+  /**
+   * The listener for each edited service and server. The server is null if the service itself is
+   * edited.
+   */
   private BiConsumer<VirtualServer.Key, @Nullable String> edited = (_, _) -> {};
 
   /** The overrides, by the IDs of their service and server. */
   private final Map<String, ServiceOverride> overrides = new LinkedHashMap<>();
 
   private final Map<VirtualServer.Key, VirtualServer> added;
+
+  /** The blocked client networks, which are passed through unchanged. */
   private final ClientBlocks blocks;
 
   private OverrideEditor(
@@ -122,6 +135,8 @@ public final class OverrideEditor {
       }
       case DRAIN -> {
         Long seconds = change.deadlineSeconds();
+        // "then" says what happens at the deadline to the remaining connections: they are kept,
+        // reset or dropped.
         Then then = change.then() == null ? Then.KEEP : change.then();
         if (seconds != null && seconds <= 0) {
           throw new IllegalArgumentException(
@@ -166,6 +181,10 @@ public final class OverrideEditor {
     return edited(o, o.weight(), /* admin= */ null, /* deadline= */ null, /* then= */ null);
   }
 
+  /**
+   * Returns a copy of an override with another weight and drain state, dated now. A null argument
+   * means that the property is not overridden.
+   */
   private ServiceOverride edited(
       ServiceOverride o,
       @Nullable Integer weight,

@@ -5,8 +5,10 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates the overrides with which {@link OverrideEditor} starts an entry or replaces it
- * completely. None of them has a weight, an administrative state or a deadline.
+ * Creates the runtime overrides with which {@link OverrideEditor} starts an entry or replaces it
+ * completely. An override records what commands have changed about one service or real server,
+ * compared with the configuration file. None of those created here has a weight, a drain or
+ * maintenance state, or a deadline.
  */
 final class OverrideFactory {
   private OverrideFactory() {}

@@ -21,9 +21,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts between a {@link ServiceOverride} and the string values in which directors share it, one
- * value for each aspect. It also validates and describes shared changes. The values come from
- * peers, so they are parsed strictly. A null value means that the aspect is not overridden.
+ * Converts between a {@link ServiceOverride}, the changes that commands have made to one service or
+ * server, and the string values in which directors share it. There is one value for each
+ * <em>aspect</em>, and an {@link Item} names one aspect of one service or server. A null value
+ * means that the aspect is not overridden.
  *
  * <pre>
  * PRESENCE  removed | added [NAME] (a server) | the virtual_server block (a service)
@@ -31,6 +32,9 @@ import org.jspecify.annotations.Nullable;
  * ADMIN     maintenance | drain [DEADLINE keep|reset|drop]
  * BLOCK     forever | the client block's end, in milliseconds since 1970
  * </pre>
+ *
+ * <p>This class also validates and describes shared changes. The values come from peers, so they
+ * are parsed strictly.
  */
 public final class OverrideValueCodec {
   static final String REMOVED = "removed";
@@ -95,6 +99,10 @@ public final class OverrideValueCodec {
         presence != null && added && !isService ? parseName(presence) : null);
   }
 
+  /**
+   * A parsed {@code ADMIN} value. {@code then} says what happens to the connections that remain at
+   * the deadline.
+   */
   private record Admin(@Nullable String state, @Nullable String deadline, @Nullable Then then) {}
 
   private static Admin parseAdmin(@Nullable String value) {
@@ -173,6 +181,8 @@ public final class OverrideValueCodec {
    * is left out, because it may contain passwords.
    */
   public static String describe(SharedChange change, ServiceNameLookup names) {
+    // "Set aside" marks a change that was canceled because it would have left fewer servers than
+    // --keep promised.
     if (change.terms().setAside()) {
       return "the change of "
           + label(change.item(), names)
@@ -197,8 +207,8 @@ public final class OverrideValueCodec {
   }
 
   /**
-   * Returns the message that explains why a change was canceled because of {@code --keep}, given
-   * its tombstone.
+   * Returns the message that explains why a change was canceled because of {@code --keep}. The
+   * argument is the tombstone, the change without a value, that has replaced the canceled change.
    */
   public static String describeCancellation(SharedChange change, ServiceNameLookup names) {
     return "the command to take out %s (%s) was cancelled: together with a change on another director, it would leave fewer servers than --keep promised"

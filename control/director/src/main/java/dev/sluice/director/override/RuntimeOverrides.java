@@ -176,6 +176,12 @@ public record RuntimeOverrides(
         ServerNotification.byMail());
   }
 
+  /**
+   * Returns the state that an override gives a server now, or null if the server stays in service.
+   * After its deadline, a drain turns into {@code ENDED}, which resets the connections, or into
+   * {@code LEFT}, which takes the server out of the table. With {@code Then.KEEP} it remains a
+   * drain.
+   */
   private static @Nullable AdminState adminState(ServiceOverride o, Instant now) {
     String deadline = o.deadline();
     return switch (String.valueOf(o.admin())) {

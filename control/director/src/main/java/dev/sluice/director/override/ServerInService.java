@@ -19,8 +19,8 @@ import java.util.Set;
  */
 record ServerInService(VirtualServer.Key service, RealServer server) {
   /**
-   * Returns the members at each of the given addresses. For speed, it builds no strings for other
-   * servers.
+   * Returns the servers at each of the given addresses, once for each service that has them. For
+   * speed, it builds no strings for other servers.
    */
   static Map<InetAddress, List<ServerInService>> findByAddress(
       Set<InetAddress> addresses, Collection<VirtualServer> services) {
@@ -42,7 +42,7 @@ record ServerInService(VirtualServer.Key service, RealServer server) {
     return ServiceSelectors.parseEndpoint(real, 0).getAddress();
   }
 
-  /** Returns the item under which directors share this member's drain state. */
+  /** Returns the key under which directors share the drain state of this server in this service. */
   Item drainItem(String site) {
     return new Item(site, service.toString(), ServiceSelectors.serverId(server), Aspect.ADMIN);
   }

@@ -149,6 +149,8 @@ final class ServiceSelectors {
    * @throws IllegalArgumentException if the selector is not an address
    */
   static InetSocketAddress parseEndpoint(String selector, int defaultPort) {
+    // There is no port in 192.0.2.21, in [2001:db8::21], or in 2001:db8::21 with its several
+    // colons.
     boolean hasNoPort =
         selector.indexOf(':') < 0
             || (selector.startsWith("[")

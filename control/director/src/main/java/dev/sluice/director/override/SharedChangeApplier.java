@@ -21,12 +21,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Applies the changes that directors share with each other ({@code share_changes}) to this
- * director's runtime {@link RuntimeOverrides}.
+ * director's {@link RuntimeOverrides}.
  *
  * <p>A shared change sets one <em>item</em>: one aspect (presence, weight, drain state or client
- * block) of one service, server or network. For each item, the winning change is applied if this
- * director has its service and server, and is reported as skipped otherwise. An item without a
- * shared change, or with a later {@code --local} change, stays as it is.
+ * block) of one service, server or network. The drain state is called {@code ADMIN}, and an item
+ * whose {@code real} is empty is about the service itself. For each item, the winning change is
+ * applied if this director has its service and server, and is reported as skipped otherwise. An
+ * item without a shared change, or with a later {@code --local} change, stays as it is.
  *
  * <p>{@link #apply} is a pure function, which {@link KnownSharedChanges} calls. An instance only
  * holds the working state of one call.
@@ -108,6 +109,8 @@ public final class SharedChangeApplier {
     Map<String, Item> ofAnyService = new HashMap<>();
     for (Item item : scope.activeItems().filter(filter).toList()) {
       if (item.isForAllServices()) {
+        // A drain for all services counts as skipped until a service with this server is found
+        // below.
         ofAnyService.put(item.real(), item);
         skipped.put(item, SharedChangesReport.REASON_NOT_CONFIGURED);
       } else {
@@ -137,6 +140,7 @@ public final class SharedChangeApplier {
       return;
     }
     String value = change.value();
+    // The change cannot be applied here, so treat it as null, which removes any earlier override.
     if (value != null && !exists) {
       if (!change.item().isForAllServices()) {
         skipped.put(change.item(), SharedChangesReport.REASON_NOT_CONFIGURED);

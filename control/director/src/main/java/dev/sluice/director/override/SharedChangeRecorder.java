@@ -46,8 +46,8 @@ public final class SharedChangeRecorder {
   private RuntimeOverrides overrides;
 
   /**
-   * The terms of the change that is being recorded: the address that it covers, and its {@code
-   * --keep}.
+   * The terms, or conditions, of the change that is being recorded: the address or name whose other
+   * ports it covers, and the number of healthy servers that its {@code --keep} promises to leave.
    */
   private Terms currentTerms = Terms.NONE;
 
@@ -172,9 +172,9 @@ public final class SharedChangeRecorder {
   }
 
   /**
-   * Returns whether the target is a service, or a server that was drained individually. For any
-   * other server, adding it must not record its drain state, because the tombstone would only
-   * exempt the server from a drain of its whole address.
+   * Returns whether the target is a service, or a server that was drained individually. Adding any
+   * other server must not record its drain state. That state would be a tombstone, which would win
+   * over an earlier drain of the server's whole address, and so exempt the server from that drain.
    */
   private boolean hasDirectDrain(Item target) {
     SharedChange last = scope.known().effectiveChange(target);

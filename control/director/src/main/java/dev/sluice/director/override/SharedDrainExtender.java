@@ -24,10 +24,12 @@ import org.jspecify.annotations.Nullable;
  * Extends a drain or undrain that directors share, and that names a server without a port, to all
  * ports of the server's address.
  *
- * <p>Shared changes are stored per address and port. If a reload or service discovery later adds
- * the same address with another port, this class creates a copy of the original change for that
- * port. A copy has the version of its original. Therefore all directors create the same copy, a
- * later command supersedes it, and older releases apply it like any other change.
+ * <p>Shared changes are stored per address and port. A change from such a command remembers the
+ * address or name that the operator typed in {@code terms().covers()}, and its value is null for an
+ * undrain. If a reload or service discovery later adds the same address with another port, this
+ * class creates a copy of the original change for that port. A copy has the version of its
+ * original. Therefore all directors create the same copy, a later command supersedes it, and older
+ * releases apply it like any other change.
  *
  * <p>{@link KnownSharedChanges} calls this class, and {@link AddressWideDrains} does the same job
  * for drains that are not shared. All methods are pure functions.
@@ -95,8 +97,9 @@ final class SharedDrainExtender {
   }
 
   /**
-   * Returns whether the original change should still be extended. A drain that was ended service by
-   * service is no longer visible in any status, and must not come back on a new port.
+   * Returns whether the original change should still be extended. That is not so for a drain that
+   * the operator has since ended in each service separately. Such a drain is no longer visible in
+   * any status, and must not come back on a new port.
    */
   private static boolean isStillActive(
       SharedChange original,

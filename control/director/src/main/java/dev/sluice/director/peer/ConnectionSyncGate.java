@@ -6,9 +6,12 @@ import java.util.List;
 
 /**
  * Decides whether this director is still waiting to receive the connections of its peers. Until it
- * has them, taking over a VIP would break those connections. The decision is a pure function of the
- * state of the inbound sync links, and has no timeout: the callers limit the wait, and VRRP counts
- * that limit from the master's first advert.
+ * has them, taking over a VIP would break those connections.
+ *
+ * <p>The decision is a pure function of the state of the inbound sync links. A link is disconnected
+ * ({@code APART}), copying the peer's connections ({@code SNAPSHOT}) or in sync ({@code IN_STEP}).
+ * There is no timeout here: the callers limit the wait to {@code sync_wait}. VRRP starts that
+ * timeout when it first receives an advert from the master that it would preempt.
  */
 public final class ConnectionSyncGate {
   private ConnectionSyncGate() {}

@@ -32,6 +32,7 @@ public final class EmptyConnectionStore implements ConnectionStore {
 
   @Override
   public Page readChanges(long after, long from) {
+    // The cursor -1 marks the last page.
     return new Page(List.of(), -1);
   }
 

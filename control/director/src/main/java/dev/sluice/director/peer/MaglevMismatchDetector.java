@@ -43,8 +43,9 @@ public final class MaglevMismatchDetector {
   }
 
   /**
-   * Compares the local digests with those of each peer, and emits an event when a peer begins or
-   * ceases to differ. A peer that is disconnected, or whose release sends no digests, is skipped.
+   * Compares the digests of the local tables with those of each peer, and emits an event when a
+   * peer begins or ceases to differ. A peer that is disconnected, or whose release sends no
+   * digests, is skipped.
    */
   public void compare(
       List<MaglevDigest> localDigests, List<Peer> peers, ServiceNameLookup names, long nowNanos) {

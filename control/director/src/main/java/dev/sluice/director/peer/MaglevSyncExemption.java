@@ -53,7 +53,9 @@ public record MaglevSyncExemption(Set<InetAddress> addresses) {
   /**
    * Returns whether a service's connections must survive a failed check of their server ({@code
    * inhibit_on_failure}), which rules out the exemption. Directors detect the failure at different
-   * times, and routers may move a connection before the directors learn that their tables differ.
+   * times. If routers move a connection to a director that has already taken the server out of its
+   * table, that director picks another server, and the connection breaks. This can happen before
+   * the directors learn that their tables differ.
    *
    * <p>{@code lost_server graceful} accepts that risk, because otherwise no cluster would exempt
    * anything. The connections of a server that is finishing them are sent when the server leaves
@@ -91,6 +93,8 @@ public record MaglevSyncExemption(Set<InetAddress> addresses) {
     }
     Map<String, MaglevDigest> candidates = new HashMap<>();
     localDigests.stream()
+        // A table is sufficient if its director can serve the service's connections from the table
+        // alone.
         .filter(d -> d.summary().sufficient())
         .forEach(d -> candidates.put(d.summary().service(), d));
     for (Peer peer : peers) {

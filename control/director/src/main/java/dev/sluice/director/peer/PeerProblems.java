@@ -12,8 +12,10 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * This director's most severe problems, in the form in which they are sent to the peers. {@link
- * #of} encodes the local problems, and {@link #fromReport} decodes those in a peer's report.
+ * This director's most severe problems, as {@code sluice status} lists them, in the form in which
+ * they are sent to the other directors (peers). {@link #of} encodes the local problems, and {@link
+ * #fromReport} decodes those in a peer's report. In the encoded form, a missing name is an empty
+ * string, and an unknown start time is 0.
  *
  * @param version the sluice version of this director
  * @param sentences the problems as plain text, for older versions that do not know problem codes

@@ -7,12 +7,13 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A view of the data plane's {@link ConnectionStore} that connection sync reads. It hides the
- * connections of services that another director serves, because the local entries for them are
- * copies from that director, or are older than its entries.
+ * A view of the data plane's {@link ConnectionStore} from which connection sync reads the
+ * connections that it sends to the peers. It hides the connections of services that another
+ * director serves, because the local entries for them are copies from that director, or are older
+ * than its entries.
  *
  * <p>When this director takes over a service, {@link #table} returns a new ID, which makes all
- * peers request all connections again. The view is immutable and is created from a {@code Sharing};
+ * peers request all connections again. The view is immutable and is created by {@code SyncScope};
  * the threading rules of the wrapped store apply.
  */
 public final class ServedConnectionStore implements ConnectionStore {
@@ -29,8 +30,9 @@ public final class ServedConnectionStore implements ConnectionStore {
    * @param takeovers the number of times that this director has taken over services
    * @param handoverActive whether VIPs are moving between directors, in which case half-open
    *     connections are sent, too
-   * @param exemptServices the services whose connections may be withheld as in {@link
-   *     ConnectionStore#scan(Set)}; ignored during a handover
+   * @param exemptServices the services whose connections may be withheld because the peers' {@code
+   *     maglev} tables choose the same server, as in {@link ConnectionStore#scan(Set)}; ignored
+   *     during a handover
    */
   public ServedConnectionStore(
       ConnectionStore delegate,

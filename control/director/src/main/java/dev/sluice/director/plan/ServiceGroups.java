@@ -101,7 +101,7 @@ public final class ServiceGroups {
 
   /**
    * Returns the servers that are down but get clients because of {@code fail_open}, with the ports
-   * that they have in the given service of the pool.
+   * that they have in the given member service.
    */
   public Set<RealKey> failedOpen(ServicePool pool, VirtualServer.Key service) {
     return pool.failOpenServers().stream()

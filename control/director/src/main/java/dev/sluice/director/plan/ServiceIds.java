@@ -19,6 +19,7 @@ public final class ServiceIds {
    */
   public static VirtualServer.Key service(String id) {
     if (id.startsWith("fwmark ")) {
+      // Only the ID of an IPv6 service has a third token.
       String[] tokens = id.split(" ", -1);
       return VirtualServer.Key.ofMark(Long.parseLong(tokens[1]), tokens.length > 2 ? 6 : 4);
     }

@@ -174,6 +174,10 @@ public record ServicePlan(
     return List.copyOf(rules);
   }
 
+  /**
+   * Computes the data plane's settings and the capacity that it needs: services, real servers, and
+   * slots, which are the entries of its scheduling tables.
+   */
   private static PlaneSpec plane(Configuration configuration) {
     int services = configuration.virtualServers().size();
     int reals = 0;
@@ -239,6 +243,10 @@ public record ServicePlan(
     }
   }
 
+  /**
+   * Returns whether a service needs the data plane's support for full NAT, which a SYN proxy needs
+   * too.
+   */
   private static boolean hasFullNat(VirtualServer service) {
     VirtualServer.SorryServer sorry = service.pool().sorryServer();
     return service.limits().synProxy().wanted()

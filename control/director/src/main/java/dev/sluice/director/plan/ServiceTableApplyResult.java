@@ -8,7 +8,8 @@ import java.util.List;
  * existing problem.
  *
  * @param refusal why the kernel rejected the whole table, or empty if it did not
- * @param shortage the entries that no longer fit, or that are new and do not fit
+ * @param shortage the services and servers that were left out for lack of capacity, unless the
+ *     previous table lacked them too
  * @param unsupported a message for each service that this data plane does not support, unless that
  *     was already so for the previous table
  */

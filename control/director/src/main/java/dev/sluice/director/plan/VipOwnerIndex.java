@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An immutable index of how each VIP gets to a director: which VRRP instances own it, or whether it
- * is announced as a route. It is derived from the configuration, as part of the {@link
- * ServicePlan}.
+ * is announced as a route. An instance <em>owns</em> the VIPs that its configuration lists,
+ * whatever its current state; this is not the "address owner" of the VRRP RFCs. The index is
+ * derived from the configuration, as part of the {@link ServicePlan}.
  *
  * @param byAddress the names of the VRRP instances that own each address
  * @param instances the names of all VRRP instances
@@ -95,9 +96,9 @@ public record VipOwnerIndex(
 
   /**
    * Returns, for each instance that has a service at one of its VIPs, whether all or only some of
-   * its VIPs depend on the data plane. A link-local address without a service is ignored. It is no
-   * reason to go on without the data plane, because each IPv6 instance has to have one (RFC 9568
-   * 5.2.9).
+   * its VIPs depend on the data plane. A VIP without a service works without the data plane. A
+   * link-local address without a service is ignored, however, because each IPv6 instance has to
+   * have one (RFC 9568 5.2.9), and it is no reason to go on without the data plane.
    *
    * @param serviceAddresses the addresses of all services
    */

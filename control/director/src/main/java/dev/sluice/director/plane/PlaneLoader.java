@@ -135,7 +135,8 @@ public final class PlaneLoader {
   }
 
   /**
-   * Returns {@link DataPlane#isBehindFirewall} of the open data plane, or false if none is open.
+   * Returns whether the open data plane gets packets only after routing and the firewall, as IPVS
+   * does ({@link DataPlane#isBehindFirewall}). Returns false if none is open.
    */
   public boolean behindFirewall() {
     return opened != null && opened.behindFirewall();
@@ -163,7 +164,10 @@ public final class PlaneLoader {
     return opened != null || !wanted || predecessor.adoptable();
   }
 
-  /** Returns the state of the data plane in the form of a VRRP tracker. */
+  /**
+   * Returns the state of the data plane in the form of a VRRP tracker. {@code LeftBehind} means
+   * that loading has failed, while the data plane of a killed daemon still forwards.
+   */
   public TrackerReading trackerReading() {
     if (failure != null) {
       return failure.predecessorForwards()

@@ -30,14 +30,14 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks what the data plane can actually forward, and explains why a service is not forwarded.
- * There are four causes: the data plane failed to load, it is not attached to a needed interface,
- * it did not accept all of its last service table, or a <em>host fault</em> such as disabled IP
- * forwarding blocks the traffic.
+ * Tracks what the data plane (the eBPF programs or IPVS) can actually forward, and explains why a
+ * service is <em>unforwarded</em>. There are four causes: the data plane failed to load, it is not
+ * attached to a needed interface, it did not accept all of its last service table, or a <em>host
+ * fault</em> such as disabled IP forwarding blocks the traffic.
  *
- * <p>The director feeds this class with the results of the data plane's effects, on the core
- * thread. Each new fault of the data plane is written to the journal once. The readiness rules and
- * the reports query the state.
+ * <p>The director feeds this class with the results of the daemon's operations on the data plane,
+ * on the core thread. Each new fault of the data plane is written once to the journal, the daemon's
+ * history of events. The readiness rules and the reports query the state.
  */
 public final class PlaneState {
   private final PlaneLoader loader;
@@ -52,6 +52,8 @@ public final class PlaneState {
   private Set<VirtualServer.Key> unsupported = Set.of();
   private Set<DataPlane.Unsupported> reportedUnsupported = Set.of();
   private String tableRejection = "";
+
+  /** The interfaces to which the data plane is attached, or null if there is no data plane. */
   private DataPlane.@Nullable Status placement;
 
   /** The interfaces to which the data plane should be attached, but could not be. */
@@ -142,7 +144,8 @@ public final class PlaneState {
     }
     for (Diagnosis fault : found) {
       if (shortage.growing() && capacityFaults.contains(fault)) {
-        faults.add(fault); // a larger plane is on its way: show it, but do not journal it
+        // a larger plane is being prepared: show the fault, but do not journal it
+        faults.add(fault);
       } else {
         reportFault(fault);
       }

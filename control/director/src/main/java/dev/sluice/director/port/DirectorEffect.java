@@ -65,7 +65,7 @@ public sealed interface DirectorEffect {
   /** Reads the interfaces to which the data plane is attached. */
   record ReadPlacement() implements Immediate {}
 
-  /** Reads {@link DataPlane#handshakes} for these services. */
+  /** Reads the handshake counters of these services' servers; see {@link DataPlane#handshakes}. */
   record ReadHandshakes(Set<VirtualServer.Key> services) implements Immediate {}
 
   /** Reads the counters of these services. */
@@ -130,7 +130,10 @@ public sealed interface DirectorEffect {
   // --- VRRP and BFD
   // -------------------------------------------------------------------------------
 
-  /** Sets the holds: the reasons that keep VRRP instances from becoming MASTER. */
+  /**
+   * Sets the holds: the reasons that keep VRRP instances from becoming MASTER, such as a service
+   * that this director cannot forward.
+   */
   record SetVrrpHolds(VrrpTakeoverHolds holds) implements DirectorEffect {}
 
   /**
@@ -156,8 +159,8 @@ public sealed interface DirectorEffect {
   record MoveInstances(Move move, List<String> instances, long revision) implements DirectorEffect {
     /**
      * The kind of move, which selects a method of the VRRP driver. {@code LEAVE} hands the VIPs
-     * over and puts the instance on standby, {@code STEP_DOWN} hands them over without a standby,
-     * and {@code COME_BACK} ends a standby.
+     * over and puts the instance on standby, in which it does not preempt. {@code STEP_DOWN} hands
+     * them over without a standby, and {@code COME_BACK} ends a standby.
      */
     public enum Move {
       LEAVE,
@@ -207,8 +210,9 @@ public sealed interface DirectorEffect {
   record HoldResets(TcpResetSuppression hold) implements DirectorEffect {}
 
   /**
-   * Gives the kernel the addresses that the routing daemon should announce, each with its route
-   * class, and keeps renewing their leases.
+   * Gives the kernel the addresses that the routing daemon (BIRD or FRR) should announce, each with
+   * the route class that says how strongly routers should prefer it. The addresses have a limited
+   * lifetime in the kernel, which the daemon keeps renewing.
    *
    * @param settings the {@code announce} block, or null to withdraw all routes
    */
@@ -216,8 +220,8 @@ public sealed interface DirectorEffect {
       implements Immediate {}
 
   /**
-   * Calls the API of a floating address's provider. {@link DirectorInput.ProviderResponded}
-   * follows.
+   * Calls the API of the cloud provider that moves a floating address between hosts. {@link
+   * DirectorInput.ProviderResponded} follows.
    */
   record CallProvider(long callId, FloatingAddress settings, FloatingIpOperation call)
       implements DirectorEffect {}
@@ -230,7 +234,10 @@ public sealed interface DirectorEffect {
    */
   record StoreDrain(@Nullable Instant since) implements DirectorEffect {}
 
-  /** Stores the revision of the configuration files, and the revisions that were missed. */
+  /**
+   * Stores the revision of the configuration files, which says which runs of {@code apply --all}
+   * they include, and the peers' revisions that this director has missed.
+   */
   record StoreRevisions(KnownRevisions known) implements DirectorEffect {}
 
   /** Stores the known commands that drain or undrain sites. */

@@ -53,8 +53,8 @@ public sealed interface DirectorInput {
    *
    * @param drainedSince the time of {@code drain director}, or null if the director was not drained
    * @param siteOrders the known commands that drain or undrain sites
-   * @param switchovers the instances that VRRP starts on standby, each with the time of its
-   *     switchover
+   * @param switchovers the instances that VRRP starts on standby, so that they do not preempt, each
+   *     with the time of its switchover
    * @param returning the instances that {@code drain director --until-restart} handed over, or null
    *     if there was no such command
    */
@@ -129,7 +129,10 @@ public sealed interface DirectorInput {
     }
   }
 
-  /** An input that affects the runtime overrides or the generation counter. */
+  /**
+   * An input that affects the runtime overrides (changes made by commands, such as drains and
+   * weights), or the generation, which counts the accepted configurations and overrides.
+   */
   sealed interface ChangeInput extends DirectorInput {}
 
   /** The overrides that the previous daemon stored. This input comes before {@link Configured}. */
@@ -194,12 +197,15 @@ public sealed interface DirectorInput {
   record FileAccepted(String name, int diagnostics, String changes) implements ChangeInput {}
 
   /**
-   * A reload has read the complete file, and is not a trial. Services and servers that the file
-   * lacks are therefore gone permanently.
+   * A reload has read the complete file, and is not a trial, which could still be rolled back.
+   * Services and servers that the file lacks are therefore gone permanently.
    */
   record FileComplete() implements ChangeInput {}
 
-  /** An input that affects the revision of the configuration files. */
+  /**
+   * An input that affects the revision of the configuration files. A revision says which
+   * <em>rollouts</em>, or runs of {@code apply --all}, the files include.
+   */
   sealed interface RevisionInput extends DirectorInput {}
 
   /**
@@ -208,8 +214,8 @@ public sealed interface DirectorInput {
   record RevisionsRestored(KnownRevisions stored) implements RevisionInput {}
 
   /**
-   * A start or a reload has loaded the daemon's own configuration files. A trial does not cause
-   * this input.
+   * A start or a reload has loaded the daemon's own configuration files. A trial, which only tests
+   * another file, does not cause this input.
    *
    * @param self this director's entry in the {@code cluster} block, or null if there is no such
    *     block
@@ -362,8 +368,8 @@ public sealed interface DirectorInput {
       implements DirectorInput {}
 
   /**
-   * The result of {@link DirectorEffect.AnnounceRoutes} or of a lease renewal: the addresses that
-   * the kernel refused, each with the reason.
+   * The result of {@link DirectorEffect.AnnounceRoutes}, or of renewing the lifetimes of the
+   * announced addresses: the addresses that the kernel refused, each with the reason.
    */
   record RoutesAnnounced(Map<InetAddress, String> refusals) implements DirectorInput {}
 
@@ -420,8 +426,8 @@ public sealed interface DirectorInput {
   record StopRequested(boolean mayHandOver) implements DirectorInput {}
 
   /**
-   * An operator waits for these servers. The input is repeated every few seconds for as long as the
-   * wait lasts.
+   * An operator waits until these servers are drained or back in service. The input is repeated
+   * every few seconds for as long as the wait lasts.
    */
   record ServersAwaited(List<DrainedServerUsage.ServerId> servers) implements DirectorInput {}
 

@@ -1,12 +1,12 @@
 package dev.sluice.director.port;
 
 /**
- * The settings from the daemon's command line that a director keeps for its lifetime. A reload does
- * not change them.
+ * The settings from the daemon's command line that a director, the daemon's decision-making core,
+ * keeps for its lifetime. A reload does not change them.
  *
  * @param vrrp whether VRRP instances run
  * @param services whether services are forwarded and checked
- * @param plane when to load a data plane
+ * @param plane when to load a data plane, the kernel code (eBPF or IPVS) that forwards packets
  * @param nativeXdp whether native XDP is requested for all interfaces
  */
 public record DirectorOptions(

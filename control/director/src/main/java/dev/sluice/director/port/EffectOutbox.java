@@ -8,7 +8,9 @@ import java.util.Map;
 
 /**
  * Collects the {@link DirectorEffect}s that the parts of a director emit during one <em>round</em>,
- * which is one call of {@code Director.reconcile}. All parts share one outbox on the core thread.
+ * which is one call of {@code Director.reconcile}. The director does no I/O, so an <em>effect</em>
+ * is an action that it asks the daemon to carry out, such as applying a table. All parts share one
+ * outbox on the core thread.
  *
  * <p>{@link #addIfChanged} remembers the last effect of each type and suppresses repetitions, so a
  * part can emit its desired state in every round. A part can also end the round early if later

@@ -3,12 +3,14 @@ package dev.sluice.director.port;
 /**
  * Controls whether the data plane silently drops TCP segments of unknown connections instead of
  * resetting them. While a VIP moves, the entry of such a connection may still be on its way from a
- * peer.
+ * peer, and the client's retransmission will then find it. A period without resets is called a
+ * <em>hold</em>.
  *
- * <p>When this director wins a VIP from a live master (a <em>dual master</em> event), clients
- * arrive before the director has learned of it. The VRRP thread therefore starts the hold, by
- * reporting a count of these events that is higher than the count in this record. The director ends
- * the hold later, with a record that has the new count and is not {@code held}.
+ * <p>Normally the director starts and ends a hold with {@code held}. But when this host wins a VIP
+ * from a live master (a <em>dual master</em> event), clients arrive before the director's thread
+ * has learned of it. The VRRP thread therefore starts the hold, by reporting a count of these
+ * events that is higher than the count in this record. The director ends the hold later, with a
+ * record that has the new count and is not {@code held}.
  *
  * @param held whether the director itself requests the hold
  * @param armed whether a dual master event starts a hold; false without {@code connection_sync}

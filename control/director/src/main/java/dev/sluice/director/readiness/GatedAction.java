@@ -1,13 +1,16 @@
 package dev.sluice.director.readiness;
 
 /**
- * An action that a director performs only when it is ready. Each {@link ReadinessHold} lists the
- * actions that it blocks.
+ * An action that a director (load balancer host) performs only when it is ready to serve clients.
+ * Each {@link ReadinessHold}, a reason for not being ready, lists the actions that it blocks.
  */
 public enum GatedAction {
   /** Taking a VIP from a live VRRP master. */
   PREEMPT,
-  /** Announcing a VIP to routers with its configured route class, up or backup. */
+  /**
+   * Announcing a route to a VIP through BIRD or FRR with its configured preference (the route class
+   * up or backup).
+   */
   ANNOUNCE,
   /** Responding to {@code /healthz} with status 200. */
   HEALTH,

@@ -16,13 +16,13 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records whether an operator has drained this director, and which sites are drained. A drain sends
- * the clients to other directors or sites. This class only keeps the state: the handover rules set
- * it, and the route announcements and the site's health follow it.
+ * Records whether an operator has drained this director, and which sites (data centers) are
+ * drained. A drain sends the clients to other directors or sites. This class only keeps the state:
+ * the handover rules set it, and the route announcements and the site's health follow it.
  *
- * <p>Drains are stored, so they survive a restart of the daemon. Commands about sites also travel
- * in the directors' summaries, and the newer version wins. The director calls this class on the
- * core thread.
+ * <p>Drains are stored, so they survive a restart of the daemon. Each director also publishes the
+ * commands about sites to its peers, in the summary of its state, and the newer command for a site
+ * wins. The director calls this class on the core thread.
  */
 public final class OperatorDrains {
   private final long origin;

@@ -36,13 +36,19 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Evaluates whether this director is ready to serve each VIP, and why not. A reason for not being
- * ready is a {@link ReadinessHold}, such as a missing data plane, a lost quorum or a drain. Each
- * hold blocks certain actions ({@link GatedAction}).
+ * ready is a {@link ReadinessHold}. Each hold blocks certain actions ({@link GatedAction}), such as
+ * preempting a VRRP master, announcing a route or responding to {@code /healthz} with 200.
  *
- * <p>This class derives the holds from the other parts of the director, and emits no effects. VRRP
- * gets them through {@link #vrrpHolds}; the route announcements, the site's health and the reports
- * query them by address or service. Callers cache their results until {@link #basis} changes. The
- * class runs on the core thread.
+ * <p>An address is <em>unforwarded</em> if one of its services has one of these holds: the data
+ * plane is missing or not attached ({@code PLANE}), it has not loaded the service ({@code TABLE}),
+ * or a <em>host fault</em> such as disabled IP forwarding blocks the traffic ({@code MACHINE}).
+ * Other holds are a lost quorum of healthy servers, a drain, and the <em>timed holds</em>, which
+ * wait for at most {@code sync_wait} for the peers' data or for new check results.
+ *
+ * <p>This class only derives the holds from the other parts of the director, and triggers no action
+ * itself. VRRP gets them through {@link #vrrpHolds}; the route announcements, the site's health and
+ * the reports query them by address or service. Callers cache their results until the cache key
+ * {@link #basis} changes. The class runs on the core thread.
  */
 public final class ReadinessEvaluator {
   private final VipOwnershipTable addresses;
@@ -61,8 +67,8 @@ public final class ReadinessEvaluator {
   private Map<InetAddress, String> unforwardedAddresses = Map.of();
 
   /**
-   * The unforwarded addresses that only a host fault ({@link ReadinessHold#MACHINE}) blocks, each
-   * with the remedy.
+   * The remedy for each address that is unforwarded because of a host fault ({@link
+   * ReadinessHold#MACHINE}), while the data plane itself works.
    */
   private final Map<InetAddress, String> hostFaultRemedies = new HashMap<>();
 
@@ -103,7 +109,8 @@ public final class ReadinessEvaluator {
    * the holds.
    *
    * @param active the timed holds that have not expired
-   * @param withCause the timed holds whose cause is present, expired or not
+   * @param withCause the timed holds whose awaited data has not arrived, even if {@code sync_wait}
+   *     has expired
    * @param drain the reason for a drain, or null if there is none
    * @param faultyOnAllDirectors the addresses with a host fault that no peer can forward either
    */
@@ -182,6 +189,8 @@ public final class ReadinessEvaluator {
     if (addressServices.isEmpty() && !announced) {
       return List.of();
     }
+    // The placement lists the interfaces to which the data plane is attached. It is null if there
+    // is no data plane.
     DataPlane.Status placement = plane.placement();
     if (placement == null) {
       Effect effect = loader.isFirstLoadPending() ? Effect.PENDING : Effect.FAILED;
@@ -356,9 +365,10 @@ public final class ReadinessEvaluator {
 
   /**
    * Returns the {@link #deadGateways} if no peer reports its health, because the master may then
-   * have the same fault unnoticed. These addresses do not make an instance ineligible, so that
-   * trackers keep working for its other services. The map is empty if every service has a host
-   * fault.
+   * have the same fault unnoticed. These addresses only keep an instance from preempting a healthy
+   * master. The instance still takes over from a master whose tracker has failed, which helps the
+   * services that do not need the gateway. If every service has a host fault, there are no such
+   * services, and the map is empty.
    */
   public Map<InetAddress, Diagnosis> possiblySharedDeadGateways() {
     return deadGateways().isEmpty()
@@ -395,8 +405,9 @@ public final class ReadinessEvaluator {
   }
 
   /**
-   * Returns the unforwarded addresses, except for those whose host fault the other directors have
-   * or may have, too.
+   * Returns the addresses that make their VRRP instance <em>ineligible</em>, so that it does not
+   * preempt. These are the unforwarded addresses, except for those whose host fault the other
+   * directors have or may have, too.
    */
   private Map<InetAddress, String> ineligibleAddresses() {
     if (unforwardedAddresses().isEmpty()) {

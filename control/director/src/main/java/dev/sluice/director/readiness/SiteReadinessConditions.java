@@ -18,8 +18,8 @@ public final class SiteReadinessConditions {
   private SiteReadinessConditions() {}
 
   /**
-   * Evaluates the site's quorum. A lost quorum only lowers the route class and does not withdraw
-   * the route, because the other sites may be in a worse state.
+   * Evaluates the site's quorum. A lost quorum only makes the address's route less preferred and
+   * does not withdraw it, because the other sites may be in a worse state.
    *
    * @param services the site's own servers for each service of the address
    * @param requireAll whether every service needs its quorum ({@code quorum_of all}); otherwise one

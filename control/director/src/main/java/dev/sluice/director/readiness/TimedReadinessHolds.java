@@ -25,14 +25,16 @@ import java.util.stream.Collectors;
 
 /**
  * Manages the holds (reasons for not being ready) that apply to the entire director and expire
- * after {@code sync_wait}. They wait for the peers' connections, the peers' runtime overrides, the
- * peers' site drains, and a recheck of the servers. A hold is active from the time its cause
- * appears until the cause is gone or the time is up.
+ * after {@code sync_wait}. They wait for the peers' connections ({@code CONNECTIONS}), the peers'
+ * runtime overrides ({@code CHANGES}), the peers' commands that drain a site ({@code SITE_ORDERS}),
+ * and a recheck of the servers ({@code RECHECK}). A hold is active from the time its cause appears
+ * until the cause is gone or the time is up.
  *
- * <p>This class also triggers the recheck. A director that was cut off has marked healthy servers
- * as down, and would break their connections if it took over a VIP. So whenever it may just have
- * regained contact, it checks those servers again, and {@link ReadinessHold#RECHECK} waits for the
- * results. Weaker signs, such as a change of VRRP state, cause only a retry without a hold.
+ * <p>This class also triggers the <em>recheck</em>. A director that was cut off has marked healthy
+ * servers as down, and would break their connections if it took over a VIP. So whenever it may just
+ * have regained contact, it checks those servers again, and {@link ReadinessHold#RECHECK} waits for
+ * the results. Weaker signs, such as a change of VRRP state, cause only a <em>retry</em>, which
+ * runs the same checks but does not wait for them.
  *
  * <p>The director calls this class on the core thread, and {@link ReadinessEvaluator} reads the
  * holds.
@@ -76,7 +78,10 @@ public final class TimedReadinessHolds {
   private long completedRecheckId;
   private final Set<CheckId> resumedChecks = new HashSet<>();
 
-  /** The ID of the last recheck that included resumed checks. */
+  /**
+   * The ID of the last recheck that included resumed checks, such as those that {@code ha_suspend}
+   * had suspended on a backup.
+   */
   private long resumedRecheckId;
 
   public TimedReadinessHolds(
@@ -92,8 +97,8 @@ public final class TimedReadinessHolds {
    * until {@code lvs_sync_daemon} has repeated them.
    */
   public void startRelearning(ClockReading now) {
-    // Keep the delay in place for longer than it lasts. VRRP counts it from the master's first
-    // advert, which may come late after a slow start.
+    // Offer the delay to VRRP for three times its length. VRRP starts counting it only at the
+    // master's first advert, which may come late after a slow start.
     relearnUntilNanos = now.nanos() + 3 * RELEARN_TIME.toNanos();
   }
 
@@ -110,8 +115,8 @@ public final class TimedReadinessHolds {
       VrrpStatus.Instance previous = before.get(current.name());
       if (previous != null) {
         recheckNeeded |= current.recoveries() > previous.recoveries();
-        // Do not retry on each change of master. A backup between two masters would restart its
-        // attempts forever.
+        // Do not retry on each change of master. A backup that receives the adverts of two masters
+        // in turn would restart its checks forever.
         retryNeeded |=
             current.state() != previous.state()
                 || (previous.master() == null && current.master() != null);
@@ -170,7 +175,8 @@ public final class TimedReadinessHolds {
    * clients of their servers.
    */
   public boolean awaitsResumedChecks() {
-    // Without connection sync, only an adopted data plane can have connections to such servers.
+    // Without connection sync, only a data plane that was adopted from a killed daemon can have
+    // connections to such servers.
     return completedRecheckId < resumedRecheckId
         && (peers.isSyncRunning() ? active.contains(ReadinessHold.RECHECK) : loader.isAdopting());
   }
@@ -263,8 +269,9 @@ public final class TimedReadinessHolds {
 
   /**
    * Returns how long VRRP should wait before it preempts a live master. Expired holds count, too,
-   * because VRRP measures the time itself from that master's first advert: a backup may have been
-   * cut off for longer than {@code sync_wait}.
+   * because VRRP measures the time itself from that master's first advert. For example, the hold of
+   * a backup that was cut off for longer than {@code sync_wait} has expired, but the backup must
+   * still wait for the master's connections when the network returns.
    */
   public Duration preemptionDelay() {
     for (ReadinessHold hold : causeSinceNanos.keySet()) {

@@ -17,11 +17,14 @@ import java.util.stream.Collectors;
 /**
  * Evaluates three conditions for serving a VIP: the data plane is attached, it has loaded the VIP's
  * services, and the services have their quorum of healthy servers. {@link ReadinessEvaluator} calls
- * these pure functions, and turns each {@link AnnounceCondition} into a hold.
+ * these pure functions, and turns each unmet {@link AnnounceCondition} into a hold, a reason for
+ * not being ready.
  *
- * <p>For an announced VIP, the condition's effect selects the route: an unmet condition delays the
- * route, lowers its class or withdraws it. A director that can still serve some clients only lowers
- * the class, because all directors may have the same fault, and routers must then keep using them.
+ * <p>For a VIP that is announced to routers, the condition's effect selects the route. {@code
+ * PENDING} delays the route, {@code DEGRADED} makes it less preferred, {@code EXHAUSTED} makes it
+ * the last resort, and {@code FAILED} withdraws it. A director that can still serve some clients
+ * does not withdraw the route, because all directors may have the same fault, and routers must then
+ * keep using them.
  */
 public final class VipReadinessConditions {
   private VipReadinessConditions() {}
@@ -84,7 +87,8 @@ public final class VipReadinessConditions {
               + ": "
               + first.reason());
     }
-    // Any refused interface counts, because it is not known to which interface the routers send.
+    // Any interface to which attaching has failed counts, because it is not known to which
+    // interface the routers send.
     for (DataPlane.Attachment a : interfaces) {
       if (a.refused()) {
         return new AnnounceCondition(
@@ -148,7 +152,8 @@ public final class VipReadinessConditions {
         withoutQuorum.isEmpty() || (!requireAll && withoutQuorum.size() < services.size());
     List<VirtualServer.Key> presumed = keys(services, s -> s.quorate && !s.proven);
     // Servers count as alive until their first checks, but that is no reason to take clients from
-    // other directors. After a power failure, a director is up before its servers.
+    // other directors. After a power failure, for example, a director is up before its servers, and
+    // would attract clients that it cannot serve.
     if (satisfied
         && !presumed.isEmpty()
         && (requireAll || presumed.size() + withoutQuorum.size() == services.size())) {

@@ -17,9 +17,10 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Finds the services that belong to a VIP. An ordinary service belongs to its own address, and a
- * firewall-mark service belongs to every address that its {@code match} rules cover. {@link
- * ReadinessEvaluator#finder} creates a finder for the current services; it has no state of its own.
+ * Finds the services that belong to a VIP. An ordinary service, whose mark is 0, belongs to its own
+ * address. A firewall-mark service belongs to every address that its {@code match} rules cover.
+ * {@link ReadinessEvaluator#finder} creates a finder for the current services; it has no state of
+ * its own.
  *
  * @param members returns the services that a pool of real servers backs
  * @param rules the rules that assign firewall marks

@@ -124,8 +124,8 @@ public final class SiteHealth {
         new SiteState(
             evaluatedServices.stream().anyMatch(s -> !addresses.isServedByPeer(s.key())),
             site.backup(),
-            // Report that the site borrows servers of other sites only if that gives a service its
-            // quorum. Borrowing dead servers helps nobody.
+            // A site with too few healthy servers borrows those of other sites. Report that only if
+            // it gives a service its quorum, because borrowing dead servers helps nobody.
             evaluatedServices.stream()
                 .anyMatch(s ->
                     s.servers().borrowing()
@@ -267,7 +267,8 @@ public final class SiteHealth {
 
   /**
    * Returns whether clients can reach something healthy here. Healthy servers are of no use without
-   * a route, and neither is a VIP whose tracked program is down.
+   * a route. A VIP that a program on the director serves ({@code track_program}) is of no use while
+   * that program is down.
    */
   private boolean canServe() {
     return addressHealth.isEmpty()

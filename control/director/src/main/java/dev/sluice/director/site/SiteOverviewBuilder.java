@@ -46,9 +46,9 @@ public record SiteOverviewBuilder(
     SiteHealth health) {
 
   /**
-   * Ranks the states that the directors of one site report; the greatest represents the site.
-   * Directors that have clients come first, because clients experience their state. Among those,
-   * clients go to the healthiest.
+   * Ranks the states that the directors of one site report; the greatest represents the site. A
+   * director that has clients ranks higher, because its state is what the clients experience. Among
+   * those, the healthiest ranks highest, because clients go there.
    */
   private static final Comparator<SiteState> BY_RELEVANCE =
       Comparator.comparing(SiteState::hasClients)

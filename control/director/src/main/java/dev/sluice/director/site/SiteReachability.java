@@ -7,10 +7,11 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Checks whether clients can reach this director's services at all. Healthy servers are not enough:
- * an announced VIP also needs a route, and a VIP in front of a tracked program needs that program.
- * {@link SiteHealth} uses this for the site state that it reports. The components are suppliers
- * that read the director's current state on the core thread.
+ * Checks whether clients can reach this director's services at all. Healthy servers are not enough.
+ * A VIP that is announced through BIRD or FRR also needs a route, and a VIP that a program on the
+ * director serves, such as a proxy under {@code track_program}, needs that program. {@link
+ * SiteHealth} uses this for the state that it reports for its site (data center). The components
+ * are suppliers that read the director's current state on the core thread.
  *
  * @param offeredAddresses the announced addresses for which routers are asked to send clients here
  * @param programsDown whether every VRRP instance is in FAULT or has a tracked program that is down

@@ -75,6 +75,8 @@ final class ConnectionAttemptFrames {
       counts.add(Math.max(0, body.getInt()));
     }
     rows.put(
+        // A firewall mark service has no address of its own. The address's length gives its IP
+        // version.
         mark == 0
             ? new VirtualServer.Key(address, port, protocol)
             : VirtualServer.Key.ofMark(mark, addressBytes == 16 ? 6 : 4),

@@ -13,8 +13,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes and decodes the frames of a {@link DrainStatus}. They are part of a director's summary,
- * and belong to the next {@code DIRECTOR} frame. Writing is stateless; a {@link
+ * Encodes and decodes the frames of a {@link DrainStatus}, which says whether a director and its
+ * site are drained. The frames are part of a director's summary, the state that it publishes to its
+ * peers, and precede the {@code DIRECTOR} frame of that summary. Writing is stateless; a {@link
  * DirectorSummaryReader} uses one instance to collect the frames of one summary on the link's
  * thread.
  */
@@ -30,12 +31,18 @@ final class DrainStatusFrames {
   static final int NETWORK = 43;
 
   private static final int STATUS_BYTES = 6;
+
+  /** This flag and the next two belong to the first byte of a {@link #STATUS} frame. */
   private static final int DRAINED = 1;
+
   private static final int IN_SITE_NETWORK = 2;
   private static final int HAS_CLIENT_COUNTS = 4;
 
   private static final int SITE_BYTES = 9;
+
+  /** This flag and the next three belong to the {@link SiteState} in a {@link #STATUS} frame. */
   private static final int HAS_CLIENTS = 1;
+
   private static final int STANDBY = 2;
   private static final int BORROWS = 4;
   private static final int HEALTHY = 8;

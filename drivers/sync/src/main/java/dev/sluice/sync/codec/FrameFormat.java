@@ -8,14 +8,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The wire format of sluice's sync protocol: frame types, flags, sizes and limits. {@link
- * FrameWriter} and {@link FrameReader} share these constants.
+ * FrameWriter} and {@link FrameReader} share these constants, and {@link SyncMessage} explains the
+ * messages that the frames carry.
  *
  * <p>A frame consists of the length of what follows (32 bits), the type (8 bits) and the body, all
  * in network byte order. A reader skips frame types that it does not know, which lets different
  * releases work together.
  *
- * <p>A director's summary takes many frames. Most of its parts are sent first, and "belong to" the
- * {@link #DIRECTOR} frame that follows them.
+ * <p>A director's summary, the state that it publishes to its peers, takes many frames. Most of its
+ * parts are sent first, and "belong to" the {@link #DIRECTOR} frame that follows them.
  */
 final class FrameFormat {
   /** The first bytes of a hello frame's body: "slce" in ASCII. */
@@ -33,7 +34,10 @@ final class FrameFormat {
   /** The maximum length of a reason; a longer one is truncated. */
   static final int MAX_REASON_CHARS = 300;
 
-  /** The gaps, indexed by their wire value in an {@link #ACK} frame. */
+  /**
+   * The reasons why a receiver lacks connections, indexed by their wire value in an {@link #ACK}
+   * frame.
+   */
   static final List<Gap> GAPS = List.of(Gap.NONE, Gap.SERVERS, Gap.PORTS, Gap.OTHER, Gap.EVICTED);
 
   static final int HELLO = 1;
@@ -127,9 +131,9 @@ final class FrameFormat {
 
   /**
    * Starts the director's health report ({@code DirectorHealthReport}): its request ID (64 bits),
-   * then the numbers of unforwarded addresses, answered requests, services and servers that follow
-   * (32 bits each). The whole report belongs to the next {@link #DIRECTOR}. Releases without health
-   * reports skip this frame type and the next four.
+   * then the numbers of {@link #UNFORWARDED} addresses, answered requests, services and servers
+   * that follow (32 bits each). The whole report belongs to the next {@link #DIRECTOR}. Releases
+   * without health reports skip this frame type and the next four.
    */
   static final int HEALTH = 17;
 
@@ -178,11 +182,12 @@ final class FrameFormat {
 
   /**
    * A leading part of a long body. The next frame of one of the five types below completes the
-   * body. Releases without {@code share_changes} skip all these types.
+   * body. These types replicate runtime overrides, and releases without {@code share_changes} skip
+   * them all.
    *
-   * <p>In these frames, a text is its length (32 bits) followed by UTF-8. An item is four texts:
-   * site, service, server and aspect. A version is its time and origin (64 bits each), the length
-   * of its vector (8 bits), and that many pairs of origin and time.
+   * <p>In these frames, a text is its length (32 bits) followed by UTF-8. An item, which names what
+   * is changed, is four texts: site, service, server and aspect. A version is its time and origin
+   * (64 bits each), the length of its vector (8 bits), and that many pairs of origin and time.
    */
   static final int CHANGE_PART = 22;
 
@@ -213,8 +218,8 @@ final class FrameFormat {
   static final int SITE_COMMAND_VERSION = 27;
 
   /**
-   * Requests sync records: the channel ID and the channel's clock (64 bits each). Older releases
-   * skip it.
+   * Requests sync records, the UDP reports of new connections: the ID that the records must carry,
+   * and the time on the requester's clock for them (64 bits each). Older releases skip it.
    */
   static final int SYNC_RECORD_REQUEST = 51;
 

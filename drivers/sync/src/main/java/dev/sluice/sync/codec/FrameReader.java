@@ -245,6 +245,12 @@ public final class FrameReader {
     return body;
   }
 
+  /**
+   * Reads a server definition: protocol, forwarding method and the lengths of two addresses (8 bits
+   * each), two ports (16 bits each) and the firewall mark (32 bits), which make 12 bytes, and then
+   * the addresses of the service and the server. Returns null if only a later release knows one of
+   * the values.
+   */
   private static @Nullable Server readServer(ByteBuffer body) throws ProtocolException {
     Protocol protocol = decodeProtocol(body.get() & 0xff);
     ForwardingMethod method = FrameFormat.decodeMethod(body.get() & 0xff);
@@ -289,6 +295,7 @@ public final class FrameReader {
     while (body.hasRemaining()) {
       int header =
           requireBytes(FrameFormat.CONNECTIONS, body, FrameFormat.MIN_ENTRY_BYTES).getInt();
+      // The header holds the state (8 bits), the flags (8 bits) and the client's port (16 bits).
       int entryFlags = header >>> 16 & 0xff;
       boolean ipv6 = (entryFlags & FrameFormat.IPV6) != 0;
       boolean longServer = (entryFlags & FrameFormat.LONG_SERVER) != 0;
@@ -342,6 +349,7 @@ public final class FrameReader {
   }
 
   private static @Nullable Destination readDestination(ByteBuffer body) {
+    // The shortest destination has a protocol (1 byte), a port (2) and an IPv4 address (4).
     if (body.remaining() < 7) {
       return null;
     }

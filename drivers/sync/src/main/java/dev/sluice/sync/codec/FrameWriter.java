@@ -70,6 +70,8 @@ public final class FrameWriter {
               .putShort((short) oldest)
               .putLong(director);
       case SyncMessage.Ack(long table, long scan, long overflowCount, Gap gap) -> {
+        // The overflow count (8 bytes) and the gap (1 byte) are sent only if the receiver lacks
+        // connections.
         boolean hasAll = overflowCount == 0 && gap == Gap.NONE;
         ByteBuffer frame =
             beginFrame(FrameFormat.ACK, hasAll ? 16 : 25).putLong(table).putLong(scan);
@@ -196,7 +198,11 @@ public final class FrameWriter {
     }
   }
 
-  /** Appends a connection of the current round to the page. */
+  /**
+   * Appends a connection to the page. The entry starts with one word of state (8 bits), flags (8
+   * bits) and client port (16 bits). The server ID, the idle time, the client's address and an
+   * optional detail follow.
+   */
   public void writeConnection(SyncedConnection connection) throws IOException {
     byte @Nullable [] detail =
         connection.detail() == null ? null : encodeDetail(connection.detail());
@@ -321,6 +327,10 @@ public final class FrameWriter {
     return serverIds.add(server);
   }
 
+  /**
+   * Writes a frame that describes a server. Its fixed fields take 12 bytes, and the two addresses
+   * follow.
+   */
   private void write(int type, Server server) throws IOException {
     byte[] service = server.service().address().getAddress();
     byte[] real = server.real().address().getAddress();

@@ -10,8 +10,9 @@ import java.util.stream.Collectors;
 
 /**
  * Encodes and decodes a {@link FrameFormat#HANDOVER} frame, which tells peers why a director is
- * moving VRRP instances. The body is a flag byte, a bitmap of virtual router IDs, and the reason.
- * The flag is 1 if the VIPs return to the sender of the frame, and 0 if they move away from it.
+ * moving VRRP instances, for example in a switchover. The body is a flag byte, a bitmap of virtual
+ * router IDs, and the reason. The flag is 1 if the VIPs return to the sender of the frame, and 0 if
+ * they move away from it.
  */
 final class HandoverFrame {
   /** The size of the bitmap, which has one bit for each virtual_router_id. */

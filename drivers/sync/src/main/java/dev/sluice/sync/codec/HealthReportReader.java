@@ -16,8 +16,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Assembles a peer's health report ({@link DirectorHealthReport}) from its frames. A {@link
- * DirectorSummaryReader} creates one instance per report, on the link's thread.
+ * Assembles a peer's health report ({@link DirectorHealthReport}), which lists the services and
+ * servers that the peer can serve, from its frames. A {@link DirectorSummaryReader} creates one
+ * instance per report, on the link's thread.
  *
  * <p>The first frame declares how many items follow. The counts bound the memory that is used, and
  * show whether the report is complete. Address families and protocols that only a later release
@@ -79,6 +80,7 @@ final class HealthReportReader {
     expectedServers = new ExpectedCount("servers", body.getInt(), FrameFormat.MAX_SERVICE_SERVERS);
   }
 
+  /** Reads a VIP that has a service which the peer cannot forward. */
   void unforwarded(ByteBuffer body) throws ProtocolException {
     expectedAddresses.countOne();
     InetAddress address = FrameReader.readAddress(body, body.remaining());
@@ -113,6 +115,10 @@ final class HealthReportReader {
     }
   }
 
+  /**
+   * Reads some servers of the current service. A server's health check result is encoded as whether
+   * it differs from the flag {@code UP}.
+   */
   void servers(ByteBuffer body) throws ProtocolException {
     int type = FrameFormat.SERVICE_SERVERS;
     while (body.hasRemaining()) {

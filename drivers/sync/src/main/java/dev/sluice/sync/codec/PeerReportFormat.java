@@ -7,9 +7,9 @@ import dev.sluice.sync.ServiceDigests;
  * and configuration digests. {@link PeerReportWriter} and {@link PeerReportReader} share these
  * constants.
  *
- * <p>The frames belong to the next {@link FrameFormat#DIRECTOR} frame. Releases that do not know
- * them skip them. A text is preceded by its length (8 bits), unless it is the last field of its
- * frame.
+ * <p>The frames are part of a director's summary, the state that it publishes to its peers, and
+ * precede the {@link FrameFormat#DIRECTOR} frame of that summary. Releases that do not know them
+ * skip them. A text is preceded by its length (8 bits), unless it is the last field of its frame.
  */
 final class PeerReportFormat {
   /** Starts the report: the number of warnings (32 bits), and the sluice version. */
@@ -19,8 +19,9 @@ final class PeerReportFormat {
   static final int TROUBLE = 31;
 
   /**
-   * The service digests: their format (8 bits), then the mask of listed buckets, the request ID,
-   * the mask of buckets in the response, and the digest of each bucket (64 bits each).
+   * The digests of the services, which are hashed into buckets as {@link ServiceDigests} describes:
+   * their format (8 bits), then the mask of listed buckets, the request ID, the mask of buckets in
+   * the response, and the digest of each bucket (64 bits each).
    */
   static final int DIGESTS = 32;
 

@@ -16,13 +16,17 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Assembles a peer's {@link PeerReport} from the frames that {@link PeerReportFormat} describes,
- * and limits the number of frames of each type. Service digests in another format are skipped. Each
- * {@link DirectorSummaryReader} owns one instance, and uses it on the link's thread.
+ * Assembles a peer's {@link PeerReport} (its version, problems and configuration digests) from the
+ * frames that {@link PeerReportFormat} describes, and limits the number of frames of each type.
+ * Service digests in another format are skipped. Each {@link DirectorSummaryReader} owns one
+ * instance, and uses it on the link's thread.
  */
 final class PeerReportReader {
   private boolean started;
+
+  /** The peer's total number of warnings, or -1 if the peer does not know it yet. */
   private int troubleCount;
+
   private String version = "";
   private final List<String> trouble = new ArrayList<>();
 
@@ -44,11 +48,14 @@ final class PeerReportReader {
   private PeerReport.@Nullable FileRevision revision;
 
   /**
-   * Maps raw tokens to sanitized ones. Most tokens of a long response repeat, so each is sanitized
-   * and stored only once.
+   * Maps raw tokens, which are short texts such as names and values, to sanitized ones. Most tokens
+   * of a long response repeat, so each is sanitized and stored only once.
    */
   private final Map<String, String> tokenCache = new HashMap<>();
 
+  /**
+   * The number of frames read so far, indexed by frame type minus the lowest type, {@code REPORT}.
+   */
   private final int[] frameCounts = new int[PeerReportFormat.FILE - PeerReportFormat.REPORT + 1];
 
   void read(int type, ByteBuffer body) throws ProtocolException {

@@ -10,11 +10,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Encodes and decodes the frame with which a director reports one of its problems to its peers.
+ * Encodes and decodes the frame with which a director reports one of its problems to its peers. One
+ * frame may stand for several problems with the same code and severity.
  *
- * <p>The body has the problem's count (32 bits) and start time (64 bits). Seven texts follow, each
- * preceded by its length (16 bits): code, severity, the subject's kind, ID and name, summary, and
- * remedy. Later releases may append fields.
+ * <p>The body has the number of these problems (32 bits) and the start time (64 bits). Seven texts
+ * follow, each preceded by its length (16 bits): code, severity, the subject's kind, ID and name,
+ * summary, and remedy. Later releases may append fields.
  */
 final class ProblemFrame {
   /** The maximum length of a summary or a remedy. */

@@ -19,15 +19,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class ServerUsageFrames {
   /**
-   * Frame type that starts the report, with an empty body. The report belongs to the next {@code
-   * DIRECTOR} frame.
+   * Frame type that starts the report, with an empty body. The report is part of the director's
+   * summary, whose {@code DIRECTOR} frame follows.
    */
   static final int BEGIN = 40;
 
   /**
-   * Frame type of one row: flags, admission, traffic, protocol and the lengths of two addresses (8
-   * bits each), two ports (16 bits each), firewall mark and connection count (32 bits each), the
-   * service's address, and the server's address.
+   * Frame type of one row, which describes one server: flags, admission (whether the server gets
+   * new clients), traffic, protocol and the lengths of two addresses (8 bits each), two ports (16
+   * bits each), firewall mark and connection count (32 bits each), the service's address, and the
+   * server's address.
    */
   static final int ROW = 41;
 

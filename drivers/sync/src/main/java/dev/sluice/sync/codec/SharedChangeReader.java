@@ -19,7 +19,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decodes the runtime overrides that a peer's {@link SharedChangeWriter} sends.
+ * Decodes the runtime overrides, such as drains and weights, that a peer's {@link
+ * SharedChangeWriter} sends. {@link FrameFormat#CHANGE_PART} describes the encoding.
  *
  * <p>The writer sends only differences, so this reader keeps the peer's changes for the lifetime of
  * the sync link. A long record arrives in several frames, which are reassembled here. Each {@link
@@ -102,6 +103,7 @@ final class SharedChangeReader {
         if (value.length() > ParsedServiceBlock.MAX_CHARACTERS) {
           throw new ProtocolException("it sent a change of " + value.length() + " characters");
         }
+        // The terms, such as the command's --keep, are optional. Older releases do not send them.
         Terms terms =
             in.hasRemaining() ? new Terms(readLine(in), in.getInt(), in.get() != 0) : Terms.NONE;
         known.put(item, new SharedChange(item, hasValue ? value : null, version, author, terms));

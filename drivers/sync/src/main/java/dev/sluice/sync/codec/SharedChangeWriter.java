@@ -82,7 +82,8 @@ final class SharedChangeWriter {
     writeText(change.author());
     record.writeBoolean(change.value() != null);
     writeText(Objects.requireNonNullElse(change.value(), ""));
-    // The terms come last, because older releases ignore the rest of a record.
+    // The terms (the command's conditions, such as --keep) come last, because older releases ignore
+    // the rest of a record.
     Terms terms = change.terms();
     if (!terms.equals(Terms.NONE)) {
       writeText(terms.covers());

@@ -7,12 +7,13 @@ import dev.sluice.sync.SyncSnapshot.Gap;
 import java.util.List;
 
 /**
- * A message of sluice's sync protocol between two directors.
+ * A message of sluice's sync protocol, which copies connections between two directors so that they
+ * survive a failover.
  *
  * <p>Each direction of connection sync has its own TCP connection. The director that opens it is
- * the <em>receiver</em>, and pulls connections from the <em>sender</em>. The sender numbers the
- * scans of its connection table. The receiver acknowledges the last scan that it has, and gets the
- * later changes in a <em>round</em>:
+ * the <em>receiver</em>, and pulls connections from the <em>sender</em>. The sender periodically
+ * <em>scans</em> its connection table for changes, and numbers the scans. The receiver acknowledges
+ * the last scan whose changes it has, and gets all later changes in a <em>round</em>:
  *
  * <pre>
  * both      Hello
@@ -22,7 +23,7 @@ import java.util.List;
  * receiver  Ack       (and so on)
  * </pre>
  *
- * <p>Between rounds, the sender may also send a {@link Summary}.
+ * <p>Between rounds, the sender may also send a {@link Summary} of its own state.
  */
 public sealed interface SyncMessage {
   /**
@@ -119,8 +120,8 @@ public sealed interface SyncMessage {
   record Summary(DirectorSummary director) implements SyncMessage {}
 
   /**
-   * Announces, between rounds, that the sender can provide {@link Traffic}. Older releases skip
-   * this message and the next two.
+   * Announces, between rounds, that the sender can provide {@link Traffic}, its counts of recent
+   * connection attempts. Older releases skip this message and the next two.
    */
   record TrafficOffer() implements SyncMessage {}
 

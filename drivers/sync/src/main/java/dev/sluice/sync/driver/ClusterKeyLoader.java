@@ -23,7 +23,8 @@ final class ClusterKeyLoader {
   private final Runnable onChanged;
 
   /**
-   * Receives the keys for VRRP advert copies after each read; see {@link SyncDriver#onAdvertKeys}.
+   * Receives, after each read, the keys that authenticate the copies of VRRP adverts that directors
+   * send over UDP; see {@link SyncDriver#onAdvertKeys}.
    */
   volatile Consumer<List<byte[]>> advertKeys = _ -> {};
 
@@ -116,7 +117,7 @@ final class ClusterKeyLoader {
   /**
    * Closes a link if its key has been removed from the key file since its handshake began. Call
    * this method only after the link is registered with {@code ConnectedReceivers} or {@link
-   * SyncReceiverTask}.
+   * SyncReceiverTask}, where the check after a later read of the file will find it.
    */
   void closeIfKeyDropped(PeerLink link) {
     PeerTls current = tls;

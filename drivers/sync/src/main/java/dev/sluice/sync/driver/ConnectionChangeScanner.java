@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * The task of the scanner thread, which periodically scans the data plane's connection table for
  * changes, and wakes the sender threads after each scan.
  *
- * <p>All senders share the scans. The scanner has three modes:
+ * <p>Each sender thread sends the changed connections to one other director, its <em>receiver</em>.
+ * All senders share the scans. The scanner has three modes:
  *
  * <ul>
  *   <li>Without receivers, it sleeps.
@@ -70,7 +71,7 @@ final class ConnectionChangeScanner implements Runnable {
     }
   }
 
-  /** Registers a receiver. Returns the number of the last scan. */
+  /** Registers a receiver. Returns the number of the last scan, or 0 if there was none. */
   long addReceiver() {
     lock.lock();
     try {
@@ -93,8 +94,8 @@ final class ConnectionChangeScanner implements Runnable {
   }
 
   /**
-   * Reports that a state has changed. Wakes the senders, and records the time for {@link
-   * #wasWokenRecently}.
+   * Reports that the state of this director or of a sync link has changed. Wakes the senders, and
+   * records the time for {@link #wasWokenRecently}.
    */
   void wake() {
     lastWokenNanos = System.nanoTime();

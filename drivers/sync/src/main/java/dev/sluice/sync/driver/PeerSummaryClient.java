@@ -13,9 +13,10 @@ import java.security.SecureRandom;
 import java.util.Optional;
 
 /**
- * A one-shot client that fetches the summary of a running director over the sync protocol. The
- * command line uses it ({@code ClusterNetworkProbe}) to learn the directors' VRRP instances. The
- * caller needs the cluster's key, but need not be listed in a {@code peer} line of that director.
+ * A one-shot client that fetches the summary of a running director, the state that it publishes to
+ * its peers, over the sync protocol. The command line uses it ({@code ClusterNetworkProbe}) to
+ * learn the directors' VRRP instances. The caller needs the cluster's key, but need not be listed
+ * in a {@code peer} line of that director.
  */
 public final class PeerSummaryClient {
   private static final int CONNECT_TIMEOUT_MILLIS = 1_500;
@@ -49,8 +50,8 @@ public final class PeerSummaryClient {
   }
 
   /**
-   * Acts as a receiver and requests a round, because a sender starts its first response with its
-   * summary.
+   * Requests the director's connections, as a peer would, because the response starts with the
+   * summary. The connections are never read.
    */
   private static Optional<DirectorSummary> requestSummary(PeerLink link) throws IOException {
     link.send(VersionNegotiation.createHello(new SecureRandom().nextLong()));

@@ -35,13 +35,19 @@ interface PeerTls {
    */
   boolean accepts(Socket secured);
 
-  /** Derives the key that signs a channel's sync records; see {@link ClusterKeys#recordKey}. */
+  /**
+   * Derives the key that signs sync records, the UDP reports of new connections, for the recipient
+   * with this channel ID; see {@link ClusterKeys#recordKey}.
+   */
   @Nullable SipHashKey recordKey(Socket secured, long channel);
 
   /** Returns the keys for SYN cookies; see {@link ClusterKeys#cookieKeys}. */
   List<CookieKey> cookieKeys();
 
-  /** Returns the keys for VRRP advert copies; see {@link ClusterKeys#advertKeys}. */
+  /**
+   * Returns the keys that authenticate the copies of VRRP adverts that directors send over UDP; see
+   * {@link ClusterKeys#advertKeys}.
+   */
   List<byte[]> advertKeys();
 
   /**

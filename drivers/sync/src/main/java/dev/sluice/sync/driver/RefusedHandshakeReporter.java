@@ -41,6 +41,7 @@ final class RefusedHandshakeReporter {
       if (reported == null && reasons.size() == MAX_REASONS) {
         return;
       }
+      // "reported" is null on the first occurrence, false on the second, and true after that.
       reasons.put(reason, reported != null);
       if (reported == null || reported) {
         return;

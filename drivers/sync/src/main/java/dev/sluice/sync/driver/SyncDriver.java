@@ -200,17 +200,17 @@ public final class SyncDriver implements AutoCloseable {
   }
 
   /**
-   * Makes the links carry the messages of a traffic exchange. Call it before the first {@link
-   * #apply}.
+   * Makes the links carry the messages with which directors exchange their counts of connection
+   * attempts. Call this method before the first {@link #apply}.
    */
   public synchronized void setTrafficExchange(ConnectionAttemptExchange exchange) {
     traffic = exchange;
   }
 
   /**
-   * Registers a consumer for the keys that authenticate VRRP advert copies. It is called after each
-   * read of the key file, on the reading thread, and gets an empty list if there is no key. Call
-   * this method before the first {@link #apply}.
+   * Registers a consumer for the keys that authenticate the copies of VRRP adverts that directors
+   * send over UDP. It is called after each read of the key file, on the reading thread, and gets an
+   * empty list if there is no key. Call this method before the first {@link #apply}.
    */
   public synchronized void onAdvertKeys(Consumer<List<byte[]>> consumer) {
     advertKeys = consumer;
@@ -275,8 +275,8 @@ public final class SyncDriver implements AutoCloseable {
       acceptor = null;
     }
     if (context != null) {
-      // This comes first, or the listener would remove the data plane's recipients as their links
-      // close.
+      // Stop the listener first. Otherwise it would tell the data plane to stop sending sync
+      // records to each peer whose link closes, although the data plane may outlive this daemon.
       stopListening(context);
       context.receivers.links().forEach(PeerLink::close);
       context.scanner.close();
@@ -284,7 +284,10 @@ public final class SyncDriver implements AutoCloseable {
     }
   }
 
-  /** Closes all links. A data plane that outlives the daemon keeps sending sync records. */
+  /**
+   * Closes all links. A data plane that outlives the daemon keeps sending its sync records, the UDP
+   * reports of new connections.
+   */
   @Override
   public void close() {
     synchronized (this) {

@@ -21,11 +21,22 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state that all threads of one {@link SyncDriver} share: the keys, the scanner, the connected
- * receivers and the local summary.
+ * The objects that all threads of one {@link SyncDriver} share. The driver copies connections
+ * between directors: a <em>sender</em> thread sends the local connections to each director that
+ * connects, and a <em>receiver</em> thread pulls those of each peer. They share:
  *
- * <p>It also implements {@link SyncLinkEnvironment}, and so connects the protocol's state machines
- * to the real clock, the data plane and the daemon's callbacks. The driver creates it when
+ * <ul>
+ *   <li>the cluster's keys, which authenticate the links;
+ *   <li>the scanner, which finds the changed connections that the senders send in batches, called
+ *       <em>rounds</em>;
+ *   <li>the list of the directors that have connected to receive these rounds;
+ *   <li>the listener for, and the recipients of, <em>sync records</em>, the UDP datagrams with
+ *       which a data plane reports each new connection at once;
+ *   <li>the <em>summary</em>, the state that this director publishes to its peers.
+ * </ul>
+ *
+ * <p>This class also implements {@link SyncLinkEnvironment}, and so connects the protocol's state
+ * machines to the real clock, the data plane and the daemon's callbacks. The driver creates it when
  * connection sync starts. Any thread may use it.
  */
 final class SyncDriverContext implements SyncLinkEnvironment {
@@ -48,6 +59,11 @@ final class SyncDriverContext implements SyncLinkEnvironment {
   private boolean syncRecordsDisabled;
   private volatile long lastProgressNanos = System.nanoTime();
   volatile Set<InetAddress> peers = Set.of();
+
+  /**
+   * Exchanges the counts of recent connection attempts, which the protocol calls traffic, with the
+   * peers; null if the daemon has set no exchange.
+   */
   volatile @Nullable ConnectionAttemptExchange traffic;
 
   /** The summary that this director publishes to its peers; null until the first one is set. */
@@ -121,8 +137,9 @@ final class SyncDriverContext implements SyncLinkEnvironment {
   }
 
   /**
-   * Returns whether the director is waiting for its peers, or a director or a link has just changed
-   * its state. Only then is anybody waiting for the next round or sync record.
+   * Returns whether progress must be reported without delay. That is so while the director waits
+   * for its peers, as in a planned move of VIPs, and for a few seconds after this director or a
+   * link has changed its state. At other times nobody waits for the next round or sync record.
    */
   boolean isUrgent() {
     return scanner.wasWokenRecently() || access.isAwaitingPeers();
@@ -130,6 +147,8 @@ final class SyncDriverContext implements SyncLinkEnvironment {
 
   @Override
   public void onEvent(SyncEvent event) {
+    // InStep says that this director is in sync with the peer, so the peer's next refusal is worth
+    // logging again.
     if (event instanceof SyncEvent.InStep inSync) {
       refusals.forget(inSync.peer());
     }
@@ -161,7 +180,8 @@ final class SyncDriverContext implements SyncLinkEnvironment {
 
   /**
    * Passes the settings for sync records to the data plane. All calls after {@link
-   * PlaneSyncSettings#OFF} are ignored.
+   * PlaneSyncSettings#OFF} are ignored, so that a listener that is still stopping cannot turn the
+   * records on again.
    */
   synchronized void configureSyncRecords(PlaneSyncSettings settings) {
     if (!syncRecordsDisabled) {

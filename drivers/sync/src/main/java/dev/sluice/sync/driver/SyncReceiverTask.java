@@ -44,8 +44,9 @@ final class SyncReceiverTask implements Runnable {
   private volatile @Nullable PeerLink link;
 
   /**
-   * The TLS socket of the most recent link. It is kept after the link ends, because the peer's sync
-   * records are signed with a key derived from this link's key.
+   * The TLS socket of the most recent link. It is kept after the link ends, because the peer's data
+   * plane keeps sending sync records (UDP reports of new connections), and signs them with a key
+   * derived from this link's key.
    */
   private volatile @Nullable Socket secured;
 
@@ -171,7 +172,7 @@ final class SyncReceiverTask implements Runnable {
           records.onRoundEnd(
               receiving.incarnationId(), receiving.wantsSyncRecords(), System.nanoTime());
       if (request != null) {
-        peerLink.write(request); // flushed with the round's acknowledgment
+        peerLink.write(request); // flushed with the acknowledgment of this round of changes
       }
     }
     return receiving.onMessage(message, peerLink);

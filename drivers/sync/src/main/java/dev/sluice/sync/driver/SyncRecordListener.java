@@ -27,8 +27,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Receives the peers' sync records, and inserts their connections into the data plane
- * (docs/development/records.md). A sync record is a signed UDP report of one new connection, which
- * a peer's data plane sends without waiting for the next scan.
+ * (docs/development/records.md). A sync record is a signed UDP report of one new connection. A
+ * peer's data plane sends it at once, whereas the TCP sync link reports the connection only after
+ * the next periodic scan of the connection table.
  *
  * <p>Once a second, the listener also updates each peer's {@link SyncRecordState}, and tells the
  * local data plane which peers get its records. {@link SyncDriver} creates the listener. It runs an
@@ -110,6 +111,7 @@ final class SyncRecordListener {
         (ThreadScheduling.isSafe() && ThreadScheduling.roundRobin(REAL_TIME_PRIORITY))
             || ThreadScheduling.lowestNice();
     try (Arena arena = Arena.ofConfined()) {
+      // The extra byte makes a datagram that is too long for a record recognizable.
       datagrams = new DatagramBatch(arena, BATCH_SIZE, SyncRecord.BYTES + 1);
       loop.rateLimit(MAX_BURST_ITERATIONS, MIN_ITERATION_INTERVAL_NANOS);
       loop.runSupervised();
@@ -124,6 +126,8 @@ final class SyncRecordListener {
     Map<InetAddress, SyncRecordState> next = new HashMap<>();
     for (SyncReceiverTask peer : peers) {
       InetAddress address = peer.receiving.address();
+      // Choose the explanation in case no records arrive. A peer that has requested our records can
+      // send records too, so something must be blocking them.
       SyncRecordState stateIfSilent =
           !ensureListening(address instanceof Inet4Address ? Family.IPV4 : Family.IPV6)
               ? SyncRecordState.NO_SOCKET
@@ -134,6 +138,8 @@ final class SyncRecordListener {
       if (state != SyncRecordState.FINE) {
         next.put(address, state);
       }
+      // Orphans are half-open connections of a lost peer, which can no longer report that they were
+      // established.
       SyncRecordChannel.Orphans orphans = peer.records.pollOrphans(System.nanoTime());
       if (orphans != null) {
         context.access.keepOrphans(orphans.minAge(), orphans.maxAge());

@@ -12,13 +12,14 @@ import java.net.SocketTimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The task of a sender thread, which sends the local connections to one director that has connected
- * (the outbound direction of connection sync).
+ * The task of a sender thread, which sends the local connections to one director that has
+ * connected, the <em>receiver</em> (the outbound direction of connection sync).
  *
  * <p>It performs the TLS handshake, exchanges hellos, and then answers each acknowledgment with a
- * round of changes, until the link ends. It also registers the receiver's request for sync records
- * (UDP reports of new connections). This class does the I/O; the state machine {@link SendingLink}
- * decides what to send. {@link PeerAcceptor} starts one thread for each accepted socket.
+ * <em>round</em>, the batch of connections that have changed since, until the link ends. It also
+ * registers the receiver's request for sync records (UDP reports of new connections). This class
+ * does the I/O; the state machine {@link SendingLink} decides what to send. {@link PeerAcceptor}
+ * starts one thread for each accepted socket.
  */
 final class SyncSenderTask implements Runnable {
   private final SyncDriverContext context;
@@ -122,6 +123,7 @@ final class SyncSenderTask implements Runnable {
       PeerLink link, long incarnationId, SyncMessage.SyncRecordRequest request) {
     long now = System.nanoTime();
     PeerTls keys = context.keys.cachedTls();
+    // The channel is the ID that the records must carry, and 0 cancels the request.
     SipHashKey key =
         keys == null || request.channel() == 0
             ? null

@@ -18,6 +18,7 @@ public final class ConnectionChangePoller implements ConnectionChangeSource {
    */
   private static final long INTERVAL_MILLIS = 100;
 
+  /** A page without connections. The cursor -1 says that no further page follows. */
   private static final ConnectionStore.Page EMPTY_PAGE = new ConnectionStore.Page(List.of(), -1);
 
   private final ConnectionTableAccess connections;

@@ -4,9 +4,10 @@ import dev.sluice.lvs.connection.ConnectionStore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Provides the master role of the IPVS sync daemon with numbered scans of the local connection
- * table, and with the changes that the scans have found. All senders share the scans, because a
- * connection store serves only one reader at a time.
+ * Provides the master role of the IPVS sync daemon, which multicasts the local connections, with
+ * the connections that have changed. A <em>scan</em> is one numbered pass that finds the changes in
+ * the connection table. All senders share the scans, because a connection store serves only one
+ * reader at a time.
  */
 public interface ConnectionChangeSource {
   /**

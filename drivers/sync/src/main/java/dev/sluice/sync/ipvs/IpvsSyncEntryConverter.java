@@ -37,7 +37,12 @@ final class IpvsSyncEntryConverter {
    */
   private static final int MAX_LIFETIME_SECONDS = 86_400;
 
+  /**
+   * The number of sluice's first SCTP state. IPVS numbers the states of each protocol from 0, so
+   * this is the offset between the two numberings.
+   */
   private static final int SCTP_NONE = ConnectionState.SCTP_NONE.number();
+
   private static final int NOT_SENT = -1;
 
   private final LocalServiceIndex localServices;
@@ -63,6 +68,7 @@ final class IpvsSyncEntryConverter {
       return null;
     }
     ConnectionState state = decodeState(entry);
+    // Drop a connection whose handshake is still in progress.
     if (state.isEmbryonic() && !state.isRefused()) {
       onDrop.accept(SyncDropReason.STATE);
       return null;
@@ -98,6 +104,7 @@ final class IpvsSyncEntryConverter {
       onDrop.accept(SyncDropReason.METHOD);
       return null;
     }
+    // Bit 0 of a template's state is the "assured" flag of IPVS.
     boolean assured = (entry.state() & 1) != 0;
     return toConnection(
         entry,

@@ -20,9 +20,10 @@ import java.util.function.Consumer;
 /**
  * The master role of the IPVS sync protocol: it multicasts the local connections to the backups.
  *
- * <p>After each scan, it sends the connections that have changed. It also sends all connections (a
- * full sync) at the start and periodically, because a backup that starts later has no way to
- * request them. {@link IpvsSyncDaemon} creates it, and it runs on its own thread.
+ * <p>After each scan of the connection table for changes, it sends the connections that have
+ * changed. It also sends all connections (a full sync) at the start and periodically, because a
+ * backup that starts later has no way to request them. {@link IpvsSyncDaemon} creates it, and it
+ * runs on its own thread.
  */
 final class IpvsSyncMaster implements SyncDaemonRole {
 
@@ -149,7 +150,8 @@ final class IpvsSyncMaster implements SyncDaemonRole {
    * Sends the connections that changed after a scan, page by page, until the time budget is used
    * up.
    *
-   * @param startCursor the position at which to continue
+   * @param afterScan the number of that scan, or 0 for all connections
+   * @param startCursor the position at which to continue, or 0 to start at the beginning
    * @return the position at which the next call continues, or -1 if everything was sent
    */
   private long sendPages(

@@ -90,6 +90,8 @@ final class IpvsSyncMessageReader {
    * @param syncId the local sync ID, or 0 to accept any
    */
   static Message read(ByteBuffer datagram, int syncId) {
+    // In both versions, byte 1 of the header is the sync ID, and bytes 2 and 3 are the message's
+    // length.
     int length = datagram.limit();
     if (length < V0_HEADER_BYTES || (datagram.getShort(2) & 0xffff) != length) {
       return new Message(List.of(), List.of(SyncDropReason.LENGTH));
@@ -111,8 +113,9 @@ final class IpvsSyncMessageReader {
   }
 
   /**
-   * Returns whether a message has version 1. In version 0, the first byte is the number of entries,
-   * which is never 0.
+   * Returns whether a message has version 1. Its header has 0 in byte 0, the number of entries in
+   * byte 4, the version in byte 5, and 0 in bytes 6 and 7. In version 0, the first byte is the
+   * number of entries, which is never 0.
    */
   private static boolean isVersion1(ByteBuffer datagram) {
     return datagram.limit() >= HEADER_BYTES
@@ -126,10 +129,12 @@ final class IpvsSyncMessageReader {
     int offset = HEADER_BYTES;
     for (int i = 0; i < count; i++) {
       require(offset + IPV4_ENTRY_BYTES <= in.limit());
+      // One 16-bit field holds the entry's version (4 bits) and its length (12 bits).
       int length = in.getShort(offset + 2) & LENGTH_MASK;
       int version = (in.getShort(offset + 2) & 0xffff) >>> 12;
       require(offset + length <= in.limit() && version == 0);
       readEntry(offset, offset + length);
+      // Entries are aligned to 4 bytes.
       offset += (length + 3) & ~3;
     }
   }
@@ -140,6 +145,11 @@ final class IpvsSyncMessageReader {
     }
   }
 
+  /**
+   * Parses an entry of version 1. Its fields, by offset, are: type (0), protocol (1), length (2),
+   * flags (4), state (8), the ports of client, service and server (10, 12, 14), firewall mark (16),
+   * timeout (20), and the three addresses (24). Options follow.
+   */
   private void readEntry(int offset, int end) throws MalformedMessageException {
     int type = in.get(offset) & 0xff;
     boolean ipv6 = (type & TYPE_IPV6) != 0;
@@ -241,8 +251,10 @@ final class IpvsSyncMessageReader {
   }
 
   /**
-   * Parses a message of version 0. Its sequence data is skipped, because it is in the sender's byte
-   * order, which the message does not state.
+   * Parses a message of version 0. The fields of an entry, by offset, are: protocol (1), the ports
+   * of client, service and server (2, 4, 6), their addresses (8, 12, 16), flags (20) and state
+   * (22). Its sequence data is skipped, because it is in the sender's byte order, which the message
+   * does not state.
    */
   private void readVersion0() throws MalformedMessageException {
     int count = in.get(0) & 0xff;

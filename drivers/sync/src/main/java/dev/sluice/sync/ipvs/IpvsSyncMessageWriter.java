@@ -51,6 +51,7 @@ final class IpvsSyncMessageWriter {
   boolean add(SyncEntry entry) {
     boolean ipv6 = entry.client().address() instanceof Inet6Address;
     int length = encodedLength(entry, ipv6);
+    // Entries are aligned to 4 bytes.
     int entryOffset = (out.position() + 3) & ~3;
     if (entryCount == MAX_ENTRIES || entryOffset + length > out.capacity()) {
       return false;
@@ -76,6 +77,10 @@ final class IpvsSyncMessageWriter {
     return true;
   }
 
+  /**
+   * Returns the length of an entry with its options. Each option has 2 bytes for its type and
+   * length.
+   */
   private static int encodedLength(SyncEntry entry, boolean ipv6) {
     Persistence persistence = entry.persistence();
     return (ipv6 ? IpvsSyncMessageReader.IPV6_ENTRY_BYTES : IpvsSyncMessageReader.IPV4_ENTRY_BYTES)
@@ -116,7 +121,8 @@ final class IpvsSyncMessageWriter {
 
   /**
    * Writes the header and returns the message's length. The message starts at index 0 of the
-   * buffer.
+   * buffer. The first byte is 0, which distinguishes the message from version 0, and the last two
+   * bytes are unused.
    */
   int finish() {
     int length = out.position();

@@ -62,8 +62,9 @@ final class LocalServiceIndex {
 
   /**
    * Returns the service to which an entry belongs, or null if there is none here. The lookup tries
-   * the firewall mark, the exact port, a persistent FTP service, and finally port 0. The template
-   * of an FTP service or of a service on all ports has port 0.
+   * the firewall mark, the exact port, a persistent FTP service, and finally port 0, which stands
+   * for all ports. A template, the entry that keeps a persistent client on its server, has port 0
+   * for an FTP service and for a service on all ports.
    */
   @Nullable Service matching(SyncEntry entry) {
     Endpoint virtual = entry.virtual();
@@ -119,8 +120,8 @@ final class LocalServiceIndex {
               return index;
             });
     Real exact = byEndpoint.get(new RealKey(address, port));
-    // For such services, an entry has the port of its packets, regardless of the server's
-    // configured port.
+    // With a firewall mark, port 0 or FTP, an entry has the port of its packets, regardless of the
+    // server's configured port.
     return exact == null && hasPortlessTemplates(service.key())
         ? byEndpoint.get(new RealKey(address, 0))
         : exact;

@@ -4,9 +4,10 @@ import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Timeouts;
 
 /**
- * Caches the {@link LocalServiceIndex} index of the current service table, and rebuilds it only
- * when the table or the timeouts have changed. Each role of the IPVS sync daemon has its own
- * instance, and uses it on its own thread.
+ * Caches the {@link LocalServiceIndex} of the current service table, and rebuilds it only when the
+ * table or the timeouts have changed. The IPVS sync daemon uses the index to match synced
+ * connections to services. Each of its two roles, master and backup, has its own instance, and uses
+ * it on its own thread.
  */
 final class LocalServiceIndexCache {
   private final LocalServiceSupplier source;

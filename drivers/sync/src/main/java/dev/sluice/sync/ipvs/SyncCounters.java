@@ -6,9 +6,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Counts the messages and connections that one role of the IPVS sync daemon has sent, received or
- * dropped since it started. The role's thread updates the counters, and any thread may read them as
- * {@link SyncCountersSnapshot}.
+ * Counts the messages and connections that one role (master or backup) of the IPVS sync daemon has
+ * sent, received or dropped since it started. The role's thread updates the counters, and any
+ * thread may read them as a {@link SyncCountersSnapshot}.
  */
 final class SyncCounters {
   private final LongAdder messages = new LongAdder();

@@ -3,8 +3,8 @@ package dev.sluice.sync.ipvs;
 import java.util.Map;
 
 /**
- * An immutable copy of the counters of one role of the IPVS sync daemon: what the role has sent or
- * received since it started.
+ * An immutable copy of the counters of one role (master or backup) of the IPVS sync daemon: what
+ * the role has sent or received since it started.
  *
  * @param connections the number of connections, including repetitions
  * @param dropped the number of drops for each reason that has occurred

@@ -13,16 +13,19 @@ public enum SyncDropReason {
   SYNC_ID("message of another sync id"),
   /** An entry is malformed, so the rest of the message is dropped. */
   BROKEN("rest of a message behind a broken entry"),
+  /** The entry's protocol is not TCP, UDP or SCTP. */
   PROTOCOL("protocol that is not balanced"),
+  /** The entry has an unknown state, or that of a handshake in progress. */
   STATE("state that there is not"),
+  /** The entry has an unknown forwarding method, or bypasses the servers. */
   METHOD("forwarding method that there is not"),
   /** The entry uses one-packet scheduling, which keeps no connection state. */
   ONE_PACKET("of one-packet scheduling"),
   /** The entry has a mandatory option that this release does not know. */
   OPTION("with an option that is not known"),
   /**
-   * The template identifies its clients with another persistence engine than the local service
-   * does.
+   * The entry is a persistence template that does not fit the local service, which has no
+   * persistence or another persistence engine, or its data names no engine.
    */
   PERSISTENCE("with another persistence engine than here"),
   /** The entry is an expected FTP data connection, whose client port is not known yet. */

@@ -31,8 +31,8 @@ public record SyncSettings(
   private static final int UDP_HEADER_BYTES = 8;
 
   /**
-   * Returns the highest port to which a master may send. The number of ports is the master's own
-   * setting, but it always uses the first port.
+   * Returns the highest port to which a master may send. A backup cannot know the master's {@code
+   * sync_ports}, so this is the last port of the largest possible range.
    */
   int lastPort() {
     return Math.min(port + MAX_PORTS - 1, 65_535);
@@ -43,6 +43,7 @@ public record SyncSettings(
    * the default of IPVS.
    */
   public static int defaultLength(InetAddress group) {
+    // An IPv6 header has 40 bytes, and an IPv4 header 20.
     return ETHERNET_MTU - (group instanceof Inet6Address ? 40 : 20) - UDP_HEADER_BYTES;
   }
 }

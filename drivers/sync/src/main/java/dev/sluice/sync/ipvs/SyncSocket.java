@@ -92,6 +92,8 @@ record SyncSocket<S>(S socket, int ifindex, Runnable closer) implements AutoClos
   /** Returns the UDP payload of a packet from the raw socket. */
   static ByteBuffer udpPayload(PacketBuffer in) {
     ByteBuffer packet = in.data().asByteBuffer().limit(in.length());
+    // An IPv4 raw socket delivers the IP header, whose first byte gives its length in 32-bit words.
+    // An IPv6 raw socket does not.
     int udpOffset = in.ipv4() ? (packet.get(0) & 0xf) * Integer.BYTES : 0;
     if (packet.limit() < udpOffset + UDP_HEADER_BYTES) {
       return packet.slice(0, 0);

@@ -16,8 +16,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The contents of the key file that all directors of a cluster share. This immutable class secures
- * connections between directors, and derives the keys for sync records, SYN cookies and VRRP advert
- * copies.
+ * connections between directors. It also derives the keys for SYN cookies, and for two kinds of UDP
+ * datagrams between directors: sync records, which report new connections, and copies of VRRP
+ * adverts.
  *
  * <p>Connections use TLS 1.3, and each side proves that it has one of the keys. The names, dates
  * and issuers of certificates are ignored, so that neither an expiry nor a wrong clock can separate
@@ -92,8 +93,10 @@ public final class ClusterKeys {
   }
 
   /**
-   * Derives the key that signs a channel's sync records from the key that a connection uses.
-   * Returns null if that key is no longer in the file.
+   * Derives the key that signs sync records from the key that a connection uses. Returns null if
+   * that key is no longer in the file.
+   *
+   * @param channel the random ID that the recipient has chosen for these records
    */
   public @Nullable SipHashKey recordKey(SSLSocket connection, long channel) {
     try {

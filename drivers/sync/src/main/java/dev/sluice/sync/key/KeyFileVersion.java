@@ -27,7 +27,8 @@ public record KeyFileVersion(List<String> ids) {
 
   /**
    * Returns whether this file has the same keys as the other, or succeeds it and still shares a key
-   * with it. Such a file can replace the other without interrupting connection sync.
+   * with it. Such a file can replace the other without interrupting connection sync. For example,
+   * the keys [1, 2] can replace [1], and [2] can replace [1, 2], but [2] cannot replace [1].
    */
   public boolean canReplace(KeyFileVersion other) {
     return !ids.isEmpty()

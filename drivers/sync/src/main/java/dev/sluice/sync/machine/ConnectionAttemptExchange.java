@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Exchanges counts of recent connection attempts with the peers on demand, so that reports can show
- * the rates of the whole cluster. No counts are sent while nobody asks for them.
+ * the rates of the whole cluster. The sync protocol calls these counts <em>traffic</em>. No counts
+ * are sent while nobody asks for them.
  *
  * <p>A caller uses {@link #request}, then {@link #await}, and then reads each peer's counts with
  * {@link #trafficOf}. In the other direction, a peer's request triggers a callback, which responds
@@ -94,6 +95,8 @@ public final class ConnectionAttemptExchange {
     long deadline = clock.getAsLong() + timeoutNanos;
     while (true) {
       long now = clock.getAsLong();
+      // Subtract the timeout, so that counts which are accepted now are still usable when the wait
+      // ends.
       List<Peer> awaited =
           peers.values().stream()
               .filter(

@@ -14,9 +14,10 @@ import org.jspecify.annotations.Nullable;
  * Gives all sync links serialized access to the local connection table, because a {@link
  * ConnectionStore} serves only one reader at a time.
  *
- * <p>The scanner thread calls {@link #scan} to find changes, and each sender thread then reads them
- * page by page. The data plane may replace its table at any moment, so a scan or a page is
- * discarded if the table has changed while it was read.
+ * <p>The scanner thread calls {@link #scan} to find changes. Each sender thread then reads, page by
+ * page, the changes that its peer lacks, and sends them as one {@link Round}. The data plane may
+ * replace its table at any moment, so a scan or a page is discarded if the table was replaced while
+ * it was read.
  */
 public final class ConnectionStoreReader {
   private final Supplier<@Nullable ConnectionStore> storeSupplier;
@@ -114,7 +115,8 @@ public final class ConnectionStoreReader {
   }
 
   /**
-   * Returns the connections whose handshake is in progress. They are sent only during a handover.
+   * Returns the connections whose handshake is in progress, as a single page. They are sent only
+   * during a handover, a planned move of VIPs.
    */
   DatedPage readHalfOpen(Round round) {
     lock.lock();

@@ -14,8 +14,10 @@ import org.jspecify.annotations.Nullable;
  * The causes are a full table, a clash of full NAT ports, an eviction, or a missing service or
  * server.
  *
- * <p>The peer does not report when such connections expire. Only a full snapshot without a failure
- * proves that none is left, so this class also decides when to request a new snapshot. Each {@link
+ * <p>The peer sends its connections in <em>rounds</em>. A round normally has only the changes, and
+ * a <em>full snapshot</em> is a round with all connections. The peer does not report when a
+ * connection expires, so only a full snapshot without a failure proves that no missing connection
+ * is left. This class therefore also decides when to request a new snapshot. Each {@link
  * ReceivingLink} owns one instance, and uses it on the link's thread.
  */
 final class MissingConnectionTracker {
@@ -70,6 +72,9 @@ final class MissingConnectionTracker {
    */
   int onInserted(List<SyncedConnection> page, InsertResult result) {
     long now = host.nanos();
+    // A "recycled" connection was inserted by evicting the longest-idle entry. That is an overflow
+    // only if the peer's table is larger, or its size is unknown (0). Otherwise the peer evicts
+    // such entries too.
     boolean largeEnough = round.slots() != 0 && host.reader().slots() >= round.slots();
     int overflowed = result.tableFull() + (largeEnough ? 0 : result.recycled());
     overflows.addRejected(overflowed, now);
@@ -127,6 +132,7 @@ final class MissingConnectionTracker {
     return overflows.count();
   }
 
+  /** Returns why connections are missing, apart from an overflow of the table. */
   Gap gap() {
     if (missingServerUsedAt() != null) {
       return Gap.SERVERS;

@@ -28,8 +28,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MissingServerTracker {
   /**
-   * How long a server is remembered after its last use. This matters only for a peer that is gone,
-   * because a connected peer is asked for a full snapshot earlier.
+   * How long a server is remembered after its last use. This matters only for a peer that is gone.
+   * A connected peer is asked earlier to send all of its connections again, which clears its
+   * servers.
    */
   private static final long RETENTION_NANOS = 900_000_000_000L;
 

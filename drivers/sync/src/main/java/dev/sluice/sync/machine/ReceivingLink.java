@@ -22,9 +22,13 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state machine of the inbound link from one peer, across all reconnections. It tracks what is
- * known about the peer, tells its caller what to do next, and computes the backoff between
- * attempts. {@link SyncReceiver} handles the protocol's sequence for it.
+ * The state machine of the inbound link, over which this director receives one peer's connections,
+ * across all reconnections. It tracks what is known about the peer, tells its caller what to do
+ * next, and computes the backoff between attempts.
+ *
+ * <p>The peer sends its connections in <em>rounds</em>: first a full snapshot, and then only the
+ * changes. It also sends a <em>summary</em> of its own state. {@link SyncReceiver} handles this
+ * sequence, and its stage is APART (disconnected), SNAPSHOT (catching up) or IN_STEP (in sync).
  *
  * <p>This class has no sockets or threads, so the simulator can run it, too. Its caller ({@code
  * SyncReceiverTask} in the daemon) follows the returned {@link Step}s on one thread:
@@ -44,8 +48,9 @@ public final class ReceivingLink {
   private static final Step AWAIT_PLANE = new Step.AwaitPlane();
 
   /**
-   * Once a snapshot has taken this long, the director is notified of every page immediately,
-   * because it keeps waiting only while a snapshot makes progress.
+   * Once a snapshot has taken this long, the director is notified of every batch of connections
+   * immediately. The director delays a preemption until the snapshot is complete, but only for as
+   * long as it sees progress.
    */
   private static final long LONG_SNAPSHOT_NANOS = SyncTiming.HEARTBEAT_INTERVAL_NANOS / 2;
 
@@ -180,8 +185,8 @@ public final class ReceivingLink {
   }
 
   /**
-   * Returns whether this director needs the peer's sync records, because it could take over the
-   * peer's VIPs: it has a data plane, and both are in the same site.
+   * Returns whether this director needs the peer's sync records (UDP reports of new connections),
+   * because it could take over the peer's VIPs: it has a data plane, and both are in the same site.
    */
   public boolean wantsSyncRecords() {
     DirectorSummary remote = contact.summary();
@@ -225,8 +230,8 @@ public final class ReceivingLink {
     }
     attempt.message = message;
     attempt.previousStage = receiver.stage();
-    // The local table ID matters only between pages. Reading it for each page would mean waiting
-    // for all other readers of the table.
+    // The local table ID is needed only at the start and the end of a round. Reading it for each
+    // batch of connections would mean waiting for all other readers of the table.
     Long localTableId =
         message instanceof SyncMessage.Connections ? null : host.reader().localTableId();
     return execute(receiver.onMessage(message, localTableId), transport);

@@ -6,10 +6,10 @@ import java.util.concurrent.TimeUnit;
  * Counts the connections from one peer that could not be inserted for one particular reason, such
  * as a full table.
  *
- * <p>The peer never resends an idle connection by itself, so the count stays until a full snapshot
- * completes with fewer rejections. The backoff before the next snapshot doubles after each snapshot
- * that still has rejections. {@link MissingConnectionTracker} has one counter for each reason, and
- * uses them on the link's thread.
+ * <p>The peer never resends an idle connection by itself, so the count stays until a full snapshot,
+ * in which the peer sends all of its connections again, completes with fewer rejections. The
+ * backoff before the next snapshot doubles after each snapshot that still has rejections. {@link
+ * MissingConnectionTracker} has one counter for each reason, and uses them on the link's thread.
  */
 final class RejectedConnectionCounter {
   private static final long INITIAL_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(10);

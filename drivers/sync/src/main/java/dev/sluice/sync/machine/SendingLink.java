@@ -14,9 +14,13 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state machine of one outbound link, over which another director receives the local
- * connections. It writes the local summary and the rounds of changed connections to a {@link
- * SyncMessageSink}. {@link SyncSender} tracks the protocol's sequence for it.
+ * The state machine of one outbound link, over which another director, the <em>receiver</em>, gets
+ * the local connections.
+ *
+ * <p>The local connection table is periodically <em>scanned</em> for changes. Each acknowledgment
+ * from the receiver requests a <em>round</em>, which carries the changes since the acknowledged
+ * scan, page by page. This class writes the rounds, and the <em>summary</em> of this director's
+ * state, to a {@link SyncMessageSink}. {@link SyncSender} tracks the protocol's sequence for it.
  *
  * <p>This class has no sockets or threads, so the simulator can run it, too. {@link
  * ConnectedReceivers#accept} creates it. After {@link #start}, its caller ({@code SyncSenderTask}
@@ -41,7 +45,13 @@ public final class SendingLink {
   private final BooleanSupplier unregister;
 
   private final SyncSender sender = new SyncSender();
+
+  /**
+   * The pending traffic messages, with which directors exchange their counts of connection
+   * attempts; null if this host has no exchange.
+   */
   private final ConnectionAttemptExchange.@Nullable Outbox traffic;
+
   private @Nullable DirectorSummary sentSummary;
   private long lastScan;
 

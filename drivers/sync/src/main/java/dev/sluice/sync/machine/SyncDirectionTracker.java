@@ -9,7 +9,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the state of one direction (inbound or outbound) of connection sync with one peer: its
- * stage, its counters and its lag.
+ * stage, its counters and its lag. The stage is APART (disconnected), SNAPSHOT (catching up) or
+ * IN_STEP (in sync). The lag is the age of the newest state of the sender's connections that the
+ * receiver has completely.
  *
  * <p>A {@link ReceivingLink} or {@link SendingLink} updates it on the link's thread, and it
  * notifies the {@link SyncLinkEnvironment} of each change. Any thread may read it through {@link
@@ -22,7 +24,13 @@ final class SyncDirectionTracker {
   private long connections;
   private @Nullable Long syncedAtNanos;
   private @Nullable Long scannedAtNanos;
+
+  /**
+   * Whether the lag was above the limit just before the last call of {@link #setSyncedAt}. It keeps
+   * a receiver whose updates all come late from appearing in sync after each of them.
+   */
   private boolean wasLagging;
+
   private long overflowCount;
   private Gap gap = Gap.NONE;
 

@@ -10,8 +10,9 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The environment of the sync state machines {@link SendingLink} and {@link ReceivingLink}: the
- * clocks, the local connections, and callbacks for their results.
+ * The environment of the state machines {@link SendingLink} and {@link ReceivingLink}, which copy
+ * connections to and from another director: the clocks, the local connections, and callbacks for
+ * their results.
  *
  * <p>The sync driver implements it with the real clock ({@code SyncDriverContext}), and the
  * simulator with a simulated one. Each link calls it on the link's own thread.
@@ -28,7 +29,10 @@ public interface SyncLinkEnvironment {
    */
   @Nullable DirectorSummary summary();
 
-  /** Returns the exchange of traffic counts, or null if this host has none. */
+  /**
+   * Returns the exchange through which directors send each other their counts of connection
+   * attempts, or null if this host has none.
+   */
   default @Nullable ConnectionAttemptExchange traffic() {
     return null;
   }

@@ -10,9 +10,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The receiver's state machine of the sync protocol. It tracks up to which scan this director has a
- * peer's connections, validates the sequence of messages, and returns the next action. It has no
- * sockets or clock; {@link ReceivingLink} drives it on the link's thread.
+ * The receiver's state machine of the sync protocol, which copies a peer's connections to this
+ * director. It validates the sequence of messages, and returns the next action. It has no sockets
+ * or clock; {@link ReceivingLink} drives it on the link's thread.
+ *
+ * <p>The peer, or <em>sender</em>, periodically <em>scans</em> its connection table for changes,
+ * and numbers the scans. The receiver's <em>position</em> is the last scan whose changes it has. It
+ * sends that position in an {@link Ack}, and the sender responds with a {@link Round}: one batch
+ * with the changes of all later scans. For example, an Ack of scan 7 may get a round from scan 7 to
+ * scan 9, after which the receiver acknowledges 9. {@link Ack#NOTHING} gets a <em>full
+ * snapshot</em>, a round with all connections.
  *
  * <p>The stages are APART (disconnected), SNAPSHOT (catching up) and IN_STEP (in sync):
  *
@@ -21,15 +28,15 @@ import org.jspecify.annotations.Nullable;
  * APART     Hello                           SNAPSHOT, sends its Ack
  * SNAPSHOT  Round, Connections              SNAPSHOT, inserts the connections
  * SNAPSHOT  RoundEnd                        IN_STEP, sends a new Ack
- * IN_STEP   a round that follows its Ack    IN_STEP, inserts the changes, sends a new Ack
+ * IN_STEP   a round from its position       IN_STEP, inserts the changes, sends a new Ack
  * IN_STEP   a full snapshot                 SNAPSHOT (the sender's table was replaced)
- * any       RoundEnd, local table replaced  SNAPSHOT, acknowledges nothing
+ * any       RoundEnd, local table replaced  SNAPSHOT, sends Ack.NOTHING
  * any       no local data plane             SNAPSHOT, requests nothing until one is loaded
  * any       Bye, invalid message, failure   APART, keeps its position to resume later
  * </pre>
  *
- * <p>The acknowledged position is valid only for one process of the sender, one table of the
- * sender, and one local table. If any of them changes, the receiver needs a full snapshot.
+ * <p>The position is valid only for one process of the sender, one table of the sender, and one
+ * local table. If any of them changes, the receiver needs a full snapshot.
  */
 public final class SyncReceiver {
   private static final Next LISTEN = new Next.Read();
@@ -41,11 +48,13 @@ public final class SyncReceiver {
   /** The random ID of the sender's process to which {@link #ack} refers. */
   private long incarnationId;
 
+  /** The position, in the form in which it is acknowledged. */
   private Ack ack = Ack.NOTHING;
 
   /** The ID of the local table into which the acknowledged connections were inserted. */
   private long insertedTableId;
 
+  /** The round that is being received, or null between rounds. */
   private @Nullable Round round;
 
   /**
@@ -112,6 +121,8 @@ public final class SyncReceiver {
   public Next onMessage(SyncMessage message, @Nullable Long localTableId) {
     return switch (message) {
       case Hello hello -> onHello(hello, localTableId);
+      // Heartbeats, the peer's state, clock readings and traffic counts do not affect the position.
+      // ReceivingLink handles them.
       case SyncMessage.NotReady _, SyncMessage.Summary _, SyncMessage.Clock _ -> LISTEN;
       case SyncMessage.TrafficOffer _, SyncMessage.TrafficRequest _, SyncMessage.Traffic _ ->
           LISTEN;

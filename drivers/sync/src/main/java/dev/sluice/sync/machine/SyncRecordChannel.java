@@ -11,12 +11,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The receiving end for the sync records of one peer (docs/development/records.md). A sync record
- * is a signed UDP report of one new connection, which the peer's data plane sends by itself.
+ * is a signed UDP report of one new connection, which the peer's data plane sends by itself when
+ * the handshake begins. The peer's daemon reports the outcome of the handshake later, in one of the
+ * periodic <em>rounds</em> of changes on the TCP sync link.
  *
  * <p>The channel decides when to request records over the sync link, verifies their signature and
  * age, and tracks whether they arrive. It outlives that link, because the peer's data plane keeps
- * sending after its daemon has died. Records are timestamped with the channel's clock, which counts
- * the nanoseconds since the channel was created.
+ * sending after its daemon has died. The handshakes whose outcome no round will then report are
+ * called <em>orphans</em>. Records are timestamped with the channel's clock, which counts the
+ * nanoseconds since the channel was created.
  *
  * <p>This class has no sockets, and gets the time from its callers. It is thread-safe: the peer's
  * receiver thread and the record listener's thread both use it.
@@ -28,8 +31,8 @@ public final class SyncRecordChannel {
   static final long MAX_AGE_NANOS = 5 * SECOND_NANOS;
 
   /**
-   * The time without any record after which the channel counts as silent. The peer sends a probe
-   * every second.
+   * The time without any record after which the channel counts as silent. The peer sends a probe, a
+   * record without a connection, every second.
    */
   static final long SILENCE_TIMEOUT_NANOS = 5 * SECOND_NANOS;
 
@@ -45,6 +48,10 @@ public final class SyncRecordChannel {
    */
   private static final long ORPHAN_DELAY_NANOS = 10 * SECOND_NANOS;
 
+  /**
+   * The time of something that has not happened. It is half of the minimum, so that subtracting it
+   * from a time cannot overflow.
+   */
   private static final long NEVER = Long.MIN_VALUE / 2;
 
   private final long id;
@@ -115,6 +122,8 @@ public final class SyncRecordChannel {
     if (incarnationId == this.incarnationId) {
       linkLostAt = NEVER; // the same process is still alive, and reports its connections itself
     }
+    // While the orphans of a lost process are pending, keep that process's ID, so that a restarted
+    // peer does not cancel them.
     this.incarnationId = linkLostAt == NEVER ? incarnationId : this.incarnationId;
     boolean requesting = requestingSince != NEVER;
     if (wanted == requesting && (!wanted || now - lastRequestAt < SECOND_NANOS)) {
@@ -151,6 +160,7 @@ public final class SyncRecordChannel {
       return null;
     }
     lastConnectionAt = Math.max(lastConnectionAt, record.nanos());
+    // The record's age becomes the connection's idle time, in hundredths of a second.
     return record.connection((int) (Math.max(0, age) / (SECOND_NANOS / 100)), servers);
   }
 

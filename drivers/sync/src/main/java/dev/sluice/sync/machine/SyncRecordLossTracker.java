@@ -49,6 +49,7 @@ final class SyncRecordLossTracker {
     }
     received[slot]++;
     LastRecord last = lastByCpu.get(cpu);
+    // A step of 1 means that no record of this CPU is missing.
     int step = last == null ? 1 : sequence - last.sequence;
     if (last != null && step < 0 && sentNanos < last.sentNanos) {
       // The network has reordered this record, so it was counted as lost, possibly in the previous

@@ -15,7 +15,8 @@ import java.util.Map;
 public final class SyncRecordRecipients {
   /**
    * A change of a recipient's clock offset below this value is not worth an update of the data
-   * plane.
+   * plane. The data plane adds the offset to its own clock, to stamp each record with the
+   * recipient's time.
    */
   private static final long TOLERANCE_NANOS = 5_000_000;
 

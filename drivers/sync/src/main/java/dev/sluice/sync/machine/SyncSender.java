@@ -7,9 +7,14 @@ import dev.sluice.sync.codec.SyncMessage.Round;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sender's state machine of the sync protocol, which decides what one receiver gets next. It
- * does not remember which connections were sent, because each acknowledgment says where to
- * continue. It has no sockets or clock; {@link SendingLink} drives it on the link's thread.
+ * The sender's state machine of the sync protocol, which decides what one receiving director gets
+ * next. It has no sockets or clock; {@link SendingLink} drives it on the link's thread.
+ *
+ * <p>The local connection table is periodically <em>scanned</em> for changes, and the scans are
+ * numbered. The receiver acknowledges the last scan whose changes it has, and gets all later
+ * changes in a <em>round</em>, which is read page by page. An acknowledgment of scan 0 gets a
+ * <em>full snapshot</em>, a round with all connections. The sender therefore need not remember
+ * which connections it has sent.
  *
  * <pre>
  * state          input                              next state
@@ -95,8 +100,8 @@ public final class SyncSender {
    * and is a full snapshot otherwise.
    */
   public Round startRound(long tableId, long scan, long atNanos) {
-    // If the receiver acknowledges a scan that does not exist yet, it means another table with the
-    // same ID.
+    // An acknowledged scan that has not been made yet must refer to another table with the same ID,
+    // so the round cannot resume from it.
     boolean resumes = requested.tableId() == tableId && requested.scan() <= scan;
     round = new Round(tableId, resumes ? requested.scan() : 0, scan);
     scanNanos = atNanos;
@@ -161,7 +166,10 @@ public final class SyncSender {
     state = State.AWAITING_SCAN;
   }
 
-  /** Returns the receiver's stage. */
+  /**
+   * Returns the receiver's stage, which is {@code SNAPSHOT} while it catches up, and {@code
+   * IN_STEP} once it is in sync.
+   */
   public Stage stage() {
     return syncedAtNanos == null ? Stage.SNAPSHOT : Stage.IN_STEP;
   }

@@ -3,6 +3,9 @@ package dev.sluice.sync.machine;
 /**
  * The intervals, timeouts and backoffs of connection sync, all in nanoseconds. The sync driver, the
  * simulator and some rules of the director share them.
+ *
+ * <p>In connection sync, a <em>scanner</em> thread periodically scans the connection table for
+ * changes, and a <em>sender</em> sends these changes to each peer, the <em>receiver</em>.
  */
 public final class SyncTiming {
   private static final long NANOS_PER_MILLI = 1_000_000;
@@ -23,7 +26,8 @@ public final class SyncTiming {
   public static final long ACK_TIMEOUT_NANOS = 10_000 * NANOS_PER_MILLI;
 
   /**
-   * The time without a change after which the scanner becomes idle, and scans only for heartbeats.
+   * The time without a change after which the scanner becomes idle. An idle scanner stops its
+   * periodic scans, and scans only when a sender needs a scan for its next heartbeat.
    */
   public static final long IDLE_DELAY_NANOS = 5_000 * NANOS_PER_MILLI;
 
@@ -84,6 +88,7 @@ public final class SyncTiming {
     if (failures == 0) {
       return 0;
     }
+    // The shift is limited so that it cannot overflow. The jitter takes off up to a quarter.
     long backoff = Math.min(MAX_BACKOFF_NANOS, INITIAL_BACKOFF_NANOS << Math.min(failures - 1, 10));
     return (long) (backoff * (1 - jitter / 4));
   }

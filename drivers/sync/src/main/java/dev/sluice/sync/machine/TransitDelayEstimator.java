@@ -11,10 +11,12 @@ import java.util.List;
  * that had waited in a queue would appear newer than a later copy that reports the connection's
  * end.
  *
- * <p>The two monotonic clocks have unrelated origins, so the reading with the smallest offset so
- * far is taken to have no delay. The first reading may itself have been delayed by a daemon that
- * has just started, with a whole table queued behind it. Until the second request, the time of the
- * first request therefore limits the estimated offset.
+ * <p>The two monotonic clocks have unrelated origins. Each reading gives an <em>offset</em>, its
+ * local arrival time minus its value, and the reading with the smallest offset so far is taken to
+ * have had no delay. That fails for the first reading, which a daemon that has just started may
+ * itself read late, with a whole table queued behind it. The peer sends connections in
+ * <em>rounds</em>, each in response to a request. So during the first round, the first reading is
+ * assumed to have been taken soon after the request.
  *
  * <p>{@link ReceivingLink} creates one instance for each connection attempt, and uses it on the
  * link's thread.

@@ -44,6 +44,7 @@ public record Advert(
   public static int maxAddressesForMtu(int mtu, boolean ipv4, int version, boolean ah) {
     int overheadBytes = ETHERNET_HEADER_BYTES + (ipv4 ? 20 : 40) + VRRP_HEADER_BYTES;
     if (ipv4 && version == 2) {
+      // Version 2 adds 8 bytes of authentication data, and an Authentication Header has 24 bytes.
       overheadBytes += 8 + (ah ? 24 : 0);
     }
     return Math.clamp((mtu - overheadBytes) / (ipv4 ? 4 : 16), 1, MAX_ADDRESSES);

@@ -48,9 +48,11 @@ public final class AdvertDecoder {
    */
   public boolean load(MemorySegment ipPacket) {
     int bytes = (int) ipPacket.byteSize();
+    // The high four bits of the first byte are the IP version.
     if (bytes < IPV6_HEADER || (ipPacket.get(JAVA_BYTE, 0) & 0xf0) != 0x60) {
       return load4(ipPacket, bytes);
     }
+    // The IPv6 header has the hop limit at offset 7, the source at 8 and the destination at 24.
     return load6(
         ipPacket.asSlice(IPV6_HEADER),
         bytes - IPV6_HEADER,
@@ -80,9 +82,11 @@ public final class AdvertDecoder {
     if (versionAndIhl >> 4 != 4 || ipHeaderBytes < IP_HEADER) {
       return false;
     }
+    // The IPv4 header has the TTL at offset 8, the protocol at 9, and the addresses at 12 and 16.
     hasAhHeader = (buffer.get(JAVA_BYTE, 9) & 0xff) == IpsecAhAuthenticator.IP_PROTOCOL;
     messageOffset = hasAhHeader ? ipHeaderBytes + IpsecAhAuthenticator.LENGTH : ipHeaderBytes;
-    // With AH, IP options are rejected: keepalived sends none, and the ICV is defined without them.
+    // With AH, IP options are rejected: keepalived sends none, and the signature (ICV) is defined
+    // without them.
     if (bytes < messageOffset + VRRP_HEADER || (hasAhHeader && ipHeaderBytes != IP_HEADER)) {
       return false;
     }
@@ -171,7 +175,10 @@ public final class AdvertDecoder {
     return packet.get(JAVA_BYTE, messageOffset + 3) & 0xff;
   }
 
-  /** Returns the advert interval in hundredths of a second. */
+  /**
+   * Returns the advert interval in hundredths of a second. Version 2 sends whole seconds in one
+   * byte, and version 3 sends centiseconds in 12 bits.
+   */
   public int intervalCentis() {
     return version() == 2
         ? (packet.get(JAVA_BYTE, messageOffset + 5) & 0xff) * 100

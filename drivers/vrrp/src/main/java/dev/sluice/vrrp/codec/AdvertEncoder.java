@@ -85,8 +85,8 @@ public final class AdvertEncoder {
   }
 
   /**
-   * Writes the packet at the start of {@code out}. An AH header is written without its sequence
-   * number and ICV, and no HMAC trailer is written.
+   * Writes the packet at the start of {@code out}. An IPsec Authentication Header (AH) is written
+   * without its sequence number and signature, and no HMAC trailer is written.
    *
    * @return the length of the packet in bytes
    * @throws IllegalArgumentException if IPv4 and IPv6 addresses are mixed
@@ -162,6 +162,8 @@ public final class AdvertEncoder {
       Advert advert, Envelope envelope, int length, MemorySegment out) {
     boolean ah = advert.authentication() instanceof AdvertAuthentication.Ah;
     int source = Ipv4AddressBits.toInt(envelope.source());
+    // The fields of RFC 791 in order. 0x45 is version 4 with a header of five 32-bit words. The
+    // checksum at offset 10 is zero while it is computed.
     out.set(JAVA_BYTE, 0, (byte) 0x45);
     out.set(JAVA_BYTE, 1, (byte) TOS);
     out.set(SHORT, 2, (short) length);
@@ -174,6 +176,8 @@ public final class AdvertEncoder {
     out.set(INT, 16, Ipv4AddressBits.toInt(envelope.destination()));
     out.set(SHORT, 10, (short) InternetChecksum.fold(InternetChecksum.sum(out, 0, IP_HEADER)));
     if (ah) {
+      // The AH fields are next header, length in 32-bit words minus 2, reserved, and the SPI, which
+      // is the source address. The sequence number and the signature are filled in later.
       out.set(JAVA_BYTE, IP_HEADER, (byte) Advert.IP_PROTOCOL);
       out.set(JAVA_BYTE, IP_HEADER + 1, (byte) (IpsecAhAuthenticator.LENGTH / 4 - 2));
       out.set(SHORT, IP_HEADER + 2, (short) 0);
@@ -183,6 +187,7 @@ public final class AdvertEncoder {
   }
 
   private static void writeMessage(Advert advert, boolean ipv4, MemorySegment out, int offset) {
+    // The first byte holds the version and the packet type, which is always 1 (ADVERTISEMENT).
     out.set(JAVA_BYTE, offset, (byte) ((advert.version() << 4) | 1));
     out.set(JAVA_BYTE, offset + 1, (byte) advert.virtualRouterId());
     out.set(JAVA_BYTE, offset + 2, (byte) advert.priority());
@@ -193,6 +198,7 @@ public final class AdvertEncoder {
     } else {
       out.set(SHORT, offset + 4, (short) (advert.intervalCentis() & 0xfff));
     }
+    // The checksum is zero until the caller has computed it.
     out.set(SHORT, offset + 6, (short) 0);
     long position = (long) offset + VRRP_HEADER;
     for (InetAddress address : advert.addresses()) {

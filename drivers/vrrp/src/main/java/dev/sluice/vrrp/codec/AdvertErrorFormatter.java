@@ -25,6 +25,10 @@ final class AdvertErrorFormatter {
     this.expected = validator.expected;
   }
 
+  /**
+   * Returns the message for an error. Each kind of error is identified by the statistics counter
+   * that counts it.
+   */
   String format(VrrpCounter error) {
     return switch (error) {
       case LENGTH ->
@@ -43,6 +47,7 @@ final class AdvertErrorFormatter {
               + " instead of 255: the packet crossed a router";
       case VERSION ->
           "version " + advert.version() + ", but this instance uses version " + expected.version;
+      // Byte 4 of a version 2 message is the Auth Type: 0 for none, 1 for PASS and 2 for AH.
       case AUTH_INVALID_TYPE -> "authentication type " + advert.octet(4) + " does not exist";
       case AUTH_TYPE_MISMATCH ->
           "authentication "
@@ -95,6 +100,10 @@ final class AdvertErrorFormatter {
     };
   }
 
+  /**
+   * Describes an advert from an unrelated group of routers that happens to use the same virtual
+   * router ID. Such adverts take no part in the election, so each group keeps its own master.
+   */
   private String describeOtherGroup() {
     int id = advert.virtualRouterId();
     return validator.isCarp()
@@ -112,6 +121,7 @@ final class AdvertErrorFormatter {
     if (!(expected.authentication instanceof AdvertAuthentication.Ah)) {
       return "the password does not match";
     }
+    // The SPI, at offset 4 of the authentication header, must equal the IPv4 source address.
     if (advert.packet.get(INT, IP_HEADER + 4) != (int) advert.sourceLow) {
       return "the SPI of its authentication header is not its source address";
     }

@@ -35,9 +35,9 @@ import org.jspecify.annotations.Nullable;
  * <p>The HMAC covers a synthetic header (address family, version, VRID, source address), the
  * message and the trailer. The VRRP checksum and the HMAC field count as zero.
  *
- * <p>An association holds the keys, the last sequence number sent, and the last one received from
- * each sender. Each instance with {@code auth_hmac} has one association, which only the VRRP thread
- * uses.
+ * <p>An authenticator holds the keys, the last sequence number sent, and the last one received from
+ * each sender. Each instance with {@code auth_hmac} has one authenticator, which only the VRRP
+ * thread uses.
  */
 public final class AdvertHmacAuthenticator {
   /** The size of the trailer in bytes. */
@@ -115,7 +115,7 @@ public final class AdvertHmacAuthenticator {
   private long useCounter;
 
   /**
-   * Creates an association that has not sent or received anything.
+   * Creates an authenticator that has not sent or received anything.
    *
    * @param activeKeyId the ID of the signing key, which must be one of {@code keys}
    * @param checksTimestamps whether the time in a sequence number must also be close to the local
@@ -261,6 +261,7 @@ public final class AdvertHmacAuthenticator {
     }
     hash(key, packet, offset, length, ipv4, sourceHigh, sourceLow, packet, end);
     MemorySegment.copy(packet, JAVA_BYTE, end + TAG_OFFSET, tag, 0, TAG_BYTES);
+    // All bytes are compared, so the time taken does not reveal how many match.
     int difference = 0;
     for (int i = 0; i < TAG_BYTES; i++) {
       difference |= tag[i] ^ digest[i];
@@ -273,6 +274,8 @@ public final class AdvertHmacAuthenticator {
     if (known
         && checksTimestamps
         && Math.abs(nowSeconds - (sender.lastSequence >>> 32)) > windowSeconds) {
+      // The stored number is outside the time window, as after the clocks were set back. Forget it,
+      // so that the sender can restart its sequence.
       known = false;
     }
     // Serial number arithmetic: comparing the difference stays correct when the number wraps
@@ -329,6 +332,7 @@ public final class AdvertHmacAuthenticator {
     putLong(4, ipv4 ? sourceLow << 32 : sourceHigh);
     putLong(12, ipv4 ? 0 : sourceLow);
     MemorySegment.copy(packet, JAVA_BYTE, offset, input, SYNTHETIC_HEADER_BYTES, length);
+    // Bytes 6 and 7 of the message are the VRRP checksum.
     input[SYNTHETIC_HEADER_BYTES + 6] = 0;
     input[SYNTHETIC_HEADER_BYTES + 7] = 0;
     int end = SYNTHETIC_HEADER_BYTES + length;

@@ -27,7 +27,10 @@ public final class AdvertTemplate {
   private final @Nullable IpsecAhAuthenticator ah;
   private final boolean hasTrailer;
 
-  /** The unfolded VRRP checksum of the template with priority 0, including the pseudo header. */
+  /**
+   * The VRRP checksum of the template with priority 0, including the pseudo header, as a plain sum
+   * that is not folded into 16 bits yet.
+   */
   private final long sumWithoutPriority;
 
   /** The unfolded checksum of the IPv4 header with identification 0. */
@@ -62,6 +65,8 @@ public final class AdvertTemplate {
         InternetChecksum.sum(template, messageOffset, messageLength)
             + AdvertEncoder.pseudoHeaderSum(advert.version(), envelope, coveredBytes);
     if (ipv4) {
+      // The IPv4 header has the total length at offset 2, the identification at 4 and the checksum
+      // at 10.
       template.set(SHORT, 2, (short) (length + (hasTrailer ? AdvertHmacAuthenticator.TRAILER : 0)));
       template.set(SHORT, 4, (short) 0);
       template.set(SHORT, 10, (short) 0);
@@ -97,6 +102,7 @@ public final class AdvertTemplate {
    */
   public int write(
       int priority, int identification, @Nullable MemorySegment trailer, MemorySegment out) {
+    // The priority is byte 2 of the message, and thus the high byte of a 16-bit word.
     long sum = sumWithoutPriority + ((long) priority << 8);
     template.set(JAVA_BYTE, messageOffset + 2, (byte) priority);
     if (ipv4) {

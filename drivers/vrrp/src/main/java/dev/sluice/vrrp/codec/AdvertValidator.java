@@ -199,8 +199,8 @@ public final class AdvertValidator {
   }
 
   /**
-   * Returns whether the packet has the header of ip_carp.h: version 2, type 1, and seven 32-bit
-   * words of counter and signature.
+   * Returns whether the packet has the header of ip_carp.h: version 2 and type 1 (0x21), and seven
+   * 32-bit words of counter and signature. CARP stores that 7 where VRRP has the address count.
    */
   boolean isCarp() {
     return advert.octet(0) == 0x21
@@ -239,7 +239,8 @@ public final class AdvertValidator {
 
   /**
    * Returns whether the excess length is Ethernet padding that the sender included in the packet.
-   * Each VLAN tag changes the padding by four bytes.
+   * The sender pads to 46 bytes, less four bytes for each VLAN tag. An advert's length is a
+   * multiple of four, so the excess always leaves a remainder of 2.
    */
   private boolean isEthernetPadding(int receivedLength, int expectedLength) {
     return advert.ipv4
@@ -266,6 +267,7 @@ public final class AdvertValidator {
 
   private @Nullable VrrpCounter validateAuthentication(int count) {
     int type = advert.octet(4);
+    // The Auth Type is 0 for none, 1 for a password and 2 for an IPsec Authentication Header.
     if (type > 2) {
       return VrrpCounter.AUTH_INVALID_TYPE;
     }
@@ -284,6 +286,7 @@ public final class AdvertValidator {
               ? null
               : VrrpCounter.AUTH_FAILURE;
       case AdvertAuthentication.Ah _ -> {
+        // The header's Next Header field must be VRRP, and its SPI must be the source address.
         IpsecAhAuthenticator ah = expected.ah;
         yield ah != null
                 && advert.packet.get(JAVA_BYTE, IP_HEADER) == Advert.IP_PROTOCOL
@@ -301,7 +304,7 @@ public final class AdvertValidator {
   private @Nullable VrrpCounter checksum(int messageLength, boolean hasTrailer) {
     if (!advert.ipv4) {
       // The kernel has already verified the checksum of a packet from the VRRP socket. This check
-      // matters for packets from other sources, such as copies of adverts.
+      // matters for an advert that a peer has also sent inside a UDP datagram.
       int coveredBytes = messageLength + (hasTrailer ? AdvertHmacAuthenticator.TRAILER : 0);
       style = ChecksumStyle.PSEUDO_HEADER;
       return isValidChecksum(
@@ -324,6 +327,8 @@ public final class AdvertValidator {
       style = expected.checksum;
       return null;
     }
+    // The configured style does not match. Try the others, to distinguish a peer with another style
+    // from a corrupt packet.
     if (expected.checksum != ChecksumStyle.PSEUDO_HEADER
         && isValidChecksum(sum + pseudoHeaderSum(ChecksumStyle.PSEUDO_HEADER, messageLength))) {
       style = ChecksumStyle.PSEUDO_HEADER;

@@ -151,14 +151,14 @@ public final class ExpectedAdvert {
       return this;
     }
 
-    /** Sets the association that verifies adverts with {@link AdvertAuthentication.Ah}. */
+    /** Sets the authenticator that verifies adverts with {@link AdvertAuthentication.Ah}. */
     public Builder ah(@Nullable IpsecAhAuthenticator value) {
       ah = value;
       return this;
     }
 
     /**
-     * Sets the association that verifies {@code auth_hmac} trailers, or null if no trailer is
+     * Sets the authenticator that verifies {@code auth_hmac} trailers, or null if no trailer is
      * expected.
      */
     public Builder hmac(@Nullable AdvertHmacAuthenticator value) {

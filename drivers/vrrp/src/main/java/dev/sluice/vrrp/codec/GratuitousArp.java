@@ -28,12 +28,15 @@ public final class GratuitousArp {
    */
   public static int encode(byte[] mac, Inet4Address address, MemorySegment out) {
     int ip = Ipv4AddressBits.toInt(address);
+    // The Ethernet destination and source, and ARP's sender and target hardware addresses.
     for (int i = 0; i < 6; i++) {
       out.set(JAVA_BYTE, i, (byte) 0xff);
       out.set(JAVA_BYTE, 6 + i, mac[i]);
       out.set(JAVA_BYTE, 22 + i, mac[i]);
       out.set(JAVA_BYTE, 32 + i, (byte) 0xff);
     }
+    // In order: EtherType ARP, hardware type Ethernet, protocol type IPv4, the two address lengths,
+    // the operation "request", and the sender and target IP addresses (RFC 826).
     out.set(SHORT, 12, (short) 0x0806);
     out.set(SHORT, 14, (short) 1);
     out.set(SHORT, 16, (short) 0x0800);

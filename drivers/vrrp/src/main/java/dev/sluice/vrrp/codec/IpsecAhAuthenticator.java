@@ -15,9 +15,9 @@ import javax.crypto.spec.SecretKeySpec;
  * Signs and verifies the IPsec Authentication Header (AH) of version 2 adverts the way keepalived
  * does (RFC 2338 5.3.6, RFC 2402, HMAC-MD5-96 of RFC 2403).
  *
- * <p>An association holds the key and the sequence number that protects against replays. All
+ * <p>An authenticator holds the key and the sequence number that protects against replays. All
  * routers of the group share one sequence, so a new master continues after the highest number that
- * it has received. Each instance with {@code auth_type AH} has one association, which is not
+ * it has received. Each instance with {@code auth_type AH} has one authenticator, which is not
  * thread-safe.
  *
  * <p>The integrity check value (ICV) covers the IPv4 header with TOS, flags and checksum set to 0.
@@ -43,7 +43,7 @@ public final class IpsecAhAuthenticator {
   private final byte[] expectedIcv = new byte[ICV_BYTES];
   private long highestSequence;
 
-  /** Creates an association whose key is the first eight bytes of the password. */
+  /** Creates an authenticator whose key is the first eight bytes of the password. */
   public IpsecAhAuthenticator(String password) {
     byte[] key = Arrays.copyOf(LosslessUtf8.bytes(password), 8);
     try {
@@ -101,6 +101,8 @@ public final class IpsecAhAuthenticator {
 
   private void hash(MemorySegment packet, int length, boolean unicast) {
     MemorySegment.copy(packet, JAVA_BYTE, 0, input, 0, length);
+    // Zero the IPv4 header's TOS (byte 1), flags and fragment offset (6 and 7), TTL (8) and
+    // checksum (10 and 11).
     input[1] = 0;
     input[6] = 0;
     input[7] = 0;

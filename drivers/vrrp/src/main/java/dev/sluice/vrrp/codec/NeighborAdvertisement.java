@@ -39,12 +39,16 @@ public final class NeighborAdvertisement {
   public static int encode(byte[] mac, Inet6Address address, boolean router, MemorySegment out) {
     long high = AddressBits.high(address);
     long low = AddressBits.low(address);
+    // The Ethernet destination is 33:33:00:00:00:01, the MAC address of the all-nodes group
+    // ff02::1.
     out.set(SHORT, 0, (short) 0x3333);
     out.set(INT, 2, 1);
     for (int i = 0; i < 6; i++) {
       out.set(JAVA_BYTE, 6 + i, mac[i]);
       out.set(JAVA_BYTE, ICMP_OFFSET + 26 + i, mac[i]);
     }
+    // The EtherType, followed by the IPv6 header: version, payload length, next header, hop limit,
+    // source and destination.
     out.set(SHORT, 12, (short) 0x86dd);
     out.set(INT, ETHERNET_HEADER_BYTES, 0x6000_0000);
     out.set(SHORT, ETHERNET_HEADER_BYTES + 4, (short) ICMP_BYTES);
@@ -54,14 +58,17 @@ public final class NeighborAdvertisement {
     out.set(LONG, ETHERNET_HEADER_BYTES + 16, low);
     out.set(LONG, ETHERNET_HEADER_BYTES + 24, 0xff02_0000_0000_0000L);
     out.set(LONG, ETHERNET_HEADER_BYTES + 32, 1L);
+    // The ICMPv6 message: type 136 (neighbor advertisement), code, checksum, flags and target.
     out.set(JAVA_BYTE, ICMP_OFFSET, (byte) 136);
     out.set(JAVA_BYTE, ICMP_OFFSET + 1, (byte) 0);
     out.set(SHORT, ICMP_OFFSET + 2, (short) 0);
     out.set(INT, ICMP_OFFSET + 4, OVERRIDE_FLAG | (router ? ROUTER_FLAG : 0));
     out.set(LONG, ICMP_OFFSET + 8, high);
     out.set(LONG, ICMP_OFFSET + 16, low);
+    // Option 2 (target link-layer address), with a length of one 8-byte unit.
     out.set(JAVA_BYTE, ICMP_OFFSET + 24, (byte) 2);
     out.set(JAVA_BYTE, ICMP_OFFSET + 25, (byte) 1);
+    // The checksum includes a pseudo header of both addresses, the length and the protocol.
     long sum =
         InternetChecksum.sum(out, ETHERNET_HEADER_BYTES + 8, 32)
             + ICMP_BYTES

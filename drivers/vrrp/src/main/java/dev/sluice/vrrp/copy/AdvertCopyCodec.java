@@ -17,8 +17,12 @@ import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes, signs, verifies and decodes the UDP datagrams that carry copies of adverts between
- * directors. docs/development/vrrp.md#the-datagram describes the format.
+ * Encodes, signs, verifies and decodes the UDP datagrams that carry copies of VRRP adverts. Load
+ * balancers (directors) send each other such a copy of every advert, in case the network filters
+ * VRRP.
+ *
+ * <p>A datagram consists of a magic number, two signature slots, the kind of message, the sender's
+ * session ID and clock, and the payload. docs/development/vrrp.md#the-datagram has the offsets.
  *
  * <p>During a key rotation, each datagram is signed with both keys, so two directors understand
  * each other as long as they share either key. This class is not thread-safe. The driver creates it
@@ -43,7 +47,10 @@ public final class AdvertCopyCodec {
   private static final List<Integer> KEY_ID_OFFSETS = List.of(4, 24);
 
   private static final int TAG_BYTES = 16;
+
+  /** The offset at which the signed part begins, directly after the two signature slots. */
   private static final int SIGNED_OFFSET = 44;
+
   private static final int REQUEST = 1;
   private static final int REPLY = 2;
   private static final int COPY = 3;
@@ -93,6 +100,7 @@ public final class AdvertCopyCodec {
    * port.
    */
   public static SocketFilter filterByPort(int port) {
+    // The destination port is the 16-bit value at offset 2 of the UDP header.
     return new SocketFilter().half(2, port).anyWord(List.of(UDP_HEADER), List.of(MAGIC));
   }
 
@@ -126,8 +134,8 @@ public final class AdvertCopyCodec {
   }
 
   /**
-   * Verifies and decodes a datagram. Returns null if it is not authentic (V-91), or is of an
-   * unknown kind.
+   * Verifies and decodes a datagram. Returns null if it is not authentic (rule V-91 in
+   * docs/development/vrrp.md), or is of an unknown kind.
    */
   public @Nullable AdvertCopyMessage read(
       MemorySegment datagram, InetAddress from, InetAddress to) {

@@ -3,13 +3,13 @@ package dev.sluice.vrrp.copy;
 import java.lang.foreign.MemorySegment;
 
 /**
- * A message of the protocol by which directors send each other copies of their VRRP adverts over
- * UDP. {@link Request} and {@link Reply} form the handshake with which {@link
- * AdvertCopyReplayGuard} detects replays, and {@link Copy} carries an advert. {@link
- * AdvertCopyCodec} defines the wire format.
+ * A message of the protocol by which load balancers send each other copies of their VRRP adverts
+ * over UDP, in case the network filters VRRP. {@link Request} and {@link Reply} form the handshake
+ * with which {@link AdvertCopyReplayGuard} detects replays, and {@link Copy} carries an advert.
+ * {@link AdvertCopyCodec} defines the wire format.
  */
 public sealed interface AdvertCopyMessage {
-  /** Returns the random number that identifies the sender's process. It is never 0. */
+  /** Returns the session, a random number that identifies the sender's process. It is never 0. */
   long session();
 
   /**

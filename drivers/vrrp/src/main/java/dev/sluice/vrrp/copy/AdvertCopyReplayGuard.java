@@ -7,17 +7,18 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Protects the copies of adverts from one peer against replays and delays, without stored state or
- * synchronized wall clocks. Its input is messages whose signature {@link AdvertCopyCodec} has
- * already verified.
+ * Rejects replayed and delayed advert copies from one peer, without stored state or synchronized
+ * wall clocks. A copy is a VRRP advert that the peer sends a second time as a signed UDP datagram.
+ * {@link AdvertCopyCodec} has already verified the signature of each message that arrives here.
  *
  * <p>Every message carries a session, which is a random ID of the sender's process, and the
- * sender's monotonic clock. The channel sends the peer a request once a second. A reply to a recent
- * request cannot be a replay, so it proves the peer's current session, and gives the offset between
- * the two clocks. The channel then accepts a copy only if it has that session, has a higher clock
- * than all earlier messages, and was not delayed too long.
+ * sender's monotonic clock. The guard has a request sent to the peer once a second. A reply echoes
+ * the request's unique session and clock, so a reply to a recent request cannot be a replay. It
+ * therefore proves the peer's current session, and gives the offset between the two clocks. The
+ * guard then accepts a copy only if it has that session, has a higher clock than all earlier
+ * messages, and was not delayed too long.
  *
- * <p>The driver's {@code AdvertCopyTransport} keeps one channel per peer, and uses it only on the
+ * <p>The driver's {@code AdvertCopyTransport} keeps one guard per peer, and uses it only on the
  * VRRP thread.
  */
 public final class AdvertCopyReplayGuard {
@@ -63,16 +64,16 @@ public final class AdvertCopyReplayGuard {
    */
   private long clockOffsetNanos;
 
-  /** The peer's session to whose request this channel last replied. */
+  /** The peer's session to whose request this guard last replied. */
   private long repliedSession;
 
   /** The peer's session for which {@link #pollNewPeer} last returned true. */
   private long reportedSession;
 
-  /** When this channel last replied to a request from a session that the peer has not proved. */
+  /** When this guard last replied to a request from a session that the peer has not proved. */
   private long unprovenRepliedAt;
 
-  /** Creates a channel whose first request is due at once. */
+  /** Creates a guard whose first request is due at once. */
   public AdvertCopyReplayGuard(AdvertCopySession localSession, long nowNanos) {
     this.localSession = localSession;
     answeredClock = localSession.nextClock(nowNanos);
@@ -151,7 +152,8 @@ public final class AdvertCopyReplayGuard {
   }
 
   /**
-   * Checks that a copy is neither replayed nor late (V-92, V-93).
+   * Checks that a copy is neither replayed nor late (rules V-92 and V-93 in
+   * docs/development/vrrp.md).
    *
    * @param maxDelayNanos the maximum delay of an acceptable copy
    * @return the time at which the copy would have arrived without any delay, or empty if the copy
@@ -166,6 +168,7 @@ public final class AdvertCopyReplayGuard {
       return OptionalLong.empty();
     }
     peerClock = copy.clock();
+    // The fastest message is the best estimate of the offset, because delays only ever add to it.
     clockOffsetNanos = Math.min(clockOffsetNanos, arrivedNanos - copy.clock());
     long undelayedAt =
         Math.min(arrivedNanos, copy.clock() + clockOffsetNanos + DRIFT_TOLERANCE_NANOS);

@@ -12,13 +12,14 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Defines with which directors this one may exchange copies of its VRRP adverts. The copies are UDP
- * datagrams to the port of connection sync, so the settings are derived from the configuration of
- * connection sync.
+ * Defines with which other load balancers (directors) this one may exchange copies of its VRRP
+ * adverts. A copy is an advert that is sent a second time as a UDP datagram, in case the network
+ * filters VRRP. Copies go to the port of connection sync, which replicates connections between
+ * directors, so the settings are derived from the configuration of connection sync.
  *
  * @param port the UDP port of connection sync, or 0 without connection sync
- * @param directors the addresses at which the directors of this site run connection sync; may
- *     include this director's own address
+ * @param directors the addresses at which the directors of this site (data center) run connection
+ *     sync; may include this director's own address
  */
 public record AdvertCopySettings(int port, List<InetAddress> directors) {
   /** The settings without connection sync, in which no copies are sent. */
@@ -54,8 +55,9 @@ public record AdvertCopySettings(int port, List<InetAddress> directors) {
 
   /**
    * Returns whether an instance sends its adverts through the device of its virtual MAC. Such an
-   * instance sends no copies. They would come from the interface's own MAC, and would therefore
-   * keep a master in place even if the network rejects its virtual MAC.
+   * instance sends no copies, because they would come from the interface's own MAC. If the network
+   * rejected the virtual MAC, the copies would still arrive, so no backup would replace a master
+   * that clients cannot reach.
    */
   public static boolean usesVirtualDevice(VrrpInstance instance) {
     VirtualMac vmac = instance.link().vmac();

@@ -7,8 +7,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Ensures that an instance processes each advert only once, although the advert may arrive on two
- * paths: directly as a VRRP packet, and as a copy in a UDP datagram (V-94).
+ * Ensures that a VRRP instance processes each advert only once, although the advert may arrive on
+ * two paths: directly as a VRRP packet, and as a copy in a UDP datagram (rule V-94 in
+ * docs/development/vrrp.md).
  *
  * <p>Direct adverts have no sequence number. Two arrivals on different paths therefore count as the
  * same advert if they have the same sender and priority, and are at most half an advert interval
@@ -33,6 +34,9 @@ public final class AdvertDeduplicator {
    */
   private static final int COPY_ONLY_INTERVALS = 4;
 
+  /**
+   * A time in the distant past. It is halved so that subtracting it from a time cannot overflow.
+   */
   private static final long NEVER = Long.MIN_VALUE / 2;
 
   /** The state of each sender, least recently used first. */

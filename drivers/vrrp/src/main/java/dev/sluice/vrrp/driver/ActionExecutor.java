@@ -29,7 +29,7 @@ final class ActionExecutor {
   void execute(RunningInstance instance, VrrpAction action) {
     String name = instance.name();
     switch (action) {
-      // The lifecycle sends adverts and changes addresses itself.
+      // VrrpEventDispatcher carries out these actions itself.
       case VrrpAction.SendAdvert _, VrrpAction.AddAddresses _, VrrpAction.RemoveAddresses _ -> {}
       case VrrpAction.SendGarp(int repeat) ->
           engine.afterFlush(() ->
@@ -75,6 +75,7 @@ final class ActionExecutor {
             new VrrpEvent.PriorityChanged(
                 name, state.kind(), from, to, state.priority().describe()));
       }
+      // VrrpRouter handles these two actions within the sync group.
       case VrrpAction.RequestGroupPromotion _, VrrpAction.MasterResigned _ -> {}
       case VrrpAction.Count(VrrpCounter counter, long amount) -> instance.count(counter, amount);
       case VrrpAction.ConflictWon(var loser, int priority) ->

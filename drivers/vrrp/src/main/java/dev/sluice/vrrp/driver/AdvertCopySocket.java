@@ -17,19 +17,22 @@ import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The socket over which this director exchanges advert copies with one peer on one interface. A
- * copy is a VRRP advert that is sent a second time, as an authenticated UDP datagram to the
- * connection sync port, in case the network blocks VRRP itself.
+ * The socket over which this host exchanges advert copies with one peer on one interface. A copy is
+ * a VRRP advert that is sent a second time, as an authenticated UDP datagram, in case the network
+ * blocks VRRP itself.
  *
- * <p>Connection sync owns that UDP port, so this class uses a raw socket. The kernel gives the raw
- * socket a clone of each datagram that has passed the firewall and carries one of our key IDs. As a
- * result, neither sync datagrams nor a flood from an outsider can fill this socket's queue or wake
- * the VRRP thread.
+ * <p>Copies share their UDP port with connection sync, which replicates connections between the
+ * peers. Connection sync has bound that port, so this class uses a raw socket. The kernel gives the
+ * raw socket a clone of each datagram that has passed the firewall and carries one of our key IDs.
+ * As a result, neither sync datagrams nor a flood from an outsider can fill this socket's queue or
+ * wake the VRRP thread.
  *
  * <p>{@link AdvertCopyTransport} creates these sockets and uses them on the VRRP thread.
  */
 final class AdvertCopySocket implements AutoCloseable {
+  /** The offset of the checksum in the UDP header. */
   private static final int CHECKSUM_OFFSET = 6;
+
   private static final int RECEIVE_BUFFER_BYTES = 1 << 20;
 
   /** The size of the send and receive buffers. 60 bytes is the maximum length of an IPv4 header. */
@@ -68,6 +71,7 @@ final class AdvertCopySocket implements AutoCloseable {
         socket.setChecksumOffset(CHECKSUM_OFFSET);
       }
       socket.setTos(AdvertEncoder.TOS);
+      // 6 is the highest queueing priority (SO_PRIORITY) that needs no privilege.
       socket.setPriority(6);
       socket.forceReceiveBuffer(RECEIVE_BUFFER_BYTES);
       if (path.device() != null) {
@@ -116,6 +120,8 @@ final class AdvertCopySocket implements AutoCloseable {
    * Returns the message in a received datagram, or null unless it is authentic and from the peer.
    */
   @Nullable AdvertCopyMessage decode(PacketBuffer packet) {
+    // A raw IPv4 socket delivers the IP header, whose IHL field gives its length in 32-bit words. A
+    // raw IPv6 socket does not deliver the header.
     int ipHeaderBytes = packet.ipv4() ? (packet.data().asByteBuffer().get(0) & 0xf) * 4 : 0;
     int start = ipHeaderBytes + UDP_HEADER;
     return packet.length() < start || !packet.source().equals(path.peer())

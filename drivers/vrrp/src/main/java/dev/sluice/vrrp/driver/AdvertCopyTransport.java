@@ -31,15 +31,16 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Exchanges advert copies with the other directors. A copy is a VRRP advert that is sent a second
- * time, as an authenticated UDP datagram to the connection sync port. Copies prevent a split brain
- * when a firewall blocks VRRP itself (docs/development/vrrp.md#copies-of-adverts).
+ * Exchanges advert copies with the other load balancers (directors). A copy is a VRRP advert that
+ * is sent a second time, as an authenticated UDP datagram to the port on which the directors
+ * replicate their connections. Copies prevent a split brain when a firewall blocks VRRP itself
+ * (docs/development/vrrp.md#copies-of-adverts).
  *
  * <p>This class keeps one {@link AdvertCopySocket} for each peer and interface, and sends a copy of
  * each outgoing advert. It passes a received copy to {@link AdvertTransport}, unless the same
  * advert has already arrived directly. It also drives each peer's {@link AdvertCopyReplayGuard},
- * whose periodic requests and replies establish the peer's session and clock offset, which are
- * needed to reject replayed or late copies.
+ * whose periodic requests and replies establish the peer's session (a random ID of its process) and
+ * clock offset, which are needed to reject replayed or late copies.
  *
  * <p>{@link VrrpEventLoop} owns this object, and uses it only on the VRRP thread. Messages are
  * stamped with {@link System#nanoTime}, because the event loop's cached time does not advance
@@ -55,8 +56,8 @@ final class AdvertCopyTransport {
   private static final int MAX_DATAGRAMS_BEFORE_TIMEOUT = 4096;
 
   /**
-   * How long to wait for the key after startup. Reading the key file takes a fraction of a second,
-   * unless its file system hangs.
+   * How long to wait after startup for the key that signs copies. Reading the key file takes a
+   * fraction of a second, unless its file system hangs.
    */
   private static final long KEY_TIMEOUT_NANOS = 3_000_000_000L;
 
@@ -95,7 +96,8 @@ final class AdvertCopyTransport {
     final List<RunningInstance> instances = new ArrayList<>();
 
     /**
-     * The socket and the channel are null while there is no key, or the socket cannot be opened.
+     * The socket and its replay guard, {@code channel}, are null while there is no key, or the
+     * socket cannot be opened.
      */
     @Nullable AdvertCopySocket socket;
 
@@ -190,6 +192,7 @@ final class AdvertCopyTransport {
         settings.peersOf(instance.config(), a -> findSourceAddress(key, a) != null)) {
       InetAddress local =
           key.unicastSource() != null ? key.unicastSource() : findSourceAddress(key, peer);
+      // The list of directors may include this host, which is recognized by having the address.
       if (local != null && engine.interfaces.assignmentsOf(peer).isEmpty()) {
         paths.add(
             new AdvertCopySocket.Path(key.ifindex(), key.device(), local, peer, settings.port()));
@@ -264,7 +267,7 @@ final class AdvertCopyTransport {
     }
   }
 
-  /** Sends each channel's request if it is due, and sets the timer for the next request. */
+  /** Sends each replay guard's request if it is due, and sets the timer for the next request. */
   private void sendRequests() {
     long nextDeadlineNanos = Long.MAX_VALUE;
     for (Peer peer : peers.values()) {
@@ -330,7 +333,9 @@ final class AdvertCopyTransport {
     }
   }
 
-  /** Passes on the advert in a copy, unless the channel rejects the copy or it is a duplicate. */
+  /**
+   * Passes on the advert in a copy, unless the replay guard rejects the copy or it is a duplicate.
+   */
   private void onCopy(Peer peer, AdvertCopyReplayGuard channel, AdvertCopyMessage.Copy copy) {
     if (!decoder.load(copy.packet())) {
       return;
@@ -406,9 +411,10 @@ final class AdvertCopyTransport {
   }
 
   /**
-   * Returns whether a missing advert proves nothing yet, because the key has not been available for
-   * one advert interval since startup (V-95). An instance that has received a valid advert does not
-   * wait for the key.
+   * Returns whether a backup must not take over yet, because the master's adverts may be arriving
+   * as copies that cannot be verified. That is so after startup, until the key has been available
+   * for one advert interval (V-95). An instance that has received a valid advert does not wait for
+   * the key.
    */
   boolean isAwaitingKey(RunningInstance instance, long nowNanos) {
     return !instance.copies.peers.isEmpty()

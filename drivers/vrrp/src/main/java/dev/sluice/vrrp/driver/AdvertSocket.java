@@ -80,6 +80,7 @@ final class AdvertSocket implements AutoCloseable {
         socket.setFreebind(true);
       }
       socket.setTos(AdvertEncoder.TOS);
+      // 6 is the highest queueing priority (SO_PRIORITY) that needs no privilege.
       socket.setPriority(6);
       if (receiveBufferBytes > 0) {
         socket.setReceiveBuffer((int) Math.min(receiveBufferBytes, Integer.MAX_VALUE));

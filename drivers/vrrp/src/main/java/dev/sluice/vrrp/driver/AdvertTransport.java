@@ -38,8 +38,9 @@ import org.jspecify.annotations.Nullable;
  * virtual router ID (VRID), validated by {@link AdvertValidator}, and passed to the instance's
  * state machine. Invalid packets are counted and reported.
  *
- * <p>With connection sync, {@link AdvertCopyTransport} also sends and receives each advert as a UDP
- * datagram, called a copy. Received copies get the same validation here.
+ * <p>Between peers that replicate their connections, {@link AdvertCopyTransport} also sends and
+ * receives each advert as a UDP datagram, called a copy, in case the network filters VRRP. Received
+ * copies get the same validation here.
  *
  * <p>{@link VrrpEventLoop} owns this object, and uses it only on the VRRP thread.
  */
@@ -270,10 +271,10 @@ final class AdvertTransport {
    * Returns whether a backup's master-down timer has expired without proving that the master is
    * dead, because this host may have lost the master's adverts.
    *
-   * <p>That is the case if a socket has dropped packets since the timer started. Drops excuse the
-   * master only once in each period of silence. It is also the case while copies cannot be received
-   * because their key is still being loaded. Neither applies if the master has resigned with
-   * priority 0.
+   * <p>That is the case if a socket has dropped packets since the timer started. Drops postpone the
+   * takeover only once until the next advert, so that a packet flood cannot prevent it. It is also
+   * the case while copies cannot be received because their key is still being loaded. Neither
+   * applies if the master has resigned with priority 0.
    *
    * <p>Call this method after draining the socket.
    */
@@ -359,9 +360,9 @@ final class AdvertTransport {
   /**
    * Validates an advert, and passes it to the lifecycle if it is valid.
    *
-   * <p>An instance in INIT or FAULT ignores adverts, unless it has adopted addresses from a killed
-   * daemon. In that case it needs to learn that another router is master, so that it can release
-   * the addresses.
+   * <p>An instance in INIT or FAULT ignores adverts, unless it has adopted addresses, that is,
+   * provisionally kept the addresses that a killed daemon left in the kernel. In that case it needs
+   * to learn that another router is master, so that it can release the addresses.
    *
    * @param socketDrops the drop counter of the instance's socket when the advert arrived
    * @return false if the advert was rejected as invalid

@@ -41,7 +41,8 @@ final class BfdDownListener implements AutoCloseable {
   private static final int STATE_OFFSET = 9;
 
   /**
-   * Matches BFD packets with the state Down and the diagnostic "Control Detection Time Expired".
+   * Matches BFD packets with the diagnostic "Control Detection Time Expired" (1 in the low five
+   * bits) and the state Down (1 in the top two bits).
    */
   private static final SocketFilter DETECTION_EXPIRED_FILTER =
       new SocketFilter()

@@ -37,7 +37,7 @@ import java.util.function.Predicate;
  * thread.
  */
 final class GarpSender {
-  /** One packet takes about 10 µs on a slow device. */
+  /** Bounds how long sending can delay an advert. One packet takes about 10 µs on a slow device. */
   private static final int MAX_PACKETS_PER_ITERATION = 32;
 
   /**
@@ -162,6 +162,8 @@ final class GarpSender {
       Duration groupInterval = v6 ? group.gnaInterval() : group.garpInterval();
       if (!groupInterval.isZero()) {
         interval = groupInterval;
+        // The group's queue is named after its first interface. The suffix distinguishes it from
+        // that interface's own queue.
         queueName = group.interfaces().getFirst() + "…";
       }
     }

@@ -11,9 +11,9 @@ import java.util.Map;
 
 /**
  * Connects {@link KernelObjectManager}, which manages addresses, routes and rules in the kernel, to
- * the VRRP instances that own those objects. It supplies each instance's lease time and source
- * address, queues gratuitous ARP for addresses that are added outside a takeover, and counts
- * repairs.
+ * the VRRP instances that own those objects. It supplies each instance's source address and lease,
+ * which is the finite lifetime that makes the kernel remove the addresses of a dead daemon. It also
+ * queues gratuitous ARP for addresses that are added outside a takeover, and counts repairs.
  *
  * <p>{@link VrrpEventLoop} creates this object, which is used only on the VRRP thread.
  */
@@ -34,8 +34,9 @@ final class InstanceOwnerCallbacks implements KernelObjectManager.OwnerCallbacks
 
   /**
    * Returns whether an owner may still need its kernel objects. That is true for the daemon itself,
-   * for a MASTER, for a former master that keeps floating addresses, and for an instance that has
-   * adopted a killed daemon's objects and is waiting for the election.
+   * which owns the static objects, and for a MASTER. It is also true for a former master that keeps
+   * addresses until a cloud provider has moved them, and for an instance that keeps a killed
+   * daemon's objects until the election is decided.
    */
   boolean isOrMayResumeAsMaster(String owner, KernelObjectManager kernelObjects) {
     return owner.equals(KernelObjectManager.DAEMON_OWNER)

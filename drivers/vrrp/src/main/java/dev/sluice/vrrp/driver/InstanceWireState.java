@@ -40,8 +40,9 @@ final class InstanceWireState {
   private static final long OLD_CHECKSUM_FLAG = 1L << 32;
 
   /**
-   * How far a restarted daemon skips ahead in the AH sequence. The margin exceeds the sequence
-   * numbers that are used between two writes of {@link #resumeState}.
+   * How far a restarted daemon skips ahead in the sequence numbers of the IPsec Authentication
+   * Header (AH). The margin exceeds the sequence numbers that are used between two writes of {@link
+   * #resumeState}.
    */
   private static final long SEQUENCE_RESUME_MARGIN = 1000;
 
@@ -174,6 +175,7 @@ final class InstanceWireState {
 
   private List<Outgoing> outgoing(InetAddress local, int ifindex) {
     Advert advert =
+        // The priority 0 is a placeholder, which is patched at each send.
         new Advert(
             config.adverts().version(),
             config.virtualRouterId(),

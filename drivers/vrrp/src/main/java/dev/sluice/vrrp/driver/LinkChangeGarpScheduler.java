@@ -38,7 +38,7 @@ final class LinkChangeGarpScheduler {
   private final EventLoop.Timer timer;
 
   /**
-   * The last notified state of each link, by interface index. The engine's interface table cannot
+   * The last notified state of each link, by interface index. The driver's interface table cannot
    * serve for the comparison, because it already includes the daemon's own changes before their
    * notifications arrive.
    */
@@ -83,7 +83,7 @@ final class LinkChangeGarpScheduler {
   }
 
   /**
-   * Handles a new or changed address. Must be called before the engine's interface table is
+   * Handles a new or changed address. Must be called before the driver's interface table is
    * updated, so that an address that has just become usable can be recognized.
    */
   void onAddress(InterfaceAddress address) {
@@ -123,6 +123,7 @@ final class LinkChangeGarpScheduler {
         }
       }
     }
+    // The host's own addresses get GARP only on links that VRRP uses and whose MAC address is new.
     changedLinks.retainAll(instanceByLink.keySet());
     changedLinks.retainAll(linksWithNewMac);
     changedLinks.forEach(ifindex -> newAddresses.addAll(engine.interfaces.addresses(ifindex)));

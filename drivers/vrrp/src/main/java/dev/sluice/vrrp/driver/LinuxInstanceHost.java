@@ -71,7 +71,10 @@ final class LinuxInstanceHost implements InstanceHost<RunningInstance> {
     }
   }
 
-  /** Adopts the static objects that may already be in the kernel, and requests all of them. */
+  /**
+   * Makes the static objects the daemon's desired state. Those that are already in the kernel, as
+   * after a kill, are adopted first, that is, recorded as this daemon's own.
+   */
   private void applyStaticObjects() {
     List<KernelObject> objects =
         DesiredKernelObjects.of(

@@ -9,7 +9,9 @@ import java.util.List;
 
 /**
  * The Linux implementation of {@link KernelObjectInstaller}, through which the VRRP lifecycle adds
- * and removes an instance's addresses, routes and rules.
+ * and removes an instance's addresses, routes and rules. An instance acquires these objects when it
+ * becomes MASTER, and releases them when it leaves MASTER. To adopt objects is to keep those of a
+ * killed daemon in place until the election is decided.
  *
  * <p>The methods only update the desired state in {@code KernelObjectManager}. The kernel is
  * changed in one batch at the end of the loop iteration. {@link VrrpEventLoop} creates this object,

@@ -56,8 +56,9 @@ final class NetworkMonitor implements AutoCloseable {
   private static final long MAX_EVALUATION_DELAY_NANOS = 50_000_000L;
 
   /**
-   * The delay before routes and rules with {@code no_track} are checked. Changes come in bursts,
-   * and one dump of the routes then covers a whole burst.
+   * The delay before routes and rules with {@code no_track} are checked. sluice does not restore
+   * them when they are removed, but still reports their loss. Changes come in bursts, and one dump
+   * of the routes then covers a whole burst.
    */
   private static final long UNTRACKED_CHECK_DELAY_NANOS = 250_000_000L;
 
@@ -378,8 +379,9 @@ final class NetworkMonitor implements AutoCloseable {
 
   /**
    * Watches for the removal of the daemon's routes and rules. No copy of the kernel's routing
-   * tables is kept, and a resync dumps nothing. It marks the daemon's routes and rules as suspect
-   * instead, and they are then verified by adding them again.
+   * tables is kept, so a resync dumps nothing, and the Boolean result of its dump task is a dummy.
+   * A resync instead marks the daemon's routes and rules as suspect. They are then verified by
+   * adding them again, which the kernel refuses if they still exist.
    */
   private final class RouteWatcher
       implements KernelTableMirror.Copy<RtnetlinkEvent, Boolean>, AutoCloseable {

@@ -42,8 +42,8 @@ final class TakeoverGarpScheduler {
       return;
     }
     InstanceState state = engine.router.state(instance.name());
-    // A master that is resigning, or is recovering from a stall, would draw clients away from its
-    // successor.
+    // A master that is resigning has a successor. A master whose thread has just stalled may have
+    // one too, without knowing it yet. GARP would draw clients away from that successor.
     if (state.kind() == VrrpState.MASTER
         && !state.isResigning()
         && !engine.lifecycle.isRecoveringFromStall(instance)) {

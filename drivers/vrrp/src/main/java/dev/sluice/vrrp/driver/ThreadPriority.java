@@ -67,6 +67,7 @@ final class ThreadPriority {
         }
         return false;
       }
+      // Lets the kernel defer this thread's timers by at most 1 ns, the minimum.
       ThreadScheduling.timerSlack(1);
       if (ThreadScheduling.roundRobin(DEFAULT_RT_PRIORITY)) {
         return true;

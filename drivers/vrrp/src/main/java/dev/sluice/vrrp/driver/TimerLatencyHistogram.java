@@ -19,6 +19,8 @@ final class TimerLatencyHistogram {
     long lateNanos = Math.max(0, delayNanos);
     count++;
     maxNanos = Math.max(maxNanos, lateNanos);
+    // The index is the bit length of the delay in microseconds, so bucket i has delays below 2^i
+    // µs.
     buckets[Math.min(BUCKETS - 1, 64 - Long.numberOfLeadingZeros(lateNanos / 1000))]++;
   }
 

@@ -135,7 +135,11 @@ final class TrackerStateTable {
     }
   }
 
-  /** Returns the current state of a tracker. */
+  /**
+   * Returns the current state of a tracker. {@code PLANE} is the data plane, whose state the daemon
+   * passes to the lifecycle. {@code PREDECESSOR} only labels the priority inherited from a killed
+   * daemon, and is never tracked.
+   */
   TrackerReading readingOf(TrackerSpec tracked) {
     return switch (tracked.source()) {
       case SCRIPT -> {

@@ -32,7 +32,9 @@ record VmacDevice(
     @Nullable MacAddress mac,
     @Nullable String group,
     VirtualMac config) {
+  /** The kernel's limit for an interface name. */
   private static final int MAX_NAME_LENGTH = 15;
+
   private static final Set<String> VMAC_LINK_KINDS = Set.of("macvlan", "ipvlan");
 
   /**

@@ -9,12 +9,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * A watchdog heartbeat for masters that use a virtual MAC. If the VRRP thread stalls, the kernel
  * keeps answering ARP from the virtual MAC, which would draw clients away from the next master.
- * This class keeps extending a deadline through {@link VrrpListener#virtualMacOverdueAt}, so that
- * the listener can detect such a stall.
+ * This class keeps extending a deadline through {@link VrrpListener#virtualMacOverdueAt}. If the
+ * deadline passes, the data plane (sluice's forwarding code in the kernel) silences the virtual
+ * MAC.
  *
  * <p>The deadline must expire before any backup can take over, so it follows the MASTER instance
  * with the fastest failover. Each advert of that instance extends the deadline. With {@code
- * fast_failover}, a timer also extends it between adverts.
+ * fast_failover}, backups detect a failure by BFD long before the next advert is due, so a timer
+ * also extends the deadline between adverts.
  *
  * <p>{@link VrrpEventLoop} owns this object, and uses it only on the VRRP thread.
  */

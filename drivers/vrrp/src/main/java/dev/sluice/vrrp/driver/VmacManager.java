@@ -84,7 +84,10 @@ final class VmacManager implements AutoCloseable {
   /** A device that is assigned to an instance, and its state in the kernel. */
   private static final class ManagedDevice {
     final VmacDevice device;
+
+    /** The name of the instance to which the device belongs. */
     String owner;
+
     final boolean ipv6;
     int ifindex;
 

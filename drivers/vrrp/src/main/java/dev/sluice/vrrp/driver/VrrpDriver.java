@@ -77,10 +77,11 @@ public final class VrrpDriver implements AutoCloseable {
   }
 
   /**
-   * Starts the VRRP thread without any instances, and without a file for the last adverts.
+   * Starts the VRRP thread without any instances, and without a file for the last adverts. Without
+   * CAP_NET_ADMIN the thread starts, but instances that have addresses stay in FAULT.
    *
    * @param listener receives all events, on the VRRP thread
-   * @throws dev.sluice.linux.SyscallException if the process lacks CAP_NET_RAW or CAP_NET_ADMIN
+   * @throws dev.sluice.linux.SyscallException if the process lacks CAP_NET_RAW
    */
   public static VrrpDriver start(VrrpListener listener) {
     return start(listener, null, VrrpNftablesFirewall.DEFAULT_TABLE);
@@ -153,7 +154,8 @@ public final class VrrpDriver implements AutoCloseable {
   }
 
   /**
-   * Sets how addresses are treated around a kill. Must be called before the first {@link #apply}.
+   * Sets how the addresses that a killed daemon leaves in the kernel are treated. Must be called
+   * before the first {@link #apply}.
    */
   public void setAddressPolicy(LeftoverAddressPolicy policy) {
     loop.execute(() -> engine.ownerCallbacks.policy = policy);
@@ -281,9 +283,9 @@ public final class VrrpDriver implements AutoCloseable {
    * Reports that a BFD session that was up has timed out. Do not call it for a session that was
    * shut down deliberately.
    *
-   * <p>This affects the backups that track the session as {@code fused}, and those with {@code
-   * fast_failover}. If the neighbor is their master, they take over unless it sends an advert
-   * within 10 ms.
+   * <p>This affects the backups that are configured to fail over on BFD, either by tracking the
+   * session with the option {@code fused} or by {@code fast_failover}. If the neighbor is their
+   * master, they take over unless it sends an advert within 10 ms.
    *
    * @param silence the time since the last BFD packet from the neighbor
    * @param atNanos the time at which the session timed out, on the scale of {@link System#nanoTime}
@@ -307,7 +309,8 @@ public final class VrrpDriver implements AutoCloseable {
   /**
    * Makes a MASTER that cannot forward step down, together with its sync group. The master resigns
    * as with {@link #enterStandby}, but does not stay in standby afterwards. Does nothing if the
-   * instance is not MASTER, is already resigning, is the address owner, or does not exist.
+   * instance is not MASTER, is already resigning or does not exist, or if it and all members of its
+   * sync group are address owners (priority 255).
    */
   public void stepDown(String instance) {
     if (!stopping.get()) {
@@ -316,9 +319,9 @@ public final class VrrpDriver implements AutoCloseable {
   }
 
   /**
-   * Triggers a {@link VrrpListener#onStatusChanged} callback that reflects all earlier calls. That
-   * status and all later ones carry the given revision, by which the caller can recognize that its
-   * calls have taken effect.
+   * Triggers a {@link VrrpListener#onStatusChanged} callback that reflects all earlier calls. The
+   * revision is a number that the caller chooses and increases. That status and all later ones
+   * carry it, so the caller can recognize that its calls have taken effect.
    */
   public void setRevision(long revision) {
     if (!stopping.get()) {

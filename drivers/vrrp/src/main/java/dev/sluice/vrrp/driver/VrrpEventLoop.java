@@ -194,8 +194,8 @@ final class VrrpEventLoop implements AutoCloseable {
   }
 
   /**
-   * Creates the engine, and opens its netlink and packet sockets in the calling thread's network
-   * namespace.
+   * Creates the driver's parts, and opens their netlink and packet sockets in the calling thread's
+   * network namespace.
    */
   static VrrpEventLoop open(
       EventLoop loop,
@@ -329,7 +329,10 @@ final class VrrpEventLoop implements AutoCloseable {
     flushAndRearm();
   }
 
-  /** Handles a carrier change that linkbeat polling has detected. */
+  /**
+   * Handles a carrier change that was detected by polling the device driver ({@code
+   * linkbeat_use_polling}).
+   */
   private void onCarrierPolled() {
     if (linkStates.evaluate(loop.nowNanos())) {
       interfaceFaults.refreshAll();
@@ -439,7 +442,8 @@ final class VrrpEventLoop implements AutoCloseable {
     stopping = true;
     lifecycle.stopAll();
     kernelObjects.release(KernelObjectManager.DAEMON_OWNER, "stopped");
-    // No more adverts are due, so this thread may block until the connections have been reset.
+    // No more adverts are due, so this thread may block. The removal of an address may wait until
+    // its TCP connections have been reset.
     kernelObjects.flush(loop.nowNanos());
     while (kernelObjects.hasPendingChanges() || kernelObjects.delayedRemovals().hasPending()) {
       if (!kernelObjects.hasPendingChanges()) {

@@ -271,6 +271,8 @@ final class VrrpNftablesFirewall implements AutoCloseable {
             Expression.Verdict.DROP));
     output.add(dropIcmpv6FromVmacs(new Expression.Between(MLD_QUERY, ROUTER_SOLICITATION)));
     output.add(dropIcmpv6FromVmacs(new Expression.EqualTo(MLD2_REPORT)));
+    // The source address is at offset 12 in IPv4 and 8 in IPv6. The destination, which the input
+    // chain tests, is at 16 and 24.
     output.addAll(dropVipRules(12, 8));
     return new NftTable(
         spec.table(),

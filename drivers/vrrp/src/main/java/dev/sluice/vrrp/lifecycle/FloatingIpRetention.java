@@ -6,13 +6,14 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Removes the addresses, routes and rules of an instance that leaves MASTER, except for the
- * floating IPs that the director wants to keep.
+ * Removes the addresses, routes and rules of an instance that leaves MASTER, except for floating
+ * IPs whose traffic may still arrive here. A floating IP is a cloud provider's address, which is
+ * moved between hosts through the provider's API.
  *
- * <p>A cloud provider needs time to move a floating IP, and delivers its traffic to the former
- * master until then. The director lists such addresses in {@code VrrpTakeoverHolds.keptAddresses},
- * and this class releases each address when it disappears from that list. {@link
- * VrrpEventDispatcher} owns this class, which runs on the VRRP thread.
+ * <p>The provider needs time for that move, and delivers the traffic to the former master until
+ * then. The daemon lists such addresses in {@code VrrpTakeoverHolds.keptAddresses}, and this class
+ * releases each address when it disappears from that list. {@link VrrpEventDispatcher} owns this
+ * class, which runs on the VRRP thread.
  */
 final class FloatingIpRetention<I extends ManagedInstance> {
   private final KernelObjectInstaller<I> objects;
@@ -35,8 +36,8 @@ final class FloatingIpRetention<I extends ManagedInstance> {
   }
 
   /**
-   * Releases the kept addresses that new holds or a new configuration no longer list. Never adds an
-   * address.
+   * Releases the kept addresses that are no longer among the addresses to keep, or no longer in the
+   * instance's configuration. Never adds an address.
    */
   void update(I instance) {
     if (instance.keepsAddresses()) {

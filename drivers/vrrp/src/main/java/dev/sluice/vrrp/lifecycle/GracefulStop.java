@@ -7,10 +7,12 @@ import dev.sluice.vrrp.machine.VrrpTimers;
 /**
  * Hands the virtual addresses over to other routers while the daemon stops.
  *
- * <p>Every MASTER resigns by sending priority 0, and then sends no regular adverts. With {@code
- * fast_release}, or if the director knows that a peer is about to take over, it keeps its addresses
- * until a successor's advert arrives or a timeout expires, so that no client packets are lost.
- * {@link GracefulStopTimers} computes these times.
+ * <p>Every MASTER resigns by sending priority 0, and then sends no regular adverts. It normally
+ * releases its addresses at once. If a successor is expected promptly, the master instead keeps its
+ * addresses until the successor's advert arrives or a timeout expires, so that no client packets
+ * are lost. That is the case if the daemon knows that a peer is about to take over, and with {@code
+ * fast_release}, which makes a backup take over immediately on priority 0. {@link
+ * GracefulStopTimers} computes these times.
  *
  * <p>{@link VrrpLifecycle} creates this object when the stop begins. From then on it routes adverts
  * and timers here instead of to the state machines, which only await their final stop event. All

@@ -52,8 +52,8 @@ public interface InstanceHost<I extends ManagedInstance> {
   void refresh(I instance);
 
   /**
-   * Returns the current state of a tracker. Not called for the data plane, whose state comes with
-   * the holds.
+   * Returns the current state of a tracker, such as a tracked script or interface. Not called for
+   * the data plane, whose state the life cycle gets through {@link VrrpLifecycle#setHolds}.
    */
   TrackerReading reading(TrackerSpec tracker);
 
@@ -66,8 +66,9 @@ public interface InstanceHost<I extends ManagedInstance> {
   default void readAdverts(I instance) {}
 
   /**
-   * Returns whether the socket may have dropped the master's adverts, so that the master's silence
-   * is no proof of a failure. Returns true at most once per period of silence.
+   * Returns whether this host may have lost the master's adverts, so that the master's silence is
+   * no proof of a failure. Packets that the socket has dropped cause a true result at most once
+   * between two adverts.
    */
   default boolean mayHaveLostAdverts(I instance, long nowNanos) {
     return false;

@@ -35,8 +35,8 @@ public interface LastAdvertStore<I extends ManagedInstance> {
   @Nullable Entry last(I instance);
 
   /**
-   * Makes the adverts of an instance that resumes as MASTER continue from the recorded sequence
-   * number.
+   * Makes the authenticated adverts of an instance that resumes as MASTER continue from the
+   * recorded sequence number. The peers would drop adverts with a lower number as replays.
    */
   default void restoreSequence(I instance) {}
 }

@@ -44,8 +44,8 @@ final class LeftoverAddressAdopter<I extends ManagedInstance> {
    * Lets a new instance adopt leftover objects. The instance must already know its source address.
    */
   void adopt(I instance, long nowNanos) {
-    // Addresses get a lease only after another router was seen, so a leftover lease proves that a
-    // peer exists.
+    // A daemon normally gives its addresses a finite lifetime (a lease) only after it has seen
+    // another router. A leftover address with a lease therefore means that a peer exists.
     instance.hasSeenPeer |= objects.isLeased(instance);
     if (objects.adopt(instance)) {
       awaitElection(instance, nowNanos, false);

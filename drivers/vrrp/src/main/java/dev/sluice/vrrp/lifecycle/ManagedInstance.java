@@ -37,7 +37,10 @@ public abstract class ManagedInstance {
   /** Whether the instance's adverts are suppressed because it is about to stop. */
   boolean muted;
 
-  /** The floating IPs that the instance still keeps from its time as MASTER. */
+  /**
+   * The floating IPs that the instance still keeps from its time as MASTER, because a cloud
+   * provider has not yet moved their traffic to the new master.
+   */
   List<InetAddress> keptAddresses = List.of();
 
   protected ManagedInstance(VrrpInstancesPlan.Instance plan) {
@@ -94,8 +97,9 @@ public abstract class ManagedInstance {
   }
 
   /**
-   * Returns when an operator last put the instance on standby, or null if that never happened. The
-   * value remains after the standby has ended.
+   * Returns when an operator last put the instance on standby, in which it leaves the master role
+   * to another router, or null if that never happened. The value remains after the standby has
+   * ended.
    */
   public final @Nullable Instant standbyRequestedAt() {
     return standbyRequestedAt;

@@ -38,8 +38,9 @@ final class StatusPublisher {
   }
 
   /**
-   * Notifies the listener if the router has counted a new dual master. Must be called before the
-   * router's effects are carried out, because they attract the other master's clients.
+   * Notifies the listener if the router has counted a new dual master, that is, a takeover from or
+   * a conflict with another live master. Must be called before the router's effects are carried
+   * out, because they attract the other master's clients.
    */
   void reportDualMaster() {
     if (router.dualMasterCount() != reportedDualMasterCount) {
@@ -48,7 +49,11 @@ final class StatusPublisher {
     }
   }
 
-  /** Sets the revision number, and forces the next {@link #publish} to send a status. */
+  /**
+   * Sets the revision, and forces the next {@link #publish} to send a status. The daemon numbers
+   * its requests to VRRP, and recognizes by this number in a status that a request has taken
+   * effect.
+   */
   void revision(long next) {
     revision = next;
     revisionPending = true;

@@ -13,12 +13,14 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Keeps the state machines up to date with the trackers and with the director's {@link
- * VrrpTakeoverHolds}, the external conditions that keep an instance from taking over.
+ * Keeps the instances' state machines up to date with two kinds of input. Trackers are monitored
+ * objects, such as scripts and interfaces, that change an instance's priority or put it into FAULT.
+ * Holds ({@link VrrpTakeoverHolds}) are the daemon's reasons why an instance must not take over,
+ * such as a data plane that is still loading.
  *
- * <p>For each instance, the feed compares the current readings with what the state machine already
+ * <p>For each instance, this class compares the current inputs with what the state machine already
  * knows, and dispatches events for the differences. It also ends the temporary priority of an
- * instance that has resumed as MASTER after a restart. {@link VrrpLifecycle} owns the feed and
+ * instance that has resumed as MASTER after a restart. {@link VrrpLifecycle} owns this object and
  * calls it on the VRRP thread.
  */
 final class TrackerStateForwarder<I extends ManagedInstance> {
@@ -73,7 +75,7 @@ final class TrackerStateForwarder<I extends ManagedInstance> {
   }
 
   /**
-   * Removes the priority terms and faults of the trackers that a reload has taken from the
+   * Removes the priority adjustments and faults of the trackers that a reload has taken from the
    * instance.
    */
   void removeObsoleteTrackers(I instance, List<TrackerSpec> before) {
@@ -86,7 +88,8 @@ final class TrackerStateForwarder<I extends ManagedInstance> {
 
   /**
    * Drops the priority that a resumed instance has inherited from the killed daemon, once all
-   * trackers that affect the priority have reported.
+   * trackers that affect the priority have reported. Until then the computed priority would lack
+   * their weights, and a backup might preempt for no reason.
    */
   void dropResumedPriorityIfReady(I instance) {
     EffectivePriority priority = dispatcher.state(instance).priority();

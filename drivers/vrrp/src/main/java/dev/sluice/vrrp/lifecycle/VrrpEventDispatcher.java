@@ -62,8 +62,8 @@ final class VrrpEventDispatcher<I extends ManagedInstance> {
   }
 
   void perform(List<Effect> effects) {
-    // The listener must learn of a dual master before the advert and the gratuitous ARP attract the
-    // clients.
+    // If this router is about to win clients from another live master (a dual master), the listener
+    // must learn that before the advert and the gratuitous ARP attract the clients.
     status.reportDualMaster();
     for (Effect effect : effects) {
       switch (effect) {
@@ -107,7 +107,7 @@ final class VrrpEventDispatcher<I extends ManagedInstance> {
 
   /**
    * Sends an advert, and records it so that a restarted daemon can resume as MASTER. Returns false
-   * if the instance is muted or has no socket.
+   * if the instance has no socket, or is muted because it is about to stop.
    */
   boolean sendAdvert(I instance, int priority) {
     if (instance.muted) {

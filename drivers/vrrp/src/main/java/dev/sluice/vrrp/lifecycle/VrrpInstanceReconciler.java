@@ -25,8 +25,9 @@ import java.util.Set;
  *       without a match, and applies renames.
  *   <li>It creates the new instances, and reconfigures the changed ones.
  *   <li>It gives the new instances their faults and trackers, and forms the sync groups.
- *   <li>It lets the new instances adopt the addresses that are already in the kernel. With the
- *       first plan, instances resume as MASTER if a killed daemon was MASTER a moment ago.
+ *   <li>It lets the new instances adopt the addresses that are already in the kernel, that is, keep
+ *       them until the election is decided. With the first plan, instances resume as MASTER if a
+ *       killed daemon was MASTER a moment ago.
  *   <li>It starts the remaining new instances.
  * </ol>
  *
@@ -43,7 +44,8 @@ final class VrrpInstanceReconciler<I extends ManagedInstance> {
 
   /**
    * The instances that were on standby before the restart or before this reload, each with the time
-   * at which the standby began.
+   * at which the standby began. An instance on standby does not preempt, because an operator has
+   * moved its addresses to another router.
    */
   private Map<String, Instant> standbySince = Map.of();
 
@@ -136,6 +138,7 @@ final class VrrpInstanceReconciler<I extends ManagedInstance> {
       if (last != null
           && last.remainingNanos() > 0
           && dispatcher.objects.hasAllAddresses(running)) {
+        // 0 makes the instance use its own priority at once.
         priorities.put(running.name(), trackers.hasPendingTracker(running) ? last.priority() : 0);
       }
     }

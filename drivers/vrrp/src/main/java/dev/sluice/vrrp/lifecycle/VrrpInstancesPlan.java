@@ -37,8 +37,9 @@ public record VrrpInstancesPlan(
    * The plan of one instance.
    *
    * @param group the name of its sync group, or null if it has none
-   * @param trackers its own trackers, those of its sync group, and the data plane if it depends on
-   *     that
+   * @param trackers the objects whose state affects its priority or puts it into FAULT: its own
+   *     trackers, those of its sync group, and the data plane (the kernel's forwarding code) if it
+   *     depends on that
    */
   public record Instance(
       VrrpInstance config,

@@ -96,8 +96,8 @@ public final class VrrpLifecycle<I extends ManagedInstance> {
   }
 
   /**
-   * Replaces the holds, which keep instances from taking over. They also apply to the instances of
-   * later plans.
+   * Replaces the holds, the conditions outside VRRP that keep instances from taking over. They also
+   * apply to the instances of later plans.
    */
   public void setHolds(VrrpTakeoverHolds holds) {
     trackers.setHolds(holds);
@@ -152,8 +152,8 @@ public final class VrrpLifecycle<I extends ManagedInstance> {
    */
   public void onAdvert(I instance, VrrpMachineEvent.AdvertReceived advert, long receivedNanos) {
     if (!isInElection(instance)) {
-      // The instance is in INIT or FAULT and ignores the advert. But any addresses that it has
-      // adopted from a killed daemon belong to the sender.
+      // The instance is in INIT or FAULT and ignores the advert. But the sender is master, so any
+      // addresses that the instance still keeps from a killed daemon must be removed.
       if (advert.priority() != 0) {
         adoptions.onOtherMaster(instance);
       }
@@ -174,6 +174,7 @@ public final class VrrpLifecycle<I extends ManagedInstance> {
     if (!dispatcher.isMaster(instance)) {
       adoptions.onOtherMaster(instance);
     }
+    // Now that a peer can take over, the addresses get a finite lifetime (a lease).
     if (!instance.hasSeenPeer) {
       instance.hasSeenPeer = true;
       dispatcher.objects.onLeaseChanged(instance);
@@ -319,8 +320,8 @@ public final class VrrpLifecycle<I extends ManagedInstance> {
   }
 
   /**
-   * Sets the revision number of the status, and forces the next status to be published even if
-   * nothing else has changed.
+   * Sets the revision of the status, a number by which the caller recognizes that its earlier calls
+   * have taken effect. Forces the next status to be published even if nothing else has changed.
    */
   public void setRevision(long revision) {
     dispatcher.status.revision(revision);
@@ -333,7 +334,8 @@ public final class VrrpLifecycle<I extends ManagedInstance> {
 
   /**
    * Begins the daemon's stop. Every MASTER resigns by sending priority 0. With {@code
-   * fast_release}, it keeps its addresses briefly while it waits for a successor.
+   * fast_release}, a backup takes over at once, so the master keeps its addresses for the moment
+   * until that successor's advert arrives.
    *
    * @param successorTimeoutNanos how long the addresses wait for a successor's advert even without
    *     {@code fast_release}

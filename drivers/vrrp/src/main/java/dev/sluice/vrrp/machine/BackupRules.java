@@ -18,50 +18,32 @@ import java.util.Objects;
  * VrrpMachine} calls them on the VRRP thread. Each method takes the current state, returns the next
  * one, and appends any actions to {@code out}.
  *
- * <p>A backup takes over when its Master_Down_Timer ("the timer") expires. It follows a master by
- * restarting the timer at each advert, and preempts a master by not restarting it. The skew is a
- * delay that is shorter for higher priorities, so that the best backup takes over first.
+ * <p>A backup takes over when its Master_Down_Timer ("the timer") expires. It <em>follows</em> a
+ * master by restarting the timer at each advert. It <em>preempts</em> a master with a lower
+ * priority by letting the timer run out. The timer includes the <em>skew</em>, a delay that is
+ * shorter for higher priorities, so that the best backup takes over first. When the master resigns
+ * by sending priority 0, the timer is cut to the skew.
  *
- * <p>When an advert arrives:
+ * <p>sluice extends these rules in four ways, which the methods describe in detail:
  *
  * <ul>
- *   <li>If its priority is not lower than the local one, the backup learns the master's interval
- *       and restarts the timer.
- *   <li>If its priority is lower, the backup does the same as long as it must not preempt: with
- *       {@code nopreempt}, during the preempt delay, on standby, while it waits for the master's
- *       connections, while it would serve the clients worse, or while it is ineligible because this
- *       director cannot forward. An ineligible backup computes all timers with priority 1. When
- *       such a condition begins while the timer runs, the last advert is evaluated again.
- *   <li>Otherwise a lower priority leaves the timer running. If {@code fast_release} is explicitly
- *       on and the master has only just become lower, the timer is cut to a skew of at most 50 ms.
- *   <li>The first advert of a router that is lower than the live master never shortens the timer.
- *   <li>Priority 0 from the current master, or while no master is known, sets the timer to the
- *       skew. With {@code fast_release} and a known master, the timer expires at once.
- *   <li>Priority 0 from another router is counted and ignored. In strict mode it sets the timer to
- *       the skew.
- *   <li>The first advert long after this router has left MASTER is answered with priority 0, which
- *       shows the sender that there was a second master.
+ *   <li>It adds reasons not to preempt a live master ({@link #decidePreemption}). For example, an
+ *       instance is <em>ineligible</em> while this host cannot forward the traffic of its
+ *       addresses. An ineligible backup also computes its timers with priority 1, so that it is the
+ *       last to take over.
+ *   <li>It takes over sooner with {@code fast_release}, which skips the skew after priority 0
+ *       ({@link #onPriorityZero}), and when BFD loses the master ({@link #onNeighborLost}).
+ *   <li>It waits for the rest of its sync group, and for a data plane (the kernel's forwarding
+ *       code) that is still loading ({@link #onMasterDownTimer}).
+ *   <li>It postpones the takeover after a stall of its own host, because it may have missed the
+ *       master's adverts ({@link #countsAsStall}).
  * </ul>
- *
- * <p>When the timer expires, the instance becomes MASTER, or asks its sync group for promotion. If
- * the data plane is still loading, this happens as soon as the load ends. If the daemon is about to
- * stop, the timer restarts instead.
- *
- * <p>Two events shorten the timer. If the master of another sync group member resigns, the timer
- * expires after the skew at the latest. If BFD loses the master, the timer is set to 10 ms plus a
- * short skew, or to 10 ms in a pair; an advert of that master restores the previous timer.
- *
- * <p>The backup also guards against its own stalls. Suppose that the host freezes for 40 ms, and
- * continues just before the timer expires. The timer then fires on time, although the backup could
- * not receive anything, and a master on the same physical host may not have sent anything. So once
- * an advert is half an interval overdue, the backup checks every half interval whether it runs on
- * time itself. After a stall or packet loss, it waits at least one more interval plus the skew.
- * Being late by a quarter of an interval counts as a stall. Unless the delay exceeds a whole
- * interval, it counts only {@link #MAX_SHORT_STALLS} times per silence, because a backup that is
- * always late must still take over.
  */
 final class BackupRules {
-  /** How many stalls of at most one advert interval may postpone the takeover in one silence. */
+  /**
+   * How many stalls of at most one advert interval may postpone the takeover before the next advert
+   * arrives. The limit exists because a backup that is always late must still take over.
+   */
   private static final int MAX_SHORT_STALLS = 3;
 
   /** How long a master that BFD has lost gets to prove by an advert that it is alive. */
@@ -82,7 +64,11 @@ final class BackupRules {
     this.transitions = transitions;
   }
 
-  /** Handles a valid advert, and decides whether to follow or to preempt its sender. */
+  /**
+   * Handles a valid advert, and decides whether to follow or to preempt its sender. To follow, the
+   * backup learns the master's interval and restarts the timer. To preempt, it leaves the timer
+   * running.
+   */
   InstanceState onAdvert(
       InstanceState state,
       VrrpPhase.Backup before,
@@ -98,9 +84,10 @@ final class BackupRules {
       return onPriorityZero(state, before, source, now, out);
     }
     if (state.leftMasterUnnoticedBefore(now - 2 * before.masterIntervalNanos())) {
-      // This router left MASTER together with its sync group while this link was split, so clients
-      // may still send here. Priority 0 shows the master that there was a second master, and makes
-      // it repeat its gratuitous ARP.
+      // This router left MASTER more than two advert intervals ago, and this is the first advert
+      // since then. It must have left together with its sync group while this link was split, so
+      // clients on this link may still send here. Priority 0 shows the master that there was a
+      // second master, and makes it repeat its gratuitous ARP.
       out.add(new VrrpAction.SendAdvert(0));
     }
     boolean sameMaster = source.equals(before.master());
@@ -108,12 +95,15 @@ final class BackupRules {
     if (masterChanged) {
       out.add(new VrrpAction.MasterSeen(source, remotePriority));
     }
+    // If two routers have priority 255 by mistake, the one that has yielded counts as 254. That
+    // lasts only as long as the same master keeps advertising 255.
     VrrpPhase.Backup backup =
         before.yieldsToOwner(
             before.yieldsToOwner() && sameMaster && remotePriority == EffectivePriority.OWNER);
     BfdLoss loss = before.bfdLoss();
     boolean respondedAfterBfdLoss = loss != null && source.equals(loss.master());
     if (loss != null && respondedAfterBfdLoss) {
+      // The master that BFD had lost is alive, so restore the timer that BFD had shortened.
       backup = backup.withBfdLoss(null).withDownAt(loss.originalDownAtNanos());
     }
     int localPriority = localPriority(state, backup);
@@ -123,7 +113,9 @@ final class BackupRules {
     backup =
         backup.withLastAdvert(new LastAdvert(source, remotePriority, now, decision)).with(delays);
     if (decision == PreemptDecision.PREEMPT) {
-      // Preempt by leaving the timer running.
+      // Preempt by leaving the timer running. If the master's priority has fallen below ours with
+      // this very advert, fastPreempt (an explicit "fast_release on") also cuts the timer to the
+      // short skew.
       if (settings.fastPreempt()
           && sameMaster
           && remotePriority < before.masterPriority()
@@ -134,8 +126,9 @@ final class BackupRules {
                 .withDownAt(Math.min(backup.downAtNanos(), now + shortSkewNanos(state, backup)));
       }
     } else {
-      // This may be the last advert of a router that is yielding to the current master. That master
-      // may have a longer interval, so such an advert must not shorten the timer.
+      // A first advert from a router with a lower priority than the current master may be its last
+      // one before it yields to that master. The master may have a longer interval, so such an
+      // advert must not shorten the timer.
       boolean fromYieldingRouter =
           !sameMaster && remotePriority < before.masterPriority() && now < before.downAtNanos();
       backup =
@@ -172,9 +165,10 @@ final class BackupRules {
   }
 
   /**
-   * Evaluates the last advert again after a hold has begun. If that advert had left the timer
-   * running in order to preempt, the timer is restarted from the advert's arrival. It could
-   * otherwise expire, or have expired already, and cause a preemption before the next advert.
+   * Evaluates the last advert again after a reason not to preempt may have appeared. If that advert
+   * had left the timer running in order to preempt, the timer is restarted from the advert's
+   * arrival. It could otherwise expire, or have expired already, and cause a preemption before the
+   * next advert.
    */
   InstanceState reevaluateLastAdvert(InstanceState state, VrrpPhase.Backup before, long now) {
     LastAdvert lastAdvert = before.lastAdvert();
@@ -243,8 +237,9 @@ final class BackupRules {
   }
 
   /**
-   * Keeps following the master: restarts the timer, starts the preempt delay if the master is
-   * lower, and cancels any pending takeover.
+   * Keeps following the master: restarts the timer, starts the preempt delay if the master's
+   * priority is lower, and cancels any pending takeover. The first stall check is scheduled for the
+   * time at which the next advert is half an interval overdue.
    */
   private VrrpPhase.Backup restartMasterDownTimer(
       VrrpPhase.Backup backup,
@@ -276,9 +271,11 @@ final class BackupRules {
   }
 
   /**
-   * Starts the wait for the connections of a master with a lower priority. The wait begins at the
-   * first lower advert. It begins again with each advert for as long as the data plane is loading,
-   * the instance is ineligible, or its preemption is blocked.
+   * Starts the wait for the connections of a master with a lower priority. Before it preempts, this
+   * host receives a copy of the master's connection table, so that the connections survive the
+   * move. The wait is limited, and begins at the first advert with a lower priority. It begins
+   * again with each advert for as long as the data plane is loading, the instance is ineligible, or
+   * its preemption is blocked.
    */
   private PreemptDelays startConnectionsWait(
       InstanceState state, PreemptDelays delays, boolean masterIsLower, long now) {
@@ -294,7 +291,20 @@ final class BackupRules {
         : delays;
   }
 
-  /** Decides whether to preempt a master with the given priority and, if not, why it stays. */
+  /**
+   * Decides whether to preempt a master with the given priority and, if not, why it stays. A master
+   * with a lower priority stays in these cases:
+   *
+   * <ul>
+   *   <li>The instance is on standby, because an operator has moved its addresses away.
+   *   <li>The instance is ineligible, has {@code nopreempt}, or waits for its {@code
+   *       preempt_delay}.
+   *   <li>The master's connections have not been replicated to this host yet, so a move would break
+   *       them.
+   *   <li>The daemon blocks the preemption, because this host would serve the clients worse than
+   *       the master does.
+   * </ul>
+   */
   private PreemptDecision decidePreemption(
       InstanceState state, PreemptDelays delays, int remotePriority, int localPriority, long now) {
     if (remotePriority >= localPriority) {
@@ -336,6 +346,7 @@ final class BackupRules {
             backup.masterPriority()));
   }
 
+  /** Returns the priority for the election. An address owner that has yielded counts as 254. */
   private static int localPriority(InstanceState state, VrrpPhase.Backup backup) {
     return backup.yieldsToOwner() ? 254 : state.priority().value();
   }
@@ -352,7 +363,13 @@ final class BackupRules {
     return settings.fastRelease() && !state.isIneligible();
   }
 
-  /** Handles an advert with priority 0, by which a master resigns. */
+  /**
+   * Handles an advert with priority 0, by which a master resigns. The timer is set to the skew.
+   * With {@code fast_release} and a known master, it expires at once.
+   *
+   * <p>Priority 0 from a router other than the current master is counted and ignored, except in
+   * strict mode, which treats it like the master's.
+   */
   private InstanceState onPriorityZero(
       InstanceState state,
       VrrpPhase.Backup before,
@@ -389,8 +406,9 @@ final class BackupRules {
 
   /**
    * Handles the timeout of a BFD session. If the neighbor is the master, and has sent no advert
-   * since the timeout, it gets a short time to respond. A short skew after that time keeps several
-   * backups from becoming MASTER together.
+   * since the timeout, it gets 10 ms to respond with an advert, which restores the previous timer.
+   * A short skew after that time keeps several backups from becoming MASTER together. With {@code
+   * fast_release}, which is the default for two unicast routers, that skew is skipped.
    *
    * @param now the time at which the BFD session timed out
    */
@@ -469,8 +487,9 @@ final class BackupRules {
   }
 
   /**
-   * Returns whether a timer that is this late counts as a stall, after which the master's silence
-   * proves nothing.
+   * Returns whether a timer that is this late counts as a stall of this host, after which the
+   * master's silence proves nothing. A delay of more than one advert interval always counts. A
+   * delay of more than a quarter of an interval counts up to {@link #MAX_SHORT_STALLS} times.
    */
   static boolean countsAsStall(VrrpPhase.Backup backup, long lateNanos) {
     long interval = backup.masterIntervalNanos();
@@ -481,6 +500,11 @@ final class BackupRules {
   /**
    * Schedules the next stall check in half an interval. Called when an advert is overdue and this
    * router is running on time.
+   *
+   * <p>The Master_Down_Timer alone cannot reveal every stall. Suppose that the host freezes for 40
+   * ms, and continues just before the timer expires. The timer then fires on time, although the
+   * backup could not receive anything, and a master on the same physical host may not have sent
+   * anything. A check that was due during the freeze fires late, and so reveals it.
    */
   InstanceState scheduleStallCheck(InstanceState state, VrrpPhase.Backup backup, long now) {
     long next = now + backup.masterIntervalNanos() / 2;
@@ -509,8 +533,9 @@ final class BackupRules {
   }
 
   /**
-   * Handles the expiry of the Master_Down_Timer: takes over, or waits for the data plane or the
-   * sync group.
+   * Handles the expiry of the Master_Down_Timer. The instance becomes MASTER, or asks its sync
+   * group to promote all members. If the data plane is still loading, that happens as soon as the
+   * load ends. If the daemon is about to stop, the timer restarts instead.
    */
   InstanceState onMasterDownTimer(
       InstanceState state, VrrpPhase.Backup backup, long now, List<VrrpAction> out) {

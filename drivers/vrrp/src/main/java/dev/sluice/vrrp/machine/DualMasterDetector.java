@@ -9,9 +9,10 @@ import org.jspecify.annotations.Nullable;
  * Detects when the addresses of one instance are about to move between two live routers, so that
  * this router may get the other's clients. This situation is called a dual master.
  *
- * <p>The other router's connections may take seconds to arrive by connection sync, and the data
- * plane must not reset them as unknown meanwhile. Shorter races need no detection, because the data
- * plane always waits briefly before it resets a connection.
+ * <p>The routers replicate their connections to each other, but the other router's newest
+ * connections may take seconds to arrive. Meanwhile the data plane (the kernel's forwarding code)
+ * must not reset them as unknown. Shorter races need no detection, because the data plane always
+ * waits briefly before it resets a connection.
  *
  * <p>The following steps of the state machine count as a dual master:
  *
@@ -21,7 +22,9 @@ import org.jspecify.annotations.Nullable;
  *       once while that master's adverts continue.
  *   <li>A MASTER receives priority 0, because the sender was master too. This does not apply to the
  *       master that it has just replaced, which is only repeating its resignation.
- *   <li>A MASTER continues after a stall, because its kernel answers ARP requests again.
+ *   <li>A MASTER runs again after its host or thread has stalled. Another router may have taken
+ *       over meanwhile, and this host's kernel attracts that router's clients by answering ARP
+ *       requests again.
  * </ul>
  *
  * <p>Each {@link InstanceMachineEntry} has one detector, to which {@link VrrpRouter} shows every

@@ -5,15 +5,16 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The priority that an instance advertises: the configured base priority plus one term for each
- * tracker, clamped to 1..254. An address owner (base 255) keeps its priority whatever the trackers
- * add.
+ * The priority that a VRRP instance advertises: the configured base priority plus one term for each
+ * tracker, clamped to 1..254. For example, a tracked script with weight -20 contributes the term
+ * -20 while it fails. An address owner (base 255) keeps its priority whatever the trackers add.
  *
  * <p>Two kinds of term override the sum:
  *
  * <ul>
- *   <li>{@link Source#PLANE}: an instance that lacks the data plane it needs has priority 1, even
- *       if it is the owner. It then becomes MASTER only if no other router sends adverts.
+ *   <li>{@link Source#PLANE}: an instance that lacks the data plane (the kernel's forwarding code)
+ *       that it needs has priority 1, even if it is the owner. It then becomes MASTER only if no
+ *       other router sends adverts.
  *   <li>{@link Source#PREDECESSOR}: an instance that resumes as MASTER after the previous daemon
  *       was killed keeps that daemon's last priority, until all trackers that affect the priority
  *       have reported.

@@ -9,10 +9,11 @@ import java.util.Map;
  * Computes when the masters of a stopping daemon release their addresses, and when they repeat
  * their resignation.
  *
- * <p>Each master has sent priority 0, and sends no regular adverts. With {@code fast_release}, its
- * successor takes over within milliseconds. The stopping master keeps serving the addresses until
- * the successor's advert arrives, so that no client packet is lost. Without {@code fast_release} or
- * a minimum timeout, the addresses are released at once.
+ * <p>Each master has resigned by sending priority 0, and sends no regular adverts. {@code
+ * fast_release} makes a backup take over within milliseconds of that. The stopping master then
+ * keeps serving the addresses until the successor's advert arrives, so that no client packet is
+ * lost. The caller can request the same wait with a minimum timeout. Without either, the addresses
+ * are released at once.
  *
  * <p>{@code GracefulStop} in the package {@code lifecycle} owns this class and calls it on the VRRP
  * thread. The class has no clock; all times are nanoseconds of the caller's monotonic clock.

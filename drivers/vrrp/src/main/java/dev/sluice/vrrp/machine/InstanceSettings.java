@@ -76,8 +76,9 @@ public record InstanceSettings(
         instance.unicast(),
         instance.held().garp(),
         fastRelease(instance),
-        // fastPreempt needs an explicit fast_release, and is not the default of a pair. If both
-        // routers track the same resource, waiting a moment shows that both have lost it, and
+        // fastPreempt needs an explicit fast_release, although fast_release is on by default for
+        // two unicast routers. If both routers track the same resource and it fails, the master's
+        // priority may fall first. Waiting a moment lets the backup's priority fall too, which
         // avoids a useless failover.
         Boolean.TRUE.equals(instance.timing().fastRelease()) && !instance.election().strict(),
         instance.election().nopreemptStrict() && !instance.election().strict(),

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * @param faults the current reasons why the instance cannot be MASTER
  * @param decisions the recent decisions that led to the current state, oldest first
  * @param holds the conditions outside VRRP that keep the instance from preempting
- * @param resignation the resignation in progress or the standby that an operator has requested, or
- *     null if there is neither
+ * @param resignation set while a MASTER hands its role to another router by sending priority 0, or
+ *     while an operator keeps the instance from preempting (standby); null otherwise
  */
 public record InstanceState(
     @Nullable InetAddress sourceAddress,
@@ -87,25 +87,32 @@ public record InstanceState(
     return false;
   }
 
-  /** Returns whether the data plane that the instance needs is still loading. */
+  /**
+   * Returns whether the data plane (the kernel's forwarding code) that the instance needs is still
+   * loading.
+   */
   public boolean awaitsPlane() {
     return !faults.isEmpty()
         && faults.stream().anyMatch(f -> f.kind() == FaultReason.Kind.PLANE_PENDING);
   }
 
-  /** Returns whether the connections of other directors are still being received. */
+  /** Returns whether the peers' connections are still being replicated to this host. */
   public boolean awaitsConnections() {
     return connectionsWaitNanos() != 0;
   }
 
-  /** Returns {@link InstanceTakeoverHolds#connectionsWaitNanos}. */
+  /**
+   * Returns how long at most a preemption waits for the peers' connections, or 0 if they have
+   * arrived.
+   */
   public long connectionsWaitNanos() {
     return holds.connectionsWaitNanos();
   }
 
   /**
-   * Returns whether the instance must not preempt, because this director cannot forward an address
-   * of the instance or of its sync group. The address owner is never ineligible.
+   * Returns whether the instance must not preempt, because this host cannot forward the traffic of
+   * an address of the instance or of its sync group. The address owner (priority 255) is never
+   * ineligible.
    */
   public boolean isIneligible() {
     return (holds.unforwardedAddress() != null || holds.groupIneligible()) && !isOwner();
@@ -160,12 +167,13 @@ public record InstanceState(
 
   /**
    * Returns whether the instance went from MASTER to BACKUP before the given time, and has received
-   * no advert since.
+   * no advert since. The routers on its link may then never have noticed that it was MASTER.
    */
   boolean leftMasterUnnoticedBefore(long nanos) {
     if (!(phase instanceof VrrpPhase.Backup backup) || backup.lastAdvert() != null) {
       return false;
     }
+    // Walk back through the trailing BACKUP decisions. The oldest of them is the transition.
     long leftMasterAt = nanos;
     for (ElectionDecision decision : decisions.reversed()) {
       if (decision.state() != VrrpState.BACKUP) {

@@ -4,18 +4,20 @@ import dev.sluice.vrrp.PlannedVipMove;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The conditions outside VRRP that keep one instance from preempting or taking over. This record is
- * part of the {@link InstanceState}, and is that instance's share of the director's {@code
- * VrrpTakeoverHolds}.
+ * The conditions outside VRRP, called holds, that keep one instance from preempting or taking over.
+ * This record is part of the {@link InstanceState}, and is that instance's share of the {@code
+ * VrrpTakeoverHolds} that the daemon sets for all instances.
  *
- * @param connectionsWaitNanos the maximum time for which preemption waits while the connections of
- *     other directors are still being received, or 0 if they have arrived
+ * @param connectionsWaitNanos the maximum time for which preemption waits while the peers'
+ *     connections are still being replicated to this host, or 0 if they have arrived
  * @param sharesConnections whether the instance's connections are synchronized with the peers
- * @param unforwardedAddress an address of the instance that this director cannot forward, with the
- *     reason; null if there is none
+ * @param unforwardedAddress an address of the instance whose traffic this host cannot forward, with
+ *     the reason; null if there is none. Such an address makes the instance ineligible: it does not
+ *     preempt, and is the last backup to take over.
  * @param groupIneligible whether a member of the instance's sync group has such an address
  * @param preemptionBlocker why the instance must not preempt a live master, or null if it may
- * @param move the handover in which the instance takes part, or null if there is none
+ * @param move the planned move of addresses (handover) in which the instance takes part, or null if
+ *     there is none
  * @param stopping whether the instance stays BACKUP because the daemon is about to stop
  */
 public record InstanceTakeoverHolds(

@@ -12,38 +12,23 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The rules of the VRRP state machine for an instance in MASTER: RFC 9568 6.4.3, keepalived's
- * extensions, and sluice's own handling of stalls and of conflicts between two masters. {@link
+ * The rules of the VRRP state machine for an instance in MASTER (RFC 9568 6.4.3). {@link
  * VrrpMachine} calls them on the VRRP thread. Each method takes the current state, returns the next
  * one, and appends any actions to {@code out}.
  *
- * <p>When the Adver_Timer expires, the master sends an advert. If it has stalled for longer than a
- * Master_Down_Interval, another router may have taken over, so it first listens for one interval
- * without sending anything. If {@code timer_expired_backup} applies, it becomes BACKUP instead. The
- * master also sends an advert at once when it receives priority 0, or when a neighbor reports by
- * BFD that it has lost contact.
+ * <p>A master sends an advert whenever its Adver_Timer expires. It also sends one at once when it
+ * receives priority 0, or when a neighbor reports by BFD that it has lost contact.
  *
  * <p>An advert from another master <em>wins</em> if it has a higher priority, or the same priority
- * and a higher source address. This router then becomes BACKUP, after one last advert if {@code
- * higher_prio_send_advert} is set. With {@code nopreempt_strict}, an established master first keeps
- * responding with adverts for one Master_Down_Interval.
+ * and a higher source address. This router then becomes BACKUP. If the other advert <em>loses</em>,
+ * this router sends an advert and gratuitous ARP (GARP) at once. It repeats the GARP after {@code
+ * garp_lower_prio_delay}, and 1 s and 10 s after the last losing advert, to repair the clients' ARP
+ * caches. {@link #onAdvert} lists the exceptions.
  *
- * <p>If the other advert <em>loses</em>, this router sends an advert and gratuitous ARP (GARP) at
- * once. It repeats the GARP after {@code garp_lower_prio_delay}, and 1 s and 10 s after the last
- * losing advert, to repair the clients' ARP caches. There are these exceptions:
- *
- * <ul>
- *   <li>After a stall with {@code nopreempt}, it becomes BACKUP, because the other router was right
- *       to take over.
- *   <li>After a stall with connection sync, it becomes BACKUP, and preempts when it has the other
- *       router's connections.
- *   <li>With {@code nopreempt_strict}, a new master becomes BACKUP if the other router still sends
- *       adverts after one interval, because that router was master first.
- *   <li>If this director cannot forward (it is ineligible), and has not only just taken over, it
- *       resigns; see {@link ResignRules}.
- *   <li>If both routers claim to be the address owner (255), and the other one does not yield in
- *       time, this router becomes BACKUP and counts as 254.
- * </ul>
+ * <p>A master has <em>stalled</em> if it has sent nothing for longer than a Master_Down_Interval,
+ * for example because its VM was paused. Another router may have taken over by then, so the master
+ * first listens for one interval without sending anything. If keepalived's {@code
+ * timer_expired_backup} applies, it becomes BACKUP instead.
  */
 final class MasterRules {
   private static final long SECOND = 1_000_000_000L;
@@ -57,7 +42,8 @@ final class MasterRules {
 
   /**
    * The minimum time for which a master that has stalled leaves the addresses with its successor.
-   * Its sync link may appear healthy although it is stuck, and a stuck link takes 3 s to time out.
+   * It needs the successor's connections first. The link that replicates them may appear healthy
+   * although it is stuck, and a stuck link takes 3 s to time out.
    */
   private static final long CATCH_UP_NANOS = 4 * SECOND;
 
@@ -214,7 +200,28 @@ final class MasterRules {
             : sendAdvertNow(state.priority().value(), master, now, out));
   }
 
-  /** Handles another router's advert, and decides whether this router stays MASTER. */
+  /**
+   * Handles another router's advert, and decides whether this router stays MASTER.
+   *
+   * <p>A winning advert makes it BACKUP, after one last advert if {@code higher_prio_send_advert}
+   * is set. With {@code nopreempt_strict}, an established master first keeps responding with
+   * adverts for one Master_Down_Interval.
+   *
+   * <p>A losing advert normally leaves it MASTER, with these exceptions:
+   *
+   * <ul>
+   *   <li>After a stall with {@code nopreempt}, it becomes BACKUP, because the other router was
+   *       right to take over.
+   *   <li>After a stall, if the routers replicate their connections, it becomes BACKUP, and
+   *       preempts when it has the other router's connections.
+   *   <li>With {@code nopreempt_strict}, a new master becomes BACKUP if the other router still
+   *       sends adverts after one interval, because that router was master first.
+   *   <li>If this host cannot forward the instance's traffic (it is ineligible), and has not only
+   *       just taken over, it resigns; see {@link ResignRules}.
+   *   <li>If both routers claim to be the address owner (255), and the other one does not yield in
+   *       time, this router becomes BACKUP and counts as 254.
+   * </ul>
+   */
   InstanceState onAdvert(
       InstanceState state,
       VrrpPhase.Master before,
@@ -256,9 +263,9 @@ final class MasterRules {
         && localPriority != EffectivePriority.OWNER) {
       return yieldUntilCaughtUp(state, advert, now, out);
     }
-    // Ineligible backups all have the same timer, and so take over together. The priorities must
-    // decide that tie. If the better router resigned while the other one yielded, the election
-    // would start over.
+    // An ineligible master that has only just taken over does not resign. Ineligible backups all
+    // use the timer of priority 1, and so take over together. The priorities must decide that tie.
+    // If the better router resigned while the other one yielded, the election would start over.
     if (state.isIneligible() && !justTookOver(master, now)) {
       // Winning would take the addresses from a live master. That master may have received our
       // advert and yielded already, so this router resigns and waits for a successor instead of
@@ -282,8 +289,9 @@ final class MasterRules {
     InstanceState next =
         state.withPhase(
             respondToLosingAdvert(master, otherMaster, advert, localPriority, now, out));
-    // The last adverts of the master that this router has just replaced are not recorded as a
-    // claim, because they would hide the reason for the takeover.
+    // The history records once per conflict that another router claims to be master. The last
+    // adverts of the master that this router has just replaced are not recorded, because they would
+    // hide the reason for the takeover.
     OtherMaster previousOther = master.otherMaster();
     boolean firstClaim =
         otherMaster.losingAdverts() == 1

@@ -7,9 +7,10 @@ import java.util.Objects;
 
 /**
  * The rules of the VRRP state machine for a MASTER that resigns while its daemon keeps running. A
- * master resigns when an operator puts it on standby, or when it steps down because this director
- * cannot forward. {@link Resignation} holds the state of the attempt, and {@link VrrpMachine} calls
- * these rules on the VRRP thread.
+ * master resigns when an operator moves its addresses to another router (a switchover), after which
+ * it is on standby and does not preempt. It also resigns, without a command, when it steps down
+ * because this host cannot forward its traffic. {@link Resignation} holds the state of the attempt,
+ * and {@link VrrpMachine} calls these rules on the VRRP thread.
  *
  * <p>Like the master of a stopping daemon, it sends priority 0, and keeps serving the addresses
  * until a successor has them:

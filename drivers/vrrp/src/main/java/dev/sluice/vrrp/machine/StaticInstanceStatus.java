@@ -33,7 +33,7 @@ public record StaticInstanceStatus(
     excluded = List.copyOf(excluded);
   }
 
-  /** Extracts the facts from an instance's configuration. */
+  /** Extracts the static status from an instance's configuration. */
   public static StaticInstanceStatus of(VrrpInstance config, @Nullable String group) {
     return new StaticInstanceStatus(
         config.name(),
@@ -46,10 +46,10 @@ public record StaticInstanceStatus(
   }
 
   /**
-   * Builds the instance's status from these facts and from its state in the router.
+   * Builds the instance's complete status from this record and from its state in the router.
    *
-   * @param standbyRequestedAt when an operator last put the instance on standby; included only
-   *     while the standby lasts
+   * @param standbyRequestedAt when an operator last put the instance on standby, so that another
+   *     router is master; included only while the standby lasts
    */
   public VrrpStatus.Instance status(VrrpRouter router, @Nullable Instant standbyRequestedAt) {
     InstanceState state = router.state(name);

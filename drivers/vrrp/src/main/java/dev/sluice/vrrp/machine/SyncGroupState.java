@@ -28,8 +28,8 @@ final class SyncGroupState {
   int masterCount;
 
   /**
-   * The number of members that have an address which this director cannot forward. Any such member
-   * makes the whole group ineligible to preempt.
+   * The number of members that have an address whose traffic this host cannot forward. Any such
+   * member makes the whole group ineligible, so that no member preempts.
    */
   int ineligibleCount;
 
@@ -42,7 +42,11 @@ final class SyncGroupState {
    */
   private long garpSuppressedUntilNanos = Long.MIN_VALUE;
 
-  /** The router's round in which the members were last notified that a master has resigned. */
+  /**
+   * The router's round in which the members were last notified that a master has resigned, or -1 if
+   * they never were. A round is a series of consecutive adverts with priority 0, such as one master
+   * sends when it resigns on all links of the group.
+   */
   private long lastResignRound = -1;
 
   SyncGroupState(String name, List<String> members, Map<String, InstanceMachineEntry> slots) {

@@ -11,8 +11,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Translates {@link VrrpTakeoverHolds}, the director's conditions that keep instances from taking
- * over, into events for the state machine of one instance.
+ * Translates holds ({@link VrrpTakeoverHolds}) into events for the state machine of one instance.
+ * Holds are the daemon's reasons why instances must not take over, such as a data plane (the
+ * kernel's forwarding code) that is still loading, or connections that are still being received
+ * from the master.
  *
  * <p>The holds are a complete state for all instances. This class selects what applies to one
  * instance, compares that with what the instance's state already contains, and returns an event for
@@ -62,7 +64,8 @@ public final class TakeoverHoldTranslator {
       events.add(new VrrpMachineEvent.MovePlanned(move));
     }
     // The data plane comes last, because its event may trigger a waiting takeover, which must
-    // already see the other holds.
+    // already see the other holds. For a removal, only the tracker's source and name matter, so
+    // either dependency would do.
     events.addAll(
         dependency == null
             ? TrackerRules.eventsForRemoval(TrackerSpec.plane(PlaneDependency.ALL_ADDRESSES), state)
@@ -71,8 +74,8 @@ public final class TakeoverHoldTranslator {
   }
 
   /**
-   * Returns the instance's first address that this director cannot serve, with the reason, or null
-   * if there is none.
+   * Returns the instance's first address whose traffic this host cannot forward or serve, with the
+   * reason, or null if there is none.
    */
   private static @Nullable String findUnforwardedAddress(
       VrrpTakeoverHolds holds, StaticInstanceStatus instance) {

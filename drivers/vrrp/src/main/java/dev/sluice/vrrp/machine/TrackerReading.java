@@ -46,8 +46,8 @@ public sealed interface TrackerReading {
   }
 
   /**
-   * The data plane of a killed daemon is still forwarding, but the new daemon cannot adopt it. The
-   * instance gets priority 1.
+   * The data plane (the kernel's forwarding code) of a killed daemon is still forwarding, but the
+   * new daemon cannot take control of it. The instance gets priority 1.
    */
   record LeftBehind() implements TrackerReading {
     @Override

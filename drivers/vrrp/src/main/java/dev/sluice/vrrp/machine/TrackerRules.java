@@ -67,6 +67,7 @@ public final class TrackerRules {
 
   /** Returns the effect of a tracker's reading. */
   public static Result evaluate(TrackerSpec tracker, TrackerReading reading) {
+    // A fused BFD session monitors the master. Its failure must cause a takeover, not a fault.
     if (tracker.fused() && tracker.weight() == 0) {
       return Result.NO_EFFECT;
     }
@@ -78,6 +79,7 @@ public final class TrackerRules {
               : Result.NO_EFFECT;
       case TrackerReading.Up _ -> evaluateUpOrDown(tracker, true);
       case TrackerReading.Down _ -> evaluateUpOrDown(tracker, false);
+      // Only the data plane has this reading, and any term of the data plane means priority 1.
       case TrackerReading.LeftBehind _ -> new Result(-MAX_TERM, null);
       case TrackerReading.FileValue(long value) -> evaluateFileValue(tracker, value);
     };

@@ -45,8 +45,9 @@ public record TrackerSpec(Source source, String name, int weight, boolean revers
   }
 
   /**
-   * Returns the implicit tracker for the data plane that forwards the traffic of the instance's
-   * addresses.
+   * Returns the implicit tracker for the data plane, the kernel code that forwards the traffic of
+   * the instance's addresses. If only some addresses need the plane, its failure lowers the
+   * priority to 1. If all of them do, the weight 0 makes its failure a fault.
    */
   public static TrackerSpec plane(PlaneDependency dependency) {
     int weight =

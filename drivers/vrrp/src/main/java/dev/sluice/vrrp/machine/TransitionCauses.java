@@ -67,8 +67,10 @@ final class TransitionCauses {
   }
 
   /**
-   * Prefixes the cause with the reason of the handover in progress, if there is one in the given
-   * direction.
+   * Prefixes the cause with the reason of the handover (a planned move of addresses) that is in
+   * progress, if there is one in the given direction.
+   *
+   * @param incoming true for a move to this router, false for a move away from it
    */
   static String withMoveReason(InstanceState state, boolean incoming, String cause) {
     PlannedVipMove move = state.holds().move();

@@ -16,54 +16,38 @@ import java.util.List;
  * startup, faults and changes of priority or settings. It delegates adverts and timers to {@link
  * BackupRules}, {@link MasterRules} and {@link ResignRules}, which describe them in detail.
  *
- * <p>From INIT, at the start time:
+ * <p>The ordinary transitions are these:
  *
  * <ul>
- *   <li>The instance normally becomes BACKUP. With a fault it enters FAULT, and it stays in INIT
- *       while a script without a weight has not reported.
- *   <li>An address owner with {@code state MASTER} becomes MASTER at once, unless it has to wait,
- *       for example for the connections of other directors.
- *   <li>If a killed daemon was MASTER a moment ago, an instance without faults resumes as MASTER
- *       and sends an advert at once.
+ *   <li>INIT becomes BACKUP at the start time.
+ *   <li>BACKUP becomes MASTER when its Master_Down_Timer expires. An advert restarts that timer,
+ *       unless it has a lower priority and the instance may preempt. Priority 0, by which a master
+ *       resigns, shortens the timer.
+ *   <li>MASTER becomes BACKUP on an advert with a higher priority, or with the same priority and a
+ *       higher address.
+ *   <li>A fault leads to FAULT, and clearing the last fault leads to BACKUP. A stop leads to INIT.
+ *       A MASTER sends priority 0 both on a fault and on a stop.
  * </ul>
  *
- * <p>In BACKUP:
+ * <p>The extensions add these transitions:
  *
  * <ul>
- *   <li>When the Master_Down_Timer expires, the instance becomes MASTER. It first waits for its
- *       sync group and for a data plane that is still loading.
- *   <li>An advert restarts the timer, unless it has a lower priority and the instance may preempt.
- *       {@code nopreempt}, the preempt delay, missing connections and an inability to forward all
- *       prevent preemption.
- *   <li>The timer is shortened if the master resigns with priority 0, if the master of another sync
- *       group member resigns, if BFD loses the master, or if {@code fast_release} is explicitly on
- *       and the master's priority falls below the local one.
- *   <li>While an advert is overdue, the instance checks whether it has stalled itself. After a
- *       stall or lost adverts, it listens longer before it takes over.
- *   <li>A change of the local priority shifts the running timer.
- *   <li>The instance also becomes MASTER when its sync group promotes it, or when an operator ends
- *       its standby and it has the higher priority.
+ *   <li>INIT becomes MASTER directly for an address owner (priority 255) with {@code state MASTER},
+ *       and when a killed daemon was MASTER a moment ago.
+ *   <li>The members of a sync group are promoted and demoted together.
+ *   <li>A MASTER resigns with priority 0 at an operator's command (a switchover), or when this host
+ *       cannot forward its traffic. It becomes BACKUP when a successor's advert arrives, and
+ *       otherwise stays MASTER. After a switchover it is on <em>standby</em>, and does not preempt.
+ *       When the operator ends the standby, it becomes MASTER at once if it has the higher
+ *       priority.
+ *   <li>A MASTER may yield to a router that took over while this host was stalled, and to a second
+ *       address owner.
  * </ul>
  *
- * <p>In MASTER:
- *
- * <ul>
- *   <li>An advert with a higher priority, or with the same priority and a higher address, makes the
- *       instance BACKUP.
- *   <li>It sends an advert at once after a losing advert, priority 0, a change of its priority, or
- *       a neighbor's report that BFD has lost contact.
- *   <li>It becomes BACKUP when its sync group demotes it. It sends priority 0 if the cause is a new
- *       member that follows another master.
- *   <li>If a second address owner does not yield, it becomes BACKUP and counts as 254.
- *   <li>After a stall longer than the Master_Down_Interval, it listens first. If it finds a
- *       successor and connection sync is on, it becomes BACKUP and preempts later.
- *   <li>It resigns with priority 0 on a switchover, when the director makes it step down, or when
- *       it cannot forward and meets a losing master. It becomes BACKUP when a successor's advert
- *       arrives, and is then on standby after a switchover. Without a successor it stays MASTER.
- * </ul>
- *
- * <p>A fault leads to FAULT, and clearing the last fault leads to BACKUP with a full timer. A stop
- * leads to INIT. A MASTER sends priority 0 both on a fault and on a stop.
+ * <p>The daemon can also delay a takeover through <em>holds</em>, for example while the data plane
+ * (the kernel's forwarding code) is loading, or while the master's connections are still being
+ * replicated to this host. An instance whose traffic this host cannot forward is
+ * <em>ineligible</em>: it does not preempt, and uses the timers of priority 1.
  */
 public final class VrrpMachine {
   /**
@@ -309,7 +293,9 @@ public final class VrrpMachine {
 
   /**
    * Leaves INIT for FAULT, MASTER or BACKUP, or stays in INIT while the first result of a script or
-   * program is pending.
+   * program without a weight is pending. An address owner with {@code state MASTER} becomes MASTER
+   * at once, unless it is on standby or has to wait for its sync group, the data plane or the
+   * peers' connections.
    */
   private InstanceState start(InstanceState state, long now, List<VrrpAction> out) {
     if (!state.faults().stream().allMatch(FaultReason::isPending)) {
@@ -319,6 +305,8 @@ public final class VrrpMachine {
           state.withPhase(new VrrpPhase.Fault()), now, cause, null, 0);
     }
     boolean awaitsPlane = state.awaitsPlane();
+    // Only pending reasons remain. All of them except the loading data plane keep the instance in
+    // INIT.
     if (state.faults().size() > (awaitsPlane ? 1 : 0)) {
       return state.withPhase(new VrrpPhase.Init(VrrpTimers.NONE));
     }
@@ -343,7 +331,7 @@ public final class VrrpMachine {
         out.add(new VrrpAction.RequestGroupPromotion());
       }
       // As in keepalived, the configured master of a sync group waits only about one interval for
-      // another master.
+      // another master. The added 1/256 of an interval is the skew of priority 255.
       long interval = settings.advertIntervalNanos();
       backup =
           backup
@@ -403,6 +391,7 @@ public final class VrrpMachine {
     return switch (state.phase()) {
       case VrrpPhase.Init(long startAt) ->
           startAt == VrrpTimers.NONE ? start(next, now, out) : next;
+      // A data plane that is still loading is no reason to stay in FAULT.
       case VrrpPhase.Fault _ ->
           next.faults().size() == (next.awaitsPlane() ? 1 : 0)
               ? recoverFromFault(next, reason, now, out)
@@ -521,7 +510,7 @@ public final class VrrpMachine {
     VrrpPhase.GarpTimers garpTimers = master.garpTimers();
     return next.withPhase(
         master
-            // An immediate advert shows the peers the new settings, and ensures that none is
+            // An immediate advert shows the peers the new settings, and ensures that no advert is
             // missed.
             .withAdvertAt(now)
             .with(

@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An input to the {@link VrrpMachine} of one instance. Events come from the network, timers,
- * trackers, the director's holds, operator commands, and the other members of the instance's sync
- * group.
+ * trackers, operator commands, the other members of the instance's sync group, and the rest of the
+ * daemon, which can keep the instance from taking over.
  */
 public sealed interface VrrpMachineEvent {
 
@@ -42,12 +42,13 @@ public sealed interface VrrpMachineEvent {
 
   /**
    * A peer needs proof that this router is alive, so a MASTER sends an advert at once. Either the
-   * peer reports by BFD that it has lost contact, or it has just begun to accept copies of adverts.
+   * peer reports by BFD that it has lost contact, or it has just begun to accept the copies of
+   * adverts that are sent over UDP.
    */
   record AdvertRequested() implements VrrpMachineEvent {}
 
   /**
-   * The connections of other directors are still being received, or have arrived. Until they
+   * The peers' connections are still being replicated to this host, or have arrived. Until they
    * arrive, the instance does not preempt a live master. The takeover from a dead master is not
    * delayed.
    *
@@ -56,19 +57,23 @@ public sealed interface VrrpMachineEvent {
    */
   record ConnectionsAwaited(long timeoutNanos) implements VrrpMachineEvent {}
 
-  /** Connection sync has begun or ceased to cover the addresses of the instance. */
+  /**
+   * The connections of the instance's addresses have begun or ceased to be replicated between the
+   * peers.
+   */
   record ConnectionsShared(boolean shared) implements VrrpMachineEvent {}
 
   /**
-   * This director has become unable to forward an address of the instance, or can forward all of
-   * them again.
+   * This host has become unable to forward the traffic of an address of the instance, or can
+   * forward all of them again. Such an address makes the instance ineligible: it does not preempt,
+   * and is the last backup to take over.
    *
    * @param description the address and the reason, or null if all addresses can be forwarded
    */
   record AddressUnforwarded(@Nullable String description) implements VrrpMachineEvent {}
 
   /**
-   * The director forbids the instance to preempt a live master, or allows it again.
+   * The daemon forbids the instance to preempt a live master, or allows it again.
    *
    * @param reason why preemption is blocked, or null if it no longer is
    */
@@ -83,12 +88,15 @@ public sealed interface VrrpMachineEvent {
    */
   record GroupIneligible(boolean ineligible) implements VrrpMachineEvent {}
 
-  /** The instance takes part in a handover, or no longer does if {@code move} is null. */
+  /**
+   * The instance takes part in a planned move of addresses, or no longer does if {@code move} is
+   * null. The move only changes the cause that is recorded for a state change.
+   */
   record MovePlanned(@Nullable PlannedVipMove move) implements VrrpMachineEvent {}
 
   /**
-   * This director cannot forward, so a MASTER should resign without going on standby; see {@link
-   * Resignation}.
+   * This host cannot forward traffic, so a MASTER should resign without going on standby; see
+   * {@link Resignation}.
    */
   record StepDownRequested() implements VrrpMachineEvent {}
 
@@ -136,8 +144,8 @@ public sealed interface VrrpMachineEvent {
 
   /**
    * The Master_Down_Timer has expired, but adverts may have been lost while it ran, as when the
-   * socket buffer has overflowed. The event is sent at most once per silence, so that a packet
-   * flood cannot prevent a takeover.
+   * socket buffer has overflowed. An overflow causes this event at most once until the next advert,
+   * so that a packet flood cannot prevent a takeover.
    */
   record AdvertsLost() implements VrrpMachineEvent {}
 

@@ -228,6 +228,8 @@ public sealed interface VrrpPhase {
   /**
    * What a BACKUP decides from the master's advert. Only {@link #PREEMPT} leads to a preemption.
    * Every other constant is a reason to leave the master in place, which its description explains.
+   * {@link #INELIGIBLE} means that this host cannot forward the instance's traffic, and {@link
+   * #BLOCKED} that the daemon forbids the preemption for another reason.
    */
   enum PreemptDecision {
     HIGHER("has the higher priority"),
@@ -293,8 +295,10 @@ public sealed interface VrrpPhase {
    * VrrpTimers#NONE} until its wait starts.
    *
    * @param preemptAtNanos the end of {@code preempt_delay}
-   * @param connectionsAtNanos the end of the wait for the master's connections
-   * @param caughtUpAtNanos the end of the wait after this router has stalled as master
+   * @param connectionsAtNanos the end of the wait for the master's connections to be replicated to
+   *     this host
+   * @param caughtUpAtNanos the end of the minimum wait for those connections after this router has
+   *     stalled as master and found a successor
    */
   record PreemptDelays(long preemptAtNanos, long connectionsAtNanos, long caughtUpAtNanos) {
     static final PreemptDelays NONE =
@@ -306,14 +310,15 @@ public sealed interface VrrpPhase {
   }
 
   /**
-   * The state with which a BACKUP distinguishes a silent master from a stall of its own.
+   * The state with which a BACKUP distinguishes a silent master from a stall of its own, such as a
+   * paused VM, during which it could not receive adverts.
    *
    * @param listenUntilNanos after a stall or packet loss, the time by which a live master would
-   *     have sent another advert. No takeover happens before it.
+   *     have sent another advert. No takeover happens before it. 0 if there was no stall or loss.
    * @param nextCheckAtNanos when the backup next checks whether it runs on time, or {@link
    *     VrrpTimers#NONE} if no check is scheduled
-   * @param shortStalls how many stalls of at most one interval have postponed the takeover during
-   *     this silence
+   * @param shortStalls how many stalls of at most one interval have postponed the takeover since
+   *     the last advert
    */
   record StallCheck(long listenUntilNanos, long nextCheckAtNanos, int shortStalls) {
     static final StallCheck UNKNOWN = new StallCheck(0, VrrpTimers.NONE, 0);

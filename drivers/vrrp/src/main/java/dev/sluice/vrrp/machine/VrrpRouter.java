@@ -27,7 +27,9 @@ import org.jspecify.annotations.Nullable;
  * VrrpLifecycle} owns it. It is not thread-safe, and in the daemon only the VRRP thread uses it.
  */
 public final class VrrpRouter {
+  /** The state machine and the state of each instance, by the instance's name. */
   private final Map<String, InstanceMachineEntry> slots = new LinkedHashMap<>();
+
   private final Map<String, SyncGroupState> groups = new LinkedHashMap<>();
   private final DeadlineQueue deadlines = new DeadlineQueue();
 
@@ -46,8 +48,9 @@ public final class VrrpRouter {
   private long dualMasterCount;
 
   /**
-   * Whether the current call has detected a dual master. It is counted once per call, so that the
-   * takeover of a whole sync group counts once.
+   * Whether the current call has detected a dual master, that is, a takeover from or a conflict
+   * with another live master. It is counted once per call, so that the takeover of a whole sync
+   * group counts once.
    */
   private boolean dualMasterDetected;
 
@@ -482,6 +485,8 @@ public final class VrrpRouter {
    * read.
    */
   public List<Effect> checkForStall(long nowNanos) {
+    // A stall lasts more than a quarter of an advert interval, and no interval is shorter than a
+    // centisecond.
     if (nowNanos - VrrpTimers.CENTISECOND / 4 <= deadlines.earliestDeadlineNanos()) {
       return List.of();
     }

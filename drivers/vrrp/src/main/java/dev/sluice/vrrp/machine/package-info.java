@@ -6,7 +6,7 @@
  * <ol>
  *   <li>Adverts, timer ticks and commands come in as {@link VrrpMachineEvent}s. {@link
  *       TrackerRules} and {@link TakeoverHoldTranslator} produce the events for tracker readings
- *       and for the director's conditions on taking over.
+ *       and for the daemon's conditions on taking over.
  *   <li>{@link VrrpRouter} finds the instance's {@link InstanceState}, and passes it with the event
  *       to the instance's {@link VrrpMachine}.
  *   <li>The state machine applies {@link BackupRules}, {@link MasterRules} or, while a master

@@ -24,7 +24,8 @@ public record AddressLifetime(long preferredSeconds, long validSeconds) {
 
   /**
    * Returns the lifetime of an address. The valid lifetime is the lease. The preferred lifetime is
-   * the configured one or keepalived's default, limited to the lease.
+   * the configured one or keepalived's default, limited to the lease. That default is 0
+   * (deprecated) for an IPv6 /128 address, and infinite for all others.
    *
    * @param leaseSeconds the lease, or 0 if the address does not expire
    */

@@ -60,9 +60,9 @@ public final class DesiredKernelObjects {
    * is configured.
    *
    * <p>An address that can move must not be the source of connections that this host opens (RFC
-   * 6724 rule 3). The replies would go to another director, or to a real server that has the
-   * address on its loopback. keepalived deprecates only IPv6 host addresses, and the kernel has no
-   * such mechanism for IPv4.
+   * 6724 rule 3). The replies would go to another load balancer after a failover, or to a real
+   * server that has the address on its loopback. keepalived deprecates only IPv6 host addresses,
+   * and the kernel has no such mechanism for IPv4.
    */
   private static KernelObject toKernelAddress(
       VirtualAddress address, Function<VirtualAddress, @Nullable String> device) {

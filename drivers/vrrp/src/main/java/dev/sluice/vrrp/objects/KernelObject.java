@@ -111,6 +111,8 @@ public sealed interface KernelObject {
   record Rule(RuleSpec spec) implements KernelObject {
     @Override
     public Key key() {
+      // The last two arguments are fixed, because the tracking options are not part of the
+      // identity.
       return new Key.OfRule(
           new RuleSpec(
               spec.ipVersion(),

@@ -62,6 +62,7 @@ public record KernelObjectDiff(List<KernelObject> removals, List<KernelObject> a
     return removals.isEmpty() && additions.isEmpty();
   }
 
+  /** Returns an object's position in the order of additions. Removals use the reverse order. */
   private static int layer(KernelObject object) {
     return switch (object) {
       case KernelObject.Address _ -> 0;

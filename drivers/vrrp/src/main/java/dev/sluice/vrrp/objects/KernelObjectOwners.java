@@ -11,8 +11,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks which owners want each address, route and rule to be in the kernel. An owner is a VRRP
- * instance, or the daemon for the static objects.
+ * Tracks which owners want each address, route and rule to be in the kernel. An owner is the name
+ * of a VRRP instance, or the empty string for the daemon's static objects. It has nothing to do
+ * with VRRP's address owner.
  *
  * <p>An object is wanted as long as any owner wants it, so an address that two instances share is
  * removed only when both have released it. If the owners configure an object differently, the form

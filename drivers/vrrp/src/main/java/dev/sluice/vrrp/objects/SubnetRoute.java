@@ -95,7 +95,8 @@ public final class SubnetRoute {
 
   /**
    * Returns whether the key is that of a route or rule from the configuration, as opposed to an
-   * address or a subnet route.
+   * address or a subnet route. Only subnet routes have the placeholder {@link
+   * KernelObject#TABLE_OF_DEVICE} as their table.
    */
   public static boolean isConfiguredRouteOrRule(KernelObject.Key key) {
     return switch (key) {

@@ -6,12 +6,14 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Connection sync's access to the connection table of a data plane. The sending side reads the
- * connections that have changed, and the receiving side inserts the connections of other directors.
+ * Gives connection sync, which copies connections between directors, access to the connection table
+ * of a data plane. The sending side reads the connections that have changed, and the receiving side
+ * inserts the connections of other directors.
  *
- * <p>Changes are found by scans. The sender calls {@link #scan()} periodically, and then pages
- * through {@link #readChanges}. Scans are numbered from 1. A peer that has everything up to one
- * scan needs only the changes after that scan, so the store keeps no state about peers.
+ * <p>Changes are found by scans. A scan examines the table and notes which connections have changed
+ * since the previous scan. The sender calls {@link #scan()} periodically, and then pages through
+ * {@link #readChanges}. Scans are numbered from 1. A peer that has everything up to one scan needs
+ * only the changes after that scan, so the store keeps no state about peers.
  *
  * <p>A connection inserted from another director does not count as a change, because that director
  * reports it. It becomes a change once its packets arrive here. Scans also omit half-open
@@ -120,9 +122,9 @@ public interface ConnectionStore {
 
   /**
    * Inserts connections of other directors into the table. A local entry that has seen a newer
-   * packet stays unchanged. A half-open connection never changes an established one, and it also
-   * creates its client's persistence template. A server that is unknown here is recorded as a
-   * removed server.
+   * packet stays unchanged. A half-open connection never changes an established one. It also
+   * creates its client's persistence template, the entry that keeps a persistent client on its
+   * server. A server that is unknown here is recorded as a removed server.
    */
   InsertResult insert(List<SyncedConnection> connections);
 
@@ -137,8 +139,9 @@ public interface ConnectionStore {
   }
 
   /**
-   * Inserts the half-open connections of sync records without waiting for the thread that owns the
-   * data plane. A single other thread may call this method, at any time.
+   * Inserts the half-open connections of sync records, the UDP datagrams with which a peer's data
+   * plane reports each new connection at once. This method does not wait for the thread that owns
+   * the data plane. A single other thread may call it, at any time.
    *
    * @return the connections that only the owner thread can insert, by {@link #insert}, for example
    *     because their server is not in use here
@@ -158,9 +161,10 @@ public interface ConnectionStore {
 
   /**
    * Gives orphaned TCP handshakes the timeout of established connections. A handshake is orphaned
-   * when the director that could report its outcome is gone. This applies to the handshakes whose
-   * last packet is between the two ages. They count as inactive until a packet shows that they are
-   * alive. Call this on the same thread as {@link #insert}.
+   * when the director that could report its outcome is gone. The client may have completed it at
+   * that director, so the entry must not expire as quickly as a half-open one. This applies to the
+   * handshakes whose last packet is between the two ages. They count as inactive until a packet
+   * shows that they are alive. Call this on the same thread as {@link #insert}.
    */
   default void keepOrphans(Duration minAge, Duration maxAge) {}
 

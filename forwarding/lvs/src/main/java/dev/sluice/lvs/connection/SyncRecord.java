@@ -102,8 +102,8 @@ public final class SyncRecord {
   }
 
   /**
-   * Derives a channel number from a random value. The result is never 0. It is even, which signals
-   * to the sender that this recipient understands short records.
+   * Derives a channel number from a random value. Bit 1 is set, so the result is never 0. Bit 0 is
+   * clear, which signals to the sender that this recipient understands short records.
    */
   public static long newChannel(long random) {
     return random << 2 | 2;

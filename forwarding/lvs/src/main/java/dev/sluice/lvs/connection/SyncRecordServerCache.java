@@ -31,6 +31,8 @@ public final class SyncRecordServerCache {
     record.copyServerFields(fields);
     long hash = 0;
     for (long field : fields) {
+      // Fibonacci hashing: the factor is 2^64 divided by the golden ratio, and the top bits select
+      // the slot.
       hash = (Long.rotateLeft(hash, 29) ^ field) * 0x9e3779b97f4a7c15L;
     }
     int slot = (int) (hash >>> (Long.SIZE - SLOT_BITS));

@@ -5,8 +5,10 @@ import dev.sluice.config.model.check.WeightReport;
 import dev.sluice.config.model.check.WeightReport.Withdrawal;
 
 /**
- * A real server's report about its own weight, such as {@code 50%} or {@code drain} from an agent
- * check, together with the effect that {@link ReportedWeightRule} has given the report.
+ * A real server's report about its own weight, together with the effect that {@link
+ * ReportedWeightRule} has given the report. The report, such as {@code 50%} or {@code drain}, comes
+ * from an agent on the server ({@code AGENT_CHECK}) or from a header in the response to an HTTP
+ * check.
  *
  * @param checker the check that delivered the report
  */

@@ -18,14 +18,23 @@ import org.jspecify.annotations.Nullable;
  * service's options, and its real servers with their current weights. All methods are pure
  * functions.
  *
- * <p>A server that is not alive is normally left out. It stays in the table with weight 0, marked
- * as failed, if it has {@code inhibit_on_failure}, or if it only refuses new connections under
- * {@code lost_server graceful}. While the sorry server (the fallback for a lost quorum) is active,
- * servers that are alive are treated like those that are not.
+ * <p>In the ordinary case, a server that is alive, which means reachable and passing its health
+ * checks, gets its weight, and any other server is left out. These cases differ:
  *
- * <p>A server that an operator has drained stays in the table with weight 0, regardless of its
- * health checks, so that it keeps its connections. The same holds for a server that has drained
- * itself through its agent, and for one on probation, which is waiting for a new check to finish.
+ * <ul>
+ *   <li>A server that is not alive stays in the table with weight 0, marked as failed, if it has
+ *       {@code inhibit_on_failure}, or if it only refuses new connections under {@code lost_server
+ *       graceful}.
+ *   <li>While the sorry server (the fallback for a lost quorum) is active, servers that are alive
+ *       are treated like those that are not.
+ *   <li>A server that an operator has drained stays in the table with weight 0, regardless of its
+ *       health checks, so that it keeps its connections. The same holds for a server that has asked
+ *       for a drain in its own weight report, and for one on <em>probation</em>, which is waiting
+ *       for a new check to finish.
+ * </ul>
+ *
+ * <p>A server's {@code admin()} is the state that an operator has set, such as a drain, or null if
+ * there is none.
  */
 final class DesiredServiceBuilder {
   private DesiredServiceBuilder() {}
@@ -33,9 +42,10 @@ final class DesiredServiceBuilder {
   static ServiceTable.Service build(
       VirtualServer config, List<PoolMember> members, QuorumState quorum) {
     List<Real> reals = buildReals(config, members, quorum);
-    // With alpha, a server is missing from the table until its first check ends, but it may already
-    // have connections synced from a peer. Those must wait instead of being reset. UDP is exempt: a
-    // datagram is not retransmitted, so another server is better for it than waiting.
+    // With alpha, a server counts as down and is missing from the table until its first check ends.
+    // It may already have connections synced from a peer, which must wait instead of being reset.
+    // UDP is exempt: a datagram is not retransmitted, so another server is better for it than
+    // waiting.
     boolean hasUncheckedServer =
         config.key().protocol() != Protocol.UDP
             && members.stream().anyMatch(m -> !m.isAlive() && !m.hasFailed() && !m.isOnProbation());
@@ -49,8 +59,9 @@ final class DesiredServiceBuilder {
 
   /**
    * Returns whether {@code lost_server graceful} applies, which lets a server that refuses new
-   * connections finish its existing ones. It does not apply with the scheduler {@code fo}, because
-   * two servers would then have clients where only one should.
+   * connections finish its existing ones. It does not apply with the failover scheduler {@code fo},
+   * which gives all clients to one server, because two servers would then have clients where only
+   * one should.
    */
   static boolean isGraceful(VirtualServer config) {
     return config.limits().lostServer() == ConnectionLimits.LostServer.GRACEFUL
@@ -130,6 +141,7 @@ final class DesiredServiceBuilder {
       VirtualServer config, boolean anyDrained, PoolMember m, QuorumState quorum, int scale) {
     boolean inReserve = quorum.isInReserve(config, m);
     AdminState admin = m.config().admin();
+    // An operator has taken the server out of the table.
     if (admin == AdminState.LEFT) {
       return null;
     }
@@ -151,8 +163,8 @@ final class DesiredServiceBuilder {
       return toReal(m, 0).withExclusion(Exclusion.DRAINED);
     }
     if (inReserve && m.isAlive()) {
-      // A server of another site keeps its existing clients, including those that move over from
-      // its own site.
+      // A server of another site (data center) is in reserve, and gets no new clients. It keeps its
+      // existing clients, including those that move over from its own site.
       return toReal(m, 0).withExclusion(Exclusion.DRAINED);
     }
     if (quorum.failOpen() && !inReserve && admin == null && m.unusableReason() == null) {

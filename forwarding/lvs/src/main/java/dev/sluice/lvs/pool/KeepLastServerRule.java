@@ -8,11 +8,13 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps {@code advisory} health checks from taking the last server out of a service. If no server
- * would be left, this rule ignores the advisory failures of one server. That server then counts as
- * alive, for the quorum too, so a failing advisory check never moves or withdraws a VIP.
+ * Keeps health checks with the option {@code advisory} from taking the last server out of a
+ * service. If no server would be left, this rule ignores the advisory failures of one server. That
+ * server then counts as alive, also for the quorum (the total weight of alive servers that the
+ * service needs). A failing advisory check therefore never moves or withdraws a VIP.
  *
- * <p>{@link ServicePool} applies this pure function in each step, before it evaluates the quorum.
+ * <p>{@link ServicePool} applies this pure function after each input, such as a check result,
+ * before it evaluates the quorum.
  */
 final class KeepLastServerRule {
   private KeepLastServerRule() {}
@@ -21,7 +23,7 @@ final class KeepLastServerRule {
    * Returns the members, with the advisory failures of at most one of them ignored. Returns the
    * same list if no member has an advisory check.
    *
-   * @param before the members before this step
+   * @param before the members before the current input
    */
   static List<PoolMember> apply(List<PoolMember> before, List<PoolMember> members, long nowNanos) {
     if (members.stream().noneMatch(KeepLastServerRule::hasAdvisoryCheck)) {
@@ -38,8 +40,8 @@ final class KeepLastServerRule {
 
   /**
    * Chooses among the servers that only advisory checks keep down. Prefers a server that was
-   * serving before this step, and then the one that failed last. Returns null if there is no such
-   * server.
+   * serving before the current input, and then the one that failed last. Returns null if there is
+   * no such server.
    */
   private static @Nullable RealKey chooseServerToKeep(
       List<PoolMember> before, List<PoolMember> members, long nowNanos) {

@@ -9,11 +9,12 @@ import java.util.List;
 /**
  * Selects which nodes of a Kubernetes cluster get new clients, in a service whose real servers are
  * such nodes. Each node gets a {@link Rank} from its health checks and from whether Kubernetes
- * reports it as leaving or not ready. The nodes with the best rank that occurs get the clients. So
- * if no node is fully healthy, the least bad nodes serve, which is better than none.
+ * reports it as not ready or as leaving (cordoned, being deleted, or with only terminating pods).
+ * The nodes with the best rank that occurs get the clients. So if no node is fully healthy, the
+ * least bad nodes serve, which is better than none.
  *
- * <p>{@link ServicePool} applies this pure function in each step. It has no effect on other
- * services.
+ * <p>{@link ServicePool} applies this pure function after each input, such as a check result or a
+ * reload. It has no effect on other services.
  */
 final class KubernetesNodeRule {
   private KubernetesNodeRule() {}
@@ -30,7 +31,8 @@ final class KubernetesNodeRule {
 
   /**
    * How suitable a node is, with the best rank first. A node is unproven if it has no check, no
-   * check result yet, or no open health port.
+   * check result yet, or no open health port, or if it is on probation, which means that it waits
+   * for a new check to finish.
    */
   private enum Rank {
     PASSING,
@@ -82,6 +84,7 @@ final class KubernetesNodeRule {
   }
 
   private static Rank rank(PoolMember m, PoolPolicy.Nodes nodes) {
+    // admin() is not null if an operator has drained the node or taken it out in another way.
     if (m.config().admin() != null || m.config().weight() == 0 || m.unusableReason() != null) {
       return Rank.NEVER;
     }

@@ -15,13 +15,14 @@ import org.jspecify.annotations.Nullable;
  * whether to borrow the servers of other sites. Remote servers are normally held in reserve with
  * weight 0. They get clients only while too few local servers are serving.
  *
- * <p>{@link QuorumState} recomputes this value in each step of a pool. It depends only on the
- * configuration and on which servers are alive, without hysteresis, so that all directors of a site
- * decide alike.
+ * <p>{@link QuorumState} recomputes this value after each input of the pool, such as a check
+ * result. It depends only on the configuration and on which servers are alive, without hysteresis,
+ * so that all directors of a site decide alike.
  *
  * @param serving the number of local servers that are alive and have a weight above 0
  * @param total the number of configured local servers
- * @param hasQuorum whether the serving local servers reach the site's quorum
+ * @param hasQuorum whether the serving local servers reach the number that the site needs, its
+ *     quorum
  * @param borrowing whether the servers of other sites get clients too
  * @param avoidedNetworks the networks of drained sites, whose servers are not borrowed; empty if
  *     the pool cannot do without those servers
@@ -60,8 +61,9 @@ public record LocalSiteServers(
         remoteWeight += serverWeight;
       }
     }
-    // The service's quorum also counts the remote servers in reserve. They must therefore serve
-    // whenever the local weight alone is below that quorum.
+    // The service's quorum, the total weight that it needs, also counts the remote servers in
+    // reserve. They must therefore serve whenever the local weight alone is below that quorum.
+    // Otherwise the service would count as up with too little weight serving.
     boolean tooFew =
         serving < tiers.borrowBelow().of(total) || localWeight < config.pool().quorum();
     boolean needsDrained = localWeight + remoteWeight < Math.max(1, config.pool().quorum());
@@ -97,6 +99,10 @@ public record LocalSiteServers(
         && networks.stream().anyMatch(network -> network.contains(server.key().address()));
   }
 
+  /**
+   * Returns the site's rules for this pool, which say which servers are local and how many of them
+   * are needed. Returns null if the director belongs to no site.
+   */
   private static Site.@Nullable Tiers tiers(VirtualServer config) {
     PoolPolicy policy = config.pool().policy();
     return policy == null ? null : policy.tiers();

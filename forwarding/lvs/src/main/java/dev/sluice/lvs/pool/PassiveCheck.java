@@ -144,6 +144,7 @@ public final class PassiveCheck {
     var findings = new ArrayList<Finding>();
     for (Handshakes h : totals) {
       long[] delta = deltas.getOrDefault(h.real(), new long[2]);
+      // delta[0] is the server's newly opened connections, and delta[1] its newly established ones.
       long openedByOthers = opened - delta[0];
       double othersSuccessRate =
           openedByOthers <= 0 ? 0 : Math.min(1, (double) (established - delta[1]) / openedByOthers);

@@ -7,8 +7,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A change that a {@link ServicePool} reports, such as a real server going down or a lost quorum.
- * The director logs these events and has their notify scripts run. The events of one step are in
- * the order in which the scripts must run.
+ * The quorum is the total weight of alive servers that the service needs. The director logs these
+ * events and has their notify scripts run. The events that one input causes are in the order in
+ * which the scripts must run.
  *
  * <p>The names of the records appear as event kinds in the API, and therefore must not change.
  */
@@ -107,8 +108,8 @@ public sealed interface PoolEvent {
   }
 
   /**
-   * Too few servers of the director's own site are left, so the servers of other sites get clients
-   * too.
+   * Too few servers of the director's own site (data center) are left, so the servers of other
+   * sites get clients too.
    */
   record BorrowingBegan(VirtualServer.Key service, LocalSiteServers localServers)
       implements PoolEvent {

@@ -60,8 +60,9 @@ public sealed interface PoolInput {
       implements PoolInput {}
 
   /**
-   * The master director's view of which servers are up. It applies only to servers that this
-   * director has not checked since it rejoined at {@code rejoinedNanos}.
+   * The VRRP master's view of which servers are up. It applies only to servers that this director
+   * has not checked since {@code rejoinedNanos}, when it rejoined the cluster after a restart or a
+   * freeze.
    */
   record MasterResults(Map<ServiceTable.RealKey, Boolean> up, long rejoinedNanos)
       implements PoolInput {}
@@ -79,12 +80,15 @@ public sealed interface PoolInput {
   }
 
   /**
-   * The networks of the other sites that are drained. The pool borrows their servers only as a last
-   * resort.
+   * The networks of the other sites (data centers) that an operator has drained. The pool sends
+   * clients to their servers only as a last resort.
    */
   record SitesDrained(List<Net> networks) implements PoolInput {}
 
-  /** Time has passed, so the weights of servers in slow start are raised. */
+  /**
+   * Time has passed, so the weights of servers in slow start, whose weight is ramping up, are
+   * raised.
+   */
   record Tick() implements PoolInput {}
 
   /**

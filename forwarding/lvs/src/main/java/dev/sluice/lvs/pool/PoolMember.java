@@ -20,21 +20,25 @@ import org.jspecify.annotations.Nullable;
  * member.
  *
  * <p>A member is <em>alive</em> if packets can reach it and none of its checkers counts as down. It
- * has <em>failed</em> if it is known to be down. A server with {@code alpha} is neither until its
- * first check ends. Its weight starts from the configured value, is adjusted by checks ({@link
- * #checkedWeight}), and then by the server's own report ({@link #effectiveWeight}). {@link #state}
- * summarizes all of this for status output.
+ * has <em>failed</em> if it is known to be down. With keepalived's option {@code alpha}, a server
+ * starts as down, and is neither alive nor failed until its first check ends. Its weight starts
+ * from the configured value, is adjusted by checks ({@link #checkedWeight}), and then by the
+ * server's own report ({@link #effectiveWeight}). {@link #state} summarizes all of this for status
+ * output.
  *
  * @param key the configured address and port
+ * @param config the server's configuration; its {@code admin()} is the state that an operator has
+ *     set, such as a drain, or null if there is none
  * @param checks one state per configured checker, in configuration order
  * @param addedNanos when the server was added to the service
  * @param stateSinceNanos when {@link #state} last changed
- * @param slowStartBeganNanos when its last slow start began
+ * @param slowStartBeganNanos when its last slow start, the gradual ramp-up of its weight, began
  * @param weightTenths the tenths of its weight that it currently has; below 10 during slow start
  * @param unusableReason why packets cannot reach it, regardless of its checks; null if they can
  * @param probation the wait for new check results, or null if it is not on probation
  * @param nodeSelection how {@link KubernetesNodeRule} treats it, if it is a Kubernetes node
- * @param appliedReport the server's own weight report, or null if it has sent none
+ * @param appliedReport the weight that the server has reported through an agent check or an HTTP
+ *     header, or null if it has sent none
  */
 record PoolMember(
     RealKey key,
@@ -210,7 +214,11 @@ record PoolMember(
         && (appliedReport.report().requestsDrainOrMaintenance() || !hasFailed());
   }
 
-  /** Returns whether a check has passed only because it tolerates a closed port. */
+  /**
+   * Returns whether a check has passed only because it tolerates a closed port. sluice generates
+   * such checks for the health port of Kubernetes nodes. They pass with weight 0 when the
+   * connection is refused, because the host is alive.
+   */
   boolean hasClosedPort() {
     for (ServerCheckState c : checks) {
       if (c.lastResult() != null

@@ -8,9 +8,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable snapshot of one service's health: its quorum, and the state and weights of each real
- * server. {@link ServicePool#status} creates it for status reports, notifications and the
- * director's rules.
+ * An immutable snapshot of one service's health: the state and weights of each real server, and
+ * whether the service has its quorum, the total weight of alive servers that it needs. {@link
+ * ServicePool#status} creates it for status reports, notifications and the director's rules.
  *
  * @param sinceNanos when the service entered its state, on the clock that is passed to {@link
  *     ServicePool#on}

@@ -9,13 +9,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks whether a pool has its quorum, meaning that the total weight of its alive servers is high
- * enough, and which fallback is active if too few servers are alive. The fallbacks are the sorry
- * server, {@code fail_open}, and borrowing the servers of other sites. Without a sorry server or
- * {@code fail_open}, a lost quorum only triggers notifications, and the remaining servers keep
- * serving.
+ * enough, and which fallback is active if too few servers are alive. There are three fallbacks: the
+ * sorry server takes all traffic, {@code fail_open} sends traffic to all servers despite their
+ * checks, or the pool borrows the servers of other sites (data centers), which are otherwise in
+ * reserve. Without a sorry server or {@code fail_open}, a lost quorum only triggers notifications,
+ * and the remaining servers keep serving.
  *
- * <p>The record is immutable. {@link ServicePool} calls {@link #evaluate} at the end of each step
- * to get the next state.
+ * <p>The record is immutable. {@link ServicePool} calls {@link #evaluate} after each input, such as
+ * a check result, to get the next state.
  *
  * @param up whether the alive weight has reached the quorum and has not lost it since, allowing for
  *     the hysteresis

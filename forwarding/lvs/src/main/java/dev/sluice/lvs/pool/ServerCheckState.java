@@ -28,6 +28,7 @@ record ServerCheckState(
     @Nullable Result lastResult,
     long verifiedNanos,
     boolean failureIgnored) {
+  /** The value of {@code verifiedNanos} while no check counts as finished. */
   static final long NEVER = Long.MIN_VALUE;
 
   /** The fields of a {@link PoolInput.CheckUpdate} that the pool stores. */

@@ -21,35 +21,40 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The state machine that decides which real servers of one virtual service get traffic, and with
- * what weight. It combines health check results, the quorum, the sorry server (the fallback for a
- * lost quorum), drains and slow start. The basic rules are keepalived's.
+ * what weight. The basic rules are keepalived's. A server is <em>alive</em> while packets can reach
+ * it and its health checks pass, and the alive servers get the traffic. If their total weight falls
+ * below the service's <em>quorum</em>, a fallback called the <em>sorry server</em> takes the
+ * traffic, if one is configured.
  *
  * <p>A pool is an immutable value without a clock or I/O. The director keeps one for each {@code
  * virtual_server}, and uses it on the core thread. {@link #on} takes a {@link PoolInput}, and
- * returns the next pool with the {@link PoolEvent}s to report. {@link #desiredService} returns the
- * service as the data plane should forward it.
+ * returns the next pool with the {@link PoolEvent}s to report; this is one <em>step</em>. {@link
+ * #desiredService} returns the service as the data plane should forward it.
  *
  * <p>The inputs have these effects:
  *
  * <ul>
- *   <li>{@link PoolInput.Started}: without {@code alpha}, every server counts as alive at once, and
- *       gets {@code RealUp} only with {@code rs_init_notifies}. Then the quorum is evaluated. The
- *       result is {@code QuorumGained}, or with a sorry server {@code SorryServerIn} and {@code
- *       QuorumLost}. Without a sorry server, a missing quorum causes no event.
+ *   <li>{@link PoolInput.Started}: with {@code alpha}, a server is down until its first check
+ *       passes. Without it, every server counts as alive at once, and gets {@code RealUp} only with
+ *       {@code rs_init_notifies}. Then the quorum is evaluated. The result is {@code QuorumGained},
+ *       or with a sorry server {@code SorryServerIn} and {@code QuorumLost}. Without a sorry
+ *       server, a missing quorum causes no event.
  *   <li>{@link PoolInput.CheckUpdate}: a server that becomes alive or stops being alive causes
  *       {@code RealUp} or {@code RealDown}, and a new weight causes {@code WeightChanged}. A failed
  *       first check of a server with {@code alpha} also causes {@code RealDown}. Then the quorum is
  *       evaluated.
- *   <li>{@link PoolInput.Unusable}: the same, for all servers at once.
- *   <li>{@link PoolInput.MasterResults}: a server that is up on the master is presumed alive, with
- *       {@code RealUp} if that is new. A server that is down on the master goes on probation.
+ *   <li>{@link PoolInput.Unusable}, which lists the servers that packets cannot reach: the same,
+ *       for all servers at once.
+ *   <li>{@link PoolInput.MasterResults}: a server that is up on the VRRP master is presumed alive,
+ *       with {@code RealUp} if that is new. A server that is down on the master goes on probation
+ *       (see below).
  *   <li>{@link PoolInput.Reconfigured}: removed servers that were alive cause {@code RealDown}, and
  *       remaining servers keep their check results. The rest is as for {@code Started}.
  *   <li>{@link PoolInput.Removed}: every alive server causes {@code RealDown}, followed by {@code
  *       QuorumLost} if the quorum was up.
- *   <li>{@link PoolInput.Stopping}: with {@code omega}, every alive server causes {@code RealDown}
- *       unless the table is flushed, followed by {@code QuorumLost}. Without {@code omega} there is
- *       no event.
+ *   <li>{@link PoolInput.Stopping}: with {@code omega}, keepalived's option to run the notify
+ *       scripts at shutdown, every alive server causes {@code RealDown} unless the table is
+ *       flushed, followed by {@code QuorumLost}. Without {@code omega} there is no event.
  * </ul>
  *
  * <p>These rules apply across the inputs:
@@ -70,11 +75,11 @@ import org.jspecify.annotations.Nullable;
  *       known to have failed, all servers go into the table ({@code FailOpenBegan}). This ends when
  *       its second number of servers is alive ({@code FailOpenEnded}).
  *   <li>{@code advisory} checks always leave one server alive ({@link KeepLastServerRule}).
- *   <li>Reports from agents and HTTP headers set weights, but never withdraw all servers ({@link
- *       ReportedWeightRule}).
- *   <li>Sites: with fewer local servers than {@code borrow_below}, the servers of other sites get
- *       their weights ({@code BorrowingBegan}). Otherwise they have weight 0 ({@code
- *       BorrowingEnded}).
+ *   <li>Servers can report their own weights through agent checks and HTTP headers, but these
+ *       reports never withdraw all servers ({@link ReportedWeightRule}).
+ *   <li>Sites (data centers): with fewer local servers than {@code borrow_below}, the servers of
+ *       other sites get their weights ({@code BorrowingBegan}). Otherwise they have weight 0
+ *       ({@code BorrowingEnded}).
  * </ul>
  *
  * <p>{@link DesiredServiceBuilder} turns the resulting state into the data plane's table entry.

@@ -21,7 +21,12 @@ public final class HashSchedulerTable {
   /** The number of slots in a Maglev table, which is the prime that the kernel uses by default. */
   public static final int MAGLEV_SLOTS = 4093;
 
+  /**
+   * The kernel's hash key for the first slot of a server's permutation, and for a client's slot.
+   */
   private static final long START_KEY = 2654435761L;
+
+  /** The kernel's hash key for the distance between two slots of a server's permutation. */
   private static final long SKIP_KEY = 2654446892L;
 
   /**

@@ -27,7 +27,8 @@ public enum SchedulerKind {
   DH(Family.HASH),
   MH(Family.HASH),
   /**
-   * A scheduler that only sluice has. It works like {@code mh} with fallback, but all directors
+   * A scheduler that only sluice has. It works like {@code mh} with its fallback flag, which gives
+   * a client another server if the hashed one is unavailable. Unlike with {@code mh}, all directors
    * with the same alive servers choose the same server for a client.
    */
   MAGLEV(Family.HASH);

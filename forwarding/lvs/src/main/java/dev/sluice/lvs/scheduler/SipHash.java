@@ -4,8 +4,9 @@ import java.nio.ByteBuffer;
 
 /**
  * The keyed hash function SipHash (Aumasson and Bernstein, 2012), matching {@code
- * include/siphash.h} of the BPF programs. SipHash-2-4 verifies the signatures of connection sync
- * records, and SipHash-1-3 fills the Maglev tables of {@link HashSchedulerTable}.
+ * include/siphash.h} of the BPF programs. SipHash-2-4 verifies the signatures of sync records, the
+ * UDP datagrams with which a director reports new connections to its peers. SipHash-1-3 fills the
+ * Maglev tables of {@link HashSchedulerTable}.
  *
  * <p>The static methods are thread-safe. An instance holds the state of a single computation.
  */
@@ -34,6 +35,7 @@ public final class SipHash {
     for (int offset = from; offset < to; offset += Long.BYTES) {
       s.absorb(words.getLong(offset));
     }
+    // SipHash ends a message with a word whose top byte is the message's length.
     s.absorb((long) (to - from) << 56);
     s.v2 ^= 0xff;
     for (int i = 0; i < 4; i++) {

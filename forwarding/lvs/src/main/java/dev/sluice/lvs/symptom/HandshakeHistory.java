@@ -6,8 +6,8 @@ import java.util.List;
 /**
  * A window over the handshake counters of one server or one service, covering the connection
  * attempts since the last completed handshake. {@link HandshakeMonitor} uses it to count the
- * attempts that have failed in a row. The value is immutable, and {@link #next} returns the
- * successor.
+ * attempts that have failed in a row, and reports a <em>symptom</em> if there are too many. The
+ * value is immutable, and {@link #next} returns the successor.
  *
  * <p>The window restarts whenever a handshake completes. While no symptom is reported, it slides so
  * that it covers the last 30 to 60 seconds, and occasional failures do not add up. Once there is a

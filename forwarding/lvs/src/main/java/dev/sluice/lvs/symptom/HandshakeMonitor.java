@@ -127,6 +127,8 @@ public final class HandshakeMonitor {
     }
 
     static boolean isEnoughEvidence(double rate, long overdue) {
+      // rate * overdue is the number of handshakes that should have completed. If over 90% normally
+      // complete, about MIN_FAILURES of them are enough.
       return rate * overdue >= (rate > 0.9 ? 0.9 * MIN_FAILURES : MIN_EXPECTED_COMPLETIONS);
     }
   }
@@ -450,6 +452,8 @@ public final class HandshakeMonitor {
    * theirs.
    */
   private static boolean isStarved(ServerState s, long now) {
+    // A scheduler that counts connections sends such a server hardly any more, so its failures stay
+    // too few for isOutlier().
     return s.history.overdueConnections(now) > 0
         && s.history.sum().opened() < MIN_EXPECTED_COMPLETIONS
         && s.history.serviceSum().completed() >= MIN_EXPECTED_COMPLETIONS;

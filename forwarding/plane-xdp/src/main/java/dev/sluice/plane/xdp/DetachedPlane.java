@@ -113,6 +113,8 @@ public final class DetachedPlane implements AutoCloseable {
     int stableSweeps = 0;
     for (int i = 0; i < MAX_SWEEPS && stableSweeps < STABLE_SWEEPS; i++) {
       plane.tick();
+      // The upper half of sets_in_use holds the table's former size during a resize, and is 0
+      // otherwise.
       boolean resizing = plane.maps().config.get(JAVA_LONG, Layout.Config.SETS_IN_USE) >>> 32 != 0;
       stableSweeps = resizing ? 0 : stableSweeps + 1;
     }

@@ -54,6 +54,7 @@ public final class PacketSender implements AutoCloseable {
     sender = object.program("sender");
     targetProgramMap = object.map("candidate");
     plan = object.map(".data.plan").mmap();
+    // A fixed seed for the sender's random numbers.
     plan.set(JAVA_INT, Plan.RANDOM, 0x12d687);
     plan.set(JAVA_INT, Plan.DEVICE, 1);
   }
@@ -244,6 +245,7 @@ public final class PacketSender implements AutoCloseable {
   private void writeFrameTemplate(byte[] bytes, Traffic traffic) {
     boolean toClients = traffic == Traffic.REPLIES;
     boolean tunnel = traffic == Traffic.TUNNELED_REQUESTS;
+    // Byte 12 is the first byte of the EtherType, which is 0x86dd for IPv6.
     boolean ipv6 = bytes[12] == (byte) 0x86;
     MemorySegment.copy(bytes, 0, frameBuffer, JAVA_BYTE, 0, bytes.length);
     frame = frameBuffer.asSlice(0, bytes.length);
@@ -331,6 +333,7 @@ public final class PacketSender implements AutoCloseable {
 
   /** Sets the TCP flags in the frame template. */
   public void setTcpFlags(int flags) {
+    // The flags are byte 13 of the TCP header, which starts at byte 34 for IPv4 and 54 for IPv6.
     plan.set(
         JAVA_BYTE, Plan.FRAME + (plan.get(JAVA_INT, Plan.IPV6) == 0 ? 47L : 67L), (byte) flags);
   }

@@ -129,8 +129,19 @@ public final class XdpPlane implements DataPlane {
   private final ConnectionMigration migration;
   private final SynProxyManager synProxies;
   private final SynProxySwitch synProxySwitch;
+
+  /**
+   * The view of the connection tables through which connection sync exchanges entries with the peer
+   * directors.
+   */
   private final XdpConnectionStore sharedConnections;
+
+  /**
+   * Configures sync records, the datagrams by which the BPF programs report each new connection to
+   * the peer directors.
+   */
   private final SyncRecordConfigurer recorder;
+
   private final PacketTracer tracer;
   private final ConnectionLogRing connectionLog;
   private final RedispatchMonitor redispatchMonitor;
@@ -211,9 +222,8 @@ public final class XdpPlane implements DataPlane {
     nextHops.onRoutingChanged(defaultRoutes::invalidate);
     devices =
         environment.attached ? new DeviceAttachmentMonitor(hooks, maps, pins, nextHops) : null;
-    // For an adopted plane, ServiceMapWriter resolves the next hops of the servers in its
-    // constructor.
-    // The devices must be known by then, so they are set up first.
+    // For an adopted plane, the constructor of ServiceMapWriter resolves the next hops of the
+    // servers. The devices must be known by then, so they are set up first.
     ipsecPolicies = environment.attached ? XfrmPolicyReader.open() : null;
     tables = new ServiceMapWriter(maps, nextHops, trafficCounters, options, ipsecPolicies);
     tables.onTimeoutsChanged();
@@ -260,8 +270,8 @@ public final class XdpPlane implements DataPlane {
   }
 
   /**
-   * Like {@link #open(Options)}, but also loads the programs for native XDP and for IPv6 if the
-   * configuration needs them.
+   * Like {@link #open(PlaneOptions)}, but also loads the programs for native XDP and for IPv6 if
+   * the configuration needs them.
    */
   public static XdpPlane open(PlaneOptions options, PlaneSpec spec) {
     return open(options, Environment.PRODUCTION, spec, PlaneMaps::load);
@@ -707,6 +717,7 @@ public final class XdpPlane implements DataPlane {
 
   @Override
   public TableUse tableUse() {
+    // The main table has two slots for each connection of its nominal capacity.
     return new TableUse(
         mainTable.entries(), 2 * connectionTableSize(), evictionMonitor.wasRecentlyFull());
   }
@@ -952,6 +963,8 @@ public final class XdpPlane implements DataPlane {
   public Status status() {
     Map<String, Long> verdicts = new LinkedHashMap<>();
     trafficCounters.verdicts().forEach((v, n) -> verdicts.put(v.label(), n));
+    // UNTOLD counts the packets that were cut or dropped so that a server could not receive a false
+    // client address.
     return status(verdicts, events().getOrDefault(Event.UNTOLD, 0L));
   }
 

@@ -36,8 +36,8 @@ final class LinkbeatPoller implements AutoCloseable {
   private volatile boolean closed;
 
   /**
-   * Creates an idle poller. {@code onCarrierPolled} receives each device's first result and every
-   * later change, on the event loop's thread.
+   * Creates an idle poller. {@code onCarrier} receives each device's first result and every later
+   * change, on the event loop's thread.
    */
   LinkbeatPoller(EventLoop loop, VrrpListener listener, BiConsumer<String, Boolean> onCarrier) {
     this.loop = loop;

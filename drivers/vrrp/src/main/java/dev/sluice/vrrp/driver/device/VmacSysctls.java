@@ -101,6 +101,7 @@ public final class VmacSysctls {
 
   /**
    * Sets the sysctls of a parent interface, which must not answer ARP for the virtual addresses.
+   * Its replies would carry its own MAC address instead of the virtual one.
    */
   public void configureParent(String name) {
     Map<String, String> arpSettings = new LinkedHashMap<>();

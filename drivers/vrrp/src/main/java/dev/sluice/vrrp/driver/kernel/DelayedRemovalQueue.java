@@ -24,10 +24,11 @@ import org.jspecify.annotations.Nullable;
  * ConnectionResetter} has reset the connections to those addresses. The kernel cannot send a TCP
  * reset from an IPv4 address that it no longer has, and the resets may need the instance's routes.
  *
- * <p>{@link KernelObjectManager} passes each batch of changes through {@link #deferRemovals}, which
- * takes out the removals that must wait. {@link #tick} polls the resets, and marks the keys dirty
- * again when the wait is over, so that the next batch removes the objects. This class is used only
- * on the VRRP thread; the resets run on another thread.
+ * <p>{@link KernelObjectManager} changes the kernel in batches of dirty keys, which identify the
+ * objects that may differ from the desired state. It passes each batch through {@link
+ * #deferRemovals}, which takes out the removals that must wait. {@link #tick} polls the resets, and
+ * marks the keys dirty again when the wait is over, so that the next batch removes the objects.
+ * This class is used only on the VRRP thread; the resets run on another thread.
  */
 public final class DelayedRemovalQueue {
   /**
@@ -39,7 +40,9 @@ public final class DelayedRemovalQueue {
   /** The interval at which the VRRP thread checks whether a reset has finished. */
   public static final long POLL_INTERVAL_NANOS = 2_000_000L;
 
-  /** The objects of one owner that wait for the same reset. */
+  /**
+   * The objects of one owner (a VRRP instance, or the daemon itself) that wait for the same reset.
+   */
   private record Removal(
       Map<KernelObject.Key, DirtyReason> keys, CompletableFuture<?> reset, long deadlineNanos) {}
 

@@ -28,10 +28,12 @@ final class HostAddressGuard {
   }
 
   /**
-   * Returns whether an existing address is the host's own: it lacks sluice's mark, and adverts are
-   * sent from it. An address left by a killed sluice daemon has the mark. An address left by any
-   * other former master is not the source of adverts, because that master needed another address to
-   * send from.
+   * Returns whether an existing address is the host's own: adverts are sent from it, and it lacks
+   * sluice's mark, the protocol number (IFA_PROTO) with which sluice adds addresses.
+   *
+   * <p>The two tests rule out leftover virtual addresses. One that a killed sluice daemon left has
+   * the mark. One that another VRRP daemon left is not the source of adverts, because that daemon
+   * needed another address on the interface to send from, which sluice then prefers too.
    */
   boolean isHostAddress(InterfaceAddress existing) {
     return existing.protocol() != KernelRequestBuilder.ADDRESS_MARK

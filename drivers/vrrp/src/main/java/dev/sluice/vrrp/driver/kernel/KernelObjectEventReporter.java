@@ -29,7 +29,10 @@ final class KernelObjectEventReporter {
     }
   }
 
-  /** Reports that a request for an object has failed. */
+  /**
+   * Reports that a request for an object has failed. The owner is the name of the object's VRRP
+   * instance, or empty for a static object.
+   */
   void reportFailure(String owner, KernelObject object, String message) {
     listener.on(
         object instanceof KernelObject.Address(String device, VirtualAddress vip)

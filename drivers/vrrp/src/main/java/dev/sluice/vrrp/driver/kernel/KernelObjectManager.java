@@ -36,11 +36,18 @@ import org.jspecify.annotations.Nullable;
  * KernelObjectDiff} for the dirty keys, applies it in one netlink batch, and reports the results.
  * An addition that the kernel refuses is retried with exponential backoff.
  *
- * <p>Helper classes cover the special cases. {@link KernelObjectRepairer} detects objects that
- * other programs have removed, {@link VipLeaseRenewer} renews address lifetimes, {@link
- * LeftoverKernelObjects} adopts the objects of a killed daemon, {@link DelayedRemovalQueue}
- * postpones removals until connections are reset, and {@link HostAddressGuard} protects the host's
- * own addresses.
+ * <p>Helper classes cover the special cases:
+ *
+ * <ul>
+ *   <li>{@link KernelObjectRepairer} detects objects that other programs have removed. They are
+ *       restored, unless they are configured with {@code no_track}.
+ *   <li>{@link VipLeaseRenewer} renews leases, the finite lifetimes that make the kernel remove the
+ *       addresses of a dead daemon.
+ *   <li>{@link LeftoverKernelObjects} adopts the objects of a killed daemon, that is, keeps them in
+ *       place until the election is decided.
+ *   <li>{@link DelayedRemovalQueue} postpones removals until connections are reset.
+ *   <li>{@link HostAddressGuard} protects the host's own addresses.
+ * </ul>
  *
  * <p>{@code VrrpEventLoop} owns this object, and uses it only on the VRRP thread. It calls {@link
  * #tick} at {@link #deadlineNanos}, and {@link #flush} after each input.
@@ -559,6 +566,8 @@ public final class KernelObjectManager {
       return;
     }
     boolean reloaded = reason.equals(RELOAD);
+    // A repair is either known in advance, or shows itself here: the kernel has accepted an object
+    // that was believed to be installed, so another program must have removed it.
     boolean repaired = !reloaded && (managed.removedExternally || believedInstalled);
     boolean alreadyInstalled = reloaded && believedInstalled && managed.ifindex == sent.ifindex();
     managed.installed = true;

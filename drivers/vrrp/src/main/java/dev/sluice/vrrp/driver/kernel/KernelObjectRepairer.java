@@ -35,7 +35,10 @@ public final class KernelObjectRepairer {
   private static final int MAX_REPAIR_BURST = 10;
   private static final long REPAIR_INTERVAL_NANOS = 1_000_000_000L;
 
-  /** The number of periodic scans that together cover all routes and rules. */
+  /**
+   * The number of periodic scans ({@link #suspectNextRoutesAndRules}) that together cover all
+   * routes and rules.
+   */
   private static final int SCANS_PER_CYCLE = 3;
 
   private static final int MIN_KEYS_PER_SCAN = 100;
@@ -50,7 +53,10 @@ public final class KernelObjectRepairer {
     /** Schedules another check of a key at the given time. */
     void retryAt(KernelObject.Key key, long atNanos);
 
-    /** Reports that an installed object has disappeared from the kernel. */
+    /**
+     * Reports that an installed object has disappeared from the kernel. The owner is the name of
+     * its VRRP instance, or empty for a static object.
+     */
     void onLost(String owner, KernelObject object, String cause);
   }
 

@@ -12,8 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Collects requests to add and remove addresses, routes and rules, and sends them to the kernel as
- * one netlink batch. {@link #send} returns one response for each request, in the same order.
+ * Collects rtnetlink requests to add and remove addresses, routes and rules, and sends them to the
+ * kernel as one batch. {@link #send} returns one response for each request, in the same order.
  *
  * <p>{@link KernelObjectManager} and {@link VipLeaseRenewer} share one reusable batch on the VRRP
  * thread.
@@ -56,7 +56,8 @@ public final class KernelRequestBatch {
 
   /**
    * Returns whether an IPv4 address is on a macvlan, and its subnet route could take precedence
-   * over the parent interface's route to the same subnet. The parent would then stop answering ARP
+   * over the parent interface's route to the same subnet. The parent has {@code arp_filter} set, so
+   * it answers ARP only for senders that are routed through it. It would then stop answering ARP
    * requests for the host's own address.
    */
   private boolean wouldShadowParentRoute(InterfaceAddress address) {
@@ -126,6 +127,7 @@ public final class KernelRequestBatch {
       SyscallException failure = outcome.failure();
       responses.add(
           new Response(
+              // Whether the kernel was already in the requested state.
               outcome.already(),
               failure == null
                   ? ""

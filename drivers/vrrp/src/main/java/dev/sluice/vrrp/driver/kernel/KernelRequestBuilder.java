@@ -212,6 +212,7 @@ public final class KernelRequestBuilder {
           route.preference(RouteRequest.Preference.valueOf(value.toUpperCase(Locale.ROOT)));
       case "ttl-propagate" -> route.ttlPropagate(value.equals("enabled"));
       case "features" -> route.set(Metric.FEATURES, value.equals("ecn") ? 1 : 0, lock);
+      // The kernel stores rtt in eighths of a millisecond, and rttvar in quarters.
       case "rtt" -> route.set(Metric.RTT, parseTime(value, 8), lock);
       case "rttvar" -> route.set(Metric.RTTVAR, parseTime(value, 4), lock);
       case "rto_min" -> route.set(Metric.RTO_MIN, parseTime(value, 1), lock);
@@ -235,6 +236,10 @@ public final class KernelRequestBuilder {
     return (int) Long.parseLong(text);
   }
 
+  /**
+   * Parses "TO" or "FROM/TO" into the kernel's form, which has the source realm in the upper 16
+   * bits. Returns 0 if no realm is configured.
+   */
   private static int parseRealms(@Nullable String text) {
     if (text == null || text.isEmpty()) {
       return 0;
@@ -328,6 +333,7 @@ public final class KernelRequestBuilder {
     return known == null ? parseNumber("ipproto", text) : known;
   }
 
+  /** Parses the interface group of {@code suppress_ifgroup}. Returns -1 if none is configured. */
   private static int parseGroup(@Nullable String text) {
     return text == null ? -1 : text.equals("default") ? 0 : parseNumber("group", text);
   }

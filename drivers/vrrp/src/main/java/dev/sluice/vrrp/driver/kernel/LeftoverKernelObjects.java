@@ -22,12 +22,21 @@ import org.jspecify.annotations.Nullable;
  * are still configured are adopted: they stay in place until the VRRP election decides whether this
  * host keeps them. Addresses that are no longer configured are handed over for removal.
  *
+ * <p>The <em>owner</em> of an object is the name of the VRRP instance that configures it, or {@link
+ * KernelObjectManager#DAEMON_OWNER} for a static object. It has nothing to do with VRRP's address
+ * owner. A <em>lease</em> is a finite lifetime of an address, which a running daemon keeps
+ * renewing, so that the kernel removes the address if the daemon dies.
+ *
  * <p>This class only updates the bookkeeping in {@link ManagedObjectTable}. {@link
- * KernelObjectManager} owns it, calls it on the VRRP thread, and makes the changes in the kernel.
+ * KernelObjectManager} creates it, calls it on the VRRP thread, and makes the changes in the
+ * kernel.
  */
 final class LeftoverKernelObjects {
   private final InterfaceTable interfaces;
+
+  /** The objects that should currently be in the kernel, such as those of the MASTER instances. */
   private final KernelObjectOwners desired;
+
   private final ManagedObjectTable managedObjects;
   private final HostAddressGuard hostAddresses;
   private final Map<String, List<KernelObject.Key>> adoptedByOwner = new LinkedHashMap<>();
@@ -44,13 +53,14 @@ final class LeftoverKernelObjects {
   }
 
   /**
-   * Adopts the objects that a killed daemon has left for an owner, until the election decides.
+   * Adopts those of an owner's configured objects that a killed daemon has left, until the election
+   * decides.
    *
-   * <p>Adopted addresses stay unchanged, so that a director without a peer keeps serving while it
-   * restarts. Their leases are not renewed in the meantime. If the instance becomes MASTER, they
-   * become its regular addresses. They are removed if an advert from another router arrives (that
-   * router is master, even with a lower priority), if the instance enters FAULT or stops, or if the
-   * adoption times out.
+   * <p>Adopted addresses stay unchanged, so that a host without a peer keeps serving while its
+   * daemon restarts. Their leases are not renewed in the meantime. If the instance becomes MASTER,
+   * they become its regular addresses. They are removed if an advert from another router arrives
+   * (that router is master, even with a lower priority), if the instance enters FAULT or stops, or
+   * if the adoption times out.
    *
    * <p>Objects are also adopted from an instance of this daemon that has just stopped, because a
    * reload has turned it into a different virtual router.
@@ -71,8 +81,8 @@ final class LeftoverKernelObjects {
       }
       ManagedObjectTable.ManagedObject previous = managedObjects.get(key);
       if (previous != null) {
-        // An instance of this daemon has stopped in this iteration, and its object is still
-        // installed.
+        // The reload in progress has stopped an instance of this daemon, and the instance's object
+        // has not been removed yet.
         if (previous.installed && !previous.adopted) {
           previous.owner = owner;
           previous.adopted = true;
@@ -115,8 +125,10 @@ final class LeftoverKernelObjects {
   }
 
   /**
-   * Returns whether any of the addresses has a finite lifetime in the kernel. Such a lease shows
-   * that the killed daemon had seen another router.
+   * Returns whether any of the addresses has a lease in the kernel. A daemon normally leases its
+   * addresses only after it has received an advert from another router, because without a peer
+   * nobody would take over an expired address. A leftover lease therefore shows the new daemon that
+   * a peer exists.
    */
   boolean hasLease(List<KernelObject> objects) {
     for (KernelObject object : objects) {
@@ -154,8 +166,9 @@ final class LeftoverKernelObjects {
   }
 
   /**
-   * Finds the addresses that carry sluice's mark but are not configured, and enters them as
-   * installed. Returns their keys, so that the caller can have them removed.
+   * Finds the addresses that sluice has added but that are no longer configured, and enters them as
+   * installed. Returns their keys, so that the caller can have them removed. sluice recognizes its
+   * addresses by the protocol number (IFA_PROTO) that the kernel stores with each address.
    *
    * @param isLeftBehind tests whether an address was left by this daemon's previous process, and
    *     does not belong to another daemon

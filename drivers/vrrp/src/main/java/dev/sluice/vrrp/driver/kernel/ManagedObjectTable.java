@@ -16,8 +16,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Records the actual state of each address, route and rule that the daemon has installed, has
- * adopted, or is trying to install in the kernel. Entries are found by key. Addresses are also
- * indexed by interface index and IP address, so that kernel notifications can be matched to them.
+ * adopted from a killed daemon, or is trying to install in the kernel. Entries are found by key.
+ * Addresses are also indexed by interface index and IP address, so that kernel notifications can be
+ * matched to them.
  *
  * <p>{@link KernelObjectManager} owns the table, compares it with the desired state, and shares it
  * with its helper classes. Used only on the VRRP thread.
@@ -26,6 +27,8 @@ final class ManagedObjectTable {
   /** The mutable state of one address, route or rule. */
   static final class ManagedObject {
     KernelObject object;
+
+    /** The name of the VRRP instance to which the object belongs, or empty for a static object. */
     String owner;
 
     /** Whether the object is believed to be in the kernel. */
@@ -52,7 +55,7 @@ final class ManagedObjectTable {
      */
     boolean abandoned;
 
-    /** The lifetime that an address was last given, or 0 for an unlimited lifetime. */
+    /** The lifetime (lease) that an address was last given, or 0 for an unlimited lifetime. */
     long leaseSeconds;
 
     /** The time at which the object was last added or its lease was last renewed. */

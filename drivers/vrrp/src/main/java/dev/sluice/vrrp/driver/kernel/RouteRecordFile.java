@@ -49,8 +49,9 @@ public final class RouteRecordFile {
   private static final long FINAL_WRITE_TIMEOUT_MILLIS = 1000;
 
   /**
-   * Identifies a route or rule by its protocol number and its signature (see {@link
-   * RouteSignatures}). Each line of the file holds an entry and its owner.
+   * Identifies a route or rule by its protocol number and its signature, a canonical text (see
+   * {@link RouteSignatures}). Each line of the file holds an entry and its owner, which is the name
+   * of a VRRP instance, or empty for a static route or rule.
    */
   private record Entry(int protocol, String signature) {}
 

@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * Computes signatures for routes and policy routing rules. A signature is a canonical text that is
  * the same for a configured route or rule and for its entry in a kernel dump, where the kernel has
  * filled in defaults. A route has one signature for each next hop, such as {@code route4 254
- * 10.1.0.0/16 - 0 0 via 10.0.0.1 dev eth0}.
+ * 10.1.0.0/16 - 0 0 via 10.0.0.1 dev eth0}. The fields before {@code via} are the family, table,
+ * destination, source prefix, TOS and metric, and a dash stands for an absent value.
  *
  * <p>{@link RouteRecordFile} and {@link UntrackedRouteCheck} use signatures to find the daemon's
  * routes and rules in a dump. Signatures are stored in a file, so their format must not change.

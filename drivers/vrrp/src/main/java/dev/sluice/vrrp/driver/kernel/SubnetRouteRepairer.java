@@ -86,6 +86,7 @@ public final class SubnetRouteRepairer {
       boolean permanent = existing.validSeconds() == InterfaceAddress.FOREVER;
       if (existing.protocol() == KernelRequestBuilder.ADDRESS_MARK
           || vips.contains(existing.address())) {
+        // A virtual address with a finite lifetime has passed that lifetime on to the route.
         expiringSubnets.addAll(permanent ? List.of() : List.of(subnet));
       } else if (permanent) {
         hostSubnets.add(subnet);

@@ -59,7 +59,8 @@ public final class UntrackedRouteCheck {
     }
     protocols.forEach(protocol -> removeFoundRoutes(netlink, protocol, notFound));
     if (!protocols.isEmpty() && !notFound.isEmpty()) {
-      // Search the routes of all protocols, because an operator may have added the route by hand.
+      // Search the routes of all protocols (0), because an operator may have added the route by
+      // hand.
       removeFoundRoutes(netlink, 0, notFound);
     }
     return candidates.stream()

@@ -68,7 +68,7 @@ final class VipLeaseRenewer {
 
   /**
    * Queues an owner's addresses for a new lifetime, after the owner's lease was enabled, disabled
-   * or changed.
+   * or changed. The owner is the name of a VRRP instance.
    */
   void onLeaseChanged(String owner, List<KernelObject> objects) {
     for (KernelObject object : objects) {

@@ -8,8 +8,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Detects tc programs of other applications that receive a device's packets before the plane does.
- * It logs a warning, and adds their names to the device's status.
+ * Detects tc programs of other applications that receive a device's packets before sluice's data
+ * plane, the BPF programs that forward packets, does. It logs a warning, and adds their names to
+ * the device's status.
  *
  * <p>The kernel sends no notification of such programs, so the devices are polled in rotation. The
  * plane is never attached again to regain the first position, because two daemons that both
@@ -33,6 +34,7 @@ final class ForeignProgramMonitor {
       cursor = (cursor + 1) % attached.size();
       Attachment device = attached.get(cursor);
       String programNames = readPrecedingPrograms(device.index());
+      // Store the names, and warn only if they differ from those of the previous poll.
       if (!programNames.equals(updated.put(device.index(), programNames))
           && !programNames.isEmpty()) {
         LOG.log(

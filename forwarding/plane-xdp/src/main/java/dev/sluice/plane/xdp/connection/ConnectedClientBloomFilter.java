@@ -88,6 +88,9 @@ final class ConnectedClientBloomFilter {
     return (hash ^ i * (hash >>> 26)) & (counters.byteSize() - 1);
   }
 
+  /**
+   * Returns the hash of a client. The top bit is always set, because the hash 0 means "no client".
+   */
   private static int hash(long client) {
     return (int) (ConnectionBloomFilter.mix(ConnectionBloomFilter.mix(client)) >>> 32) | 1 << 31;
   }

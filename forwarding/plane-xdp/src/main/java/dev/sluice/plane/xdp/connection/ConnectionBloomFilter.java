@@ -13,7 +13,8 @@ import java.lang.foreign.MemorySegment;
 /**
  * Periodically rebuilds the Bloom filter that lets the BPF programs skip the connection table
  * lookup for a flow that certainly has no entry, such as a new SYN ({@code
- * datapath/conn/conn_bloom_filter.h}).
+ * datapath/conn/conn_bloom_filter.h}). The table consists of <em>sets</em>, which are hash buckets
+ * of four entries.
  *
  * <p>Bits cannot be removed from a Bloom filter, so ended connections leave stale bits behind.
  * There are therefore two filters. The BPF programs set bits in both, and read only the active one.
@@ -141,6 +142,10 @@ public final class ConnectionBloomFilter {
     return AddressBytes.flowHash(key, endpoint, secrets);
   }
 
+  /**
+   * Sets {@code count} bits in one 64-bit word of the spare filter. The hash selects the word, and
+   * each group of six bits of a second hash selects one bit in that word.
+   */
   private void mark(long hash, int count) {
     long offset =
         (spareFilter() * (long) setCount + ((int) (hash >>> Layout.SET_SHIFT) & (filterBytes - 1)))

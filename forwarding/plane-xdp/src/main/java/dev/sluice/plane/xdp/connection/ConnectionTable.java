@@ -101,6 +101,8 @@ public final class ConnectionTable {
   }
 
   private int serviceTimeout(long serviceOffset, int state, int defaultTimeout) {
+    // A service's record has three timeouts: tcp, tcpfin and udp. -1 marks a state to which none of
+    // them applies, and a timeout of 0 is not configured.
     int timeoutIndex =
         switch (ConnectionState.of(state)) {
           case ESTABLISHED, ESTABLISHED_NEW -> 0;
@@ -205,6 +207,8 @@ public final class ConnectionTable {
     if (halfOpen || SharedMemory.getLong(config, Layout.Config.OVERFLOW) != 0) {
       return table.byteSize();
     }
+    // The lower half is the number of sets in use minus one. During a resize, the upper half is the
+    // former number minus one, and the larger of the two applies.
     long setMasks = SharedMemory.getLong(config, Layout.Config.SETS_IN_USE);
     return (Math.max(setMasks >>> 32, setMasks & 0xffff_ffffL) + 1) * Layout.ConnSet.SIZE;
   }
@@ -370,6 +374,7 @@ public final class ConnectionTable {
       return true;
     }
     counter.add(state, 1);
+    // An embryonic connection is one whose handshake has not completed.
     if (halfOpen && state.isEmbryonic()) {
       counter.retries += !state.isRefused() && retryDetector.isRetried(key, lastSeen) ? 1 : 0;
       // A client retransmits its SYN after one second. A handshake counts as pending for less than

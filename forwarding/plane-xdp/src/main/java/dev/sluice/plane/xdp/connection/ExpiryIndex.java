@@ -332,6 +332,10 @@ public final class ExpiryIndex implements AutoCloseable {
     return SharedMemory.getInt(table, (long) way * Layout.Conn.SIZE + offset);
   }
 
+  /**
+   * Returns the time that lies this many jiffies ahead. The result is never 0, which stands for "no
+   * deadline".
+   */
   private static int deadline(long jiffies, SweepTimes times) {
     int time = times.now() + Math.clamp(jiffies, 0, MAX_DELAY_JIFFIES);
     return time == NO_DEADLINE ? time - 1 : time;

@@ -24,9 +24,11 @@ import org.jspecify.annotations.Nullable;
  * <p>The connection entries stay in the table. The client's reply is therefore treated as the
  * service's settings say, on whichever director receives it, and a lost probe can be repeated.
  *
- * <p>A connection that may continue is not probed, because a NAT in front of its client may reply
- * with a reset, which would close the entry. The periodic sweep calls this class on the sweep
- * thread.
+ * <p>If the service lets connections continue at a failed server, its clients are not probed. A NAT
+ * in front of a client may reply to the probe with a reset, which would close an entry that was
+ * meant to stay.
+ *
+ * <p>The sweep, the periodic pass over the connection tables, calls this class on the sweep thread.
  */
 public final class IdleClientProber {
   /**

@@ -12,7 +12,8 @@ import java.lang.foreign.MemorySegment;
  * same key once in some hundred million connections. The BPF programs notice that when the second
  * connection opens, and increment a counter. While the counter is not 0, they compare the full
  * address for every packet. This class resets the counter when a scan of the table finds no
- * duplicate keys. It runs on the sweep thread.
+ * duplicate keys. It runs on the sweep thread, as part of the <em>sweep</em>, the periodic pass
+ * that expires connection entries.
  */
 public final class KeyCollisionMonitor {
   /**

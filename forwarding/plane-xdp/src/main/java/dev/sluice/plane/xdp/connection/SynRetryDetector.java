@@ -8,8 +8,9 @@ import java.util.Map;
  * its previous one. A real client that waits for a SYN-ACK retransmits its SYN in that way (RFC
  * 6298 2.1), whereas a port scanner resets at once or sends nothing more.
  *
- * <p>The detector compares the packet times of the entries in two consecutive sweeps, so the BPF
- * programs do not have to count anything. {@link ConnectionTable} calls it on the sweep thread.
+ * <p>The detector compares the packet times of the entries in two consecutive <em>sweeps</em>, the
+ * passes over the connection table that run once per second. The BPF programs therefore do not have
+ * to count anything. {@link ConnectionTable} calls the detector on the sweep thread.
  */
 final class SynRetryDetector {
   /**

@@ -61,7 +61,13 @@ final class GrowingPlane implements DataPlane {
   private static final int CPU_POLL_INTERVAL_TICKS = 30;
 
   private final SuccessorFactory factory;
+
+  /**
+   * Runs tasks on the thread that owns this object, which is the only thread that may change the
+   * plane.
+   */
   private final Executor owner;
+
   private volatile XdpPlane plane;
 
   /**

@@ -6,8 +6,13 @@ import dev.sluice.lvs.ServiceTable;
 import dev.sluice.plane.xdp.options.PlaneSize;
 
 /**
- * Computes the size to which a plane has to grow. The methods are pure functions, which return the
- * current size if no growth is needed or possible. {@link GrowingPlane} acts on the results.
+ * Computes the size to which a plane, that is the set of BPF programs and maps that forward
+ * packets, has to grow. The maps have a fixed capacity, so growing means replacing the plane with a
+ * larger one.
+ *
+ * <p>The methods are pure functions, which return the current size if no growth is needed or
+ * possible. {@link GrowingPlane} acts on the results. In a size, {@code reals} counts real servers,
+ * and {@code slots} counts the entries of the schedulers' tables.
  */
 final class GrowthPolicy {
   /**

@@ -11,10 +11,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * The settings of a configuration that determine how a plane is created: the size at which it
- * starts ({@link #minSize}), the size to which it may grow ({@link #maxSize}), and two IPVS
- * compatibility settings that stay fixed until the daemon restarts. {@link XdpPlaneFactory} and
- * {@link GrowingPlane} use it.
+ * The settings of a configuration that determine how a plane, that is the set of BPF programs and
+ * maps that forward packets, is created: the size at which it starts ({@link #minSize}), the size
+ * to which it may grow ({@link #maxSize}), and two IPVS compatibility settings that stay fixed
+ * until the daemon restarts. {@link XdpPlaneFactory} and {@link GrowingPlane} use it.
  *
  * @param ipvsOrder whether schedulers go through the servers in the same order as the kernel's IPVS
  * @param udpIsInactive whether connections without a state, such as UDP flows, count as inactive
@@ -22,7 +22,10 @@ import java.nio.file.Path;
  * @param spec the numbers of services, servers and schedule slots in the configuration
  */
 record PlaneSizing(boolean ipvsOrder, boolean udpIsInactive, int connections, PlaneSpec spec) {
-  /** The default size, which is enough for nearly all sites. Such a plane takes 40 MB. */
+  /**
+   * The default size, which is enough for nearly all sites: 524,288 connections, 511 services,
+   * 2,047 real servers and 131,072 schedule slots. Such a plane takes 40 MB.
+   */
   private static final PlaneSize INITIAL_SIZE =
       new PlaneSize(1 << 19, (1 << 9) - 1, (1 << 11) - 1, 1 << 17);
 
@@ -30,19 +33,23 @@ record PlaneSizing(boolean ipvsOrder, boolean udpIsInactive, int connections, Pl
   private static final int MAX_CONNECTIONS = 1 << 22;
 
   /**
-   * The host's memory per connection entry that the plane may have: a million entries with 8 GiB.
+   * The plane may grow to one connection entry for every this many bytes of the host's memory. A
+   * host with 8 GiB thus gets up to a million entries.
    */
   private static final int BYTES_PER_ENTRY = 8192;
 
-  /** The host's memory per real server that the plane may have: 131,071 servers with 8 GiB. */
+  /**
+   * The plane may grow to one real server for every this many bytes of the host's memory. A host
+   * with 8 GiB thus gets up to 131,071 servers.
+   */
   private static final int BYTES_PER_REAL = 65536;
 
   private static final int MIN_REALS = (1 << 14) - 1;
   private static final int MAX_REALS = (1 << 17) - 1;
 
   /**
-   * The host's memory per four-byte schedule slot that the plane may have: four million slots with
-   * 8 GiB.
+   * The plane may grow to one four-byte schedule slot for every this many bytes of the host's
+   * memory. A host with 8 GiB thus gets up to four million slots.
    */
   private static final int BYTES_PER_SLOT = 2048;
 

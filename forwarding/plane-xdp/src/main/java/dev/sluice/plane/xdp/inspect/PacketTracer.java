@@ -38,8 +38,15 @@ public final class PacketTracer {
   /** A filter is dropped when no client has polled with it for this long. */
   private static final long IDLE_TIMEOUT_NANOS = 5_000_000_000L;
 
+  /**
+   * The BPF map {@code watches}, which holds the filter and the number of packets that have matched
+   * it.
+   */
   private final MemorySegment traceFilter;
+
+  /** The BPF map {@code sights}, which is the ring of traced packets. */
   private final MemorySegment records;
+
   private final Consumer<Boolean> setTracing;
 
   /** For each filter in use, the time at which a client last polled with it. */
@@ -143,6 +150,7 @@ public final class PacketTracer {
       int bits = host == null ? 0 : Math.clamp(host.bits() - i * 8L, 0, 8);
       traceFilter.set(
           JAVA_BYTE, Layout.TraceFilter.ADDRESS + i, i < address.length ? address[i] : 0);
+      // The low byte of 0xff00 >> bits has its first `bits` bits set.
       traceFilter.set(JAVA_BYTE, Layout.TraceFilter.MASK + i, (byte) (0xff00 >> bits));
     }
     traceFilter.set(

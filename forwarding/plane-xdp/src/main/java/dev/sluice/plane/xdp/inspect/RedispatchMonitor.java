@@ -40,7 +40,10 @@ public final class RedispatchMonitor {
   private final IntConsumer onProxyRefused;
   private final LongConsumer onCollision;
   private final BpfRingBufferReader signals;
+
+  /** The BPF map {@code streaks}, which has the handshake counters of each real server. */
   private final MemorySegment handshakeStats;
+
   private final List<PlaneEvent> pendingMoves = new ArrayList<>();
   private Consumer<PlaneEvent> listener = _ -> {};
   private boolean replayLoaded;
@@ -98,6 +101,8 @@ public final class RedispatchMonitor {
   public void onSignals() {
     Set<PlaneEvent> events = new LinkedHashSet<>();
     signals.drain(signal -> {
+      // The upper half of a signal is its kind, and the lower half is an index. A collision also
+      // has a port in the top 16 bits.
       if (signal >>> Integer.SIZE == Layout.SIGNAL_REFUSED_SYNPROXY) {
         onProxyRefused.accept((int) signal);
       } else if (signal >>> Integer.SIZE == Layout.SIGNAL_REFUSED_DATAGRAM) {

@@ -156,9 +156,11 @@ public final class ServerChoiceQuery {
     frame.putLong(0).order(ByteOrder.nativeOrder()).putInt(packet.ifindex());
     frame.order(ByteOrder.BIG_ENDIAN);
     if (packet.destination() instanceof Inet6Address) {
+      // The EtherType of IPv6, the IP version 6, and the payload length.
       frame.putShort((short) 0x86dd).putInt(6 << 28).putShort((short) transport.length);
       frame.put((byte) packet.protocol().number()).put(TTL);
     } else {
+      // The EtherType of IPv4, the IP version 4 with a 20-byte header, and the total length.
       frame
           .putShort((short) 0x0800)
           .putShort((short) 0x4500)
@@ -173,6 +175,8 @@ public final class ServerChoiceQuery {
       PredictedServerChoice.Packet packet, boolean opensConnection) {
     ByteBuffer transport = ByteBuffer.allocate(20);
     transport.putShort((short) packet.clientPort()).putShort((short) packet.port());
+    // After the ports, TCP gets its header length (0x50 is five words) and flags, UDP its length,
+    // and SCTP an empty chunk of four bytes.
     switch (packet.protocol()) {
       case TCP ->
           transport

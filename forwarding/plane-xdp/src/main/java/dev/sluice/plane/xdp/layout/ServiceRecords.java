@@ -151,6 +151,8 @@ public final class ServiceRecords {
     int bits = persistence.clientPrefix();
     int mask = bits == 0 ? 0 : -1 << (32 - Math.min(32, bits));
     long offset = offsetOf(service);
+    // Clients within one prefix count as the same client. IPv6 uses the prefix length, and IPv4 the
+    // mask in network byte order.
     services.set(JAVA_BYTE, offset + Layout.Service.CLIENT_PREFIX, (byte) bits);
     SharedMemory.putInt(services, offset + Layout.Service.CLIENT_MASK, Integer.reverseBytes(mask));
     SharedMemory.putInt(

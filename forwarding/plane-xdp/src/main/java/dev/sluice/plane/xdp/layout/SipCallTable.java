@@ -78,6 +78,7 @@ public final class SipCallTable {
    * of sip.h.
    */
   public static long hash(String id, long seed) {
+    // FNV-1a with the 64-bit FNV prime, followed by two rounds that mix the bits.
     long hash = seed;
     for (byte b : id.getBytes(StandardCharsets.US_ASCII)) {
       hash = (hash ^ b) * 0x100000001b3L;

@@ -58,6 +58,11 @@ public final class TableDescription {
   /** Returns the description of this version's tables. */
   public static TableDescription current() {
     Map<String, Long> fields = new LinkedHashMap<>();
+    // The stored names keep older terms: "real" is a real server, "call" a SIP Call-ID, "knobs" the
+    // global flags, "owns" the per-CPU slots, and "askers" the map of the VIPs to which clients
+    // have connected. "known" packets are those of the fast path, a "given" port is a connection's
+    // local port, "turn" is a cursor, and "told" refers to the header that carries the client's
+    // address.
     fields.put("service.bytes", (long) Layout.Service.SIZE);
     fields.put("service.flags", (long) Layout.Service.FLAGS);
     fields.put("service.flag.used", (long) Layout.SERVICE_USED);

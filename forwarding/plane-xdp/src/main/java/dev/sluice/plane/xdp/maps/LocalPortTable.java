@@ -87,6 +87,9 @@ public final class LocalPortTable {
     this.ports = ports;
     this.proxied = proxied;
     this.addresses = addresses;
+    // The stored names keep older terms: "given.port" is a record of an allocation table, "shift"
+    // is an amount that is added to a TCP number, "answer" is the reply direction, and "told"
+    // refers to the header that carries the client's address.
     addressBytes = description.getInt("local.address.bytes");
     addressMask = description.getInt("local.address.mask");
     allocationBytes = description.getInt("given.port.bytes");

@@ -9,9 +9,13 @@ import java.util.Map;
 import java.util.function.ToIntFunction;
 
 /**
- * Derives a plane's capacity from the sizes of its existing BPF maps. {@link PlaneMaps} uses it to
- * decide whether a running plane is large enough to be adopted, and to make sure that a replacement
- * is not smaller than the running plane.
+ * Derives the capacity of a plane, that is the set of BPF programs and maps that forward packets,
+ * from the sizes of its existing maps. {@link PlaneMaps} uses it to decide whether a running plane
+ * is large enough to be <em>adopted</em>, which means that a starting daemon continues with its
+ * maps. It also makes sure that a replacement is not smaller than the running plane.
+ *
+ * <p>The maps keep their released names: {@code embryos} is the table of half-open connections,
+ * {@code sources} has each server's full NAT settings, and {@code owns} has the per-CPU slots.
  */
 public final class MapSizes {
   private MapSizes() {}

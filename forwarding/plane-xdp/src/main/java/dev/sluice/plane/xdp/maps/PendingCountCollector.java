@@ -108,6 +108,8 @@ public final class PendingCountCollector {
    * load_add_shared} of {@code include/real_load.h}.
    */
   private void addToLoad(PendingCount pending) {
+    // The amount is active + (inactive << PERCPU_INACTIVE_SHIFT), and both parts may be negative.
+    // The two shifts sign-extend the lower part.
     int unusedBits = Long.SIZE - Layout.PERCPU_INACTIVE_SHIFT;
     long active = pending.amount << unusedBits >> unusedBits;
     long inactive = (pending.amount - active) >> Layout.PERCPU_INACTIVE_SHIFT;

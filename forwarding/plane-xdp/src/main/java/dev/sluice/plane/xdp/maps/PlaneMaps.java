@@ -405,6 +405,8 @@ public final class PlaneMaps implements AutoCloseable {
     constants.put("pool_mask", sizes.getOrDefault(Layout.POOL_MAP, 16) - 1L);
     constants.put("real_mask", reals - 1L);
     constants.put("traffic_row", (long) reals * Layout.Traffic.SIZE);
+    // The traffic table has a row for each CPU and one more for CPUs that are added later, so the
+    // mask is the number of rows minus two.
     constants.put("processor_mask", sizes.getOrDefault(Layout.TRAFFIC_MAP, 2 * reals) / reals - 2L);
     constants.put("own_mask", sizes.getOrDefault(Layout.OWNS_MAP, 16) - 1L);
     constants.put("lock_mask", sizes.getOrDefault(Layout.LOCKS_MAP, 16) - 1L);
@@ -424,6 +426,10 @@ public final class PlaneMaps implements AutoCloseable {
   /** Returns the number of entries that each table needs for these options, by name. */
   public static Map<String, Integer> sizes(PlaneOptions options) {
     Map<String, Integer> sizes = new LinkedHashMap<>();
+    // The maps keep their released names. "embryos" are half-open connections, "streaks" are each
+    // server's handshake counters, "presence" is the Bloom filters, "owns" are the per-CPU slots,
+    // "sources" are each server's full NAT settings, and "given" ports are the local ports of
+    // connections.
     sizes.put(Layout.SERVICE_TABLE_MAP, EndpointHashTable.bucketsFor(options.maxServices()));
     sizes.put(Layout.NAT_TABLE_MAP, EndpointHashTable.bucketsFor(options.maxReals()));
     int reals = BpfTableFactory.roundUpToPowerOfTwo(options.maxReals() + 1);
@@ -680,10 +686,12 @@ public final class PlaneMaps implements AutoCloseable {
         == connections.byteSize() / Layout.ConnSet.SIZE;
   }
 
+  /** Returns the number of service records, including the unused one at index 0. */
   public int serviceLimit() {
     return (int) (services.byteSize() / Layout.Service.SIZE);
   }
 
+  /** Returns the number of real server records, including the unused one at index 0. */
   public int realLimit() {
     return (int) (reals.byteSize() / Layout.Real.SIZE);
   }

@@ -139,6 +139,9 @@ public final class PlaneSettings {
    */
   public void virtualMacOverdueAt(long nanos, boolean holdResets) {
     try {
+      // AWAIT_SYNC_NO_HOLD is a high bit that moves the time far into the future, so that segments
+      // are never dropped. The program for virtual MACs masks the bit out, and still sees the
+      // deadline.
       config.set(
           JAVA_LONG,
           Layout.Config.AWAIT_SYNC_FROM,

@@ -43,6 +43,11 @@ import org.jspecify.annotations.Nullable;
  * threads, but from only one at a time.
  */
 public final class ReplacedPlaneReader implements AutoCloseable {
+  /**
+   * The pinned maps that every readable plane has. {@code conns} is the main connection table, and
+   * {@code embryos} is the table of half-open connections. {@code clients6} and {@code embryos6}
+   * have the addresses of their IPv6 clients.
+   */
   private static final List<String> TABLES =
       List.of("services", "reals", "conns", "clients6", "embryos", "embryos6", "config");
 
@@ -148,6 +153,8 @@ public final class ReplacedPlaneReader implements AutoCloseable {
       if (description.has("drops.bytes")) {
         tables.put("drops", mmapPinned(fs, directory, "drops", maps));
       }
+      // "owns" holds the counts that are pending on each CPU. This version can read only its format
+      // 1.
       if (description.has("owns.form") && description.getLong("owns.form") == 1) {
         tables.put("owns", mmapPinned(fs, directory, "owns", maps));
       }

@@ -177,9 +177,18 @@ public final class NextHopResolver implements AutoCloseable {
   /** The state of one address whose next hop is being tracked. */
   private static final class Target {
     int referenceCount;
+
+    /** The VIP in whose VRF the route is looked up, or null for the default VRF. */
     @Nullable InetAddress vip;
+
     Hop hop = Hop.NONE;
+
+    /**
+     * The tick of the last neighbor probe. It starts far in the past, so that the first probe is
+     * due at once.
+     */
     int lastProbeTick = Integer.MIN_VALUE / 2;
+
     int lastLookupTick;
 
     /**

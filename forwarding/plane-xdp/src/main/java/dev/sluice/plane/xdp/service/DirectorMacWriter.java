@@ -44,6 +44,10 @@ public final class DirectorMacWriter {
    */
   private List<InetAddress> resolvedAddresses = List.of();
 
+  /**
+   * The list that is in the trie, with the MAC addresses as its allowed prefixes. {@code
+   * Access.EVERYBODY} is the empty list.
+   */
   private Access written = Access.EVERYBODY;
 
   DirectorMacWriter(NextHopResolver hops, AccessListTrie trie) {

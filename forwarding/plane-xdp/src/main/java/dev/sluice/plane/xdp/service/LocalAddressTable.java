@@ -112,6 +112,8 @@ public final class LocalAddressTable {
    */
   synchronized FullNat adopt(int real, int family) {
     long offset = sourceOffset(real);
+    // The lower 16 bits are the index of the first address, and the upper 16 bits are the number of
+    // addresses.
     int packedRange = sourceRecords.get(JAVA_INT, offset + Layout.FnatSource.ADDR_RANGE);
     int first = packedRange & 0xffff;
     int count = packedRange >>> 16;

@@ -42,6 +42,12 @@ final class RealServerManager {
   private final ServerForwardingWriter forwarding;
   private final TrafficCounters trafficCounters;
   private final MemorySegment handshakeStats;
+
+  /**
+   * The number of servers that are not configured here, and are known only from imported
+   * connections. These come from a peer director, or from the previous data plane after an upgrade
+   * or an enlargement.
+   */
   private int remoteOnlyCount;
 
   RealServerManager(

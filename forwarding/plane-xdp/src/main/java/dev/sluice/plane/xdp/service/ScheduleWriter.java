@@ -122,6 +122,8 @@ final class ScheduleWriter {
     if (services.get(JAVA_INT, offset + Layout.SchedRing.POLICY) == Layout.POLICY_SEQUENCE) {
       return service.sequence.stateAfter(cursor, scheduler);
     }
+    // For a list of servers, the cursor's upper half is the position of the last pick plus one, and
+    // its lower half is the current weight level of wrr.
     int last = (int) (cursor >>> 32) - 1;
     return switch (scheduler) {
       case RoundRobin<RealKey> rr -> new RoundRobin<>(rr.servers(), last);

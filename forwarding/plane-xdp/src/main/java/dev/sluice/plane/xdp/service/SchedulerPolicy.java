@@ -25,6 +25,8 @@ final class SchedulerPolicy {
       IpvsCompatibility compatibility) {
     int fallback = scheduling.fallback() ? Layout.POLICY_FALLBACK : 0;
     int port = scheduling.port() ? Layout.POLICY_PORT : 0;
+    // UDP flows have no active state. POLICY_ALL_LOAD makes the load-based schedulers count
+    // inactive connections as active, unless IPVS's behavior is configured.
     int allLoad =
         protocol != Protocol.UDP || compatibility.udpIsInactive() ? 0 : Layout.POLICY_ALL_LOAD;
     return switch (kind) {

@@ -11,12 +11,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Expires connection entries cheaply on a backup director, whose table is written only by
- * connection sync. Instead of sweeping the whole table again and again, the class builds an {@link
- * ExpiryIndex} once. It then reads only the entries that a peer has written or whose deadline has
- * come.
+ * connection sync. Normally a <em>sweep</em> reads the whole table, as often as once per tick
+ * (second). This class instead builds an {@link ExpiryIndex} once. It then reads only the entries
+ * that a peer has written or whose deadline has come.
  *
- * <p>The index is built when the plane has received entries from a peer and has not forwarded a
- * packet for 64 ticks. It is dropped, and ordinary sweeps resume, in these cases:
+ * <p>The index is built when the data plane has received entries from a peer and has not forwarded
+ * a packet for 64 ticks. It is dropped, and ordinary sweeps resume, in these cases:
  *
  * <ul>
  *   <li>The plane forwards a packet ({@link #onForwarded}).

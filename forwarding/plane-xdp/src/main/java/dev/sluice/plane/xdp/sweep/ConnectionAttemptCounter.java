@@ -14,13 +14,14 @@ import java.util.function.IntToLongFunction;
 import java.util.stream.Collectors;
 
 /**
- * Computes each service's connection {@link ConnectionAttempts} between two sweeps: how many
- * connections were opened, completed, refused or dropped. The daemon uses them to detect services
- * that do not serve their clients.
+ * Computes each service's {@link ConnectionAttempts} between two <em>sweeps</em>, the passes over
+ * the connection tables that run once per second: how many connections were opened, completed,
+ * refused or dropped. The daemon uses them to detect services that do not serve their clients.
  *
  * <p>The data plane keeps only running totals, so this class remembers the previous totals and
- * takes the differences. {@link ServiceActivity} calls {@link #count} on the sweep thread, and
- * {@link #take} on the core thread between two sweeps.
+ * takes the differences. It corrects them for <em>redispatch</em>, which moves a handshake to
+ * another server when the first server does not accept it. {@link ServiceActivity} calls {@link
+ * #count} on the sweep thread, and {@link #take} on the core thread between two sweeps.
  */
 final class ConnectionAttemptCounter {
   private final TrafficCounters trafficCounters;

@@ -10,10 +10,11 @@ import java.lang.foreign.MemorySegment;
 import java.util.BitSet;
 
 /**
- * Scans the counters of all servers and services once per tick, to find out cheaply how much work a
- * {@link ConnectionTableSweep} has to do. The scan finds the <em>loaded</em> servers, which have
- * connections, and the <em>candidate</em> services, which may have had packets. It also detects
- * changed connection counts and timeouts, by comparing hashes with those of the previous scan.
+ * Scans the counters of all servers and services once per tick (second), to find out cheaply how
+ * much work a {@link ConnectionTableSweep}, the pass that expires connection entries, has to do.
+ * The scan finds the <em>loaded</em> servers, which have connections, and the <em>candidate</em>
+ * services, which may have had packets. It also detects changed connection counts and timeouts, by
+ * comparing hashes with those of the previous scan.
  *
  * <p>The scan reads only the counters that all CPUs share. The packet counters have one row for
  * each CPU, and cost far more to read. The scan runs on the sweep thread.

@@ -26,9 +26,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the statistics that a sweep yields: which services had activity, how their handshakes
- * went, and how many connection entries each server has. The daemon uses them for passive health
- * checks and reports, and the plane uses them to free removed servers.
+ * Collects the statistics that a <em>sweep</em>, the pass over the connection tables that runs once
+ * per second, yields: which services had activity, how their handshakes went, and how many
+ * connection entries each server has. The daemon uses them for passive health checks and reports,
+ * and the data plane uses them to free removed servers.
  *
  * <p>The state exists twice. {@link ConnectionTableSweep} updates the working state on the sweep
  * thread, through {@link #pollServices}, {@link #beginSweep} and {@link #endSweep}. Between two
@@ -40,6 +41,11 @@ public final class ServiceActivity {
   private final TrafficCounters trafficCounters;
   private final PerServerConnectionCounts mainCounts;
   private final PerServerConnectionCounts halfOpenCounts;
+
+  /**
+   * The BPF map {@code streaks}. For each server, it counts the handshakes that <em>redispatch</em>
+   * has moved to another server because this server did not accept them.
+   */
   private final MemorySegment handshakeStats;
 
   // The working state of the sweep thread begins here.

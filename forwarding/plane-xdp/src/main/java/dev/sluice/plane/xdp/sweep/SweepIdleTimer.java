@@ -1,9 +1,13 @@
 package dev.sluice.plane.xdp.sweep;
 
 /**
- * Lets {@link ConnectionTableSweep} skip the main connection table while a sweep cannot find
- * anything to do. Sweeps are needed only for a few ticks after a change, such as a new connection,
- * and when the earliest entry may expire. The timer is used on the sweep thread.
+ * Lets {@link ConnectionTableSweep} skip the main connection table while a <em>sweep</em>, the pass
+ * that deletes expired entries, cannot find anything to do. Sweeps are needed only for a few ticks
+ * (seconds) after a change, such as a new connection, and when the earliest entry may expire.
+ *
+ * <p>A sweep also prolongs <em>persistence templates</em>, the entries that bind a client to a
+ * server, while the client has connections. Times are in jiffies (kernel clock ticks). The timer is
+ * used on the sweep thread.
  */
 final class SweepIdleTimer {
   /**

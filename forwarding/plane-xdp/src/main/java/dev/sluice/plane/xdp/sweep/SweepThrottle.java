@@ -1,10 +1,13 @@
 package dev.sluice.plane.xdp.sweep;
 
 /**
- * Limits how often a large main connection table is swept. One tick is skipped for every 32,768
- * entries, up to 15 ticks, unless the table grows quickly. Waiting is safe, because the BPF
- * programs ignore expired entries. {@link ConnectionTableSweep} uses the throttle on the sweep
- * thread.
+ * Limits how often a large main connection table is swept. A <em>sweep</em> reads the whole table,
+ * deletes the expired entries, and prolongs the <em>templates</em> (the entries that bind a client
+ * to a server) of clients that have connections. It normally runs once per tick (second).
+ *
+ * <p>One tick is skipped for every 32,768 entries, up to 15 ticks, unless the table grows quickly.
+ * Waiting is safe, because the BPF programs ignore expired entries. {@link ConnectionTableSweep}
+ * uses the throttle on the sweep thread.
  */
 final class SweepThrottle {
   private static final int ENTRIES_PER_SKIPPED_TICK = 1 << 15;

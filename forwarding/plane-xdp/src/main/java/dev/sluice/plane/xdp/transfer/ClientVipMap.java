@@ -19,15 +19,17 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and writes the BPF map that stores the VIP and port to which a client of a firewall-mark
- * service has connected. Such a service has many VIPs, and a connection entry does not name one.
- * The programs need the VIP as the source address of a NAT server's replies
- * (datapath/nat/nat_vip.h), so connection sync has to copy it along with the connection.
+ * Reads and writes the BPF map {@code askers}, which stores the <em>destination</em>, that is the
+ * VIP and port, to which a client of a firewall-mark service has connected. Such a service has many
+ * VIPs, and a connection entry does not name one. The programs need the VIP as the source address
+ * of a NAT server's replies (datapath/nat/nat_vip.h), so connection sync has to copy it along with
+ * the connection.
  *
  * <p>The map's key includes the protocol and the server's port, which a connection entry lacks,
  * too. A lookup therefore first tries the few combinations that were seen before, and otherwise
- * reads the whole map, at most once per sync round. An instance is not thread-safe: {@link
- * XdpConnectionStore} and each {@link ConnectionImporter} have their own.
+ * reads the whole map. That happens at most once per <em>sync round</em>, which is one pass over
+ * the changed connections for a peer. An instance is not thread-safe: {@link XdpConnectionStore}
+ * and each {@link ConnectionImporter} have their own.
  */
 final class ClientVipMap {
   private static final int MAX_CACHED_TARGETS = 8;
@@ -51,6 +53,10 @@ final class ClientVipMap {
    */
   private @Nullable Map<Client, Destination> fullCopy;
 
+  /**
+   * A client of the real server with the index {@code real}. {@code high} and {@code low} are the
+   * two halves of the client's address; an IPv4 address is in {@code low}.
+   */
   private record Client(long high, long low, int port, int real) {}
 
   ClientVipMap(BpfMap map) {

@@ -372,6 +372,8 @@ final class ConnectionChangeTracker {
     if (key <= 0 || rules.isServedByPeer(key)) {
       return;
     }
+    // One read gets both fields: the meta word (server, state and generation) in the lower half,
+    // and the time of the last packet in the upper half.
     long metaAndSeen = SharedMemory.getLong(table, offset + Layout.Conn.META);
     int meta = (int) metaAndSeen;
     int seen = (int) (metaAndSeen >>> Integer.SIZE);

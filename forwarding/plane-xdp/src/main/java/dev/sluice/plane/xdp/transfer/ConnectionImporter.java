@@ -117,6 +117,8 @@ final class ConnectionImporter {
       int now) {
     int unknown = 0;
     int noServerSlot = 0;
+    // Each connection yields one entry. A handshake of a persistent service yields a second one,
+    // the template that binds its client to the server.
     long[] keys = new long[2 * connections.size()];
     int keyCount = 0;
     boolean halfOpen = false;
@@ -253,6 +255,7 @@ final class ConnectionImporter {
       destinations.put(c, indexes.real, indexes.persistent(), local.destination());
     }
 
+    // A peer sends the idle time in hundredths of a second.
     int seen = now - (int) ((long) c.idle() * jiffiesPerSecond / 100);
     writer.add(
         clientFirstWord,

@@ -18,12 +18,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes connections from a peer or a replaced plane into the connection tables.
+ * Writes connections that began elsewhere into the BPF connection tables. They come from a peer
+ * director by connection sync, or from a <em>replaced plane</em>: the previous set of BPF programs
+ * and maps on this host, after an upgrade or an enlargement. The BPF code calls both cases
+ * "migrate", and its program names call them "inherit".
  *
  * <p>Java does not insert the entries itself. It packs a batch of them into a buffer, and passes
- * the buffer as the "packet" of a test run (BPF_PROG_TEST_RUN) to one of the plane's BPF programs
- * ({@code datapath/sync/migrate.h}, or {@code migrate_port.h} for connections with a local port).
+ * the buffer as the "packet" of a test run (BPF_PROG_TEST_RUN) to one of the plane's BPF programs.
  * The program inserts the entries by the same rules and locks as for live traffic.
+ *
+ * <p>Ordinary connections go to {@code datapath/sync/migrate.h}. A full-NAT connection also has a
+ * <em>local port</em>, the source port from which the director connects to the server. It goes to
+ * {@code migrate_port.h}, which reserves that port as well.
  *
  * <p>{@link ConnectionImporter} and {@link ConnectionMigration} create a writer for one batch or
  * pass, use it on one thread, and call {@link #flush} at the end.
@@ -49,7 +55,12 @@ final class ConnectionWriter {
      * unknown.
      */
     REMOTE_UNDATED(Layout.MIGRATED_UNDATED),
-    /** Another director's handshake, or the persistence template that the handshake implies. */
+    /**
+     * A connection that is still in its handshake at another director, for example from a sync
+     * record, the datagram that reports a new connection. For a persistent service, the importer
+     * also writes the <em>template</em>, the entry that binds the client to its server, with this
+     * kind.
+     */
     REMOTE_HANDSHAKE(Layout.MIGRATED_RECORDED);
 
     private final int code;
@@ -105,6 +116,8 @@ final class ConnectionWriter {
         var _ = maps.program(program).testRun(filled, filled, MemorySegment.NULL, 1);
         readOutcomes();
       } else {
+        // The low byte of the result counts the entries that found no slot. The next byte counts
+        // those that took the slot of an idle UDP flow or template.
         int packedCounts =
             maps.program(program)
                 .testRun(filled, MemorySegment.NULL, MemorySegment.NULL, 1)
@@ -140,6 +153,11 @@ final class ConnectionWriter {
   private final Batch localPortBatch;
   private final List<Clash> clashes = new ArrayList<>();
   private int tableFullCount;
+
+  /**
+   * The number of entries that found no free slot, and took that of a long-idle UDP flow or
+   * persistence template instead.
+   */
   private int recycled;
 
   ConnectionWriter(PlaneMaps maps, ServiceMapWriter tables, Arena arena) {
@@ -174,6 +192,8 @@ final class ConnectionWriter {
       int seen,
       Kind kind,
       @Nullable LocalPort local) {
+    // The index 0 means that the entry is written without a local port: it has none, this plane has
+    // no full NAT, or the table of local addresses is full.
     int localAddressIndex =
         local == null || !maps.hasFullNat() ? 0 : tables.localAddressIndex(local.address());
     Batch batch = localAddressIndex == 0 ? plainBatch : localPortBatch;

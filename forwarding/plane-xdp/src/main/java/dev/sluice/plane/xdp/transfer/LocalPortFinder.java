@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the local port record of a full-NAT connection ({@code datapath/fnat/lport_assign.h}), so
- * that connection sync can send it along with the connection.
+ * that connection sync can send it along with the connection. The <em>local port</em> is the source
+ * port from which the director connects to the server.
  *
  * <p>Finding a record requires the server's port, which a connection entry does not contain. For
  * most services the configuration gives that port. For services with many ports (firewall marks,
@@ -24,9 +25,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <ol>
  *   <li>It tries the server ports that it has found recently.
- *   <li>It searches all server ports, at most four times in a sync round.
- *   <li>It builds an index of the whole port table, at most once a second or for a full copy. A
- *       connection that is newer than the index is postponed until the next index.
+ *   <li>It searches all server ports, at most four times in a <em>sync round</em>, which is one
+ *       pass over the changed connections for a peer.
+ *   <li>It builds an index of the whole port table, at most once a second or for a round that sends
+ *       all connections. A connection that is newer than the index is postponed until the next
+ *       index.
  * </ol>
  *
  * <p>{@link XdpConnectionStore} calls the finder under its lock, on the threads of connection sync.

@@ -3,13 +3,14 @@ package dev.sluice.plane.xdp.transfer;
 import java.util.Arrays;
 
 /**
- * Remembers which half-open connection entries came from a peer, so that a handover does not send
- * them back. The connection may have ended at the peer in the meantime, and the returned copy would
- * revive its entry.
+ * Remembers which half-open connection entries came from a peer, so that a <em>handover</em>, a
+ * planned move of VIPs to another director, does not send them back. The connection may have ended
+ * at the peer in the meantime, and the returned copy would revive its entry.
  *
  * <p>The filter is a lossy hash table of fingerprints, in which each bucket keeps its last four.
- * The core thread and the thread that receives sync records both write it without a lock. If a
- * fingerprint is lost, the only consequence is that the entry is sent back.
+ * Two threads write it without a lock: the core thread, and the thread that receives sync records,
+ * the datagrams by which peers report new connections. If a fingerprint is lost, the only
+ * consequence is that the entry is sent back.
  */
 final class PeerHandshakeFilter {
   private static final int BUCKET_BITS = 13;
@@ -45,6 +46,10 @@ final class PeerHandshakeFilter {
     return WAYS * (int) (hash >>> (Long.SIZE - BUCKET_BITS));
   }
 
+  /**
+   * Returns the fingerprint for a hash. The lowest bit is always set, because 0 marks an empty
+   * slot.
+   */
   private static int fingerprint(long hash) {
     return (int) (hash >>> Short.SIZE) | 1;
   }

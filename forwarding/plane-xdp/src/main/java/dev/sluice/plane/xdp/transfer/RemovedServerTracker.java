@@ -12,9 +12,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records in which scan of connection sync each real server was first found to be removed, so that
- * peers can be sent the removals since the last scan that they know. Only the latest 1,000 removals
- * are kept.
+ * Records which real servers were removed and when, so that connection sync can send the removals
+ * to the peers. Time is counted in <em>scans</em>, the numbered passes in which connection sync
+ * collects changes. A peer asks for the removals after the last scan that it knows. Only the latest
+ * 1,000 removals are kept.
  *
  * <p>{@link XdpConnectionStore} calls the tracker under its lock. Only {@link #onServicesChanged}
  * is called without that lock, on the core thread.

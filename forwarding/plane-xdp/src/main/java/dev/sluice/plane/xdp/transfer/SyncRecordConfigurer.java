@@ -206,6 +206,8 @@ public final class SyncRecordConfigurer implements AutoCloseable {
     int signingSlot = keys.isEmpty() ? 0 : keys.getFirst().number() & 1;
     long wallClock = System.currentTimeMillis() * 1_000_000 - System.nanoTime();
     SharedMemory.putLong(syncState, Layout.SyncState.COOKIE_CLOCK, wallClock);
+    // One write sets two 16-bit fields: a bit for each valid slot, and the slot whose key signs new
+    // cookies.
     SharedMemory.putInt(
         syncState, Layout.SyncState.COOKIE_KEYS, validSlots | signingSlot << Short.SIZE);
   }
@@ -222,6 +224,7 @@ public final class SyncRecordConfigurer implements AutoCloseable {
     }
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment frame = arena.allocate(PROBE_BYTES, Long.BYTES);
+      // The EtherType is 0x0800, IPv4.
       frame.set(JAVA_BYTE, ETHER_TYPE_OFFSET, (byte) 0x08);
       var _ =
           maps.program("sluice_probe").testRun(frame, MemorySegment.NULL, MemorySegment.NULL, 1);

@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The eBPF data plane's implementation of {@link ConnectionStore}, through which connection sync
- * reads and writes the connection tables.
+ * reads and writes the connection tables. A slot of a table is called a <em>way</em>.
  *
  * <p>Outbound, a <em>scan</em> ({@link #scan}) has {@link ConnectionChangeTracker} find the changed
  * entries. {@link #readChanges} then returns them page by page, with the indexes of services and
@@ -46,16 +46,26 @@ import org.jspecify.annotations.Nullable;
  * follows the tracker's change log, and walks the whole table if the log does not reach back far
  * enough. These methods run on the threads of connection sync, and are synchronized.
  *
- * <p>Inbound, {@link ConnectionImporter} inserts the peers' connections on the core thread, and
- * {@link SyncRecordImporter} inserts sync records on the thread that receives them. Both use the
- * same BPF program as a {@link ConnectionMigration} from a replaced plane.
+ * <p>Inbound, a peer's connections arrive in two forms:
+ *
+ * <ul>
+ *   <li>The peer's daemon sends the pages of its own rounds. {@link ConnectionImporter} inserts
+ *       them on the core thread.
+ *   <li>The peer's BPF programs send a <em>sync record</em>, a datagram that reports one new
+ *       connection at once, before any scan has seen it. {@link SyncRecordImporter} inserts it on
+ *       the thread that receives it.
+ * </ul>
+ *
+ * <p>Both use the BPF program with which {@link ConnectionMigration} copies connections when an
+ * upgrade or a lack of capacity replaces this host's BPF maps.
  */
 public final class XdpConnectionStore implements ConnectionStore {
   /** The maximum number of connections in a page. */
   private static final int MAX_PAGE_CONNECTIONS = 4096;
 
   /**
-   * The maximum number of table slots that are read for a page, which takes about a millisecond.
+   * The maximum number of ways (table slots) that are read for a page, which takes about a
+   * millisecond.
    */
   private static final int MAX_PAGE_WAYS = 1 << 16;
 
@@ -84,15 +94,35 @@ public final class XdpConnectionStore implements ConnectionStore {
   private final SyncRecordImporter recordImporter;
   private final PeerHandshakeFilter peerHandshakes = new PeerHandshakeFilter();
   private final SipCallTable calls;
+
+  /**
+   * The VIP and port to which each client of a firewall-mark service has connected, from the BPF
+   * map {@code askers}.
+   */
   private final ClientVipMap destinations;
+
   private final LocalPortFinder portFinder;
   private final RealServerRecords reals;
+
+  /**
+   * A random ID of these tables. When it changes, the peers know that scan numbers start from 1
+   * again.
+   */
   private final long storeId = randomId();
+
+  /**
+   * A random ID that changes when connections that peers have sent may be missing here. The peers
+   * then send all of their connections again.
+   */
   private volatile long contentsId = storeId;
 
   /**
    * Caches the description of each server by its index. The cache is valid for {@link
    * #serverCacheNames}.
+   *
+   * <p>In this class, "names" is a {@code KeyLookup}: a snapshot that translates the indexes of
+   * services and servers into their addresses. A new snapshot is published when services or servers
+   * are added or removed, so each cache remembers the snapshot from which it was built.
    */
   private @Nullable Server[] serverCache = new Server[0];
 
@@ -179,6 +209,7 @@ public final class XdpConnectionStore implements ConnectionStore {
     return ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
   }
 
+  /** Returns the ID of these connection tables. */
   @Override
   public long table() {
     return storeId;
@@ -468,6 +499,7 @@ public final class XdpConnectionStore implements ConnectionStore {
       // During a SYN flood, the programs do not store the addresses of IPv6 clients.
       if (server != null && !entry.client().isAnyLocalAddress() && filter.test(entry)) {
         byte[] client = entry.client().getAddress();
+        // The idle time is sent in hundredths of a second.
         found.add(
             new SyncedConnection(
                 server,
