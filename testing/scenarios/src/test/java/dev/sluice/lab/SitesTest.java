@@ -315,7 +315,7 @@ class SitesTest {
     Files.createDirectories(typo.runtimeDirectory().resolve("state/sites/in-the-way"));
     Files.createDirectories(typo.runtimeDirectory().resolve("drained/in-the-way"));
     ExternalCommand.Result site = typo.runCommand("drain", "site", "nort", "--force");
-    assertThat(site.out()).contains("by full NAT only");
+    assertThat(site.out()).contains("only by full NAT");
     assertThat(site.err()).contains("lost with the next start");
     assertThat(typo.runCommand("drain", "director", "--force").err())
         .contains("lost with the next start");
