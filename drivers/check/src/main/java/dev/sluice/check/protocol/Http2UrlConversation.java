@@ -11,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 
 /**
  * The HTTP/2 protocol of {@code HTTP_GET} and {@code SSL_GET}, for one URL. It rewrites the
@@ -29,24 +30,34 @@ public final class Http2UrlConversation extends Http2Conversation {
   }
 
   private static List<Header> request(Checker.Http check, Checker.Url url) {
-    var headers = new ArrayList<Header>();
-    headers.add(new Header(":method", HttpCheckRequestBuilder.method(url)));
-    headers.add(new Header(":scheme", check.tls() == null ? "http" : "https"));
-    headers.add(new Header(":authority", HttpCheckRequestBuilder.host(check, url)));
-    headers.add(new Header(":path", url.path()));
-    headers.add(new Header("user-agent", HttpCheckRequestBuilder.USER_AGENT));
-    int body = HttpCheckRequestBuilder.body(url).length;
-    if (body > 0) {
-      headers.add(new Header("content-length", Integer.toString(body)));
-    }
+    var configured = new ArrayList<Header>();
     for (String line : HttpCheckRequestBuilder.headers(url)) {
       int colon = line.indexOf(':');
       String name = line.substring(0, colon).strip().toLowerCase(Locale.ROOT);
-      if (!name.equals("host") && !name.equals("connection")) {
-        headers.add(new Header(name, line.substring(colon + 1).strip()));
-      }
+      configured.add(new Header(name, line.substring(colon + 1).strip()));
     }
+    // HTTP/2 sends the host as :authority, and forbids Connection (RFC 9113 sections 8.3.1, 8.2.2).
+    String host = find(configured, "host").orElse(HttpCheckRequestBuilder.host(check, url));
+    configured.removeIf(h -> h.name().equals("host") || h.name().equals("connection"));
+
+    var headers = new ArrayList<Header>();
+    headers.add(new Header(":method", HttpCheckRequestBuilder.method(url)));
+    headers.add(new Header(":scheme", check.tls() == null ? "http" : "https"));
+    headers.add(new Header(":authority", host));
+    headers.add(new Header(":path", url.path()));
+    if (find(configured, "user-agent").isEmpty()) {
+      headers.add(new Header("user-agent", HttpCheckRequestBuilder.USER_AGENT));
+    }
+    int body = HttpCheckRequestBuilder.body(url).length;
+    if (body > 0 && find(configured, "content-length").isEmpty()) {
+      headers.add(new Header("content-length", Integer.toString(body)));
+    }
+    headers.addAll(configured);
     return headers;
+  }
+
+  private static Optional<String> find(List<Header> headers, String name) {
+    return headers.stream().filter(h -> h.name().equals(name)).map(Header::value).findFirst();
   }
 
   @Override

@@ -11,6 +11,7 @@ import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HexFormat;
 import java.util.List;
@@ -92,7 +93,7 @@ class Http2Test {
   }
 
   private static byte[] headers(int flags, String... namesAndValues) {
-    var list = new java.util.ArrayList<HpackCodec.Header>();
+    var list = new ArrayList<HpackCodec.Header>();
     for (int i = 0; i < namesAndValues.length; i += 2) {
       list.add(new HpackCodec.Header(namesAndValues[i], namesAndValues[i + 1]));
     }
@@ -127,13 +128,7 @@ class Http2Test {
             null,
             false,
             new Checker.Ask("POST", List.of(), "x".repeat(100_000), null, null, 0));
-    var to =
-        new Checker.Connection(
-            InetAddress.getLoopbackAddress(), 1, null, 0, null, 0, Duration.ZERO);
-    var pace = new Checker.Pace(Duration.ZERO, 0, Duration.ZERO, Duration.ZERO, false);
-    var check =
-        new Checker.Http(to, pace, null, null, Checker.HttpVersion.HTTP_2, false, List.of(url));
-    var talk = new Http2UrlConversation(check, url, new HttpResponseParser(false, 1000));
+    Http2UrlConversation talk = conversation(url);
     talk.begin();
     assertThat(data(talk)).as("before the settings").isZero();
     hear(talk, frame(4, 0, 0, "0004 0000000a"));
@@ -148,6 +143,57 @@ class Http2Test {
     assertThat(talk.describeExpected()).isEqualTo("answer");
     hear(talk, frame(8, 0, 0, "7fffffff"));
     assertThat(talk.result()).extracting(ResponseEvaluation::passed).isEqualTo(false);
+  }
+
+  @Test
+  void configuredHeadersReplaceTheDefaultHeaders() throws Exception {
+    assertThat(requestHeaders("Host: shop.example", "User-Agent: probe", "content-length: 2"))
+        .containsExactly(
+            ":method POST",
+            ":scheme http",
+            ":authority shop.example",
+            ":path /",
+            "user-agent probe",
+            "content-length 2");
+    assertThat(requestHeaders("X-Check: 1", "Connection: close"))
+        .containsExactly(
+            ":method POST",
+            ":scheme http",
+            ":authority 127.0.0.1:1",
+            ":path /",
+            "user-agent KeepAliveClient",
+            "content-length 2",
+            "x-check 1");
+  }
+
+  /** Returns the headers that a check with a body and these configured headers sends. */
+  private static List<String> requestHeaders(String... configured) throws Exception {
+    var request = new Checker.Ask("POST", List.of(configured), "{}", null, null, 0);
+    var url = new Checker.Url("/", null, new BitSet(), null, null, false, request);
+    Http2UrlConversation talk = conversation(url);
+    talk.begin();
+    int _ = sent(talk);
+    hear(talk, SETTINGS);
+    var headers = new ArrayList<String>();
+    for (ByteBuffer out = talk.toSend(); out.hasRemaining(); ) {
+      byte[] payload = new byte[(out.get() & 0xff) << 16 | (out.getShort() & 0xffff)];
+      int type = out.get();
+      out.position(out.position() + 5).get(payload);
+      if (type == Http2Conversation.HEADERS) {
+        HpackCodec.decode(payload).forEach(h -> headers.add(h.name() + " " + h.value()));
+      }
+    }
+    return headers;
+  }
+
+  private static Http2UrlConversation conversation(Checker.Url url) {
+    var to =
+        new Checker.Connection(
+            InetAddress.getLoopbackAddress(), 1, null, 0, null, 0, Duration.ZERO);
+    var pace = new Checker.Pace(Duration.ZERO, 0, Duration.ZERO, Duration.ZERO, false);
+    var check =
+        new Checker.Http(to, pace, null, null, Checker.HttpVersion.HTTP_2, false, List.of(url));
+    return new Http2UrlConversation(check, url, new HttpResponseParser(false, 1000));
   }
 
   /** Takes the bytes that it wants to send, and returns the number of those in DATA frames. */
