@@ -7,6 +7,7 @@ import dev.sluice.config.model.track.TrackedInterface;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.config.model.vrrp.VrrpSyncGroup;
 import dev.sluice.linux.loop.EventLoop;
+import dev.sluice.linux.netlink.CarrierProbe;
 import dev.sluice.linux.netlink.CarrierProbe.PollMethod;
 import dev.sluice.linux.netlink.Link;
 import dev.sluice.vrrp.DesiredVrrpConfig;
@@ -69,6 +70,7 @@ public final class LinkStateTracker implements AutoCloseable {
     this.linkbeat =
         new LinkbeatPoller(
             loop,
+            CarrierProbe::open,
             listener,
             (device, carrier) -> {
               if (debouncers.containsKey(device)) {

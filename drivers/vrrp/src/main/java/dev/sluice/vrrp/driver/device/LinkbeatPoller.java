@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +30,7 @@ final class LinkbeatPoller implements AutoCloseable {
   private static final long POLL_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final EventLoop loop;
+  private final Supplier<CarrierProbe> openProbe;
   private final VrrpListener listener;
   private final BiConsumer<String, Boolean> onCarrier;
   private volatile Map<String, List<PollMethod>> methodsByDevice = Map.of();
@@ -39,8 +41,13 @@ final class LinkbeatPoller implements AutoCloseable {
    * Creates an idle poller. {@code onCarrier} receives each device's first result and every later
    * change, on the event loop's thread.
    */
-  LinkbeatPoller(EventLoop loop, VrrpListener listener, BiConsumer<String, Boolean> onCarrier) {
+  LinkbeatPoller(
+      EventLoop loop,
+      Supplier<CarrierProbe> openProbe,
+      VrrpListener listener,
+      BiConsumer<String, Boolean> onCarrier) {
     this.loop = loop;
+    this.openProbe = openProbe;
     this.listener = listener;
     this.onCarrier = onCarrier;
   }
@@ -58,7 +65,7 @@ final class LinkbeatPoller implements AutoCloseable {
 
   private void run() {
     Map<String, Boolean> lastCarriers = new HashMap<>();
-    try (CarrierProbe probe = CarrierProbe.open()) {
+    try (CarrierProbe probe = openProbe.get()) {
       while (!closed) {
         Map<String, List<PollMethod>> devices = methodsByDevice;
         lastCarriers.keySet().retainAll(devices.keySet());
@@ -66,8 +73,8 @@ final class LinkbeatPoller implements AutoCloseable {
         LockSupport.parkNanos(POLL_INTERVAL_NANOS);
       }
     } catch (SyscallException e) {
-      listener.on(
-          new VrrpEvent.Warning("", "the link state is not polled (linkbeat): " + e.getMessage()));
+      String text = "the link state is not polled (linkbeat): " + e.getMessage();
+      loop.execute(() -> listener.on(new VrrpEvent.Warning("", text)));
     }
   }
 
