@@ -1,6 +1,7 @@
 package dev.sluice.director.override;
 
 import dev.sluice.api.input.RequestErrorMessages;
+import dev.sluice.api.override.ClientBlock;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChange.Operation;
 import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
@@ -17,6 +18,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -39,7 +41,7 @@ public final class ClientBlockEditor {
    */
   private static final int MAX_BLOCKS = 20_000;
 
-  /** The maximum number of unblocked networks that {@link #stillBlockedWarning} examines. */
+  /** The maximum number of lines that {@link #stillBlockedWarning} returns. */
   private static final int MAX_WARNINGS = 5;
 
   private final Map<Item, Entry> blocks;
@@ -217,16 +219,41 @@ public final class ClientBlockEditor {
    */
   public static @Nullable String stillBlockedWarning(
       List<ServiceChange> changes, ClientBlocks after) {
+    List<ServiceChange> unblocks =
+        changes.stream().filter(change -> change.operation() == Operation.UNBLOCK).toList();
+    if (unblocks.isEmpty()) {
+      return null;
+    }
+    // A command may unblock thousands of networks, so a scan of all blocks for each is too slow.
+    Map<Net, List<Entry>> byNetwork =
+        after.byItem().values().stream().collect(Collectors.groupingBy(Entry::network));
+    List<Integer> lengths = byNetwork.keySet().stream().map(Net::bits).distinct().sorted().toList();
     String lines =
-        changes.stream()
-            .filter(change -> change.operation() == Operation.UNBLOCK)
-            .limit(MAX_WARNINGS)
-            .map(change -> after.findCovering(network(change), _ -> change.service() == null))
-            .filter(Objects::nonNull)
-            .map(block -> "warning: another block still applies: " + block.withRemedy())
+        unblocks.stream()
+            .flatMap(change -> widestRemainingBlock(change, byNetwork, lengths).stream())
             .distinct()
+            .limit(MAX_WARNINGS)
+            .map(block -> "warning: another block still applies: " + block.withRemedy())
             .collect(Collectors.joining("\n"));
     return lines.isEmpty() ? null : lines;
+  }
+
+  /**
+   * Returns the widest block that covers the network of an unblock. After an unblock in one
+   * service, only the blocks for all services count.
+   *
+   * @param lengths the prefix lengths that occur in {@code byNetwork}, in ascending order
+   */
+  private static Optional<ClientBlock> widestRemainingBlock(
+      ServiceChange unblock, Map<Net, List<Entry>> byNetwork, List<Integer> lengths) {
+    Net clients = network(unblock);
+    return lengths.stream()
+        .filter(bits -> bits <= clients.bits())
+        .map(bits -> Net.around(clients.address(), bits))
+        .flatMap(network -> byNetwork.getOrDefault(network, List.of()).stream())
+        .map(Entry::block)
+        .filter(block -> block.service() == null || unblock.service() == null)
+        .findFirst();
   }
 
   /**

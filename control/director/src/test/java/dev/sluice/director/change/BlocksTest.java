@@ -199,6 +199,22 @@ class BlocksTest {
   }
 
   @Test
+  void aRemainingBlockIsReportedForAnyNetworkOfALongCommand() {
+    alone.change(block(NET));
+    ServiceChange[] unblocks =
+        IntStream.rangeClosed(0, 100)
+            .mapToObj(i -> unblock("198.51." + i + ".7", null))
+            .toArray(ServiceChange[]::new);
+    assertThat(alone.change(unblocks).note()).contains("still applies", NET);
+
+    alone.change(
+        IntStream.range(0, 10)
+            .mapToObj(i -> block("198.51." + i + ".0/24"))
+            .toArray(ServiceChange[]::new));
+    assertThat(alone.change(unblocks).note()).hasLineCount(5);
+  }
+
+  @Test
   void aBlockOfOneServiceIsEndedWithOrWithoutItsName() {
     ServiceChange inOne = ServiceChange.block(NET, "192.0.2.11", null, false);
     alone.change(inOne);
