@@ -69,17 +69,27 @@ public final class XfrmPolicyReader implements AutoCloseable {
   private final NetlinkSocket socket;
   private final int notificationFd;
 
-  private XfrmPolicyReader() {
-    socket = NetlinkSocket.open(NETLINK_XFRM);
-    notificationFd =
+  private XfrmPolicyReader(NetlinkSocket socket, int notificationFd) {
+    this.socket = socket;
+    this.notificationFd = notificationFd;
+  }
+
+  /** Opens a socket that is notified of policy changes. This needs CAP_NET_ADMIN. */
+  private static int subscribe() {
+    int fd =
         SocketSyscalls.open(
             Sockaddr.AF_NETLINK,
             SocketSyscalls.SOCK_RAW | SocketSyscalls.SOCK_NONBLOCK,
             NETLINK_XFRM,
             "open a netlink socket for IPsec policies");
     int length = Sockaddr.netlink(ThreadBuffers.current().address, POLICY_GROUP);
-    SocketSyscalls.check(
-        SocketSyscalls.bind(notificationFd, length), "bind", "subscribe to IPsec policies");
+    try {
+      SocketSyscalls.check(SocketSyscalls.bind(fd, length), "bind", "subscribe to IPsec policies");
+    } catch (SyscallException e) {
+      Fd.close(fd);
+      throw e;
+    }
+    return fd;
   }
 
   /**
@@ -87,9 +97,14 @@ public final class XfrmPolicyReader implements AutoCloseable {
    * policies.
    */
   public static @Nullable XfrmPolicyReader open() {
+    NetlinkSocket socket = null;
     try {
-      return new XfrmPolicyReader();
+      socket = NetlinkSocket.open(NETLINK_XFRM);
+      return new XfrmPolicyReader(socket, subscribe());
     } catch (SyscallException e) {
+      if (socket != null) {
+        socket.close();
+      }
       return null;
     }
   }
