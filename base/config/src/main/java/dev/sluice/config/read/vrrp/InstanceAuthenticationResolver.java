@@ -63,18 +63,27 @@ final class InstanceAuthenticationResolver {
   /**
    * Builds the model of the {@code auth_hmac} block. Returns null if there is no such block, or if
    * its active key is not defined.
+   *
+   * @param version2 the result of {@link #ofVersion2}
    */
-  @Nullable HmacAuthentication hmac(VrrpInstanceBuilder b, boolean strict) {
+  @Nullable HmacAuthentication hmac(
+      VrrpInstanceBuilder b, boolean strict, Authentication version2) {
     if (b.hmac == null) {
       return null;
     }
     if (b.has(AUTH_TYPE)) {
+      // keepalived drops the authentication block here. sluice keeps it, as its released versions
+      // do. Otherwise both routers would become master while only one of them is upgraded.
+      boolean inUse = !(version2 instanceof Authentication.None);
       diagnostics.error(
           b.lineAt(AUTH_TYPE),
           "authentication",
           "auth_hmac and authentication exclude one another",
-          "authentication is dropped",
-          "");
+          inUse
+              ? "sluice still uses authentication, but keepalived drops it, so sluice and keepalived"
+                  + " reject each other's adverts"
+              : "authentication is dropped",
+          inUse ? "remove the authentication block on all routers at the same time" : "");
     }
     if (!b.hmac.activeKeyKnown()) {
       diagnostics.error(

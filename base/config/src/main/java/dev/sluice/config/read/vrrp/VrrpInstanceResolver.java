@@ -169,7 +169,7 @@ final class VrrpInstanceResolver {
             version,
             authentication,
             ownerIgnoresAdverts(b, strict, priority),
-            authentications.hmac(b, strict)),
+            authentications.hmac(b, strict, authentication)),
         ElectionKeywords.timing(b, interval, adverts, delay, timerExpiredBackup),
         ElectionKeywords.election(b, master, priority, nopreempt),
         VirtualAddressKeywords.build(
