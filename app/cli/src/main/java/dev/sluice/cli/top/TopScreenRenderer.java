@@ -166,7 +166,7 @@ final class TopScreenRenderer {
       case TopInputMode.Filtering _ -> {
         parts.add(new Span("/" + listing.filter() + "_", Style.TITLE));
         parts.add(Span.of("Enter applies it"));
-        parts.add(Span.of("Esc clears it"));
+        parts.add(Span.of("Esc cancels"));
       }
       case TopInputMode.Paging _ -> parts.add(Span.of("Esc back  Up Down PgUp PgDn  q quit"));
       case TopInputMode.Confirming _ -> parts.add(new Span("Do it?  y yes  n no", Style.TITLE));

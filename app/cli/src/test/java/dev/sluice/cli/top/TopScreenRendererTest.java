@@ -200,6 +200,15 @@ class TopScreenRendererTest {
             "      0      0  HTTP_GET: HTTP 503, expected 200 (4.0 ms)\n");
   }
 
+  @Test
+  void escCancelsTheEditingOfAFilterAsTheFooterSays() {
+    TopViewModel top = top(80, 24);
+    press(top, "/", "1", "Enter", "/", "x");
+    assertThat(picture(top)).contains("/1x_", "Esc cancels");
+    press(top, "Esc");
+    assertThat(top.listing().filter()).isEqualTo("1");
+  }
+
   /** Whatever the window is made to, no line wraps and none is one too many. */
   @Test
   void everySize() {
