@@ -103,7 +103,7 @@ final class FullNatLintTest {
           .satisfies(d -> {
             assertThat(d.code()).isEqualTo("syn-proxy");
             assertThat(d.message()).endsWith("10.0.0.1 has " + kind);
-            assertThat(d.remedy()).contains("lb_kind NAT or FNAT", "one neighbor");
+            assertThat(d.remedy()).contains("lb_kind NAT or FNAT", "one machine");
           });
     }
     assertThat(
@@ -137,7 +137,7 @@ final class FullNatLintTest {
         .satisfies(d -> {
           assertThat(d.code()).isEqualTo("masquerade");
           assertThat(d.message()).contains("/opt/master", "-d 10.0.0.0/24 -j MASQUERADE");
-          assertThat(d.remedy()).startsWith("use lb_kind FNAT").contains("one neighbor");
+          assertThat(d.remedy()).startsWith("use lb_kind FNAT").contains("one machine");
         });
     assertThat(read(machine, global + pair + service("FNAT", "TCP", ""))).isEmpty();
   }

@@ -109,7 +109,7 @@ final class InitWizard {
             "--method",
             complete || !forwards
                 ? ""
-                : "Forwarding: DR (servers in this network), NAT, or FNAT (servers trust and limit all clients as one neighbor)",
+                : "Forwarding: DR (servers in this network), NAT, or FNAT (servers trust and limit all clients as one machine)",
             "DR",
             words -> method(requireSingle(words), backend.servers(), directors));
     int id = readValue("--router-id", "", "51", words -> parseNumber(requireSingle(words), 255));

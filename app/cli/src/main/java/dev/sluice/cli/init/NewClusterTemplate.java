@@ -156,7 +156,7 @@ record NewClusterTemplate(
           """
           Full NAT needs no change to their network.
              Warning: the servers see every client at an address of the director, so they trust
-             and limit all clients as one neighbor. Before you send clients, check what they allow
+             and limit all clients as one machine. Before you send clients, check what they allow
              their own network (DNS recursion, mail relaying, logins without a password), and
              their limits and bans per address. DR and NAT keep the client's address.
           """;

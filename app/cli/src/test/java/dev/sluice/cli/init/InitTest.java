@@ -143,8 +143,8 @@ class InitTest {
   void fullNatComesWithAWarning() {
     String options = PAIR + "--vip 192.0.2.10 --server 192.0.2.21";
     assertThat(interview(options + " --method FNAT", null).remainingSteps(folder))
-        .contains("limit all clients as one neighbor");
-    assertThat(interview(options, null).remainingSteps(folder)).doesNotContain("neighbor");
+        .contains("limit all clients as one machine");
+    assertThat(interview(options, null).remainingSteps(folder)).doesNotContain("as one machine");
   }
 
   @Test

@@ -160,7 +160,7 @@ public enum ProblemCode {
   UDP_REPLIES_MISSING(
       WARNING,
       "The new flows of a UDP service with NAT get no reply, and no client was served just before. The replies may bypass the director, the protocol may have none, or the servers may ignore a scan.",
-      "make the director the servers' gateway to the clients, or use 'lb_kind FNAT' (with full NAT, servers trust and limit all clients as one neighbor); if the protocol has no replies, add 'ops' to the virtual_server"),
+      "make the director the servers' gateway to the clients, or use 'lb_kind FNAT' (with full NAT, servers trust and limit all clients as one machine); if the protocol has no replies, add 'ops' to the virtual_server"),
   PACKETS_DROPPED(
       WARNING,
       "This director keeps dropping packets of a service, and the configuration does not ask for that. The message names the verdict. It ends 6 s after the last drop, or up to 30 s after it if the drops were rare.",

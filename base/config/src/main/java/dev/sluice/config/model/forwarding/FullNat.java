@@ -23,7 +23,7 @@ public record FullNat(
 
   /** The warning that belongs in every message that proposes full NAT. */
   public static final String CAVEAT =
-      "with full NAT, servers trust and limit all clients as one neighbor";
+      "with full NAT, servers trust and limit all clients as one machine";
 
   public FullNat {
     localAddresses = List.copyOf(localAddresses);
