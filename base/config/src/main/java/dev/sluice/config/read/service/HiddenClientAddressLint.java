@@ -14,7 +14,7 @@ import java.util.Map;
 /**
  * Reports full NAT in front of FTP, SSH, SMTP or DNS servers, which trust or limit their clients by
  * source address. With full NAT, they see all clients at the director's address. See
- * docs/how-to/full-nat.md#servers-see-all-clients-as-one-neighbor.
+ * docs/how-to/full-nat.md#servers-see-all-clients-as-one-machine.
  */
 final class HiddenClientAddressLint {
   private enum Application {
