@@ -66,6 +66,15 @@ final class FullNatLintTest {
   }
 
   @Test
+  void anAnnouncedServiceNeedsNoLocalAddressThatMoves() {
+    String pair =
+        "connection_sync {\n key /k\n peer 192.0.2.2\n}\n" + PAIR.formatted("", "198.51.100.1/24");
+    String announce = "announce {\n virtual_ipaddress {\n 198.51.100.1\n }\n}\n";
+    assertThat(codes(pair + announce + service("FNAT", "TCP", "")))
+        .doesNotContain("local-address-stays");
+  }
+
+  @Test
   void sharedConnectionsNeedALocalAddressThatMoves() {
     String sync = "connection_sync {\n key /k\n peer 192.0.2.2\n}\n";
     String front = PAIR.formatted("", "198.51.100.1/24");

@@ -87,14 +87,16 @@ public record PlaneSpec(
    * An address of a VRRP instance, and the device on which it is configured. Full NAT can use such
    * an address as the source of its packets to the servers.
    *
-   * @param unusableFor the services whose servers also have this address, so that full NAT must not
-   *     use it as the source
+   * @param announced whether the address is also announced to routers. Every director then has it,
+   *     so no service may use it as the source.
+   * @param unusableFor the full NAT services that must not use this address as the source
    * @param movesWith the full NAT services whose VIPs always move between directors together with
    *     this address
    */
   public record VirtualAddress(
       String device,
       InetAddress address,
+      boolean announced,
       Set<VirtualServer.Key> unusableFor,
       Set<VirtualServer.Key> movesWith) {}
 

@@ -606,6 +606,31 @@ class AnnounceTest {
     assertThat(clients.kept()).isEqualTo(Map.of(80, 10));
   }
 
+  @Test
+  @Tag("rest")
+  void aVrrpBackupServesTheFullNatClientsOfAnAnnouncedVip(Lab lab) {
+    EcmpTestNetwork fabric = fabric(lab);
+    LabHost server = fabric.join("server", 21);
+    // Whoever sends to the VIP on this segment reaches the VRRP master.
+    server.ip("route", "add", VIP, "dev", "eth0");
+    HeldConnections.serve(server, 80, 1);
+    String service = ConfigBlocks.service(VIP, "FNAT", "", "192.0.2.21");
+    LabDirector master =
+        withBird(fabric, 11, VIP, ConfigBlocks.instance(150, "1", VIP + "/32") + service);
+    LabDirector backup =
+        withBird(fabric, 12, VIP, ConfigBlocks.instance(100, "1", VIP + "/32") + service);
+    List.of(master, backup).forEach(one -> one.host().sysctl("net.ipv4.ip_forward", "1"));
+    master.start();
+    master.awaitMaster("web", VIP);
+    backup.start();
+    fabric.awaitNextHops(VIP, 11, 12);
+
+    // The router spreads these clients over both directors.
+    HeldConnections clients = HeldConnections.hold(fabric.client(), VIP, 80, 1, 40);
+    assertThat(clients.kept()).isEqualTo(Map.of(80, 40));
+    assertThat(backup.vrrpState("web")).isEqualTo("BACKUP");
+  }
+
   private static LabDirector withBird(
       EcmpTestNetwork fabric, int number, String address, String rest) {
     LabHost host = fabric.join("d" + number, number);

@@ -78,8 +78,11 @@ public final class FullNatCheck {
             .plane()
             .virtualAddresses();
     Map<String, DoctorFinding> byDevice = new LinkedHashMap<>();
-    for (InetAddress server :
-        withDefaultAddress(servers(configuration, VirtualServer::realServers))) {
+    // The local address of an announced service is not meant to move: each director has its own.
+    List<RealServer> servers =
+        servers(
+            configuration, s -> configuration.announces(s.address()) ? List.of() : s.realServers());
+    for (InetAddress server : withDefaultAddress(servers)) {
       kernel
           .routeInAnyVrf(server)
           .filter(Route::forwards)

@@ -25,7 +25,8 @@ import java.util.stream.Stream;
  * <ul>
  *   <li>The services that must not use the VIP. A server that also gets this VIP's packets by
  *       direct routing or through a tunnel has the VIP on its loopback, and discards packets that
- *       come from it.
+ *       come from it. An announced service uses no VIP at all, because its clients also arrive at a
+ *       VRRP backup, and the replies to a VIP would go to the master.
  *   <li>The services whose own VIPs always fail over together with this VIP. The servers reply to
  *       the source address, so after a failover their replies reach the new master only if that
  *       address has moved too.
@@ -42,6 +43,12 @@ final class PlaneVipListBuilder {
   static List<PlaneSpec.VirtualAddress> of(Configuration configuration, List<MarkRule> rules) {
     var onServers = new VipsOnServers(configuration);
     List<VirtualServer.Key> fullNat = onServers.fullNatServices();
+    List<VirtualServer.Key> announced =
+        fullNat.stream()
+            .filter(service ->
+                FirewallMarkRules.addressesOf(rules, service).stream()
+                    .anyMatch(configuration::announces))
+            .toList();
     var all = new ArrayList<PlaneSpec.VirtualAddress>();
     for (VrrpInstance instance : configuration.vrrpInstances()) {
       Set<VirtualServer.Key> movesWith =
@@ -51,8 +58,12 @@ final class PlaneVipListBuilder {
       for (VirtualAddress vip : addresses(instance).toList()) {
         String device = vip.device() == null ? instance.interfaceName() : vip.device();
         if (device != null) {
-          Set<VirtualServer.Key> unusableFor = onServers.fullNatServicesBehind(vip.address());
-          all.add(new PlaneSpec.VirtualAddress(device, vip.address(), unusableFor, movesWith));
+          Set<VirtualServer.Key> unusableFor = new HashSet<>(announced);
+          unusableFor.addAll(onServers.fullNatServicesBehind(vip.address()));
+          boolean isAnnounced = configuration.announces(vip.address());
+          all.add(
+              new PlaneSpec.VirtualAddress(
+                  device, vip.address(), isAnnounced, unusableFor, movesWith));
         }
       }
     }

@@ -124,6 +124,45 @@ class ServicePlanTest {
   }
 
   @Test
+  void anAnnouncedServiceUsesNoVipAsItsLocalAddress() {
+    String text =
+        """
+        vrrp_instance A {
+            interface eth0
+            virtual_router_id 51
+            virtual_ipaddress {
+                192.0.2.10
+                192.0.2.11
+            }
+        }
+        announce {
+            virtual_ipaddress {
+                192.0.2.10
+            }
+        }
+        virtual_server 192.0.2.10 80 {
+            lb_kind FNAT
+            protocol TCP
+            real_server 192.0.2.21 80 {
+            }
+        }
+        virtual_server 192.0.2.11 80 {
+            lb_kind FNAT
+            protocol TCP
+            real_server 192.0.2.21 80 {
+            }
+        }
+        """;
+    Configuration file =
+        ConfigLoader.parse("x", text, ConfigEnvironment.ofDirector("a")).configuration();
+    List<PlaneSpec.VirtualAddress> vips =
+        ServicePlan.of(file, true, true).plane().virtualAddresses();
+    assertThat(vips).extracting(PlaneSpec.VirtualAddress::announced).containsExactly(true, false);
+    assertThat(vips.getLast().unusableFor())
+        .containsExactly(file.virtualServers().getFirst().key());
+  }
+
+  @Test
   void aGroupIsOnePool() {
     ServicePlan plan = ServicePlan.of(CONFIGURATION, true, true);
     assertThat(plan.pools().keySet())

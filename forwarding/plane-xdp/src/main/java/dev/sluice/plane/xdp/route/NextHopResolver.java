@@ -341,7 +341,8 @@ public final class NextHopResolver implements AutoCloseable {
     String device = link == null ? "" : link.name();
     List<VirtualAddress> usable =
         virtualAddresses.stream()
-            .filter(v -> v.device().equals(device) && !v.unusableFor().contains(service))
+            .filter(v -> v.device().equals(device))
+            .filter(v -> !v.announced() && !v.unusableFor().contains(service))
             .filter(v -> v.address().getClass() == familySample.getClass())
             .filter(v -> !v.address().isLinkLocalAddress())
             .toList();
