@@ -66,12 +66,11 @@ final class FullNatLintTest {
   }
 
   @Test
-  void anAnnouncedServiceNeedsNoLocalAddressThatMoves() {
-    String pair =
-        "connection_sync {\n key /k\n peer 192.0.2.2\n}\n" + PAIR.formatted("", "198.51.100.1/24");
-    String announce = "announce {\n virtual_ipaddress {\n 198.51.100.1\n }\n}\n";
-    assertThat(codes(pair + announce + service("FNAT", "TCP", "")))
-        .doesNotContain("local-address-stays");
+  void anAnnouncedVipIsNoLocalAddressThatMoves() {
+    String sync = "connection_sync {\n key /k\n peer 192.0.2.2\n}\n";
+    String pair = sync + PAIR.formatted("", "198.51.100.1/24\n 10.0.0.6/24 dev eth1");
+    String announce = "announce {\n virtual_ipaddress {\n 10.0.0.6\n }\n}\n";
+    assertThat(codes(pair + announce + service("FNAT", "TCP", ""))).contains("local-address-stays");
   }
 
   @Test

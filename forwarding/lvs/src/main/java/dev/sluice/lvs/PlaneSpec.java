@@ -89,7 +89,8 @@ public record PlaneSpec(
    *
    * @param announced whether the address is also announced to routers. Every director then has it,
    *     so no service may use it as the source.
-   * @param unusableFor the full NAT services that must not use this address as the source
+   * @param unusableFor the services whose servers also have this address, so that full NAT must not
+   *     use it as the source
    * @param movesWith the full NAT services whose VIPs always move between directors together with
    *     this address
    */

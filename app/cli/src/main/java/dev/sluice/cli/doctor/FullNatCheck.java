@@ -76,13 +76,13 @@ public final class FullNatCheck {
     List<PlaneSpec.VirtualAddress> moving =
         ServicePlan.of(configuration, /* vrrpEnabled= */ true, /* servicesEnabled= */ false)
             .plane()
-            .virtualAddresses();
+            .virtualAddresses()
+            .stream()
+            .filter(vip -> !vip.announced())
+            .toList();
     Map<String, DoctorFinding> byDevice = new LinkedHashMap<>();
-    // The local address of an announced service is not meant to move: each director has its own.
-    List<RealServer> servers =
-        servers(
-            configuration, s -> configuration.announces(s.address()) ? List.of() : s.realServers());
-    for (InetAddress server : withDefaultAddress(servers)) {
+    for (InetAddress server :
+        withDefaultAddress(servers(configuration, VirtualServer::realServers))) {
       kernel
           .routeInAnyVrf(server)
           .filter(Route::forwards)

@@ -25,11 +25,11 @@ import java.util.stream.Stream;
  * <ul>
  *   <li>The services that must not use the VIP. A server that also gets this VIP's packets by
  *       direct routing or through a tunnel has the VIP on its loopback, and discards packets that
- *       come from it. An announced service uses no VIP at all, because its clients also arrive at a
- *       VRRP backup, and the replies to a VIP would go to the master.
+ *       come from it.
  *   <li>The services whose own VIPs always fail over together with this VIP. The servers reply to
  *       the source address, so after a failover their replies reach the new master only if that
- *       address has moved too.
+ *       address has moved too. An announced service is never among them, because its clients also
+ *       arrive at a VRRP backup.
  * </ul>
  */
 final class PlaneVipListBuilder {
@@ -43,12 +43,6 @@ final class PlaneVipListBuilder {
   static List<PlaneSpec.VirtualAddress> of(Configuration configuration, List<MarkRule> rules) {
     var onServers = new VipsOnServers(configuration);
     List<VirtualServer.Key> fullNat = onServers.fullNatServices();
-    List<VirtualServer.Key> announced =
-        fullNat.stream()
-            .filter(service ->
-                FirewallMarkRules.addressesOf(rules, service).stream()
-                    .anyMatch(configuration::announces))
-            .toList();
     var all = new ArrayList<PlaneSpec.VirtualAddress>();
     for (VrrpInstance instance : configuration.vrrpInstances()) {
       Set<VirtualServer.Key> movesWith =
@@ -58,19 +52,21 @@ final class PlaneVipListBuilder {
       for (VirtualAddress vip : addresses(instance).toList()) {
         String device = vip.device() == null ? instance.interfaceName() : vip.device();
         if (device != null) {
-          Set<VirtualServer.Key> unusableFor = new HashSet<>(announced);
-          unusableFor.addAll(onServers.fullNatServicesBehind(vip.address()));
-          boolean isAnnounced = configuration.announces(vip.address());
+          Set<VirtualServer.Key> unusableFor = onServers.fullNatServicesBehind(vip.address());
+          boolean announced = configuration.announces(vip.address());
           all.add(
               new PlaneSpec.VirtualAddress(
-                  device, vip.address(), isAnnounced, unusableFor, movesWith));
+                  device, vip.address(), announced, unusableFor, movesWith));
         }
       }
     }
     return all;
   }
 
-  /** Returns the addresses of an instance and of the other members of its sync group. */
+  /**
+   * Returns the addresses of an instance and of the other members of its sync group. Announced
+   * addresses are left out, because they stay on every director.
+   */
   private static Set<InetAddress> addressesMovingWith(
       VrrpInstance instance, Configuration configuration) {
     Set<String> names = new HashSet<>(Set.of(instance.name()));
@@ -81,6 +77,7 @@ final class PlaneVipListBuilder {
     configuration.vrrpInstances().stream()
         .filter(member -> names.contains(member.name()))
         .flatMap(PlaneVipListBuilder::addresses)
+        .filter(vip -> !configuration.announces(vip.address()))
         .forEach(vip -> moving.add(vip.address()));
     return moving;
   }

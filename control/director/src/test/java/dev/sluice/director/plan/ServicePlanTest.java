@@ -124,7 +124,7 @@ class ServicePlanTest {
   }
 
   @Test
-  void anAnnouncedServiceUsesNoVipAsItsLocalAddress() {
+  void noLocalAddressMovesWithAnAnnouncedService() {
     String text =
         """
         vrrp_instance A {
@@ -158,8 +158,7 @@ class ServicePlanTest {
     List<PlaneSpec.VirtualAddress> vips =
         ServicePlan.of(file, true, true).plane().virtualAddresses();
     assertThat(vips).extracting(PlaneSpec.VirtualAddress::announced).containsExactly(true, false);
-    assertThat(vips.getLast().unusableFor())
-        .containsExactly(file.virtualServers().getFirst().key());
+    assertThat(vips.getLast().movesWith()).containsExactly(file.virtualServers().getLast().key());
   }
 
   @Test

@@ -77,6 +77,9 @@ final class FullNatLint {
                 .flatMap(List::stream)
                 .forEach(a -> {
                   vrrpAddresses.add(a.address());
+                  if (configuration.announces(a.address())) {
+                    return; // Every director has this VIP, so it is never a default local address.
+                  }
                   String device = a.device() == null ? i.interfaceName() : a.device();
                   vrrpAddressesByLink
                       .computeIfAbsent(
@@ -130,10 +133,7 @@ final class FullNatLint {
     checkPortRange(b);
     checkToa(b, service);
     List<InetAddress> local = forwarding.fullNat().localAddresses();
-    // The local address of an announced service is not meant to move: each director has its own.
-    if (!reportLocalAddressOnServers(b, service, local)
-        && !configuration.announces(service.address())
-        && !warnIfNoMovingAddress(b, server, local)
+    if (!warnIfNoMovingAddress(b, server, local)
         && !reportVipsOnServers(b, service, server, local)) {
       reportFixedLocalAddress(b, service);
     }
@@ -263,11 +263,11 @@ final class FullNatLint {
   }
 
   /**
-   * Reports a configured local address that the real servers have too. Returns whether it reported
-   * one.
+   * Reports VIPs that cannot be local addresses because the real servers have them too. Returns
+   * whether it reported anything.
    */
-  private boolean reportLocalAddressOnServers(
-      VirtualServerBuilder b, VirtualServer service, List<InetAddress> named) {
+  private boolean reportVipsOnServers(
+      VirtualServerBuilder b, VirtualServer service, InetAddress server, List<InetAddress> named) {
     for (InetAddress address : named) {
       if (isOnServerOf(service, address)) {
         diagnostics.lint(
@@ -280,15 +280,6 @@ final class FullNatLint {
         return true;
       }
     }
-    return false;
-  }
-
-  /**
-   * Reports that no VIP can be the local address, because the real servers have them all. Returns
-   * whether it reported anything.
-   */
-  private boolean reportVipsOnServers(
-      VirtualServerBuilder b, VirtualServer service, InetAddress server, List<InetAddress> named) {
     List<InetAddress> vips =
         vrrpAddresses.stream().filter(a -> a.getClass() == server.getClass()).toList();
     boolean noneUsable =
