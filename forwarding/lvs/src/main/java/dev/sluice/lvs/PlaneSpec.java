@@ -88,7 +88,7 @@ public record PlaneSpec(
    * an address as the source of its packets to the servers.
    *
    * @param announced whether the address is also announced to routers. Every director then has it,
-   *     so no service may use it as the source.
+   *     so full NAT does not choose it as the source.
    * @param unusableFor the services whose servers also have this address, so that full NAT must not
    *     use it as the source
    * @param movesWith the full NAT services whose VIPs always move between directors together with
