@@ -73,6 +73,49 @@ final class FullNatLintTest {
     assertThat(codes(pair + announce + service("FNAT", "TCP", ""))).contains("local-address-stays");
   }
 
+  private static List<Diagnostic> addressStays(String announced, String text) {
+    String announce = "announce {\n virtual_ipaddress {\n %s\n }\n}\n".formatted(announced);
+    return read(new FakeEnvironment(), announce + text).stream()
+        .filter(d -> d.code().equals("local-address-stays"))
+        .toList();
+  }
+
+  @Test
+  void aServiceThatFailsOverCannotCountOnAnAnnouncedVip() {
+    String ipv6Server = service("FNAT", "TCP", "").replace("10.0.0.1", "2001:db8::21");
+    String pairs =
+        PAIR.formatted("", "198.51.100.1/24")
+            + PAIR.formatted("", "fe80::1/64\n 2001:db8::1/64").replace("VI", "VI6");
+    assertThat(addressStays("2001:db8::1", pairs + ipv6Server))
+        .extracting(Diagnostic::severity)
+        .containsExactly(Diagnostic.Severity.WARNING);
+
+    String sync = "connection_sync {\n key /k\n peer 192.0.2.2\n}\n";
+    String twoVips = sync + PAIR.formatted("", "198.51.100.1/24\n 10.0.0.6/24");
+    String services = service("DR", "UDP", "") + service("FNAT", "TCP", "");
+    assertThat(addressStays("10.0.0.6", twoVips + services))
+        .singleElement()
+        .satisfies(d -> assertThat(d.message()).contains("have the VIP on their loopback"));
+  }
+
+  @Test
+  void anAnnouncedServiceGetsOnlyANoteThatItsConnectionsDependOnTheirDirector() {
+    String pair = PAIR.formatted("", "198.51.100.1/24");
+    String byAddress = service("FNAT", "TCP", "");
+    String byMark =
+        service("FNAT", "TCP", "match destination 198.51.100.1")
+            .replace("198.51.100.1 80", "fwmark 7");
+    for (String service : List.of(byAddress, byMark)) {
+      assertThat(addressStays("198.51.100.1", pair + service))
+          .singleElement()
+          .satisfies(d -> {
+            assertThat(d.severity()).isEqualTo(Diagnostic.Severity.INFO);
+            assertThat(d.remedy()).contains("DR or TUN");
+          });
+    }
+    assertThat(addressStays("198.51.100.1", byAddress)).as("without VRRP").isEmpty();
+  }
+
   @Test
   void sharedConnectionsNeedALocalAddressThatMoves() {
     String sync = "connection_sync {\n key /k\n peer 192.0.2.2\n}\n";

@@ -51,7 +51,11 @@ final class FullNatLint {
 
   private final Set<InetAddress> staticAddresses = new HashSet<>();
 
-  private final Map<Link, List<InetAddress>> vrrpAddressesByLink = new HashMap<>();
+  /**
+   * The VRRP addresses that the data plane may choose as default local addresses. It never chooses
+   * a link-local address, or an announced VIP, which every director has.
+   */
+  private final Map<Link, List<InetAddress>> defaultVipsByLink = new HashMap<>();
 
   /** This host's addresses without those of VRRP instances, or null until they are first needed. */
   private @Nullable List<HostAddress> hostAddresses;
@@ -77,11 +81,11 @@ final class FullNatLint {
                 .flatMap(List::stream)
                 .forEach(a -> {
                   vrrpAddresses.add(a.address());
-                  if (configuration.announces(a.address())) {
-                    return; // Every director has this VIP, so it is never a default local address.
+                  if (configuration.announces(a.address()) || a.address().isLinkLocalAddress()) {
+                    return;
                   }
                   String device = a.device() == null ? i.interfaceName() : a.device();
-                  vrrpAddressesByLink
+                  defaultVipsByLink
                       .computeIfAbsent(
                           new Link(device, a.address().getClass()), _ -> new ArrayList<>())
                       .add(a.address());
@@ -133,7 +137,7 @@ final class FullNatLint {
     checkPortRange(b);
     checkToa(b, service);
     List<InetAddress> local = forwarding.fullNat().localAddresses();
-    if (!warnIfNoMovingAddress(b, server, local)
+    if (!warnIfNoMovingAddress(b, service, server, local)
         && !reportVipsOnServers(b, service, server, local)) {
       reportFixedLocalAddress(b, service);
     }
@@ -221,13 +225,48 @@ final class FullNatLint {
         .filter(local -> !vrrpAddresses.contains(local))
         .findFirst()
         .ifPresent(local ->
-            diagnostics.info(
-                b.at,
-                "local-address-stays",
+            reportAddressStays(
+                b,
+                service,
+                /* warn= */ false,
                 "virtual_server %s connects to its servers from %s, which does not move to another director"
-                    .formatted(b.label(), Addresses.text(local)),
-                "a takeover ends the connections of this service",
-                ADD_MOVING_ADDRESS_REMEDY));
+                    .formatted(b.label(), Addresses.text(local))));
+  }
+
+  /**
+   * Reports a local address that does not move. For an announced service this is no mistake: all
+   * directors serve at once, so they cannot all use an address that moves with the VRRP master.
+   */
+  private void reportAddressStays(
+      VirtualServerBuilder b, VirtualServer service, boolean warn, String message) {
+    String code = "local-address-stays";
+    String takeover = "a takeover ends the connections of this service";
+    if (mayBeAnnounced(service)) {
+      diagnostics.info(
+          b.at,
+          code,
+          message,
+          "when a director stops, the connections that it has accepted end",
+          "if the connections to an announced VIP must survive that, use lb_kind DR or TUN");
+    } else if (warn) {
+      diagnostics.lint(b.at, code, message, takeover, ADD_MOVING_ADDRESS_REMEDY);
+    } else {
+      diagnostics.info(b.at, code, message, takeover, ADD_MOVING_ADDRESS_REMEDY);
+    }
+  }
+
+  /** A service of a firewall mark or a group has the wildcard address, and may serve any VIP. */
+  private boolean mayBeAnnounced(VirtualServer service) {
+    return service.address().isAnyLocalAddress()
+        ? vrrpAddresses.stream().anyMatch(configuration::announces)
+        : configuration.announces(service.address());
+  }
+
+  /** Returns the VIPs of all links that can be default local addresses toward this server. */
+  private Stream<InetAddress> defaultVips(InetAddress server) {
+    return defaultVipsByLink.entrySet().stream()
+        .filter(link -> link.getKey().family() == server.getClass())
+        .flatMap(link -> link.getValue().stream());
   }
 
   /**
@@ -248,7 +287,7 @@ final class FullNatLint {
     return hostAddresses.stream()
         .filter(own -> own.isOnLink(real.address()))
         .filter(own ->
-            vrrpAddressesByLink
+            defaultVipsByLink
                 .getOrDefault(new Link(own.interfaceName(), own.address().getClass()), List.of())
                 .stream()
                 .allMatch(vip -> isOnServerOf(service, vip)))
@@ -280,44 +319,41 @@ final class FullNatLint {
         return true;
       }
     }
-    List<InetAddress> vips =
-        vrrpAddresses.stream().filter(a -> a.getClass() == server.getClass()).toList();
+    List<InetAddress> vips = defaultVips(server).toList();
     boolean noneUsable =
         named.isEmpty()
             && configuration.connectionSync() != null
             && !vips.isEmpty()
             && vips.stream().allMatch(vip -> isOnServerOf(service, vip));
     if (noneUsable) {
-      diagnostics.info(
-          b.at,
-          "local-address-stays",
+      reportAddressStays(
+          b,
+          service,
+          /* warn= */ false,
           "the servers of virtual_server %s have the VIP on their loopback for another service, so full NAT sends from the director's own address"
-              .formatted(b.label()),
-          "a takeover ends the connections of this service",
-          ADD_MOVING_ADDRESS_REMEDY);
+              .formatted(b.label()));
     }
     return noneUsable;
   }
 
   /**
-   * Warns if the service has no local address and no VRRP address has the server's IP version, so
-   * that the source address cannot move in a failover. Returns whether it warned.
+   * Warns if the service has no local address and no usable VIP has the server's IP version, so
+   * that the source address cannot move in a failover. Returns whether it reported anything.
    */
   private boolean warnIfNoMovingAddress(
-      VirtualServerBuilder b, InetAddress server, List<InetAddress> local) {
+      VirtualServerBuilder b, VirtualServer service, InetAddress server, List<InetAddress> local) {
     boolean none =
         local.isEmpty()
             && !configuration.vrrpInstances().isEmpty()
-            && vrrpAddresses.stream().noneMatch(a -> a.getClass() == server.getClass());
+            && defaultVips(server).findAny().isEmpty();
     if (none) {
-      diagnostics.lint(
-          b.at,
-          "local-address-stays",
+      reportAddressStays(
+          b,
+          service,
+          /* warn= */ true,
           "virtual_server "
               + b.label()
-              + " connects to its servers from an address that does not move to another director",
-          "a takeover ends the connections of this service",
-          ADD_MOVING_ADDRESS_REMEDY);
+              + " connects to its servers from an address that does not move to another director");
     }
     return none;
   }
