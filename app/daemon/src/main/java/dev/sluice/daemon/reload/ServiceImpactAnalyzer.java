@@ -41,6 +41,7 @@ public final class ServiceImpactAnalyzer {
   private final Map<InetAddress, Set<String>> vipLocationsBefore;
   private final Map<InetAddress, Set<String>> vipLocationsNext;
   private final List<MarkRule> newRules;
+  private final boolean defaultLocalVipsChanged;
 
   /** For each server address or discovery source, the first service to which the change adds it. */
   private final Map<Object, VirtualServer.Key> newServiceByServer = new HashMap<>();
@@ -53,6 +54,7 @@ public final class ServiceImpactAnalyzer {
     servicesNext = RemovedServerFinder.poolsByService(next);
     vipLocationsBefore = vipLocations(before);
     vipLocationsNext = vipLocations(next);
+    defaultLocalVipsChanged = !defaultLocalVips(before).equals(defaultLocalVips(next));
     Set<MarkRule> known = Set.copyOf(before.rules());
     newRules = next.rules().stream().filter(rule -> !known.contains(rule)).toList();
     if (!servicesNext.keySet().containsAll(servicesBefore.keySet())) {
@@ -135,7 +137,7 @@ public final class ServiceImpactAnalyzer {
   }
 
   /** Returns the kinds of client failure that the service's changed settings could cause. */
-  private static List<FailureReason> risks(VirtualServer old, VirtualServer service) {
+  private List<FailureReason> risks(VirtualServer old, VirtualServer service) {
     ConnectionLimits oldLimits = old.limits();
     ConnectionLimits newLimits = service.limits();
     List<FailureReason> risks = new ArrayList<>();
@@ -152,10 +154,29 @@ public final class ServiceImpactAnalyzer {
     Set<Target> oldTargets = targets(old);
     Set<Target> newTargets = targets(service);
     if (!oldLimits.synProxy().equals(newLimits.synProxy())
+        || (defaultLocalVipsChanged && usesDefaultLocalAddress(service))
         || !(oldTargets.containsAll(newTargets) || newTargets.containsAll(oldTargets))) {
       risks.addAll(List.of(FailureReason.REFUSED, FailureReason.UNANSWERED, FailureReason.OTHER));
     }
     return risks;
+  }
+
+  /**
+   * Returns the devices and addresses of the VIPs among which full NAT chooses its default local
+   * addresses. If they change, the servers may see a source address that they do not allow.
+   */
+  private static Set<?> defaultLocalVips(ServicePlan plan) {
+    return plan.plane().virtualAddresses().stream()
+        .filter(vip -> !vip.announced())
+        .map(vip -> Map.entry(vip.device(), vip.address()))
+        .collect(Collectors.toSet());
+  }
+
+  private static boolean usesDefaultLocalAddress(VirtualServer service) {
+    return service.serversAndTemplates().stream()
+        .map(server -> server.forwarding())
+        .filter(forwarding -> forwarding.method() == ForwardingMethod.FULLNAT)
+        .anyMatch(forwarding -> forwarding.fullNat().localAddresses().isEmpty());
   }
 
   /** The address, port and forwarding method with which a service reaches one of its servers. */

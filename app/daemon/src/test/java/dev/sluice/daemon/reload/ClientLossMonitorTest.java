@@ -38,6 +38,8 @@ class ClientLossMonitorTest {
       """;
   private static final String DENY = FILE.replace("lb_kind DR", "lb_kind DR\ndeny 10.0.0.0/8");
   private static final String WRONG_DEVICE = FILE.replace("9/24", "9/24 dev eth1");
+  private static final String ANNOUNCE = "announce {\n virtual_ipaddress {\n 10.0.0.9\n }\n}\n";
+  private static final ClientCounts FEW_UNANSWERED = new ClientCounts(0, 0, 0, 0, 0, 0, 4, 0);
 
   private final List<ClientCounts> history = new ArrayList<>();
   private boolean leftToPeers;
@@ -150,6 +152,26 @@ class ClientLossMonitorTest {
   void aFewWorkersThatAreDeniedAreALoss() {
     pass(60, new ClientCounts(500, 0, 0, 0, 0, 0, 0, 0));
     var _ = lose(DENY, new ClientCounts(0, 0, 4, 0, 0, 0, 0, 0));
+  }
+
+  @Test
+  void aFewWorkersThatGetNoAnswerFromANewLocalAddressAreALoss() {
+    String fullNat = FILE.replace("lb_kind DR", "lb_kind FNAT");
+    change(fullNat, false);
+    pass(60, new ClientCounts(500, 0, 0, 0, 0, 0, 0, 0));
+    var _ = lose(fullNat + ANNOUNCE, FEW_UNANSWERED);
+  }
+
+  @Test
+  void announcingAVipIsNotBlamedIfTheServersSeeTheSameAddresses() {
+    for (String kind : List.of("lb_kind DR", "lb_kind FNAT\nlocal_address 10.0.0.5")) {
+      String file = FILE.replace("lb_kind DR", kind);
+      change(file, false);
+      pass(60, new ClientCounts(500, 0, 0, 0, 0, 0, 0, 0));
+      change(file + ANNOUNCE, true);
+      pass(5, FEW_UNANSWERED);
+      assertThat(watch.problems()).as(kind).isEmpty();
+    }
   }
 
   @Test
