@@ -107,14 +107,18 @@ final class TestReport {
     }
   }
 
-  /** A failure's message, its stack, and what the test printed, such as the logs of a lab. */
+  /**
+   * What the test printed, such as the logs of a lab, and then the failure's message and stack. The
+   * message comes last, because CI keeps only the end of the output.
+   */
   private static String explain(Element problem, Element test) {
-    var text = new StringBuilder(problem.getTextContent());
+    var text = new StringBuilder();
     for (String tag : List.of("system-out", "system-err")) {
       if (test.getElementsByTagName(tag).item(0) instanceof Element output) {
-        text.append('\n').append(output.getTextContent());
+        text.append(output.getTextContent()).append('\n');
       }
     }
+    text.append(problem.getTextContent());
     return text.toString()
         .lines()
         .filter(line -> !line.isBlank() && !FRAMEWORK.matcher(line).matches())

@@ -55,7 +55,7 @@ class TestReportTest {
         <testcase name="throws" classname="a.KernelTest"><error>no such file</error></testcase>
         """;
     assertThat(report(PASSED_AND_SKIPPED + broken, false))
-        .contains("KernelTest#fails\n    expected 2\n    \tat a.Helper.count\n    the daemon's log")
+        .contains("KernelTest#fails\n    the daemon's log\n    expected 2\n    \tat a.Helper.count")
         .contains("FAILED KernelTest#fails\nFAILED KernelTest#throws\n")
         .endsWith("1 passed, 2 failed, 3 skipped\nstatus 1");
   }
