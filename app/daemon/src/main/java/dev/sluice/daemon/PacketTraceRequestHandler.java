@@ -18,6 +18,10 @@ import dev.sluice.report.status.WhichResponseBuilder;
  * shows what happened to real packets, and {@code sluice which} predicts the real server that a
  * client would get. The handler runs on the client's thread, and queries the plane through the core
  * thread.
+ *
+ * <p>The first request of each kind may load BPF programs. On a loaded host, the kernel can take
+ * longer to verify them than {@link CoreThread#QUERY_TIMEOUT_MILLIS} allows, so these requests use
+ * the long timeout of {@link CoreThread#call}.
  */
 final class PacketTraceRequestHandler {
   private final SubsystemRequestHandler engine;
@@ -36,17 +40,15 @@ final class PacketTraceRequestHandler {
    */
   Answer trace(TraceQuestion request) {
     subsystems.plane.awaitLoaded(CoreThread.CHANGE_TIMEOUT_MILLIS);
-    return core.callAndWait(
-        CoreThread.QUERY_TIMEOUT_MILLIS,
-        () -> {
-          try {
-            return Answer.of(
-                PacketTraceReports.answer(
-                    subsystems.serviceFacts.plane(), subsystems.director.view().names(), request));
-          } catch (PlaneException | IllegalArgumentException e) {
-            return Answer.of(new Failure(String.valueOf(e.getMessage())));
-          }
-        });
+    return core.call(() -> {
+      try {
+        return Answer.of(
+            PacketTraceReports.answer(
+                subsystems.serviceFacts.plane(), subsystems.director.view().names(), request));
+      } catch (PlaneException | IllegalArgumentException e) {
+        return Answer.of(new Failure(String.valueOf(e.getMessage())));
+      }
+    });
   }
 
   /**
@@ -57,17 +59,13 @@ final class PacketTraceRequestHandler {
     subsystems.plane.awaitLoaded(CoreThread.CHANGE_TIMEOUT_MILLIS);
     try {
       ClientServerLookup selection =
-          core.callAndWait(
-              CoreThread.QUERY_TIMEOUT_MILLIS,
-              () -> ClientServerLookup.of(subsystems.serviceFacts, request));
+          core.call(() -> ClientServerLookup.of(subsystems.serviceFacts, request));
       ServiceTable.Service service = selection.service();
       StatusReport.Service state =
           service == null
               ? null
-              : core.callAndWait(
-                  CoreThread.QUERY_TIMEOUT_MILLIS,
-                  () ->
-                      new ServiceSnapshotPager(subsystems.serviceFacts, core).state(service.key()));
+              : core.call(() ->
+                  new ServiceSnapshotPager(subsystems.serviceFacts, core).state(service.key()));
       return Answer.of(WhichResponseBuilder.of(selection, engine.status("").vrrp(), state));
     } catch (PlaneException | IllegalArgumentException e) {
       return Answer.of(new Failure(String.valueOf(e.getMessage())));
