@@ -38,13 +38,13 @@ public interface KernelSettings {
   List<AssignedAddress> addresses();
 
   /**
-   * Adds a VIP to lo as a host address. An IPv6 address is added without duplicate address
-   * detection.
+   * Adds a host address (/32 or /128) to an interface. An IPv6 address is added without duplicate
+   * address detection.
    */
-  void addToLoopback(InetAddress vip);
+  void addAddress(String device, InetAddress address);
 
-  /** Removes a VIP from lo. */
-  void removeFromLoopback(InetAddress vip);
+  /** Removes a host address from an interface. */
+  void removeAddress(String device, InetAddress address);
 
   /** Returns whether an interface is up, or empty if there is no interface of this name. */
   Optional<Boolean> linkUp(String name);

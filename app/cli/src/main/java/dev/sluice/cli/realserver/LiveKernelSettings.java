@@ -55,25 +55,25 @@ public final class LiveKernelSettings implements KernelSettings, AutoCloseable {
   }
 
   @Override
-  public void addToLoopback(InetAddress vip) {
-    boolean _ = netlink.addAddress(onLoopback(vip));
+  public void addAddress(String device, InetAddress address) {
+    boolean _ = netlink.addAddress(hostAddress(device, address));
   }
 
   @Override
-  public void removeFromLoopback(InetAddress vip) {
-    boolean _ = netlink.deleteAddress(onLoopback(vip));
+  public void removeAddress(String device, InetAddress address) {
+    boolean _ = netlink.deleteAddress(hostAddress(device, address));
   }
 
   /**
-   * Describes the VIP as an address on lo. An IPv4 VIP gets host scope, so that the kernel never
-   * chooses it as the source of a connection that this host opens. The kernel determines the scope
-   * of an IPv6 address itself.
+   * Describes a host address. An IPv4 address gets host scope, so that the kernel never chooses it
+   * as the source of a connection that this host opens. The kernel determines the scope of an IPv6
+   * address itself.
    */
-  private InterfaceAddress onLoopback(InetAddress vip) {
-    boolean four = vip instanceof Inet4Address;
+  private InterfaceAddress hostAddress(String device, InetAddress address) {
+    boolean four = address instanceof Inet4Address;
     return new InterfaceAddress(
-        requireLink("lo").index(),
-        vip,
+        requireLink(device).index(),
+        address,
         four ? 32 : 128,
         null,
         null,

@@ -25,6 +25,15 @@ import java.util.function.Consumer;
  */
 public final class RealServerSetup {
   private static final String LOOPBACK = "lo";
+  private static final String IPIP_DEVICE = "tunl0";
+
+  /**
+   * Even the loose reverse-path filter drops a packet whose route back uses another interface if
+   * the receiving interface has no IPv4 address (Linux, __fib_validate_source). The tunnel device
+   * therefore gets this address from the loopback range, which no other host can see.
+   */
+  private static final AssignedAddress IPIP_PLACEHOLDER =
+      new AssignedAddress(IPIP_DEVICE, InetAddress.ofLiteral("127.0.0.4"), 32);
 
   private final KernelSettings kernel;
   private final Path stateDirectory;
@@ -68,7 +77,7 @@ public final class RealServerSetup {
       changes.vips().add(vip);
       file.write(changes);
       if (!present) {
-        kernel.addToLoopback(vip);
+        kernel.addAddress(LOOPBACK, vip);
       }
       report.accept(hostPrefix(vip) + " on lo: " + (present ? "was there" : "added"));
     }
@@ -86,12 +95,16 @@ public final class RealServerSetup {
     for (InetAddress vip : vips) {
       boolean present = onLoopback(vip, assigned);
       if (present) {
-        kernel.removeFromLoopback(vip);
+        kernel.removeAddress(LOOPBACK, vip);
       }
       changes.vips().remove(vip);
       report.accept(hostPrefix(vip) + " on lo: " + (present ? "removed" : "already absent"));
     }
     if (changes.vips().isEmpty()) {
+      if (assigned.contains(IPIP_PLACEHOLDER)) {
+        kernel.removeAddress(IPIP_DEVICE, IPIP_PLACEHOLDER.address());
+        report.accept(hostPrefix(IPIP_PLACEHOLDER.address()) + " on tunl0: removed");
+      }
       restore(changes);
       changes.sysctls().clear();
       changes.links().clear();
@@ -168,13 +181,20 @@ public final class RealServerSetup {
   private void openTunnels(
       List<InetAddress> vips, RealServerUndoLog changes, RealServerUndoLogFile file) {
     if (vips.stream().anyMatch(Inet4Address.class::isInstance)) {
-      openTunnel("tunl0", "ipip", changes, file);
+      openTunnel(IPIP_DEVICE, "ipip", changes, file);
       // The route back to a tunneled packet's source uses another interface, so strict reverse-path
       // filtering drops the packet. The kernel applies the greater of the values for "all" and for
       // the interface, so if "all" is strict (1), only loose mode (2) overrides it.
       boolean strict = !kernel.sysctl("net.ipv4.conf.all.rp_filter").orElse("0").equals("0");
       List<String> acceptable = strict ? List.of("2") : List.of("0", "2");
       ensureSysctl("net.ipv4.conf.tunl0.rp_filter", acceptable, changes, file);
+      if (kernel.addresses().stream()
+          .noneMatch(a -> a.device().equals(IPIP_DEVICE) && a.address() instanceof Inet4Address)) {
+        kernel.addAddress(IPIP_DEVICE, IPIP_PLACEHOLDER.address());
+        report.accept(
+            hostPrefix(IPIP_PLACEHOLDER.address())
+                + " on tunl0: added, because rp_filter needs an address there");
+      }
     }
     if (!vips.stream().allMatch(Inet4Address.class::isInstance)) {
       openTunnel("ip6tnl0", "ip6_tunnel", changes, file);

@@ -48,15 +48,15 @@ final class FakeKernelSettings implements KernelSettings {
   }
 
   @Override
-  public void addToLoopback(InetAddress vip) {
-    held.add(new AssignedAddress("lo", vip, vip.getAddress().length * 8));
-    changes.add("add " + vip.getHostAddress());
+  public void addAddress(String device, InetAddress address) {
+    held.add(new AssignedAddress(device, address, address.getAddress().length * 8));
+    changes.add("add " + address.getHostAddress());
   }
 
   @Override
-  public void removeFromLoopback(InetAddress vip) {
-    held.removeIf(h -> h.address().equals(vip));
-    changes.add("remove " + vip.getHostAddress());
+  public void removeAddress(String device, InetAddress address) {
+    held.removeIf(h -> h.device().equals(device) && h.address().equals(address));
+    changes.add("remove " + address.getHostAddress());
   }
 
   @Override

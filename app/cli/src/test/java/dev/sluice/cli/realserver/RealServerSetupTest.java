@@ -188,6 +188,31 @@ class RealServerSetupTest {
   }
 
   @Test
+  void theTunnelDeviceHasAnAddressForTheReversePathFilterUntilTheLastVipIsRemoved() {
+    machine.links.put("tunl0", false);
+    setup().add(List.of(A), true);
+    setup().add(List.of(B), true);
+    setup().remove(List.of(A));
+    assertThat(machine.held)
+        .filteredOn(a -> a.device().equals("tunl0"))
+        .singleElement()
+        .matches(a -> a.address().isLoopbackAddress());
+    setup().remove(List.of(B));
+    assertThat(machine.held).isEmpty();
+  }
+
+  @Test
+  void anOperatorsAddressOnTheTunnelDeviceIsEnoughAndStays() {
+    machine.links.put("tunl0", true);
+    var own = new AssignedAddress("tunl0", InetAddress.ofLiteral("192.0.2.21"), 32);
+    machine.held.add(own);
+    setup().add(List.of(A), true);
+    assertThat(machine.held).filteredOn(a -> a.device().equals("tunl0")).containsExactly(own);
+    setup().remove(List.of(A));
+    assertThat(machine.held).containsExactly(own);
+  }
+
+  @Test
   void noTunnelInThisKernel() {
     assertThatThrownBy(() -> setup().add(List.of(SIX), true))
         .hasMessageContaining("there is no ip6tnl0 here")
