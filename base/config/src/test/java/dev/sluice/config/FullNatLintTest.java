@@ -117,6 +117,21 @@ final class FullNatLintTest {
   }
 
   @Test
+  void aMarkServiceIsAnnouncedOnlyIfItMatchesAnAnnouncedVip() {
+    String pair = PAIR.formatted("", "198.51.100.1/24\n 198.51.100.2/24");
+    String byMark =
+        service("FNAT", "TCP", "match destination 198.51.100.1")
+            .replace("198.51.100.1 80", "fwmark 7")
+            .replace("10.0.0.1", "2001:db8::21");
+    assertThat(addressStays("198.51.100.2", pair + byMark))
+        .extracting(Diagnostic::severity)
+        .containsExactly(Diagnostic.Severity.WARNING);
+    assertThat(addressStays("198.51.100.1", pair + byMark))
+        .extracting(Diagnostic::severity)
+        .containsExactly(Diagnostic.Severity.INFO);
+  }
+
+  @Test
   void sharedConnectionsNeedALocalAddressThatMoves() {
     String sync = "connection_sync {\n key /k\n peer 192.0.2.2\n}\n";
     String front = PAIR.formatted("", "198.51.100.1/24");

@@ -81,8 +81,10 @@ public final class FullNatCheck {
             .filter(vip -> !vip.announced())
             .toList();
     Map<String, DoctorFinding> byDevice = new LinkedHashMap<>();
-    for (InetAddress server :
-        withDefaultAddress(servers(configuration, VirtualServer::realServers))) {
+    // All directors serve an announced VIP, but only the master could use an address that moves.
+    List<RealServer> servers =
+        servers(configuration, s -> configuration.announcesVipOf(s) ? List.of() : s.realServers());
+    for (InetAddress server : withDefaultAddress(servers)) {
       kernel
           .routeInAnyVrf(server)
           .filter(Route::forwards)

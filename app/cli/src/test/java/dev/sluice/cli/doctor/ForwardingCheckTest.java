@@ -178,8 +178,12 @@ class ForwardingCheckTest {
     assertThat(machine.complaints())
         .anyMatch(c ->
             c.startsWith("WARN full NAT: 10.0.0.1 is reached through eth1, which has no virtual"));
+    machine.file(file + "announce {\n virtual_ipaddress {\n 192.0.2.10\n }\n}\n");
+    assertThat(machine.complaints())
+        .as("an announced service gains nothing from an address that moves")
+        .noneMatch(c -> c.contains("which has no virtual"));
     machine.addresses.clear();
-    machine.address("eth0", "10.0.0.254", 24);
+    machine.file(file).address("eth0", "10.0.0.254", 24);
     assertThat(machine.complaints()).noneMatch(c -> c.contains("full NAT"));
   }
 

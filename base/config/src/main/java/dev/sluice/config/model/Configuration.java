@@ -3,6 +3,7 @@ package dev.sluice.config.model;
 import dev.sluice.config.model.address.Announce;
 import dev.sluice.config.model.address.FloatingAddress;
 import dev.sluice.config.model.address.StaticObjects;
+import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
 import dev.sluice.config.model.global.ApiSettings;
 import dev.sluice.config.model.global.Cluster;
 import dev.sluice.config.model.global.ConnectionSync;
@@ -126,6 +127,27 @@ public record Configuration(
   public boolean announces(InetAddress address) {
     return announce != null
         && announce.addresses().stream().anyMatch(a -> a.address().equals(address));
+  }
+
+  /**
+   * Returns whether clients reach the service at an announced VIP. A firewall mark service serves
+   * the destinations of its {@code match} lines.
+   */
+  public boolean announcesVipOf(VirtualServer service) {
+    if (announce == null || !service.address().isAnyLocalAddress()) {
+      return announces(service.address());
+    }
+    List<InetAddress> vips = announce.addresses().stream().map(a -> a.address()).toList();
+    return selectedServices.stream()
+        .filter(selected -> selected.service().equals(service))
+        .anyMatch(selected -> vips.stream().anyMatch(vip -> serves(selected, vip)));
+  }
+
+  private boolean serves(SelectedService selected, InetAddress vip) {
+    return keysOf(selected).stream().anyMatch(key -> key.address().equals(vip))
+        || selected.matches().stream()
+            .map(match -> match.destination())
+            .anyMatch(net -> net == null || new Net(net.address(), net.bits()).contains(vip));
   }
 
   /**

@@ -241,7 +241,7 @@ final class FullNatLint {
       VirtualServerBuilder b, VirtualServer service, boolean warn, String message) {
     String code = "local-address-stays";
     String takeover = "a takeover ends the connections of this service";
-    if (mayBeAnnounced(service)) {
+    if (configuration.announcesVipOf(service)) {
       diagnostics.info(
           b.at,
           code,
@@ -253,13 +253,6 @@ final class FullNatLint {
     } else {
       diagnostics.info(b.at, code, message, takeover, ADD_MOVING_ADDRESS_REMEDY);
     }
-  }
-
-  /** A service of a firewall mark or a group has the wildcard address, and may serve any VIP. */
-  private boolean mayBeAnnounced(VirtualServer service) {
-    return service.address().isAnyLocalAddress()
-        ? vrrpAddresses.stream().anyMatch(configuration::announces)
-        : configuration.announces(service.address());
   }
 
   /** Returns the VIPs of all links that can be default local addresses toward this server. */
