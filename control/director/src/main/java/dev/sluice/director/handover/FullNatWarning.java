@@ -32,6 +32,8 @@ final class FullNatWarning {
     }
     Set<InetAddress> movingAddresses = new HashSet<>();
     leaving.forEach(group -> movingAddresses.addAll(group.addresses()));
+    // The routers go on sending the clients of an announced VIP to this director.
+    movingAddresses.removeAll(context.announcedAddresses());
     Predicate<VirtualServer.Key> isMoving = context.servicesOf(movingAddresses);
     Set<InetAddress> vips = new VrrpFailoverGroup(context.instances().all()).addresses();
     ServiceNameLookup names = context.sources().names();

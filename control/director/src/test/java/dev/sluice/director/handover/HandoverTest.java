@@ -119,18 +119,28 @@ class HandoverTest {
     String named =
         "connections of 192.0.2.10:80/tcp do not survive a takeover: their servers see 192.0.2.1,"
             + " which only this director has";
-    seeLocalAddress("192.0.2.10");
+    seeLocalAddress(pair, "192.0.2.10");
     assertThat(switchOver(false, false).connections()).isNull();
     assertThat(switchOver(true, false).result()).isEqualTo(MoveResult.DONE);
-    seeLocalAddress("192.0.2.1");
+    seeLocalAddress(pair, "192.0.2.1");
     assertThat(switchOver(false, false).connections()).isEqualTo(named);
     assertThat(switchOver(true, false).result()).isEqualTo(MoveResult.DONE);
     assertThat(drain(pair, false, false).connections()).isEqualTo(named);
   }
 
-  private void seeLocalAddress(String local) {
+  @Test
+  void aSwitchoverDoesNotWarnOfAnAnnouncedServiceBecauseItsClientsStay() {
+    String rest = service() + Blocks.ANNOUNCE_BLOCK;
+    var announced = new TestPair(instance(150) + rest, instance(100) + rest);
+    seeLocalAddress(announced, "192.0.2.1");
+    var answer = ((HandoverCommand.Switched) announced.order(switchover(false, false))).response();
+    assertThat(answer.result()).isEqualTo(MoveResult.DONE);
+    assertThat(answer.connections()).isNull();
+  }
+
+  private static void seeLocalAddress(TestPair of, String local) {
     var seen = Map.of(Blocks.WEB, List.of(Blocks.ip(local)));
-    pair.a.localPorts = List.of(new DataPlane.LocalPorts(ONE, Protocol.TCP, seen, 0, 1));
+    of.a.localPorts = List.of(new DataPlane.LocalPorts(ONE, Protocol.TCP, seen, 0, 1));
   }
 
   @Test
