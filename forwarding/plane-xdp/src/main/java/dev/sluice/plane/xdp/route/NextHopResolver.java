@@ -32,6 +32,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -329,11 +330,7 @@ public final class NextHopResolver implements AutoCloseable {
 
   /**
    * Returns the VIPs on a device that a full-NAT service may use as source addresses, in the
-   * address family of {@code familySample}.
-   *
-   * <p>If this director owns some of these VIPs, only the owned ones are returned. A director that
-   * owns none gets the VIPs that will arrive together with the service's own VIP. Otherwise its
-   * first connections after a takeover would use an address that cannot move to another director.
+   * address family of {@code familySample}. See {@link #chooseSources}.
    */
   public List<InetAddress> virtualAddresses(
       int ifindex, InetAddress familySample, VirtualServer.Key service) {
@@ -346,12 +343,32 @@ public final class NextHopResolver implements AutoCloseable {
             .filter(v -> v.address().getClass() == familySample.getClass())
             .filter(v -> !v.address().isLinkLocalAddress())
             .toList();
-    boolean ownsAny = usable.stream().anyMatch(v -> ownedAddresses.contains(v.address()));
-    return usable.stream()
-        .filter(
-            v -> ownsAny ? ownedAddresses.contains(v.address()) : v.movesWith().contains(service))
-        .map(VirtualAddress::address)
-        .toList();
+    return chooseSources(usable, ownedAddresses, service);
+  }
+
+  /**
+   * Returns the first of these choices that has any VIP:
+   *
+   * <ol>
+   *   <li>The owned VIPs that move together with the service's own VIP. Another instance's VIP
+   *       could leave alone, and would take the servers' replies to another director.
+   *   <li>The other owned VIPs.
+   *   <li>The VIPs that will arrive together with the service's own VIP. Otherwise the first
+   *       connections after a takeover would use an address that cannot move to another director.
+   * </ol>
+   */
+  static List<InetAddress> chooseSources(
+      List<VirtualAddress> usable, Set<InetAddress> owned, VirtualServer.Key service) {
+    List<InetAddress> moving =
+        usable.stream()
+            .filter(v -> v.movesWith().contains(service))
+            .map(VirtualAddress::address)
+            .toList();
+    return Stream.of(moving.stream(), usable.stream().map(VirtualAddress::address))
+        .map(vips -> vips.filter(owned::contains).toList())
+        .filter(vips -> !vips.isEmpty())
+        .findFirst()
+        .orElse(moving);
   }
 
   /**
