@@ -91,6 +91,7 @@ public interface DataPlane
 
   /**
    * The usage of local source ports toward one real server with full NAT, summed over all services.
+   * If the services have different source addresses, the numbers are those of the fullest set.
    *
    * @param sourceAddresses for each service, the addresses of this host from which the server gets
    *     packets; empty if there is no route to the server

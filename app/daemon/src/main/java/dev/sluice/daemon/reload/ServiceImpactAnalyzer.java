@@ -41,7 +41,6 @@ public final class ServiceImpactAnalyzer {
   private final Map<InetAddress, Set<String>> vipLocationsBefore;
   private final Map<InetAddress, Set<String>> vipLocationsNext;
   private final List<MarkRule> newRules;
-  private final boolean defaultLocalVipsChanged;
 
   /** For each server address or discovery source, the first service to which the change adds it. */
   private final Map<Object, VirtualServer.Key> newServiceByServer = new HashMap<>();
@@ -54,7 +53,6 @@ public final class ServiceImpactAnalyzer {
     servicesNext = RemovedServerFinder.poolsByService(next);
     vipLocationsBefore = vipLocations(before);
     vipLocationsNext = vipLocations(next);
-    defaultLocalVipsChanged = !defaultLocalVips(before).equals(defaultLocalVips(next));
     Set<MarkRule> known = Set.copyOf(before.rules());
     newRules = next.rules().stream().filter(rule -> !known.contains(rule)).toList();
     if (!servicesNext.keySet().containsAll(servicesBefore.keySet())) {
@@ -133,11 +131,12 @@ public final class ServiceImpactAnalyzer {
             ? null
             : "proxy_protocol has changed, and sluice cannot see whether the servers expect that;"
                 + " send a request to find out",
-        risks(old, service));
+        risks(key, old, service));
   }
 
   /** Returns the kinds of client failure that the service's changed settings could cause. */
-  private List<FailureReason> risks(VirtualServer old, VirtualServer service) {
+  private List<FailureReason> risks(
+      VirtualServer.Key key, VirtualServer old, VirtualServer service) {
     ConnectionLimits oldLimits = old.limits();
     ConnectionLimits newLimits = service.limits();
     List<FailureReason> risks = new ArrayList<>();
@@ -154,7 +153,8 @@ public final class ServiceImpactAnalyzer {
     Set<Target> oldTargets = targets(old);
     Set<Target> newTargets = targets(service);
     if (!oldLimits.synProxy().equals(newLimits.synProxy())
-        || (defaultLocalVipsChanged && usesDefaultLocalAddress(service))
+        || (usesDefaultLocalAddress(service)
+            && !defaultLocalVips(before, key).equals(defaultLocalVips(next, key)))
         || !(oldTargets.containsAll(newTargets) || newTargets.containsAll(oldTargets))) {
       risks.addAll(List.of(FailureReason.REFUSED, FailureReason.UNANSWERED, FailureReason.OTHER));
     }
@@ -162,13 +162,14 @@ public final class ServiceImpactAnalyzer {
   }
 
   /**
-   * Returns the devices and addresses of the VIPs among which full NAT chooses its default local
-   * addresses. If they change, the servers may see a source address that they do not allow.
+   * Returns the VIPs among which full NAT chooses a service's default local addresses, each with
+   * its device and whether it moves with the service. If they change, the servers may see a source
+   * address that they do not allow.
    */
-  private static Set<?> defaultLocalVips(ServicePlan plan) {
+  private static Set<?> defaultLocalVips(ServicePlan plan, VirtualServer.Key service) {
     return plan.plane().virtualAddresses().stream()
-        .filter(vip -> !vip.announced())
-        .map(vip -> Map.entry(vip.device(), vip.address()))
+        .filter(vip -> !vip.announced() && !vip.unusableFor().contains(service))
+        .map(vip -> List.of(vip.device(), vip.address(), vip.movesWith().contains(service)))
         .collect(Collectors.toSet());
   }
 
