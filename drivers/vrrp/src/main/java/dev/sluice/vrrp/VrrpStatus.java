@@ -4,6 +4,7 @@ import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,14 +21,34 @@ import org.jspecify.annotations.Nullable;
  * @param revision the number of the last request that this status reflects. The daemon numbers each
  *     configuration and each command that it sends to the driver, and knows that a request has
  *     taken effect when a status carries that number or a higher one.
+ * @param unrepaired by the name of a MASTER, what it has been unable to restore for longest
  */
-public record VrrpStatus(List<Instance> instances, long dualMasterCount, long revision) {
+public record VrrpStatus(
+    List<Instance> instances,
+    long dualMasterCount,
+    long revision,
+    Map<String, Unrepaired> unrepaired) {
   /** The status before any instance runs. */
   public static final VrrpStatus NONE = new VrrpStatus(List.of(), 0, 0);
 
   public VrrpStatus {
     instances = List.copyOf(instances);
+    unrepaired = Map.copyOf(unrepaired);
   }
+
+  /** Creates a status in which no MASTER lacks anything. */
+  public VrrpStatus(List<Instance> instances, long dualMasterCount, long revision) {
+    this(instances, dualMasterCount, revision, Map.of());
+  }
+
+  /**
+   * An address, route or rule on which a MASTER's clients depend, and which the kernel refuses or
+   * another program keeps removing. The driver goes on trying to restore it.
+   *
+   * @param object the description of the object, for operators
+   * @param sinceNanos the {@link System#nanoTime} of the first failed attempt
+   */
+  public record Unrepaired(String object, long sinceNanos) {}
 
   /**
    * The status of one instance. A receiver may skip statuses, and so miss a short period as MASTER

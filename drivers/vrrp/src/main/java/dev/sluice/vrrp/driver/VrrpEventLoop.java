@@ -53,8 +53,8 @@ import org.jspecify.annotations.Nullable;
  * addresses, routes and rules, then publishes events, and then sends gratuitous ARP (GARP).
  *
  * <p>A part that could not get something from the kernel, such as a socket or a device, calls
- * {@link #requestRepair}, and so does every unexpected exception. {@link #repair} then compares all
- * parts with the configuration again. It does not run while nothing is missing.
+ * {@link #requestRepair}. An unexpected exception requests a repair too. {@link #repair} then
+ * compares all parts with the configuration again. It does not run while nothing is missing.
  *
  * <p>The parts reach each other through the package-private fields of this class. {@link #open}
  * runs on the thread that starts the driver; everything else is confined to the VRRP thread.
@@ -421,6 +421,7 @@ final class VrrpEventLoop implements AutoCloseable {
       while ((task = afterFlush.poll()) != null) {
         task.run();
       }
+      lifecycle.setUnrepaired(kernelObjects.unrepaired(now));
       lifecycle.publishStatus();
     }
     long lifecycleDeadline = lifecycle.deadlineNanos();

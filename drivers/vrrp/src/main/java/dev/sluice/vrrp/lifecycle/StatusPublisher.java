@@ -26,6 +26,7 @@ final class StatusPublisher {
   private VrrpStatus published = VrrpStatus.NONE;
   private long reportedDualMasterCount;
   private long revision;
+  private Map<String, VrrpStatus.Unrepaired> unrepaired = Map.of();
   private boolean revisionPending;
   private boolean rowsChanged;
   private boolean reconfiguring;
@@ -57,6 +58,10 @@ final class StatusPublisher {
   void revision(long next) {
     revision = next;
     revisionPending = true;
+  }
+
+  void unrepaired(Map<String, VrrpStatus.Unrepaired> next) {
+    unrepaired = next;
   }
 
   /**
@@ -114,10 +119,16 @@ final class StatusPublisher {
       refresh(changedNames.get(i));
     }
     changedNames.clear();
-    if (rowsChanged || revisionPending || router.dualMasterCount() != published.dualMasterCount()) {
+    if (rowsChanged
+        || revisionPending
+        || !unrepaired.equals(published.unrepaired())
+        || router.dualMasterCount() != published.dualMasterCount()) {
       published =
           new VrrpStatus(
-              rowsChanged ? rows : published.instances(), router.dualMasterCount(), revision);
+              rowsChanged ? rows : published.instances(),
+              router.dualMasterCount(),
+              revision,
+              unrepaired);
       rowsChanged = false;
       revisionPending = false;
       listener.onStatusChanged(published);

@@ -2,6 +2,7 @@ package dev.sluice.vrrp.lifecycle;
 
 import dev.sluice.vrrp.VrrpListener;
 import dev.sluice.vrrp.VrrpState;
+import dev.sluice.vrrp.VrrpStatus;
 import dev.sluice.vrrp.VrrpTakeoverHolds;
 import dev.sluice.vrrp.machine.EffectivePriority.Source;
 import dev.sluice.vrrp.machine.VrrpMachine;
@@ -325,6 +326,11 @@ public final class VrrpLifecycle<I extends ManagedInstance> {
    */
   public void setRevision(long revision) {
     dispatcher.status.revision(revision);
+  }
+
+  /** Sets {@link VrrpStatus#unrepaired} for the following statuses. */
+  public void setUnrepaired(Map<String, VrrpStatus.Unrepaired> unrepaired) {
+    dispatcher.status.unrepaired(unrepaired);
   }
 
   /** Publishes the status to the listener if it has changed. */

@@ -13,6 +13,7 @@ import dev.sluice.vrrp.VrrpCounter;
 import dev.sluice.vrrp.VrrpEvent;
 import dev.sluice.vrrp.VrrpState;
 import java.net.InetAddress;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -83,11 +84,59 @@ class RepairNetnsTest {
         one.apply(instance(51, VIP, ROUTE + "\ngarp_master_delay 0")).await(VrrpState.MASTER);
         assertThat(one.instance().addresses().getFirst().toString()).contains("netlink failed");
         assertThat(one.has(VIP)).isFalse();
+        assertThat(one.status.unrepaired().get("VI_51").object()).contains(VIP);
       }
       TestNet.await("the address", () -> one.has(VIP), () -> one.events);
       TestNet.await("the route", () -> routes(one).contains("10.88.0.0"), () -> one.events);
       TestNet.await("gratuitous ARP", () -> one.counter(VrrpCounter.ARP_SENT) > 0, one::instance);
       assertThat(one.events).filteredOn(e -> e instanceof VrrpEvent.AddressFailed).hasSize(1);
+      TestNet.await("a clean status", () -> one.status.unrepaired().isEmpty(), () -> one.status);
+    }
+  }
+
+  @Test
+  @Tag("rest")
+  void anAddressThatAnotherProgramKeepsRemovingIsUnrepairedUntilItStays() {
+    try (TestNet net = new TestNet();
+        TestRouter one = new TestRouter(net.host(1))) {
+      one.apply(instance(51, VIP, "")).await(VrrpState.MASTER);
+      Runnable remove =
+          () -> {
+            TestNet.await("the address", () -> one.has(VIP), () -> one.events);
+            TestNet.all(one.namespace, "address delete " + VIP + "/32 dev eth0");
+          };
+      remove.run();
+      assertThat(one.status.unrepaired()).isEmpty();
+      TestNet.await(
+          "the report",
+          () -> {
+            remove.run();
+            return !one.status.unrepaired().isEmpty();
+          },
+          () -> one.events);
+      var first = one.status.unrepaired();
+      remove.run();
+      assertThat(one.status.unrepaired()).isEqualTo(first);
+      TestNet.await("a clean status", () -> one.status.unrepaired().isEmpty(), () -> one.status);
+      assertThat(one.has(VIP)).isTrue();
+    }
+  }
+
+  @Test
+  void aRouteThatTheHostHasIsNoFaultAndIsAddedWhenTheHostsRouteGoes() {
+    try (TestNet net = new TestNet();
+        TestRouter one = new TestRouter(net.host(1))) {
+      TestNet.all(one.namespace, "route add 10.88.0.0/24 dev eth0");
+      one.apply(instance(51, VIP, ROUTE.replace("dev eth0", "dev eth0 add")))
+          .await(VrrpState.MASTER);
+      one.awaitEvent("the conflict", e -> e.toString().contains("equivalent"));
+      assertThat(one.status.unrepaired()).isEmpty();
+      long start = System.nanoTime();
+      TestNet.all(one.namespace, "route delete 10.88.0.0/24 dev eth0");
+      TestNet.await("the route", () -> routes(one).contains("10.88.0.0"), () -> one.events);
+      assertThat(Duration.ofNanos(System.nanoTime() - start))
+          .as("sooner than the periodic comparison")
+          .isLessThan(Duration.ofSeconds(5));
     }
   }
 

@@ -24,8 +24,10 @@ import dev.sluice.vrrp.DesiredVrrpConfig;
 import dev.sluice.vrrp.PlaneDependency;
 import dev.sluice.vrrp.VrrpCounter;
 import dev.sluice.vrrp.VrrpEvent;
+import dev.sluice.vrrp.VrrpListener;
 import dev.sluice.vrrp.VrrpSnapshot;
 import dev.sluice.vrrp.VrrpState;
+import dev.sluice.vrrp.VrrpStatus;
 import java.lang.reflect.Field;
 import java.net.Inet4Address;
 import java.net.InetAddress;
@@ -47,6 +49,7 @@ final class TestRouter implements AutoCloseable {
   final String namespace;
   final List<VrrpEvent> events = new CopyOnWriteArrayList<>();
   final VrrpDriver driver;
+  volatile VrrpStatus status = VrrpStatus.NONE;
 
   /** Runs on the VRRP thread after each event has been recorded. */
   volatile Consumer<VrrpEvent> onEvent = _ -> {};
@@ -63,12 +66,20 @@ final class TestRouter implements AutoCloseable {
   /** A router with its own table of nftables, as several in one namespace need. */
   TestRouter(String namespace, @Nullable Path lastAdverts, String table) {
     this.namespace = namespace;
-    this.driver = TestNet.in(namespace, () -> VrrpDriver.start(this::record, lastAdverts, table));
+    this.driver = TestNet.in(namespace, () -> VrrpDriver.start(new Recorder(), lastAdverts, table));
   }
 
-  private void record(VrrpEvent event) {
-    events.add(event);
-    onEvent.accept(event);
+  private final class Recorder implements VrrpListener {
+    @Override
+    public void on(VrrpEvent event) {
+      events.add(event);
+      onEvent.accept(event);
+    }
+
+    @Override
+    public void onStatusChanged(VrrpStatus next) {
+      status = next;
+    }
   }
 
   /** Computes a value on the VRRP thread, between two of its tasks. */

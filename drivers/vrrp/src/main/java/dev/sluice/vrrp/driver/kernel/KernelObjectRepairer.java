@@ -53,6 +53,9 @@ public final class KernelObjectRepairer {
     /** Schedules another check of a key at the given time. */
     void retryAt(KernelObject.Key key, long atNanos);
 
+    /** Records that another program removes an object faster than it may be restored. */
+    void onContested(KernelObject.Key key, long nowNanos);
+
     /**
      * Reports that an installed object has disappeared from the kernel. The owner is the name of
      * its VRRP instance, or empty for a static object.
@@ -172,6 +175,9 @@ public final class KernelObjectRepairer {
     suspects.clear();
     for (KernelObject.Key key : keys) {
       ManagedObjectTable.ManagedObject managed = managedObjects.get(key);
+      if (managed != null && managed.shadowed && desired.wanted(key) != null) {
+        callbacks.markDirty(key, KernelObjectManager.REPAIR);
+      }
       if (managed == null || !managed.installed || managed.adopted || desired.wanted(key) == null) {
         continue;
       }
@@ -292,6 +298,9 @@ public final class KernelObjectRepairer {
       managed.repairTokens = bucket;
     }
     long allowedAtNanos = bucket.take(nowNanos);
+    if (allowedAtNanos > nowNanos) {
+      callbacks.onContested(managed.object.key(), nowNanos);
+    }
     if (allowedAtNanos > nowNanos && !managed.rateLimitReported) {
       managed.rateLimitReported = true;
       listener.on(

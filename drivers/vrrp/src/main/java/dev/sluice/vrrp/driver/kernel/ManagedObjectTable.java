@@ -44,6 +44,9 @@ final class ManagedObjectTable {
      */
     boolean adopted;
 
+    /** Whether the kernel has refused the object because it already has an equivalent one. */
+    boolean shadowed;
+
     /** Whether this is an address that the host had before, which is never changed or removed. */
     boolean hostOwned;
 
