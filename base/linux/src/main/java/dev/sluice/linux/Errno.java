@@ -14,6 +14,8 @@ public final class Errno {
   public static final int EACCES = 13;
   public static final int EBUSY = 16;
   public static final int EEXIST = 17;
+  public static final int ENFILE = 23;
+  public static final int EMFILE = 24;
   public static final int ENODEV = 19;
   public static final int ENOTDIR = 20;
   public static final int EINVAL = 22;
@@ -187,6 +189,14 @@ public final class Errno {
       case 131 -> "ENOTRECOVERABLE";
       case 132 -> "ERFKILL";
       default -> "errno " + errno;
+    };
+  }
+
+  /** Returns whether an error comes from a shortage or a signal, so that a retry may succeed. */
+  public static boolean isTransient(int errno) {
+    return switch (errno) {
+      case EINTR, EAGAIN, ENOMEM, ENFILE, EMFILE, ENOBUFS, ETIMEDOUT -> true;
+      default -> false;
     };
   }
 

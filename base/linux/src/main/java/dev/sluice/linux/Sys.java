@@ -92,12 +92,12 @@ public final class Sys {
 
   /** Binds a function that not every C library has. Returns null if the function is missing. */
   public static @Nullable CFunction bindIfPresent(String name) {
-    return LINKER.defaultLookup().find(name).map(CFunction::new).orElse(null);
+    return LINKER.defaultLookup().find(name).map(code -> new CFunction(name, code)).orElse(null);
   }
 
   /** Binds a function of another library. */
   public static CFunction bind(SymbolLookup library, String name) {
-    return new CFunction(library.findOrThrow(name));
+    return new CFunction(name, library.findOrThrow(name));
   }
 
   /**
@@ -128,11 +128,21 @@ public final class Sys {
     }
   }
 
-  /** Calls the function at this address and returns its result register. */
+  /** Calls a function and returns its result register. */
   static long call(
-      MemorySegment code, CallState errno, long a, long b, long c, long d, long e, long f, long g) {
+      CFunction function, CallState errno, long a, long b, long c, long d, long e, long f, long g) {
+    SyscallInterceptor interceptor = SyscallInterceptor.installed;
+    int failure = interceptor == null ? 0 : interceptor.before(function.name(), a, b);
+    if (failure != 0) {
+      ERRNO.set(errno.state, 0L, failure);
+      return -1;
+    }
     try {
-      return (long) CALL.invokeExact(code, errno.state, a, b, c, d, e, f, g);
+      long result = (long) CALL.invokeExact(function.code(), errno.state, a, b, c, d, e, f, g);
+      if (interceptor != null) {
+        interceptor.after(function.name(), a, b, result);
+      }
+      return result;
     } catch (RuntimeException | Error t) {
       throw t;
     } catch (Throwable t) {

@@ -55,6 +55,11 @@ public final class SyscallException extends RuntimeException {
     return errno;
   }
 
+  /** Whether it failed for a shortage or a signal, so that a retry may succeed. */
+  public boolean isTransient() {
+    return Errno.isTransient(errno);
+  }
+
   /** Whether it failed with this errno. */
   public boolean is(int candidate) {
     return errno == candidate;

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Locale;
 import java.util.Optional;
 
 /**
@@ -30,7 +31,7 @@ public final class Sysctl {
     // Use a single read. For a setting that consists of several numbers, later reads return
     // nothing.
     ByteBuffer value = ByteBuffer.allocate(4096);
-    try (var file = Files.newByteChannel(path(name))) {
+    try (var file = Files.newByteChannel(interceptedPath(name))) {
       int _ = file.read(value);
       return Optional.of(StandardCharsets.UTF_8.decode(value.flip()).toString().strip());
     } catch (NoSuchFileException e) {
@@ -43,7 +44,8 @@ public final class Sysctl {
   public static void write(String name, String value) {
     try {
       Path _ =
-          Files.writeString(path(name), value, StandardCharsets.UTF_8, StandardOpenOption.WRITE);
+          Files.writeString(
+              interceptedPath(name), value, StandardCharsets.UTF_8, StandardOpenOption.WRITE);
     } catch (IOException e) {
       throw failed(e, "write", "set sysctl " + name + " to " + value);
     }
@@ -81,12 +83,31 @@ public final class Sysctl {
     return name.replace('.', '\0').replace('/', '.').replace('\0', '/');
   }
 
+  private static Path interceptedPath(String name) throws IOException {
+    SyscallInterceptor interceptor = SyscallInterceptor.installed;
+    int failure = interceptor == null ? 0 : interceptor.before("open", 0, 0);
+    if (failure != 0) {
+      throw new IOException(Errno.text(failure));
+    }
+    return path(name);
+  }
+
+  /** Recognizes a shortage by its text, because the JDK does not reveal the errno. */
+  private static int errnoIn(String message) {
+    for (int errno : new int[] {Errno.ENFILE, Errno.EMFILE, Errno.ENOMEM}) {
+      if (message.toLowerCase(Locale.ROOT).endsWith(Errno.text(errno))) {
+        return errno;
+      }
+    }
+    return Errno.EINVAL; // /proc/sys rejects an invalid value with EINVAL
+  }
+
   private static SyscallException failed(IOException e, String call, String attempt) {
     int errno =
         switch (e) {
           case NoSuchFileException _ -> Errno.ENOENT;
           case AccessDeniedException _ -> Errno.EACCES;
-          default -> Errno.EINVAL; // /proc/sys rejects an invalid value with EINVAL
+          default -> errnoIn(String.valueOf(e.getMessage()));
         };
     String reason = e.getMessage();
     SyscallException failure =

@@ -159,15 +159,20 @@ public final class TemporarySysctls {
     revert(List.of(name));
   }
 
-  /** Restores the original values of several settings, in the given order. */
+  /**
+   * Restores the original values of several settings, in the given order.
+   *
+   * @throws SyscallException for a transient error, after which the call can be repeated
+   */
   public static synchronized void revert(List<String> names) {
     long here = NetworkNamespace.currentInode();
-    boolean any = false;
-    for (String name : names) {
-      any |= revert(new Key(here, name));
-    }
-    if (any) {
-      saveStateFile();
+    int before = CHANGES.size();
+    try {
+      names.forEach(name -> revert(new Key(here, name)));
+    } finally {
+      if (CHANGES.size() != before) {
+        saveStateFile();
+      }
     }
   }
 
@@ -178,7 +183,14 @@ public final class TemporarySysctls {
   public static synchronized void revertAll() {
     long here = NetworkNamespace.currentInode();
     List<Key> all = CHANGES.keySet().stream().filter(key -> key.namespace() == here).toList();
-    all.reversed().forEach(TemporarySysctls::revert);
+    var retry = new StopRetry();
+    for (Key key : all.reversed()) {
+      try {
+        retry.run(() -> revert(key));
+      } catch (SyscallException e) {
+        warnStaysChanged(key, e);
+      }
+    }
     if (!all.isEmpty()) {
       saveStateFile();
     }
@@ -191,10 +203,10 @@ public final class TemporarySysctls {
     }
   }
 
-  private static boolean revert(Key key) {
+  private static void revert(Key key) {
     Change change = CHANGES.remove(key);
     if (change == null) {
-      return false;
+      return;
     }
     try {
       // The setting may no longer exist, because its device may have been removed.
@@ -204,9 +216,16 @@ public final class TemporarySysctls {
         Sysctl.write(key.name(), change.original());
       }
     } catch (SyscallException e) {
-      LOG.log(System.Logger.Level.WARNING, "{0} stays changed: {1}", key.name(), e.getMessage());
+      if (e.isTransient()) {
+        CHANGES.put(key, change);
+        throw e;
+      }
+      warnStaysChanged(key, e);
     }
-    return true;
+  }
+
+  private static void warnStaysChanged(Key key, SyscallException e) {
+    LOG.log(System.Logger.Level.WARNING, "{0} stays changed: {1}", key.name(), e.getMessage());
   }
 
   private static void saveStateFile() {
@@ -232,6 +251,8 @@ public final class TemporarySysctls {
       AtomicFile.write(
           to, StateFileChecksum.SECOND_LINE.add(String.join("\n", lines) + "\n"), "rw-r--r--");
       fileOutdated = false;
+    } catch (SyscallException _) {
+      fileOutdated = true; // The boot ID could not be read.
     } catch (IOException e) {
       if (!fileOutdated) {
         LOG.log(

@@ -5,6 +5,7 @@ import dev.sluice.announce.router.RoutingDaemonSnapshot;
 import dev.sluice.config.model.address.Announce;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.ExceptionMessages;
+import dev.sluice.linux.StopRetry;
 import dev.sluice.linux.thread.ThreadSupervisor;
 import java.net.InetAddress;
 import java.util.HashMap;
@@ -165,7 +166,7 @@ public final class RouteAnnouncer implements AutoCloseable {
     router.close();
     removed.close();
     try {
-      LeasedAddresses.remove();
+      new StopRetry().run(LeasedAddresses::remove);
     } catch (RuntimeException e) {
       LOG.log(
           System.Logger.Level.WARNING,

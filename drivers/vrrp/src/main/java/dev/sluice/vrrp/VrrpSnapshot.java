@@ -127,11 +127,17 @@ public record VrrpSnapshot(
    * @param sendErrno the errno with which the kernel rejected the last advert for some destination,
    *     or 0 if the advert was sent to all destinations
    * @param received the number of adverts that reached the instance, including dropped ones
+   * @param lastDropped for each reason, the sender whose advert was last dropped for that reason
    */
-  public record Adverts(boolean unicast, int sendErrno, long received, Copies copies) {
+  public record Adverts(
+      boolean unicast,
+      int sendErrno,
+      long received,
+      Copies copies,
+      Map<VrrpCounter, VrrpEvent.PacketRejected> lastDropped) {
     /** Creates the value for a router that sends no {@link Copies} of its adverts. */
     public Adverts(boolean unicast, int sendErrno, long received) {
-      this(unicast, sendErrno, received, Copies.NONE);
+      this(unicast, sendErrno, received, Copies.NONE, Map.of());
     }
   }
 

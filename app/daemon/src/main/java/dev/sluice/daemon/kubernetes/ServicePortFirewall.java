@@ -1,5 +1,6 @@
 package dev.sluice.daemon.kubernetes;
 
+import dev.sluice.linux.StopRetry;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.UnsupportedKernelException;
 import dev.sluice.linux.nftables.NftTable;
@@ -47,12 +48,16 @@ final class ServicePortFirewall {
   private final Set<InetAddress> protectedAddresses = new HashSet<>();
 
   /**
-   * The kernel's handle of the table as last installed. A different handle means that another
-   * program has replaced or removed the table.
+   * The fingerprint of the table as last installed. A different one means that another program has
+   * changed or removed the table.
    */
-  private OptionalLong tableHandle = OptionalLong.empty();
+  private OptionalLong fingerprint = OptionalLong.empty();
 
   private int ticksSinceRelease;
+
+  /** Whether the last change has failed for a shortage. That may have been a removal. */
+  private boolean failed;
+
   private volatile @Nullable String fault;
 
   ServicePortFirewall(String tableName) {
@@ -80,14 +85,18 @@ final class ServicePortFirewall {
   void tick() {
     reconcile(
         (++ticksSinceRelease >= LINGER_TICKS && protectedAddresses.retainAll(desiredAddresses))
-            || fault != null);
+            || fault != null
+            || failed);
   }
 
   /** Removes the table, even if a killed daemon created it. */
   void remove() {
     desiredAddresses = Set.of();
     protectedAddresses.clear();
-    reconcile(true);
+    var retry = new StopRetry();
+    do {
+      reconcile(true);
+    } while (failed && retry.pause());
     if (nftables != null) {
       nftables.close();
       nftables = null;
@@ -107,16 +116,18 @@ final class ServicePortFirewall {
       if (nftables == null) {
         nftables = NftablesClient.open();
       }
-      if (changed || !nftables.handle(tableName).equals(tableHandle)) {
+      if (changed || !nftables.fingerprint(tableName).equals(fingerprint)) {
         if (protectedAddresses.isEmpty()) {
           nftables.delete(tableName);
         } else {
           nftables.replace(table());
         }
-        tableHandle = nftables.handle(tableName);
+        fingerprint = nftables.fingerprint(tableName);
       }
       fault = null;
+      failed = false;
     } catch (SyscallException e) {
+      failed = e.isTransient();
       fault = protectedAddresses.isEmpty() ? null : e.getMessage();
     } catch (UnsupportedKernelException _) {
       fault = protectedAddresses.isEmpty() ? null : "the kernel has no nf_tables";

@@ -89,20 +89,26 @@ public final class ClsactFilter {
     return detach(ifindex, EGRESS);
   }
 
-  /** Removes both of sluice's filters, and logs nothing if the device has none. */
-  public static void detachQuietly(int ifindex) {
-    // libbpf would print the kernel's refusal as an error.
-    LibBpf.startLogCapture();
+  /** Removes both of sluice's filters, if the device has them. */
+  public static void detachBoth(int ifindex) {
     boolean _ = detachIngress(ifindex);
     boolean _ = detachEgress(ifindex);
-    String _ = LibBpf.endLogCapture();
+  }
+
+  /** Returns whether a device has sluice's filter. Deleting the qdisc deletes the filter too. */
+  public static boolean isAttached(int ifindex, boolean egress) {
+    return programId(ifindex, egress ? EGRESS : INGRESS) != 0;
   }
 
   private static boolean detach(int ifindex, int direction) {
     try (Arena arena = Arena.ofConfined()) {
       Sys.CallState state = Sys.CallState.in(arena);
+      // libbpf would print a missing filter as an error.
+      LibBpf.startLogCapture();
       int result =
           DETACH.call(state, address(hook(arena, ifindex, direction)), address(opts(arena)));
+      String _ = LibBpf.endLogCapture();
+      throwIfTransient(result, "remove the tc filter", ifindex);
       return result == 0;
     }
   }
@@ -116,7 +122,16 @@ public final class ClsactFilter {
       LibBpf.startLogCapture();
       int result = QUERY.call(state, address(hook(arena, ifindex, direction)), address(opts));
       String _ = LibBpf.endLogCapture();
+      throwIfTransient(result, "read the tc filter", ifindex);
       return result == 0 ? opts.get(JAVA_INT, 16) : 0;
+    }
+  }
+
+  /** Keeps a shortage from being mistaken for a missing filter. */
+  private static void throwIfTransient(int result, String attempt, int ifindex) {
+    if (Errno.isTransient(-result)) {
+      throw new SyscallException(
+          "netlink", -result, attempt + " of the device with index " + ifindex);
     }
   }
 

@@ -67,7 +67,12 @@ public record TcxChain(int ifindex, boolean egress) {
       MemorySegment ids = arena.allocate(JAVA_INT, MAX_PROGRAMS);
       BpfSyscall.Call call = BpfSyscall.call();
       call.putInt(0, ifindex).putInt(4, type()).putAddress(16, ids).putInt(24, MAX_PROGRAMS);
-      return call.bpf(PROG_QUERY) < 0
+      int result = call.bpf(PROG_QUERY);
+      if (Errno.isTransient(-result)) {
+        throw BpfSyscall.failure(
+            -result, "list the tcx programs of the device with index " + ifindex);
+      }
+      return result < 0
           ? List.of()
           : Arrays.stream(ids.toArray(JAVA_INT), 0, call.getInt(24)).boxed().toList();
     }

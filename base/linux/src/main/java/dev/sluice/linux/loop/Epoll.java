@@ -111,7 +111,12 @@ public final class Epoll implements AutoCloseable {
 
   private int create() {
     int created = CREATE.call(errno, EPOLL_CLOEXEC);
-    return (int) errno.orThrow(created, "epoll_create1", "open an event loop");
+    try {
+      return (int) errno.orThrow(created, "epoll_create1", "open an event loop");
+    } catch (RuntimeException e) {
+      arena.close();
+      throw e;
+    }
   }
 
   public void add(int target, int events, long token) {

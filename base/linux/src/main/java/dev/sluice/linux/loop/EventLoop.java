@@ -85,7 +85,7 @@ public final class EventLoop implements AutoCloseable {
 
   private final String name;
   private final Epoll epoll;
-  private final EventFd wakeup = new EventFd();
+  private final EventFd wakeup;
   private final TimerHeap timers = new TimerHeap();
   private final ConcurrentLinkedQueue<Runnable> taskQueue = new ConcurrentLinkedQueue<>();
 
@@ -117,7 +117,18 @@ public final class EventLoop implements AutoCloseable {
   private EventLoop(String name, Epoll epoll) {
     this.name = name;
     this.epoll = epoll;
-    Watch _ = watch(wakeup.fd(), READ, _ -> wakeup.clear());
+    try {
+      wakeup = new EventFd();
+    } catch (RuntimeException e) {
+      epoll.close();
+      throw e;
+    }
+    try {
+      Watch _ = watch(wakeup.fd(), READ, _ -> wakeup.clear());
+    } catch (RuntimeException e) {
+      close();
+      throw e;
+    }
   }
 
   /**

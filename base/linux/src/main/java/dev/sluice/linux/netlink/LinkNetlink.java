@@ -31,7 +31,12 @@ public final class LinkNetlink implements AutoCloseable {
 
   private LinkNetlink() {
     socket = NetlinkSocket.open(0);
-    routeNetlink = RtnetlinkClient.open();
+    try {
+      routeNetlink = RtnetlinkClient.open();
+    } catch (RuntimeException e) {
+      socket.close();
+      throw e;
+    }
   }
 
   /** Opens the netlink sockets in the calling thread's network namespace. */

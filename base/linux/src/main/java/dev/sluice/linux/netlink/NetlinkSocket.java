@@ -12,6 +12,7 @@ import dev.sluice.linux.ThreadBuffers;
 import dev.sluice.linux.socket.SocketSyscalls;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -51,6 +52,10 @@ public final class NetlinkSocket implements AutoCloseable {
   private @Nullable NetlinkWriter batch;
   private final int fd;
   private int sequence;
+
+  /** Whether a read has failed, so that responses to an earlier request may still be queued. */
+  private boolean hasUnread;
+
   private boolean closed;
 
   private NetlinkSocket(int fd) {
@@ -201,6 +206,30 @@ public final class NetlinkSocket implements AutoCloseable {
     throw kernelError.exception(attempt);
   }
 
+  /**
+   * Dumps nfnetlink objects, and returns one attribute of each.
+   *
+   * @param body writes what follows the netlink header
+   */
+  public List<byte[]> findAll(
+      int type, Consumer<NetlinkWriter> body, int attribute, String attempt) {
+    List<byte[]> found = new ArrayList<>();
+    dump(
+        type,
+        body,
+        found::clear,
+        response -> {
+          response.attributes(NFGENMSG);
+          while (response.nextAttribute()) {
+            if (response.attributeType() == attribute) {
+              found.add(response.attributeBytes());
+            }
+          }
+        },
+        attempt);
+    return found;
+  }
+
   /** Starts a batch of nfnetlink messages that take effect together or not at all. */
   public Transaction transaction() {
     return new Transaction();
@@ -246,7 +275,7 @@ public final class NetlinkSocket implements AutoCloseable {
         while (true) {
           receive(attempt);
           while (reader.next()) {
-            if (reader.type() != RtnetlinkConstants.NLMSG_ERROR || reader.sequence() < first) {
+            if (reader.type() != RtnetlinkConstants.NLMSG_ERROR || reader.sequence() - first < 0) {
               continue;
             }
             KernelError kernelError = parseError();
@@ -341,10 +370,23 @@ public final class NetlinkSocket implements AutoCloseable {
   }
 
   private void send(NetlinkWriter out, String attempt) {
+    discardUnread(attempt);
     MemorySegment message = out.finish();
     int length = Sockaddr.netlink(ThreadBuffers.current().address, 0);
     int sent = SocketSyscalls.sendTo(fd, message, message.byteSize(), length);
     SocketSyscalls.check(sent, "sendto", attempt);
+  }
+
+  /** Empties the queue. The kernel refuses a new dump until the previous one has been read. */
+  private void discardUnread(String attempt) {
+    while (hasUnread) {
+      int n = SocketSyscalls.receiveFrom(errno, fd, in, SocketSyscalls.MSG_DONTWAIT);
+      if (n == -Errno.EAGAIN) {
+        hasUnread = false;
+      } else {
+        SocketSyscalls.check(n, "recvfrom", attempt);
+      }
+    }
   }
 
   private void receive(String attempt) {
@@ -353,6 +395,7 @@ public final class NetlinkSocket implements AutoCloseable {
       n = SocketSyscalls.receiveFrom(errno, fd, in, SocketSyscalls.MSG_TRUNC);
     } while (n == -Errno.EINTR
         || (n >= 0 && Sockaddr.netlinkPort(ThreadBuffers.current().address) != 0));
+    hasUnread |= n < 0 || n > BUFFER;
     if (n == -Errno.EAGAIN) {
       throw new SyscallException("recvfrom", Errno.ETIMEDOUT, attempt, "the kernel did not answer");
     }

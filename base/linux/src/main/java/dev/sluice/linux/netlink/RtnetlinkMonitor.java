@@ -53,8 +53,8 @@ public final class RtnetlinkMonitor
    */
   private static final int DATAGRAMS_PER_DRAIN = 256;
 
-  private final Arena arena = Arena.ofShared();
-  private final MemorySegment in = arena.allocate(BUFFER, 8);
+  private final Arena arena;
+  private final MemorySegment in;
   private final NetlinkReader reader = new NetlinkReader();
   private final int fd;
   private boolean closed;
@@ -77,7 +77,15 @@ public final class RtnetlinkMonitor
     int length = Sockaddr.netlink(ThreadBuffers.current().address, groups);
     // SocketSyscalls.bind takes the address from the thread's buffer, which the previous line has
     // filled.
-    SocketSyscalls.check(SocketSyscalls.bind(fd, length), "bind", "subscribe to network changes");
+    try {
+      SocketSyscalls.check(SocketSyscalls.bind(fd, length), "bind", "subscribe to network changes");
+    } catch (RuntimeException e) {
+      Fd.close(fd);
+      throw e;
+    }
+    // The buffer comes last, because only close() frees it.
+    arena = Arena.ofShared();
+    in = arena.allocate(BUFFER, 8);
   }
 
   /** Subscribes to all topics. */

@@ -105,6 +105,9 @@ public final class XfrmPolicyReader implements AutoCloseable {
       if (socket != null) {
         socket.close();
       }
+      if (e.isTransient()) {
+        throw e; // Without the policies, the caller would send packets unencrypted.
+      }
       return null;
     }
   }

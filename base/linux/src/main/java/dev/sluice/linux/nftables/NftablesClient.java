@@ -7,9 +7,7 @@ import dev.sluice.linux.netlink.NetlinkSocket;
 import dev.sluice.linux.netlink.NetlinkWriter;
 import dev.sluice.linux.netlink.RtnetlinkConstants;
 import dev.sluice.linux.nftables.NftTable.Expression;
-import java.math.BigInteger;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
@@ -28,8 +26,7 @@ public final class NftablesClient implements AutoCloseable {
   private static final int BATCH_END = 0x11;
   private static final int NFPROTO_INET = 1;
   static final int NEWTABLE = SUBSYSTEM << 8;
-  private static final int GETTABLE = SUBSYSTEM << 8 | 1;
-  private static final int TABLE_HANDLE = 4;
+
   private static final int DELTABLE = SUBSYSTEM << 8 | 2;
   static final int NEWCHAIN = SUBSYSTEM << 8 | 3;
   static final int NEWRULE = SUBSYSTEM << 8 | 6;
@@ -62,9 +59,11 @@ public final class NftablesClient implements AutoCloseable {
   private static final int KEYS_PER_MESSAGE = 1000;
 
   private final NetlinkSocket socket;
+  private final NftTableFingerprint fingerprint;
 
   private NftablesClient(NetlinkSocket socket) {
     this.socket = socket;
+    fingerprint = new NftTableFingerprint(socket);
   }
 
   /**
@@ -112,19 +111,11 @@ public final class NftablesClient implements AutoCloseable {
   }
 
   /**
-   * Returns a table's handle, which distinguishes it from a later table of the same name. The
-   * handle is 0 before Linux 4.16, and the result is empty if the table does not exist.
+   * Returns a number that changes when the table is replaced or made dormant, or gains or loses a
+   * rule or an element of a set. The result is empty if the table does not exist.
    */
-  public OptionalLong handle(String name) {
-    Optional<byte[]> found =
-        socket.find(
-            GETTABLE,
-            out -> out.u8(NFPROTO_INET).u8(0).u16(0).attributeString(1, name),
-            TABLE_HANDLE,
-            "read the nftables table inet " + name);
-    return found.isEmpty()
-        ? OptionalLong.empty()
-        : OptionalLong.of(new BigInteger(1, found.get()).longValue());
+  public OptionalLong fingerprint(String name) {
+    return fingerprint.of(name);
   }
 
   /** Whether there is such a table with such a set. */

@@ -109,8 +109,8 @@ final class BfdReceiveSocket implements AutoCloseable {
   /** Removes the flood filter, so that the kernel passes the packets of all senders again. */
   void open() {
     if (filtered) {
-      filtered = false;
       socket.detachFilter();
+      filtered = false;
     }
   }
 

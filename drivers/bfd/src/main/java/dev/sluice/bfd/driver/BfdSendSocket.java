@@ -29,6 +29,9 @@ final class BfdSendSocket implements AutoCloseable {
   private final UdpSocket socket;
   private final PacketDestination target;
 
+  /** The TTL that the socket should have and does not have yet, or 0. */
+  private int pendingTtl;
+
   private BfdSendSocket(UdpSocket socket, PacketDestination target) {
     this.socket = socket;
     this.target = target;
@@ -77,12 +80,21 @@ final class BfdSendSocket implements AutoCloseable {
     }
   }
 
+  /** Sets the TTL of the following packets. */
   void setTtl(int ttl) {
-    socket.setTtl(ttl);
+    pendingTtl = ttl;
   }
 
   /** Sends a packet, and returns the number of bytes sent or {@code -errno}. */
   int send(MemorySegment packet, int length) {
+    if (pendingTtl != 0) {
+      try {
+        socket.setTtl(pendingTtl);
+        pendingTtl = 0;
+      } catch (SyscallException e) {
+        return -e.errno();
+      }
+    }
     return socket.send(packet, length, target);
   }
 

@@ -3,6 +3,7 @@ package dev.sluice.bfd.driver;
 import dev.sluice.bfd.BfdEvent;
 import dev.sluice.bfd.BfdSettings.Endpoints;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.Errno;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.loop.EventLoop;
 import dev.sluice.linux.process.PortOwner;
@@ -178,7 +179,12 @@ final class BfdSocketManager implements AutoCloseable {
     if (portOwners.remove(key.number()) != null) {
       engine.listener.on(new BfdEvent.PortFree(key.number()));
     }
-    opened.watch(engine.loop, _ -> receiver.onReadable(opened));
+    try {
+      opened.watch(engine.loop, _ -> receiver.onReadable(opened));
+    } catch (RuntimeException e) {
+      opened.close();
+      throw e;
+    }
     ports.add(opened);
     return opened;
   }
@@ -275,9 +281,15 @@ final class BfdSocketManager implements AutoCloseable {
   }
 
   private void openForCallers() {
-    callerPorts.clear();
+    Set<BfdReceiveSocket.Key> wanted = new HashSet<>();
     for (String device : engine.table.callers().devices()) {
-      InterfaceLookup.InterfaceInfo info = links.find(device);
+      InterfaceLookup.InterfaceInfo info;
+      try {
+        info = links.find(device);
+      } catch (SyscallException _) {
+        wanted.addAll(callerPorts); // The device's ports are unknown, so all stay open.
+        info = null;
+      }
       if (info == null) {
         scheduleRetry();
         continue;
@@ -285,16 +297,20 @@ final class BfdSocketManager implements AutoCloseable {
       for (Family family : Family.values()) {
         BfdReceiveSocket.Key key =
             new BfdReceiveSocket.Key(family, BfdReceiveSocket.SINGLE_HOP, info.vrf());
-        callerPorts.add(key);
+        wanted.add(key);
         try {
           if (port(key) == null) {
             scheduleRetry();
           }
-        } catch (SyscallException _) {
-          // IPv6 may be switched off.
+        } catch (SyscallException e) {
+          if (!e.is(Errno.EAFNOSUPPORT)) { // IPv6 may be switched off.
+            scheduleRetry();
+          }
         }
       }
     }
+    callerPorts.clear();
+    callerPorts.addAll(wanted);
   }
 
   // --- retries -----------------------------------------------------------------------------------
@@ -314,7 +330,7 @@ final class BfdSocketManager implements AutoCloseable {
       }
       running.sendFailed = false;
     }
-    openForCallers();
+    closeUnused();
   }
 
   /**

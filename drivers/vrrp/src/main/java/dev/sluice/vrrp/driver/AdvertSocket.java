@@ -108,11 +108,13 @@ final class AdvertSocket implements AutoCloseable {
     }
   }
 
+  /** Sets the size of the receive buffer, which is {@code kernel_rx_buf_size} or the default. */
   private void setReceiveBuffer(long bytes) {
-    if (bytes > 0) {
-      socket.setReceiveBuffer((int) Math.min(bytes, Integer.MAX_VALUE));
+    if (bytes > 0 && bytes < DEFAULT_RECEIVE_BUFFER_BYTES) {
+      socket.setReceiveBuffer((int) bytes);
     } else {
-      socket.forceReceiveBuffer(DEFAULT_RECEIVE_BUFFER_BYTES);
+      // Without force, net.core.rmem_max would make a larger size smaller than the default.
+      socket.forceReceiveBuffer((int) Math.min(orDefault(bytes), Integer.MAX_VALUE));
     }
     receiveBufferBytes = bytes;
   }

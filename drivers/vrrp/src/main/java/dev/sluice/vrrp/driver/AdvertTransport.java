@@ -135,7 +135,7 @@ final class AdvertTransport {
     AdvertSocket.Key key = socketKey(instance, local);
     AdvertSocket current = instance.socket;
     if (current != null && current.key.equals(key)) {
-      current.resizeReceiveBuffer();
+      resizeReceiveBuffer(current);
       return null;
     }
     detach(instance);
@@ -166,9 +166,20 @@ final class AdvertTransport {
     instance.rebuildPackets();
     socket.add(instance);
     instance.socket = socket;
-    socket.resizeReceiveBuffer();
+    resizeReceiveBuffer(socket);
     resetDropBaseline(instance);
     return null;
+  }
+
+  /**
+   * Resizes a socket's buffer. The socket works with the old size too, so a failure is no fault.
+   */
+  private void resizeReceiveBuffer(AdvertSocket socket) {
+    try {
+      socket.resizeReceiveBuffer();
+    } catch (SyscallException _) {
+      engine.requestRepair();
+    }
   }
 
   private AdvertSocket.Key socketKey(RunningInstance instance, InetAddress local) {
@@ -200,6 +211,8 @@ final class AdvertTransport {
     if (socket.instances.isEmpty()) {
       sockets.remove(socket);
       socket.close();
+    } else {
+      resizeReceiveBuffer(socket);
     }
   }
 
@@ -495,14 +508,18 @@ final class AdvertTransport {
       VrrpCounter counter,
       boolean dropped) {
     instance.count(counter);
-    if (instance.reportedAnomalies.add(counter)) {
-      engine.listener.on(
+    boolean first = instance.reportedAnomalies.add(counter);
+    VrrpEvent.PacketRejected last = instance.lastDropped.get(counter);
+    if (first || (dropped && (last == null || !last.sender().equals(sender)))) {
+      var event =
           new VrrpEvent.PacketRejected(
-              instance.name(),
-              counter,
-              dropped,
-              sender,
-              describeAnomaly(instance, check, counter)));
+              instance.name(), counter, dropped, sender, describeAnomaly(instance, check, counter));
+      if (dropped) {
+        instance.lastDropped.put(counter, event);
+      }
+      if (first) {
+        engine.listener.on(event);
+      }
     }
   }
 

@@ -140,7 +140,7 @@ final class NetworkMonitor implements AutoCloseable {
     return task -> reader.execute(() -> executor.execute(task));
   }
 
-  /** Starts handling notifications and resyncing. Must be called on the VRRP thread. */
+  /** Starts handling notifications and resyncing. */
   void start() {
     EventLoop.Watch _ =
         engine.loop.watch(monitor.fd(), EventLoop.READ, _ -> processNotifications());
@@ -345,8 +345,8 @@ final class NetworkMonitor implements AutoCloseable {
           rpFilterTimer.after(UDEV_DELAY_NANOS);
         }
         if (changed) {
-          engine.promoteSecondaries.onLinkChanged(link.name());
           engine.kernelObjects.onLinkChanged();
+          engine.promoteSecondaries.onLinkChanged(link.name());
         }
         yield changed;
       }
@@ -391,8 +391,17 @@ final class NetworkMonitor implements AutoCloseable {
             EnumSet.of(RtnetlinkMonitor.Topic.ROUTES, RtnetlinkMonitor.Topic.RULES));
     private final KernelTableMirror<RtnetlinkEvent, Boolean> mirror =
         new KernelTableMirror<>(routeMonitor, this);
-    private final EventLoop.Watch watch =
-        engine.loop.watch(routeMonitor.fd(), EventLoop.READ, _ -> processRouteNotifications());
+    private final EventLoop.Watch watch;
+
+    RouteWatcher() {
+      try {
+        watch =
+            engine.loop.watch(routeMonitor.fd(), EventLoop.READ, _ -> processRouteNotifications());
+      } catch (RuntimeException e) {
+        routeMonitor.close();
+        throw e;
+      }
+    }
 
     private void processRouteNotifications() {
       boolean _ = mirror.drain();

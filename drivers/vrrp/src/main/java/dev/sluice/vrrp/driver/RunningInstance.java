@@ -2,6 +2,7 @@ package dev.sluice.vrrp.driver;
 
 import dev.sluice.config.model.address.VirtualAddress;
 import dev.sluice.vrrp.VrrpCounter;
+import dev.sluice.vrrp.VrrpEvent;
 import dev.sluice.vrrp.VrrpSnapshot;
 import dev.sluice.vrrp.VrrpState;
 import dev.sluice.vrrp.codec.HmacKey;
@@ -78,6 +79,9 @@ final class RunningInstance extends ManagedInstance {
 
   /** The kinds of packet error that have been reported since the last state change. */
   final Set<VrrpCounter> reportedAnomalies = EnumSet.noneOf(VrrpCounter.class);
+
+  /** For each reason, the sender whose advert was last dropped for that reason. */
+  final Map<VrrpCounter, VrrpEvent.PacketRejected> lastDropped = new EnumMap<>(VrrpCounter.class);
 
   Instant stateSince = Instant.now();
 

@@ -3,27 +3,22 @@ package dev.sluice.vrrp.driver;
 import dev.sluice.config.model.address.VirtualAddress;
 import dev.sluice.config.model.vrrp.VirtualMac;
 import dev.sluice.config.model.vrrp.VrrpInstance;
-import dev.sluice.linux.Errno;
+import dev.sluice.linux.StopRetry;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.UnsupportedKernelException;
 import dev.sluice.linux.loop.EventLoop;
-import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.linux.netlink.Link;
-import dev.sluice.linux.netlink.LinkNetlink;
-import dev.sluice.linux.netlink.RtnetlinkClient;
 import dev.sluice.linux.netlink.RtnetlinkEvent;
-import dev.sluice.linux.socket.RawIpSocket;
 import dev.sluice.vrrp.VrrpEvent;
 import dev.sluice.vrrp.VrrpListener;
+import dev.sluice.vrrp.driver.ParentMemberships.Membership;
 import dev.sluice.vrrp.driver.device.InterfaceTable;
 import dev.sluice.vrrp.driver.device.VmacSysctls;
 import dev.sluice.vrrp.driver.kernel.KernelObjectManager;
 import dev.sluice.vrrp.lifecycle.InstanceIdentity;
 import dev.sluice.vrrp.machine.VrrpTimers;
-import java.net.InetAddress;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -44,9 +39,8 @@ import org.jspecify.annotations.Nullable;
  * and {@link #removeNextUnused} remove the devices with their instance. In BACKUP, a device has no
  * virtual addresses, and {@link VrrpNftablesFirewall} keeps it from sending anything.
  *
- * <p>IGMP and MLD reports from a virtual MAC would teach switches the wrong port for that MAC
- * address (V-81 in docs/development/vrrp.md). The firewall drops those reports, and this class
- * joins the VRRP multicast group on the parent interface instead.
+ * <p>{@link VmacLinks} sends the requests to the kernel, and {@link ParentMemberships} joins the
+ * multicast groups.
  *
  * <p>{@link VrrpEventLoop} owns this object, and uses it only on the VRRP thread.
  */
@@ -60,34 +54,24 @@ final class VmacManager implements AutoCloseable {
   private final KernelObjectManager kernelObjects;
   private final Runnable requestRepair;
 
-  /**
-   * The interface alias that marks this daemon's devices. It distinguishes the devices of a killed
-   * daemon from keepalived's devices, which are otherwise identical.
-   */
-  private final String alias;
-
   private final VmacSysctls sysctls;
+  private final VmacLinks links;
+  private final ParentMemberships memberships = new ParentMemberships();
   private final Map<String, ManagedDevice> devices = new LinkedHashMap<>();
 
   /** Devices that no instance needs any longer, and that {@link #removeNextUnused} removes. */
   private final SequencedSet<ManagedDevice> pendingRemoval = new LinkedHashSet<>();
 
-  /** Unused devices of a killed daemon, and devices whose removal has failed. */
-  private final ArrayDeque<Link> leftovers = new ArrayDeque<>();
+  /** The indexes of the unused devices of a killed daemon. */
+  private final ArrayDeque<Integer> leftovers = new ArrayDeque<>();
 
   /** The earliest time at which the next device may be removed. */
   private long nextRemovalNanos;
 
   private boolean removalFailing;
 
-  private final Map<Membership, RawIpSocket> memberships = new HashMap<>();
-
-  /** Both netlink sockets are null until they are first needed. */
-  private @Nullable LinkNetlink linkNetlink;
-
-  private @Nullable RtnetlinkClient routeNetlink;
-
-  private record Membership(InetAddress group, int ifindex) {}
+  /** Whether sysctls or memberships may be left that no device needs. */
+  private boolean cleanUpNeeded;
 
   /** A device that is assigned to an instance, and its state in the kernel. */
   private static final class ManagedDevice {
@@ -104,6 +88,14 @@ final class VmacManager implements AutoCloseable {
      * unprepared.
      */
     boolean prepared;
+
+    /**
+     * Whether the kernel may have the device even if {@link #ifindex} is 0, after a failed set-up.
+     */
+    boolean attempted;
+
+    /** The group that the parent interface has joined for this device, or null if there is none. */
+    @Nullable Membership membership;
 
     boolean rpFilterReported;
     long restoreCount;
@@ -139,8 +131,9 @@ final class VmacManager implements AutoCloseable {
     this.interfaces = interfaces;
     this.kernelObjects = kernelObjects;
     this.requestRepair = requestRepair;
-    this.alias = alias;
+
     this.sysctls = new VmacSysctls(listener);
+    this.links = new VmacLinks(interfaces, sysctls, alias);
   }
 
   // --- desired devices --------------------------------------------------------------------------
@@ -231,6 +224,7 @@ final class VmacManager implements AutoCloseable {
     ManagedDevice managed =
         new ManagedDevice(device, instance.name(), InstanceIdentity.isIpv6(instance.config()));
     managed.ifindex = reused == null ? 0 : reused.ifindex;
+    managed.attempted = reused != null && reused.attempted;
     devices.put(device.name(), managed);
     return device;
   }
@@ -313,9 +307,21 @@ final class VmacManager implements AutoCloseable {
     Link parent = interfaces.byName(managed.device.parent()).orElse(null);
     if (parent == null) {
       managed.ifindex = 0;
-      closeOrphanedMemberships();
+      setMembership(managed, null);
       return null;
     }
+    try {
+      return ensureDevice(instance, managed, parent);
+    } catch (SyscallException | UnsupportedKernelException e) {
+      if (e instanceof SyscallException) {
+        requestRepair.run();
+      }
+      return Objects.requireNonNullElse(e.getMessage(), managed.device.describe());
+    }
+  }
+
+  private @Nullable String ensureDevice(
+      RunningInstance instance, ManagedDevice managed, Link parent) {
     if (!managed.prepared) {
       removeConflicting(managed.device);
     }
@@ -328,23 +334,21 @@ final class VmacManager implements AutoCloseable {
           + (managed.device.mac() == null ? "" : " with the address " + managed.device.mac())
           + ": remove it, or give use_vmac another name";
     }
-    if (managed.prepared && cached != null && cached.up() && cached.index() == managed.ifindex) {
-      return null;
-    }
-    try {
-      return createOrRepair(instance, managed, cached, parent);
-    } catch (SyscallException | UnsupportedKernelException e) {
-      if (e instanceof SyscallException) {
-        requestRepair.run();
-      }
-      return Objects.requireNonNullElse(e.getMessage(), managed.device.describe());
-    }
+    var transport = instance.config().transport();
+    setMembership(
+        managed,
+        instance.config().unicast() || instance.advertDevice == null
+            ? null
+            : new Membership(transport.multicastGroup(), parent.index()));
+    boolean ready =
+        managed.prepared && cached != null && cached.up() && cached.index() == managed.ifindex;
+    return ready ? null : createOrRepair(managed, cached, parent);
   }
 
   /** Brings up a device that is new, missing or down. Returns an error message, or null. */
   private @Nullable String createOrRepair(
-      RunningInstance instance, ManagedDevice managed, @Nullable Link cached, Link parent) {
-    Link actual = queryLink(managed, cached);
+      ManagedDevice managed, @Nullable Link cached, Link parent) {
+    Link actual = links.query(managed.device, cached);
     boolean isRepair = managed.prepared && managed.ifindex != 0;
     if (isRepair && actual != null && actual.up() && actual.index() == managed.ifindex) {
       // The device is fine. The notification concerned an earlier device of the same name.
@@ -356,10 +360,11 @@ final class VmacManager implements AutoCloseable {
       requestRepair.run();
       return managed.device.describe() + " is removed again and again by someone else";
     }
-    // Join first: a device that is up is not examined again.
-    joinMulticastOnParent(instance, parent);
-    managed.ifindex = createOrAdopt(managed, actual, parent).index();
+    managed.attempted = true;
+    managed.prepared = false; // A failure may leave the device half set up.
+    managed.ifindex = links.createOrAdopt(managed.device, managed.ipv6, actual, parent).index();
     managed.prepared = true;
+    kernelObjects.onLinkChanged();
     if (isRepair) {
       managed.restoreCount++;
       listener.on(
@@ -368,47 +373,23 @@ final class VmacManager implements AutoCloseable {
     return null;
   }
 
+  private void setMembership(ManagedDevice managed, @Nullable Membership wanted) {
+    if (!Objects.equals(wanted, managed.membership)) {
+      if (wanted != null) {
+        memberships.join(wanted);
+      }
+      managed.membership = wanted;
+      cleanUpNeeded = true;
+    }
+  }
+
   /** Immediately removes the devices that await removal and would collide with a new device. */
   private void removeConflicting(VmacDevice device) {
     for (ManagedDevice old : List.copyOf(pendingRemoval)) {
       if (old.device.collidesWith(device)) {
-        pendingRemoval.remove(old);
         remove(old);
-        interfaces.byIndex(old.ifindex).ifPresent(interfaces::remove);
       }
     }
-  }
-
-  /**
-   * Queries the kernel for the device's current state, and drops a stale entry from the interface
-   * table. The table may lag, because the notification that a device is down precedes the
-   * notification that it is deleted.
-   */
-  private @Nullable Link queryLink(ManagedDevice managed, @Nullable Link cached) {
-    Link actual = routeNetlink().link(managed.device.name()).orElse(null);
-    if (cached != null && (actual == null || actual.index() != cached.index())) {
-      boolean _ = interfaces.update(new RtnetlinkEvent.LinkRemoved(cached));
-    }
-    return actual;
-  }
-
-  private Link createOrAdopt(ManagedDevice managed, @Nullable Link existing, Link parent) {
-    if (existing != null && managed.device.matches(existing, parent)) {
-      try {
-        prepare(managed, existing, parent);
-        return existing;
-      } catch (SyscallException e) {
-        if (!e.is(Errno.ENODEV)) {
-          throw e;
-        }
-        // The device was deleted after the query.
-        boolean _ = interfaces.update(new RtnetlinkEvent.LinkRemoved(existing));
-      }
-    }
-    Link link = create(managed, parent);
-    linkNetlink().setAlias(link.index(), alias);
-    prepare(managed, link, parent);
-    return link;
   }
 
   private boolean tryTakeRepairToken(ManagedDevice managed) {
@@ -421,124 +402,6 @@ final class VmacManager implements AutoCloseable {
     }
     managed.repairTokens--;
     return true;
-  }
-
-  private Link create(ManagedDevice managed, Link parent) {
-    VmacDevice device = managed.device;
-    int group = parseGroup(device.group());
-    if (device.mac() != null) {
-      return linkNetlink()
-          .createMacvlan(
-              device.name(), parent.index(), device.mac(), LinkNetlink.MacvlanMode.PRIVATE, group);
-    }
-    String mode = Objects.requireNonNullElse(device.config().ipvlanMode(), "bridge");
-    return linkNetlink()
-        .createIpvlan(
-            device.name(),
-            parent.index(),
-            switch (mode) {
-              case "private" -> LinkNetlink.IpvlanMode.PRIVATE;
-              case "vepa" -> LinkNetlink.IpvlanMode.VEPA;
-              default -> LinkNetlink.IpvlanMode.BRIDGE;
-            },
-            group);
-  }
-
-  /**
-   * Parses the number of an interface group. Anything else, such as a name that iproute2 does not
-   * know, selects the default group 0.
-   */
-  private static int parseGroup(@Nullable String configured) {
-    try {
-      return configured == null ? 0 : Integer.parseInt(configured);
-    } catch (NumberFormatException e) {
-      return 0;
-    }
-  }
-
-  /**
-   * Applies the VRF, the sysctls and an ipvlan's own address to a device, and sets the device up.
-   */
-  private void prepare(ManagedDevice managed, Link link, Link parent) {
-    linkNetlink().disableAddressGeneration(link.index());
-    // A macvlan does not inherit the VRF of its parent interface.
-    interfaces
-        .byIndex(parent.masterIndex())
-        .filter(master -> master.vrfTable() != 0 && link.masterIndex() == 0)
-        .ifPresent(vrf -> linkNetlink().setMaster(link.index(), vrf.index()));
-    sysctls.disableRpFilter(link.name());
-    if (managed.device.mac() != null) {
-      sysctls.configureDevice(link.name(), managed.ipv6);
-      sysctls.configureParent(parent.name());
-    }
-    String ipvlanAddress = managed.device.config().ipvlanAddress();
-    interfaces
-        .byIndex(managed.device.effectiveParentIndex(parent))
-        .filter(lower -> lower.index() != parent.index())
-        .ifPresent(lower -> sysctls.configureParent(lower.name()));
-    if (managed.device.mac() == null && ipvlanAddress != null) {
-      int slash = ipvlanAddress.indexOf('/');
-      InetAddress address =
-          InetAddress.ofLiteral(slash < 0 ? ipvlanAddress : ipvlanAddress.substring(0, slash));
-      int length =
-          slash < 0
-              ? 8 * address.getAddress().length
-              : Integer.parseInt(ipvlanAddress.substring(slash + 1));
-      boolean _ =
-          routeNetlink().addAddress(InterfaceAddress.virtual(link.index(), address, length));
-    }
-    routeNetlink().setUp(link.index(), true);
-    Link up = routeNetlink().link(link.index()).orElse(link);
-    boolean _ = interfaces.update(new RtnetlinkEvent.LinkChanged(up));
-    kernelObjects.onLinkChanged();
-  }
-
-  private void joinMulticastOnParent(RunningInstance instance, Link parent) {
-    InetAddress group = instance.config().transport().multicastGroup();
-    Membership membership = new Membership(group, parent.index());
-    if (instance.config().unicast()
-        || instance.advertDevice == null
-        || memberships.containsKey(membership)) {
-      return;
-    }
-    closeOrphanedMemberships();
-    // This socket only holds the membership. Nothing is read from it, because no packets use its
-    // protocol number 255.
-    RawIpSocket socket = RawIpSocket.open(RawIpSocket.Family.of(group), RawIpSocket.SEND_ONLY);
-    try {
-      socket.joinMulticast(group, parent.index());
-      memberships.put(membership, socket);
-    } catch (SyscallException e) {
-      socket.close();
-      throw e;
-    }
-  }
-
-  /** Closes the memberships on parent interfaces that no longer exist. */
-  private void closeOrphanedMemberships() {
-    for (Membership membership : List.copyOf(memberships.keySet())) {
-      if (interfaces.byIndex(membership.ifindex()).isEmpty()) {
-        Objects.requireNonNull(memberships.remove(membership)).close();
-      }
-    }
-  }
-
-  private LinkNetlink linkNetlink() {
-    LinkNetlink netlink = linkNetlink;
-    if (netlink == null) {
-      netlink = LinkNetlink.open();
-      linkNetlink = netlink;
-    }
-    return netlink;
-  }
-
-  private RtnetlinkClient routeNetlink() {
-    RtnetlinkClient netlink = routeNetlink;
-    if (netlink == null) {
-      netlink = RtnetlinkClient.open();
-      routeNetlink = netlink;
-    }
-    return netlink;
   }
 
   // --- removal ----------------------------------------------------------------------------------
@@ -554,6 +417,7 @@ final class VmacManager implements AutoCloseable {
           boolean owned = managed.owner.equals(instance.name());
           if (owned) {
             pendingRemoval.add(managed);
+            cleanUpNeeded = true;
           }
           return owned;
         });
@@ -561,7 +425,9 @@ final class VmacManager implements AutoCloseable {
 
   /** Returns when {@link #removeNextUnused} should run next, or {@code VrrpTimers.NONE}. */
   long removalDeadlineNanos() {
-    return pendingRemoval.isEmpty() && leftovers.isEmpty() ? VrrpTimers.NONE : nextRemovalNanos;
+    return pendingRemoval.isEmpty() && leftovers.isEmpty() && !cleanUpNeeded
+        ? VrrpTimers.NONE
+        : nextRemovalNanos;
   }
 
   /**
@@ -569,74 +435,107 @@ final class VmacManager implements AutoCloseable {
    * #removeNextUnused}.
    */
   void findLeftovers() {
-    for (Link link : routeNetlink().linksWithAlias(alias)) {
+    for (Link link : links.marked()) {
       if (!devices.containsKey(link.name())) {
-        leftovers.add(link);
+        leftovers.add(link.index());
       }
     }
   }
 
   /**
-   * Deletes one device that is marked for removal, and restores the sysctls after the last one.
-   * Call it after the devices' addresses have been removed. A deletion blocks for tens of
-   * milliseconds, so the next one is not due before the loop's next iteration, which sends the
-   * adverts.
+   * Deletes one device that is marked for removal. After the last one, it restores the sysctls and
+   * leaves the multicast groups that no device needs. Call it after the devices' addresses have
+   * been removed. A deletion blocks for tens of milliseconds, so the next one is not due before the
+   * loop's next iteration, which sends the adverts.
    */
   void removeNextUnused() {
     nextRemovalNanos = loop.nowNanos() + 1;
-    if (pendingRemoval.isEmpty()) {
-      int ifindex = leftovers.remove().index();
-      // A reload may have adopted the device in the meantime.
-      if (devices.values().stream().noneMatch(managed -> managed.ifindex == ifindex)) {
-        remove(ifindex, "");
-      }
-      return;
-    }
-    remove(pendingRemoval.removeFirst());
-    if (pendingRemoval.isEmpty() && devices.isEmpty()) {
-      sysctls.restore();
-      memberships.values().forEach(RawIpSocket::close);
-      memberships.clear();
-    }
-  }
-
-  /** Tries once to delete each device that is marked for removal. Only a stop may block so long. */
-  void removeAllUnused() {
-    for (int left = pendingRemoval.size() + leftovers.size(); left > 0; left--) {
-      removeNextUnused();
-    }
-  }
-
-  private void remove(ManagedDevice managed) {
-    sysctls.forget(managed.device.name());
-    if (managed.ifindex != 0) {
-      remove(managed.ifindex, managed.owner);
-    }
-  }
-
-  private void remove(int ifindex, String owner) {
     try {
-      boolean _ = linkNetlink().delete(ifindex);
+      removeNext();
       removalFailing = false;
     } catch (SyscallException e) {
-      interfaces.byIndex(ifindex).ifPresent(leftovers::add);
       nextRemovalNanos = loop.nowNanos() + REPAIR_INTERVAL_NANOS;
-      if (!removalFailing) {
-        removalFailing = true;
-        listener.on(new VrrpEvent.Warning(owner, String.valueOf(e.getMessage())));
+      onRemovalFailed(e);
+    }
+  }
+
+  private void removeNext() {
+    if (!pendingRemoval.isEmpty()) {
+      remove(pendingRemoval.getFirst());
+    } else if (!leftovers.isEmpty()) {
+      // The device goes to the end of the queue, in case its removal fails.
+      int ifindex = leftovers.removeFirst();
+      leftovers.addLast(ifindex);
+      // A reload may have adopted the device in the meantime.
+      if (devices.values().stream().noneMatch(managed -> managed.ifindex == ifindex)) {
+        links.delete(ifindex);
       }
+      leftovers.removeLast();
+    }
+    if (pendingRemoval.isEmpty() && cleanUpNeeded) {
+      cleanUp();
+    }
+  }
+
+  private void cleanUp() {
+    Set<Membership> joined = new HashSet<>();
+    Set<String> parents = new HashSet<>();
+    for (ManagedDevice managed : devices.values()) {
+      if (managed.membership != null) {
+        joined.add(managed.membership);
+      }
+      parents.add(managed.device.parent());
+      interfaces
+          .byName(managed.device.parent())
+          .map(parent -> interfaces.name(managed.device.effectiveParentIndex(parent)))
+          .ifPresent(parents::add);
+    }
+    memberships.retain(joined);
+    sysctls.restoreUnused(parents);
+    cleanUpNeeded = false;
+  }
+
+  /** Deletes all devices that are marked for removal. Only a stop may block so long. */
+  void removeAllUnused(StopRetry retry) {
+    for (int left = pendingRemoval.size() + leftovers.size(); left >= 0; left--) {
+      try {
+        retry.run(this::removeNext);
+      } catch (SyscallException e) {
+        onRemovalFailed(e);
+      }
+    }
+  }
+
+  /** Deletes a device. If that fails, the device goes to the end of the queue. */
+  private void remove(ManagedDevice managed) {
+    pendingRemoval.addLast(managed);
+    int ifindex = managed.ifindex;
+    Link parent = interfaces.byName(managed.device.parent()).orElse(null);
+    if (ifindex == 0 && managed.attempted && parent != null) {
+      Link link = links.query(managed.device, null);
+      ifindex =
+          link != null && managed.device.matches(link, parent) && !devices.containsKey(link.name())
+              ? link.index()
+              : 0;
+    }
+    if (ifindex != 0) {
+      links.delete(ifindex);
+      interfaces.byIndex(ifindex).ifPresent(interfaces::remove);
+    }
+    pendingRemoval.remove(managed);
+    sysctls.forget(managed.device.name());
+  }
+
+  private void onRemovalFailed(SyscallException e) {
+    if (!removalFailing) {
+      removalFailing = true;
+      listener.on(new VrrpEvent.Warning("", String.valueOf(e.getMessage())));
     }
   }
 
   @Override
   public void close() {
-    memberships.values().forEach(RawIpSocket::close);
-    memberships.clear();
-    if (linkNetlink != null) {
-      linkNetlink.close();
-    }
-    if (routeNetlink != null) {
-      routeNetlink.close();
-    }
+    memberships.close();
+    links.close();
   }
 }

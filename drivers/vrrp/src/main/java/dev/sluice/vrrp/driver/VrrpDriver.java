@@ -188,11 +188,6 @@ public final class VrrpDriver implements AutoCloseable {
     return UnsupportedOptions.reason(instance);
   }
 
-  /** Reads a configuration's HMAC keys on the caller's thread, and applies the configuration. */
-  public CompletableFuture<Void> apply(DesiredVrrpConfig desired) {
-    return apply(desired, HmacKeyStore.read(desired.instances()));
-  }
-
   /**
    * Applies a complete configuration, at startup or on a reload.
    *
@@ -202,7 +197,8 @@ public final class VrrpDriver implements AutoCloseable {
    * in FAULT and reports the reason.
    *
    * @return a future that completes when the configuration has been applied, and fails if an
-   *     exception has left it applied in part
+   *     exception has left it applied in part. The driver then repeats it every second, until it
+   *     succeeds or another configuration replaces it
    */
   public CompletableFuture<Void> apply(DesiredVrrpConfig desired, HmacKeyStore hmacKeys) {
     return submit(() -> {

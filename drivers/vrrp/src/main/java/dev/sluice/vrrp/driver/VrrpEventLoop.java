@@ -3,6 +3,7 @@ package dev.sluice.vrrp.driver;
 import dev.sluice.config.model.address.StaticObjects;
 import dev.sluice.config.model.vrrp.VrrpDefs;
 import dev.sluice.config.model.vrrp.VrrpInstance;
+import dev.sluice.linux.StopRetry;
 import dev.sluice.linux.loop.EventLoop;
 import dev.sluice.linux.netlink.RtnetlinkClient;
 import dev.sluice.linux.socket.PacketBuffer;
@@ -123,6 +124,10 @@ final class VrrpEventLoop implements AutoCloseable {
   /** The file that lets the next daemon find our routes and rules after a kill, or null. */
   final @Nullable RouteRecordFile routeRecords;
 
+  /** Applies the last configuration again. Null unless an exception has left it applied in part. */
+  private @Nullable Runnable unfinishedApply;
+
+  private final StopRetry stopRetry = new StopRetry();
   private boolean stopping;
 
   private VrrpEventLoop(
@@ -151,6 +156,17 @@ final class VrrpEventLoop implements AutoCloseable {
       garpSocket = PacketSocket.open();
       opened.add(garpSocket);
       interfaces.load(netlink);
+      routeRecords =
+          lastAdverts == null
+              ? null
+              : new RouteRecordFile(
+                  lastAdverts.sibling("virtual-routes"),
+                  networkMonitor.viaReaderThread(StateFile.thread()),
+                  loop,
+                  netlink,
+                  interfaces,
+                  listener);
+      networkMonitor.start();
     } catch (RuntimeException e) {
       closeAll(opened);
       arena.close();
@@ -163,7 +179,7 @@ final class VrrpEventLoop implements AutoCloseable {
         new KernelObjectManager(
             new KernelRequestBatch(netlink, interfaces), interfaces, listener, ownerCallbacks);
     subnetRouteRepairer = new SubnetRouteRepairer(netlink, interfaces, listener);
-    promoteSecondaries = new PromoteSecondariesSysctl(listener, interfaces);
+    promoteSecondaries = new PromoteSecondariesSysctl(listener, interfaces, this::requestRepair);
     vmacs =
         new VmacManager(loop, listener, interfaces, kernelObjects, this::requestRepair, tableName);
     vmacHeartbeat = new VmacHeartbeat(loop, listener, lifecycle);
@@ -187,16 +203,6 @@ final class VrrpEventLoop implements AutoCloseable {
             this::requestRepair);
     interfaceFaults = new InterfaceFaultMonitor(this);
     trackerStates = new TrackerStateTable(lifecycle, interfaces, listener);
-    routeRecords =
-        lastAdverts == null
-            ? null
-            : new RouteRecordFile(
-                lastAdverts.sibling("virtual-routes"),
-                networkMonitor.viaReaderThread(StateFile.thread()),
-                loop,
-                netlink,
-                interfaces,
-                listener);
     timer = loop.timer(this::onTimer);
     repairTimer = loop.timer(this::repair);
     loop.onFailure(this::onFailure);
@@ -225,20 +231,19 @@ final class VrrpEventLoop implements AutoCloseable {
     return new VrrpEventLoop(loop, listener, lastAdverts, tableName);
   }
 
-  /**
-   * Starts the network monitor and raises the thread's priority. The VRRP thread calls this first.
-   */
+  /** Raises the thread's priority. The VRRP thread calls this first. */
   void onThreadStart() {
-    networkMonitor.start();
     realTime = ThreadPriority.tryEnableRealTime(listener);
   }
 
   // --- inputs -----------------------------------------------------------------------------------
 
   void apply(DesiredVrrpConfig desired, HmacKeyStore hmacKeys) {
+    unfinishedApply = () -> apply(desired, hmacKeys);
     advertTransport.hmacKeys(hmacKeys);
     applyGlobalSettings(desired);
     host.apply(desired);
+    unfinishedApply = null;
     flushAndRearm();
   }
 
@@ -353,6 +358,10 @@ final class VrrpEventLoop implements AutoCloseable {
 
   /** Gets the devices, sockets, addresses, routes and rules that are wanted and missing. */
   private void repair() {
+    if (unfinishedApply != null && !lifecycle.isStopping()) {
+      unfinishedApply.run();
+    }
+    promoteSecondaries.enableMissing();
     interfaceFaults.refreshAll();
     bfdDownListener.openMissing();
     kernelObjects.markDifferences();
@@ -491,6 +500,7 @@ final class VrrpEventLoop implements AutoCloseable {
    */
   void stopAll() {
     stopping = true;
+    unfinishedApply = null;
     lifecycle.stopAll();
     kernelObjects.release(KernelObjectManager.DAEMON_OWNER, "stopped");
     // No more adverts are due, so this thread may block. The removal of an address may wait until
@@ -503,13 +513,17 @@ final class VrrpEventLoop implements AutoCloseable {
       kernelObjects.delayedRemovals().tick(System.nanoTime());
       kernelObjects.flush(System.nanoTime());
     }
-    vmacs.removeAllUnused();
+    while (kernelObjects.hasFailedRemovals() && stopRetry.pause()) {
+      kernelObjects.tick(System.nanoTime());
+      kernelObjects.flush(System.nanoTime());
+    }
+    vmacs.removeAllUnused(stopRetry);
     flushAndRearm();
     if (routeRecords != null) {
-      routeRecords.finish();
+      stopRetry.run(routeRecords::finish);
     }
-    promoteSecondaries.close();
-    LocalIgmpReportSysctl.setDisabled(false, listener);
+    stopRetry.run(promoteSecondaries::close);
+    stopRetry.run(() -> LocalIgmpReportSysctl.setDisabled(false, listener));
   }
 
   @Override
@@ -518,7 +532,7 @@ final class VrrpEventLoop implements AutoCloseable {
     copyTransport.close();
     bfdDownListener.close();
     linkStates.close();
-    firewall.close();
+    firewall.close(stopRetry);
     vmacs.close();
     closeAll(List.of(networkMonitor, netlink, garpSocket));
     arena.close();

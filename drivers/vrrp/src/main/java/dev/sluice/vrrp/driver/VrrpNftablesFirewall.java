@@ -4,6 +4,8 @@ import dev.sluice.config.model.address.VirtualAddress;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Errno;
+import dev.sluice.linux.RepeatedRepairs;
+import dev.sluice.linux.StopRetry;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.UnsupportedKernelException;
 import dev.sluice.linux.loop.EventLoop;
@@ -47,11 +49,11 @@ import org.jspecify.annotations.Nullable;
  * never waits for it. This is harmless on a backup, where no packet is delivered to the virtual
  * addresses. If there is nothing to drop, this class removes any table that a killed daemon or a
  * restored old ruleset has left. It also polls the table, and installs it again if another program
- * has removed or replaced it, or if the installation has failed.
+ * has removed or changed it, or if the installation has failed.
  *
  * <p>{@link VrrpEventLoop} owns this object, and uses it only on the VRRP thread.
  */
-final class VrrpNftablesFirewall implements AutoCloseable {
+final class VrrpNftablesFirewall {
   static final String DEFAULT_TABLE = "sluice_vrrp";
 
   private static final int NFPROTO_IPV4 = 2;
@@ -74,8 +76,10 @@ final class VrrpNftablesFirewall implements AutoCloseable {
   private final VrrpListener listener;
   private final EventLoop.Timer pollTimer;
 
-  /** The kernel's handle of the installed table. It changes when anyone recreates the table. */
-  private long tableHandle;
+  /** The fingerprint of the installed table, or empty if it could not be read. */
+  private OptionalLong fingerprint = OptionalLong.empty();
+
+  private final RepeatedRepairs repairs = new RepeatedRepairs();
 
   private long restoreCount;
 
@@ -95,6 +99,9 @@ final class VrrpNftablesFirewall implements AutoCloseable {
 
   /** What the installed table was built from, or null if this class has installed no table. */
   private @Nullable TableSpec installed;
+
+  /** The name of the table that this class has or may have created, or null if there is none. */
+  private @Nullable String writtenName;
 
   /**
    * Everything that determines the contents of the table.
@@ -182,15 +189,16 @@ final class VrrpNftablesFirewall implements AutoCloseable {
     TableSpec spec = Objects.requireNonNull(desired);
     pollTimer.after(POLL_INTERVAL_NANOS);
     try {
-      if (installed != null && (spec.isEmpty() || !installed.table().equals(spec.table()))) {
-        connection().delete(installed.table());
+      if (writtenName != null && (spec.isEmpty() || !writtenName.equals(spec.table()))) {
+        connection().delete(writtenName);
+        writtenName = null;
         installed = null;
       }
       if (spec.isEmpty()) {
         removeStaleTable(spec.table());
-      } else if (!spec.equals(installed)) {
+      } else if (!spec.equals(installed) || fingerprint.isEmpty()) {
         install(spec);
-      } else if (!connection().handle(spec.table()).equals(OptionalLong.of(tableHandle))) {
+      } else if (!connection().fingerprint(spec.table()).equals(fingerprint)) {
         install(spec);
         onRestored(spec.table());
       }
@@ -198,6 +206,9 @@ final class VrrpNftablesFirewall implements AutoCloseable {
     } catch (SyscallException | UnsupportedKernelException e) {
       if (e instanceof UnsupportedKernelException) {
         pollTimer.cancel();
+      }
+      if (installed == null && !(e instanceof SyscallException call && call.isTransient())) {
+        writtenName = null; // The kernel has refused the table.
       }
       if (!failureReported) {
         failureReported = true;
@@ -209,9 +220,12 @@ final class VrrpNftablesFirewall implements AutoCloseable {
   }
 
   private void install(TableSpec spec) {
+    // If the response is lost, the kernel may have either table.
+    fingerprint = OptionalLong.empty();
+    writtenName = spec.table();
     connection().replace(buildTable(spec));
     installed = spec;
-    tableHandle = connection().handle(spec.table()).orElse(0);
+    fingerprint = connection().fingerprint(spec.table());
   }
 
   private void onRestored(String table) {
@@ -221,13 +235,24 @@ final class VrrpNftablesFirewall implements AutoCloseable {
         instance.count(VrrpCounter.RESTORED);
       }
     }
-    listener.on(new VrrpEvent.Restored("", "nftables table inet " + table, restoreCount));
+    String object = "nftables table inet " + table;
+    switch (repairs.onRepair(System.nanoTime())) {
+      case REPAIR -> listener.on(new VrrpEvent.Restored("", object, restoreCount));
+      case CONFLICT ->
+          listener.on(
+              new VrrpEvent.Warning(
+                  "",
+                  object
+                      + " is repeatedly changed by another program, and restored at most once a second:"
+                      + " find out what else manages the firewall"));
+      case NOTHING -> {}
+    }
   }
 
   /** Removes a table of this daemon that exists although nothing needs to be dropped. */
   private void removeStaleTable(String table) {
     try {
-      if (connection().handle(table).isEmpty()) {
+      if (connection().fingerprint(table).isEmpty()) {
         return;
       }
     } catch (SyscallException | UnsupportedKernelException e) {
@@ -376,12 +401,12 @@ final class VrrpNftablesFirewall implements AutoCloseable {
   }
 
   /** Stops polling and removes the table. */
-  @Override
-  public void close() {
+  void close(StopRetry retry) {
     pollTimer.cancel();
-    if (installed != null) {
+    String table = writtenName;
+    if (table != null) {
       try {
-        connection().delete(installed.table());
+        retry.run(() -> connection().delete(table));
       } catch (SyscallException | UnsupportedKernelException e) {
         listener.on(new VrrpEvent.Warning("", String.valueOf(e.getMessage())));
       }

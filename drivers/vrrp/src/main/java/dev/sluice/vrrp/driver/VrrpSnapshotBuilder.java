@@ -86,7 +86,8 @@ final class VrrpSnapshotBuilder {
             running.config().unicast(),
             running.lastSendErrno,
             running.arrivedAdverts,
-            engine.copyTransport.snapshot(running)));
+            engine.copyTransport.snapshot(running),
+            Map.copyOf(running.lastDropped)));
   }
 
   private static VrrpSnapshot.Election election(

@@ -37,7 +37,7 @@ final class BrokenSocket implements AutoCloseable {
 
   /** Breaks the socket that creates and deletes virtual MAC devices. */
   static BrokenSocket links(TestRouter router) {
-    return new BrokenSocket(router, "engine", "vmacs", "linkNetlink", "socket", "fd");
+    return new BrokenSocket(router, "engine", "vmacs", "links", "linkNetlink", "socket", "fd");
   }
 
   private void replaceBy(int other) {

@@ -65,7 +65,7 @@ class CopiesNetnsTest {
                 ConfigLoader.parse(
                         "test.conf", text.replace(';', '\n'), ConfigEnvironment.ofThisHost(id))
                     .configuration());
-    router.driver.apply(DesiredVrrpConfig.of(file, Map.of())).join();
+    TestRouter.submit(router.driver, DesiredVrrpConfig.of(file, Map.of())).join();
   }
 
   /** Starts router 1 or 2 of a pair; PEER in the lines is the other one's address. */

@@ -91,7 +91,7 @@ final class DriverProcess implements AutoCloseable {
             System.out::println,
             args.length > 1 ? Path.of(args[1]) : null,
             VrrpNftablesFirewall.DEFAULT_TABLE);
-    driver.apply(TestRouter.desired(text)).join();
+    TestRouter.submit(driver, TestRouter.desired(text)).join();
     new CountDownLatch(1).await();
   }
 }

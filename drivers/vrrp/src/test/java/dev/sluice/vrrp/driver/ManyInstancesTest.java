@@ -125,8 +125,8 @@ class ManyInstancesTest {
         // A lead of 0.6 s: on a busy machine one driver may start later than the other.
         var better = TestNet.in(first, () -> TestRouter.desired(conf(instances, 254)));
         var worse = TestNet.in(second, () -> TestRouter.desired(conf(instances, 100)));
-        var applied = one.driver.apply(better);
-        two.driver.apply(worse).join();
+        var applied = TestRouter.submit(one.driver, better);
+        TestRouter.submit(two.driver, worse).join();
         applied.join();
         TestNet.await(
             "all are MASTER on one",

@@ -153,7 +153,7 @@ class ObjectsNetnsTest {
       TestNet.ip("-n", one.namespace, "link", "add", "late0", "type", "veth");
       var desired = TestNet.in(one.namespace, () -> TestRouter.desired(text));
       TestNet.ip("-n", one.namespace, "link", "delete", "late0");
-      one.driver.apply(desired).join();
+      TestRouter.submit(one.driver, desired).join();
       assertThat(one.has("10.78.0.1")).isTrue();
       assertThat(ip(one, "route", "show")).contains("10.92.0.0/16 via 10.78.0.2");
       assertThat(ip(one, "rule", "show")).contains("910:");

@@ -83,6 +83,11 @@ class ReloadedSettingsNetnsTest {
       assertThat(one.onVrrpThread(() -> receiveBuffer(one))).isEqualTo(14_000);
       one.apply(instance(51, VIP, ""));
       assertThat(one.onVrrpThread(() -> receiveBuffer(one))).isEqualTo(2 << 20);
+      // A size above net.core.rmem_max must not leave the shared socket with less than the default.
+      one.apply(instance(51, VIP, "") + instance(52, "10.77.0.101", "kernel_rx_buf_size 16777216"));
+      assertThat(one.onVrrpThread(() -> receiveBuffer(one))).isEqualTo(32 << 20);
+      one.apply(instance(51, VIP, ""));
+      assertThat(one.onVrrpThread(() -> receiveBuffer(one))).isEqualTo(2 << 20);
     }
   }
 
@@ -145,7 +150,9 @@ class ReloadedSettingsNetnsTest {
         one.apply(many);
         // The count runs on the VRRP thread, right after the reload.
         DesiredVrrpConfig none = TestRouter.desired("");
-        var left = one.onVrrpThread(() -> one.driver.apply(none).thenApply(_ -> devices(host)));
+        var left =
+            one.onVrrpThread(
+                () -> TestRouter.submit(one.driver, none).thenApply(_ -> devices(host)));
         assertThat(left.join()).isEqualTo(3);
         TestNet.await("no device", () -> devices(host) == 0, () -> one.events);
         one.apply(many);

@@ -251,7 +251,7 @@ class RepairNetnsTest {
               one.namespace,
               () -> ConfigLoader.parse("test.conf", text, ConfigEnvironment.ofThisHost("test")));
       one.driver.setCopyKeys(List.of(new byte[32]));
-      one.driver.apply(DesiredVrrpConfig.of(file.configuration(), Map.of())).join();
+      TestRouter.submit(one.driver, DesiredVrrpConfig.of(file.configuration(), Map.of())).join();
       awaitWarning(one, "BFD session");
       awaitWarning(one, "no copies of adverts are exchanged with 10.77.0.2");
       assertThat(one.onVrrpThread(() -> rawSockets(one, 17))).isZero();
@@ -275,6 +275,36 @@ class RepairNetnsTest {
           () -> exec(one.namespace, "nft list ruleset").contains("10.77.0.101"),
           () -> one.events);
       assertThat(one.events).noneMatch(e -> e.toString().contains("out of date"));
+    }
+  }
+
+  @Test
+  @Tag("rest")
+  void changesInsideTheTableAreUndoneAndAConflictIsReportedOnce() {
+    try (TestNet net = new TestNet();
+        TestRouter one = new TestRouter(net.host(1))) {
+      one.apply(instance(51, VIP, "no_accept"));
+      String table = " inet sluice_vrrp";
+      String rules = exec(one.namespace, "nft list table" + table);
+      exec(one.namespace, "nft add table inet unrelated");
+      for (String change :
+          List.of(
+              "flush table" + table,
+              "flush chain" + table + " in",
+              "flush set" + table + " vips4",
+              "add table" + table + " { flags dormant; }",
+              "insert rule" + table + " in accept",
+              "delete table" + table)) {
+        exec(one.namespace, "nft '" + change + "'");
+        TestNet.await(
+            "the rules after " + change,
+            () -> exec(one.namespace, "nft list table" + table + " || true").equals(rules),
+            () -> one.events);
+      }
+      assertThat(one.events).filteredOn(e -> e instanceof VrrpEvent.Restored).hasSize(4);
+      assertThat(one.events)
+          .filteredOn(e -> e.toString().contains("repeatedly changed"))
+          .hasSize(1);
     }
   }
 

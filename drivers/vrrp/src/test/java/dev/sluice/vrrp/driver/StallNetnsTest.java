@@ -48,7 +48,8 @@ class StallNetnsTest {
 
     void apply(Conf... instances) {
       var _ =
-          driver.apply(
+          TestRouter.submit(
+              driver,
               new DesiredVrrpConfig(
                   Arrays.stream(instances).map(Conf::build).toList(),
                   List.of(),

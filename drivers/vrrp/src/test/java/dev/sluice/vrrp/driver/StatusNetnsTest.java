@@ -89,11 +89,11 @@ class StatusNetnsTest {
       Recorder heard = new Recorder(net.host(1));
       try (VrrpDriver driver = heard.driver) {
         master.apply(Conf.of(200).version(2)).await(VrrpState.MASTER);
-        driver.apply(desired("VI_1")).join();
+        TestRouter.submit(driver, desired("VI_1")).join();
         driver.enterStandby("VI_1").join();
         var anew = Conf.of(150).name("VI_1").version(2).vrid(53).vips("10.77.0.102").build();
-        driver
-            .apply(new DesiredVrrpConfig(List.of(anew), List.of(), List.of(), Duration.ZERO))
+        TestRouter.submit(
+                driver, new DesiredVrrpConfig(List.of(anew), List.of(), List.of(), Duration.ZERO))
             .join();
         driver.setRevision(1);
         assertThat(first(heard.await("revision 1", s -> s.revision() == 1)).standbySince())
@@ -110,7 +110,7 @@ class StatusNetnsTest {
       try (VrrpDriver driver = heard.driver) {
         lower.apply(Conf.of(100).version(2)).await(VrrpState.MASTER);
         driver.setHolds(BARRED);
-        driver.apply(desired("VI_1")).join();
+        TestRouter.submit(driver, desired("VI_1")).join();
         driver.setRevision(1);
         assertThat(first(heard.await("revision 1", s -> s.revision() == 1)).state())
             .isEqualTo(VrrpState.BACKUP);
@@ -134,7 +134,7 @@ class StatusNetnsTest {
 
         lower.await(VrrpState.BACKUP);
         driver.setHolds(BARRED);
-        driver.apply(desired("renamed")).join();
+        TestRouter.submit(driver, desired("renamed")).join();
         driver.stepDown("VI_1");
         driver.stepDown("renamed");
         driver.setRevision(2);

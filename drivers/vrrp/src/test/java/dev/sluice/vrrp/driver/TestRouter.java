@@ -109,8 +109,8 @@ final class TestRouter implements AutoCloseable {
   }
 
   TestRouter apply(List<VrrpSyncGroup> groups, List<VrrpScript> scripts, Conf... instances) {
-    driver
-        .apply(
+    submit(
+            driver,
             new DesiredVrrpConfig(
                 Arrays.stream(instances).map(Conf::build).toList(), groups, scripts, Duration.ZERO))
         .join();
@@ -119,7 +119,7 @@ final class TestRouter implements AutoCloseable {
 
   /** Applies a configuration in keepalived's language. */
   TestRouter apply(String configuration) {
-    driver.apply(TestNet.in(namespace, () -> desired(configuration))).join();
+    submit(driver, TestNet.in(namespace, () -> desired(configuration))).join();
     return this;
   }
 
@@ -129,8 +129,8 @@ final class TestRouter implements AutoCloseable {
     Map<String, PlaneDependency> needs =
         all.instances().stream()
             .collect(toMap(VrrpInstance::name, _ -> PlaneDependency.ALL_ADDRESSES));
-    driver
-        .apply(
+    submit(
+            driver,
             new DesiredVrrpConfig(
                 all.instances(),
                 all.syncGroups(),
@@ -145,6 +145,11 @@ final class TestRouter implements AutoCloseable {
                 all.copies()))
         .join();
     return this;
+  }
+
+  /** Reads the keys of a configuration, and gives both to a driver. */
+  static CompletableFuture<Void> submit(VrrpDriver driver, DesiredVrrpConfig desired) {
+    return driver.apply(desired, HmacKeyStore.read(desired.instances()));
   }
 
   /** All that a configuration wants of VRRP; an error in it fails. */

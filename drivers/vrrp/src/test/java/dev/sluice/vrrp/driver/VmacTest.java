@@ -146,7 +146,7 @@ class VmacTest {
       try (Ear ear = new Ear(three);
           TestRouter a = new TestRouter(one);
           TestRouter b = new TestRouter(two)) {
-        b.driver.apply(desired(instance(200, "10.77.0.100/24", "use_vmac"))).join();
+        TestRouter.submit(b.driver, desired(instance(200, "10.77.0.100/24", "use_vmac"))).join();
         b.await(VrrpState.MASTER);
         TestNet.await(
             "adverts", () -> ear.from(MAC).stream().anyMatch(VmacTest::advert), ear::heard);
@@ -170,7 +170,7 @@ class VmacTest {
 
         // A backup hears adverts that carry the address of its own device, and keeps silent.
         try (Ear second = new Ear(one)) {
-          a.driver.apply(desired(instance(100, "10.77.0.100/24", "use_vmac"))).join();
+          TestRouter.submit(a.driver, desired(instance(100, "10.77.0.100/24", "use_vmac"))).join();
           TestNet.await("the device", () -> links(one).contains("vrrp.51@"), () -> links(one));
           a.awaitEvent("the master is seen", e -> e instanceof VrrpEvent.MasterSeen);
           assertThat(a.state()).isEqualTo(VrrpState.BACKUP);
@@ -193,7 +193,7 @@ class VmacTest {
     try (TestNet net = new TestNet()) {
       String one = net.host(1);
       try (TestRouter a = new TestRouter(one)) {
-        a.driver.apply(desired(instance(200, "10.77.0.100/24", "use_vmac"))).join();
+        TestRouter.submit(a.driver, desired(instance(200, "10.77.0.100/24", "use_vmac"))).join();
         a.await(VrrpState.MASTER);
         TestNet.await("the address", () -> links(one).contains("10.77.0.100"), () -> links(one));
         TestNet.ip("-n", one, "link", "delete", "vrrp.51");
@@ -229,7 +229,9 @@ class VmacTest {
       TestNet.ip("-n", one, "link", "add", "vrrp.51", "type", "bridge");
       try (Ear ear = new Ear(three);
           TestRouter a = new TestRouter(one)) {
-        a.driver.apply(desired(instance(200, "10.77.0.100/24", "use_vmac\nvmac_xmit_base"))).join();
+        TestRouter.submit(
+                a.driver, desired(instance(200, "10.77.0.100/24", "use_vmac\nvmac_xmit_base")))
+            .join();
         a.await(VrrpState.MASTER);
         TestNet.await(
             "an advert and a gratuitous ARP",
@@ -262,13 +264,13 @@ class VmacTest {
       String conf = instance(200, "10.77.0.100/24", "use_vmac").replace("eth0", "mv0");
       try (Ear ear = new Ear(three);
           TestRouter a = new TestRouter(one)) {
-        a.driver.apply(desired(conf)).join();
+        TestRouter.submit(a.driver, desired(conf)).join();
         a.await(VrrpState.MASTER);
         TestNet.await(
             "adverts", () -> ear.from(MAC).stream().anyMatch(VmacTest::advert), ear::heard);
         TestNet.await("an answer", () -> pings(three, "10.77.0.100"), () -> links(one));
         // A reload takes the device for ours.
-        a.driver.apply(desired(conf.replace("200", "201"))).join();
+        TestRouter.submit(a.driver, desired(conf.replace("200", "201"))).join();
         assertThat(a.state()).isEqualTo(VrrpState.MASTER);
       }
       assertThat(links(one)).doesNotContain("vrrp.51");
@@ -289,7 +291,7 @@ class VmacTest {
       }
       try (Ear ear = new Ear(three);
           TestRouter a = new TestRouter(one)) {
-        a.driver.apply(desired(instance(200, "fe80::77:100/64", "use_vmac"))).join();
+        TestRouter.submit(a.driver, desired(instance(200, "fe80::77:100/64", "use_vmac"))).join();
         a.await(VrrpState.MASTER);
         String mac = "00005e000233";
         TestNet.await(
@@ -315,14 +317,14 @@ class VmacTest {
       String one = net.host(1);
       String three = net.host(3);
       try (TestRouter a = new TestRouter(one)) {
-        a.driver.apply(desired(instance(200, "10.77.0.100/24", "no_accept"))).join();
+        TestRouter.submit(a.driver, desired(instance(200, "10.77.0.100/24", "no_accept"))).join();
         a.await(VrrpState.MASTER);
         TestNet.await("the address", () -> links(one).contains("10.77.0.100"), () -> links(one));
         assertThat(pings(three, "10.77.0.1")).isTrue();
         assertThat(pings(three, "10.77.0.100")).isFalse();
-        a.driver.apply(desired(instance(200, "10.77.0.100/24", "accept"))).join();
+        TestRouter.submit(a.driver, desired(instance(200, "10.77.0.100/24", "accept"))).join();
         assertThat(pings(three, "10.77.0.100")).isTrue();
-        a.driver.apply(desired(instance(200, "10.77.0.100/24", "no_accept"))).join();
+        TestRouter.submit(a.driver, desired(instance(200, "10.77.0.100/24", "no_accept"))).join();
         assertThat(pings(three, "10.77.0.100")).isFalse();
       }
       TestNet.ip("-n", one, "address", "add", "10.77.0.100/24", "dev", "eth0");
@@ -341,7 +343,7 @@ class VmacTest {
       try (Keepalived peer = new Keepalived(two, "global_defs {\n}\n" + text)) {
         TestNet.await("keepalived is master", () -> links(two).contains("10.77.0.100"), peer::log);
         try (TestRouter a = new TestRouter(one)) {
-          a.driver.apply(desired(instance(200, "10.77.0.100/24", "use_vmac"))).join();
+          TestRouter.submit(a.driver, desired(instance(200, "10.77.0.100/24", "use_vmac"))).join();
           a.awaitEvent("keepalived is seen", e -> e instanceof VrrpEvent.MasterSeen);
           a.await(VrrpState.MASTER);
           TestNet.await(
@@ -362,7 +364,7 @@ class VmacTest {
         namespace,
         () -> {
           try (NftablesClient nftables = NftablesClient.open()) {
-            return nftables.handle(name).isPresent();
+            return nftables.fingerprint(name).isPresent();
           }
         });
   }
@@ -372,7 +374,7 @@ class VmacTest {
   void ourRulesOfNftablesComeBack() {
     try (TestNet net = new TestNet();
         TestRouter one = new TestRouter(net.host(1))) {
-      one.driver.apply(desired(instance(150, "10.77.0.100/24", "no_accept"))).join();
+      TestRouter.submit(one.driver, desired(instance(150, "10.77.0.100/24", "no_accept"))).join();
       assertThat(table(one.namespace)).isTrue();
       for (boolean copy : new boolean[] {false, true}) {
         long times = one.counter(VrrpCounter.RESTORED) + 1;
@@ -485,7 +487,7 @@ class VmacTest {
       }
       assertThat(links(one)).contains("vrrp.51@");
       try (TestRouter a = new TestRouter(one)) {
-        a.driver.apply(desired(instance(200, "10.77.0.100/24", ""))).join();
+        TestRouter.submit(a.driver, desired(instance(200, "10.77.0.100/24", ""))).join();
         TestNet.await("it is gone", () -> !links(one).contains("vrrp.51@"), () -> links(one));
         assertThat(links(one)).contains("vrrp.52@");
         a.await(VrrpState.MASTER);
@@ -505,7 +507,7 @@ class VmacTest {
       String client = net.host(3);
       sysctl(one, "all/rp_filter", 1);
       try (TestRouter a = new TestRouter(one)) {
-        a.driver.apply(desired(instance(200, "10.77.0.100/24", "use_vmac"))).join();
+        TestRouter.submit(a.driver, desired(instance(200, "10.77.0.100/24", "use_vmac"))).join();
         assertThat(sysctl(one, "vrrp.51/rp_filter")).isEqualTo("0");
         TestNet.await("an answer", () -> pings(client, "10.77.0.100"), () -> links(one));
         assertThat(sysctl(one, "eth0/rp_filter")).isEqualTo("1");
@@ -533,7 +535,7 @@ class VmacTest {
       commands.forEach(command -> TestNet.ip(("-n " + one + " " + command).split(" ")));
       sysctl(one, "eth0/rp_filter", 1);
       try (TestRouter a = new TestRouter(one)) {
-        a.driver.apply(desired(instance(200, "10.77.0.100/24", "use_vmac"))).join();
+        TestRouter.submit(a.driver, desired(instance(200, "10.77.0.100/24", "use_vmac"))).join();
         TestNet.await("an answer", () -> pings(client, "10.77.0.100"), () -> links(one));
         TestNet.await(
             "an answer of the machine",
@@ -569,7 +571,7 @@ class VmacTest {
               new Step("use_vmac v2 02:00:00:00:07:07", "v2", "020000000707"),
               new Step("", "eth0", own),
               new Step("use_vmac", "vrrp.51", MAC))) {
-        a.driver.apply(desired(instance(200, "10.77.0.100/24", step.lines()))).join();
+        TestRouter.submit(a.driver, desired(instance(200, "10.77.0.100/24", step.lines()))).join();
         a.await(VrrpState.MASTER);
         try (Ear ear = new Ear(client)) {
           TestNet.await(

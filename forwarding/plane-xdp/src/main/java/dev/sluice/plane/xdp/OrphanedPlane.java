@@ -37,7 +37,7 @@ public final class OrphanedPlane {
     // A clsact filter belongs to its device and has no pin, so it must be detached explicitly.
     try (RtnetlinkClient netlink = RtnetlinkClient.open()) {
       for (Link link : netlink.links()) {
-        ClsactFilter.detachQuietly(link.index());
+        ClsactFilter.detachBoth(link.index());
       }
     }
     Path directory = PinDirectory.path(options.instance());

@@ -9,7 +9,6 @@ import dev.sluice.linux.bpf.BpfProgram;
 import dev.sluice.linux.bpf.OnlineCpus;
 import dev.sluice.linux.bpf.TcxChain;
 import dev.sluice.linux.netlink.RtnetlinkClient;
-import dev.sluice.linux.netlink.RtnetlinkMonitor;
 import dev.sluice.linux.netlink.XfrmPolicyReader;
 import dev.sluice.linux.socket.TcpAckProbe;
 import dev.sluice.lvs.ConnectionAttempts;
@@ -66,6 +65,8 @@ import dev.sluice.plane.xdp.sweep.SweepScheduler;
 import dev.sluice.plane.xdp.transfer.ConnectionMigration;
 import dev.sluice.plane.xdp.transfer.SyncRecordConfigurer;
 import dev.sluice.plane.xdp.transfer.XdpConnectionStore;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -189,12 +190,19 @@ public final class XdpPlane implements DataPlane {
     static final Environment PRODUCTION = new Environment(true, true, false);
   }
 
+  /**
+   * Creates the plane.
+   *
+   * @param opened receives the actions that close the parts, for the caller to run if this
+   *     constructor throws
+   */
   private XdpPlane(
       PlaneOptions options,
       Environment environment,
       PlaneMaps maps,
       PinDirectory pins,
-      HookPolicy hooks) {
+      HookPolicy hooks,
+      Deque<Runnable> opened) {
     this.options = options;
     this.pins = pins;
     this.maps = maps;
@@ -209,23 +217,31 @@ public final class XdpPlane implements DataPlane {
     sweep =
         new ConnectionTableSweep(
             maps, mainTable, halfOpenTable, tableReader, trafficCounters, clock);
+    opened.push(sweep::close);
     evictionMonitor = new EvictionMonitor(maps);
 
     floodMonitor = new FloodMonitor(maps.services);
     migration = new ConnectionMigration(maps, pins.fs(), pins.path(), clock::now);
-    nextHops =
-        new NextHopResolver(
-            RtnetlinkClient.open(), RtnetlinkMonitor.open(), this::onNextHopChanged);
+    opened.push(migration::close);
+    nextHops = NextHopResolver.open(this::onNextHopChanged);
+    opened.push(nextHops::close);
     usedHops = new UsedNextHopTracker(maps.map(Layout.USED_HOPS_MAP).mmap());
     defaultRoutes =
         new DefaultRoutePublisher(
             maps.map(Layout.DEFAULT_ROUTES_MAP).mmap(), maps.config, clock::now);
+    opened.push(defaultRoutes::close);
     nextHops.onRoutingChanged(defaultRoutes::invalidate);
     devices =
         environment.attached ? new DeviceAttachmentMonitor(hooks, maps, pins, nextHops) : null;
+    if (devices != null) {
+      opened.push(devices::close);
+    }
     // For an adopted plane, the constructor of ServiceMapWriter resolves the next hops of the
     // servers. The devices must be known by then, so they are set up first.
     ipsecPolicies = environment.attached ? XfrmPolicyReader.open() : null;
+    if (ipsecPolicies != null) {
+      opened.push(ipsecPolicies::close);
+    }
     tables = new ServiceMapWriter(maps, nextHops, trafficCounters, options, ipsecPolicies);
     tables.onTimeoutsChanged();
     synProxies = new SynProxyManager(maps, tables, trafficCounters);
@@ -233,6 +249,7 @@ public final class XdpPlane implements DataPlane {
     recorder = new SyncRecordConfigurer(maps, devices);
     tracer = new PacketTracer(maps, tables::setTracing);
     connectionLog = new ConnectionLogRing(maps, pins.fs(), pins.path());
+    opened.push(connectionLog::close);
     collisionProber = new PortCollisionProber(maps, mainTable, tableReader, clock);
     redispatchMonitor =
         new RedispatchMonitor(
@@ -331,8 +348,9 @@ public final class XdpPlane implements DataPlane {
       PlaneMaps.Factory mapsFactory) {
     CpuArchitecture _ = CpuArchitecture.current(); // fails early on an unsupported CPU
     PinDirectory pins = PinDirectory.none();
-    boolean hadPinnedPlane = false;
+    boolean hadPinnedPlane = true; // While that is unknown, no pin may be removed.
     PlaneMaps maps = null;
+    Deque<Runnable> opened = new ArrayDeque<>();
     try {
       if (environment.pinned) {
         pins = PinDirectory.open(options.instance());
@@ -347,10 +365,11 @@ public final class XdpPlane implements DataPlane {
           PlaneMaps.open(
               options, environment.testClock, pins.fs(), pins.path(), parts, mapsFactory);
       PlanePrograms.throwIfInterrupted();
-      return new XdpPlane(options, environment, maps, pins, hooks);
+      return new XdpPlane(options, environment, maps, pins, hooks, opened);
     } catch (RuntimeException | UnsatisfiedLinkError e) {
       // Clear the interrupt flag for now, because the pins cannot be cleaned up while it is set.
       boolean interrupted = Thread.interrupted();
+      opened.forEach(Runnable::run);
       cleanUpAfterFailure(maps, pins, hadPinnedPlane);
       if (interrupted) {
         Thread.currentThread().interrupt();
@@ -377,7 +396,12 @@ public final class XdpPlane implements DataPlane {
   static XdpPlane withLoadedMaps(PlaneMaps loaded, PlaneOptions options, Environment environment) {
     PinDirectory noPins = PinDirectory.none();
     return new XdpPlane(
-        options, environment, loaded, noPins, HookPolicy.of(options, List.of(), noPins));
+        options,
+        environment,
+        loaded,
+        noPins,
+        HookPolicy.of(options, List.of(), noPins),
+        new ArrayDeque<>());
   }
 
   /**
@@ -763,6 +787,7 @@ public final class XdpPlane implements DataPlane {
 
   @Override
   public void tick() {
+    maps.programs().connectTailCalls();
     var sweepSettings =
         new ConnectionTableSweep.Settings(
             settings.timeoutsByState().clone(), settings.updateDefenses(), revision);

@@ -10,6 +10,7 @@ import dev.sluice.linux.NetworkNamespace;
 import dev.sluice.linux.bpf.BpfFs;
 import dev.sluice.linux.bpf.BpfLink;
 import dev.sluice.linux.bpf.BpfProgram;
+import dev.sluice.linux.bpf.ClsactFilter;
 import dev.sluice.linux.bpf.TcxChain;
 import dev.sluice.linux.netlink.Link;
 import dev.sluice.linux.netlink.RtnetlinkClient;
@@ -219,6 +220,42 @@ class AttachmentManagerTest {
               host.namespaceFile(),
               () -> {
                 occupyAndLeave(other, rig);
+                return "";
+              });
+    }
+  }
+
+  /** Kernels before Linux 6.6 have only this hook. */
+  @Test
+  void aFilterThatWasDeletedWithItsQdiscIsAttachedAgainByTheNextTick() throws Exception {
+    Assumptions.assumeTrue(Rig.isRoot(), "needs root");
+    try (Lab lab = Lab.open();
+        Rig rig = Rig.open()) {
+      LabHost host = lab.segment("lan").join(lab.host("director"), "172.29.98.1/24");
+      int eth0 = host.ifindex("eth0");
+      Object _ =
+          NetworkNamespace.in(
+              host.namespaceFile(),
+              () -> {
+                // The kernel refuses a second tcx link with the same program, so the plane falls
+                // back.
+                try (BpfLink _ = BpfLink.attachTcxIngress(rig.tc(), eth0);
+                    NextHopResolver hops = NextHopResolver.open(_ -> {});
+                    DeviceAttachmentMonitor devices =
+                        new DeviceAttachmentMonitor(
+                            policy(XdpMode.TC), rig.plane.maps(), PinDirectory.none(), hops)) {
+
+                  devices.attach(false);
+                  assertThat(ClsactFilter.isAttached(eth0, false)).isTrue();
+                  host.run("tc", "qdisc", "delete", "dev", "eth0", "clsact").orThrow();
+                  assertThat(ClsactFilter.isAttached(eth0, false)).isFalse();
+                  devices.tick();
+                  assertThat(devices.status()).anyMatch(Attachment::refused);
+                  devices.refresh(false);
+                  assertThat(ClsactFilter.isAttached(eth0, false)).isTrue();
+                  assertThat(devices.status()).noneMatch(Attachment::refused);
+                  devices.detachAll();
+                }
                 return "";
               });
     }

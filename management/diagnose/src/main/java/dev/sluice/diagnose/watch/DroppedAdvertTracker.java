@@ -131,7 +131,13 @@ final class DroppedAdvertTracker {
           long timeoutNanos =
               Math.max(3 * i.advertInterval().toNanos(), gap > MAX_GAP_NANOS ? 0 : 2 * gap);
           boolean paused = (h.paused && !more) || now - last > PERIOD_NANOS + timeoutNanos;
-          still.add(new Fault(h.advert, count, last, gap, paused));
+          // A fault that returns may come from another router, which VRRP does not report either.
+          VrrpEvent.PacketRejected latest = i.adverts().lastDropped().get(h.advert.reason());
+          DroppedAdvert advert =
+              h.paused && more && latest != null
+                  ? new DroppedAdvert(i.name(), latest.sender(), latest.reason(), latest.text())
+                  : h.advert;
+          still.add(new Fault(advert, count, last, gap, paused));
         }
       }
     }

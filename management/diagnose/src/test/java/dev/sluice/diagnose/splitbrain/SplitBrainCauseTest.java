@@ -101,7 +101,9 @@ class SplitBrainCauseTest {
   private static @Nullable SplitBrainCause refused(
       List<InetAddress> answering, List<InetAddress> silent) {
     var copies = new VrrpSnapshot.Copies(null, 8849, answering, silent, List.of());
-    var master = instance(VrrpState.MASTER, new VrrpSnapshot.Adverts(true, Errno.EPERM, 0, copies));
+    var master =
+        instance(
+            VrrpState.MASTER, new VrrpSnapshot.Adverts(true, Errno.EPERM, 0, copies, Map.of()));
     return SplitBrainCause.of(master, master, List.of());
   }
 

@@ -24,7 +24,7 @@ class DroppedAdvertTrackerTest {
 
   private final DroppedAdvertTracker adverts = new DroppedAdvertTracker();
 
-  private static VrrpEvent dropped(InetAddress sender, VrrpCounter reason) {
+  private static VrrpEvent.PacketRejected dropped(InetAddress sender, VrrpCounter reason) {
     return new VrrpEvent.PacketRejected("VI_1", reason, true, sender, reason.description());
   }
 
@@ -36,6 +36,11 @@ class DroppedAdvertTrackerTest {
   }
 
   private static VrrpSnapshot counted(String instance, VrrpCounter reason, long count) {
+    return counted(instance, reason, count, PEER);
+  }
+
+  private static VrrpSnapshot counted(
+      String instance, VrrpCounter reason, long count, InetAddress sender) {
     var one =
         new VrrpSnapshot.Instance(
             instance,
@@ -62,7 +67,8 @@ class DroppedAdvertTrackerTest {
             List.of(),
             VrrpSnapshot.Election.none(),
             new VrrpSnapshot.Lease(0, false),
-            new VrrpSnapshot.Adverts(false, 0, 0));
+            new VrrpSnapshot.Adverts(
+                false, 0, 0, VrrpSnapshot.Copies.NONE, Map.of(reason, dropped(sender, reason))));
     return new VrrpSnapshot(List.of(one), List.of(), List.of(), false, Map.of());
   }
 
@@ -90,6 +96,16 @@ class DroppedAdvertTrackerTest {
     assertThat(of(PEER)).isNotNull();
     adverts.onSnapshot(counted("VI_1", reason, 60), 70 * SECOND);
     assertThat(of(PEER)).isNull();
+  }
+
+  @Test
+  void aFaultThatReturnsFromAnotherRouterNamesThatRouter() {
+    VrrpCounter reason = VrrpCounter.AUTH_FAILURE;
+    adverts.onVrrpEvent(dropped(PEER, reason), 0);
+    adverts.onVrrpEvent(new VrrpEvent.MasterSeen("VI_1", PEER, 100), 0);
+    adverts.onSnapshot(counted("VI_1", reason, 1), 5 * SECOND);
+    adverts.onSnapshot(counted("VI_1", reason, 6, OTHER), 10 * SECOND);
+    assertThat(adverts.senders()).containsExactly(OTHER);
   }
 
   @Test

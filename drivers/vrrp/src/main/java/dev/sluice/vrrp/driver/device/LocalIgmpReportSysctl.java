@@ -18,6 +18,8 @@ public final class LocalIgmpReportSysctl {
   /**
    * Turns the reports off, or restores the host's original setting. Reports must be turned off
    * before a socket joins a group.
+   *
+   * @throws SyscallException for a transient error, after which the call can be repeated
    */
   public static void setDisabled(boolean disabled, VrrpListener listener) {
     try {
@@ -27,6 +29,9 @@ public final class LocalIgmpReportSysctl {
         TemporarySysctls.revert(REPORTS_SYSCTL);
       }
     } catch (SyscallException e) {
+      if (e.isTransient()) {
+        throw e;
+      }
       listener.on(new VrrpEvent.Warning("", "disable_local_igmp has no effect: " + e.getMessage()));
     }
   }

@@ -26,12 +26,16 @@ import java.util.function.Predicate;
 public final class PromoteSecondariesSysctl {
   private final VrrpListener listener;
   private final InterfaceTable interfaces;
+  private final Runnable requestRepair;
   private final Set<String> enabledDevices = new LinkedHashSet<>();
 
   /** The devices on which a host address was found to be secondary to a virtual address. */
   private final Set<String> protectedDevices = new LinkedHashSet<>();
 
-  public PromoteSecondariesSysctl(VrrpListener listener, InterfaceTable interfaces) {
+  /** Creates the object. {@code requestRepair} must schedule a call of {@link #enableMissing}. */
+  public PromoteSecondariesSysctl(
+      VrrpListener listener, InterfaceTable interfaces, Runnable requestRepair) {
+    this.requestRepair = requestRepair;
     this.listener = listener;
     this.interfaces = interfaces;
   }
@@ -43,8 +47,8 @@ public final class PromoteSecondariesSysctl {
   public void configure(Collection<String> devices) {
     for (String device : List.copyOf(enabledDevices)) {
       if (!devices.contains(device) && !protectedDevices.contains(device)) {
-        enabledDevices.remove(device);
         TemporarySysctls.revert(sysctlName(device));
+        enabledDevices.remove(device);
       }
     }
     devices.forEach(this::enable);
@@ -88,12 +92,19 @@ public final class PromoteSecondariesSysctl {
     configure(List.of());
   }
 
+  /** Sets the sysctl on all devices that need it and lack it. */
+  public void enableMissing() {
+    List.copyOf(enabledDevices).forEach(this::enable);
+  }
+
   private void enable(String device) {
-    if (Sysctl.read(sysctlName(device)).isPresent()) {
-      try {
-        enabledDevices.add(device);
-        TemporarySysctls.set(sysctlName(device), "1");
-      } catch (SyscallException e) {
+    enabledDevices.add(device);
+    try {
+      TemporarySysctls.set(sysctlName(device), "1");
+    } catch (SyscallException e) {
+      if (e.isTransient()) {
+        requestRepair.run();
+      } else {
         listener.on(
             new VrrpEvent.Warning("", "promote_secondaries on " + device + ": " + e.getMessage()));
       }

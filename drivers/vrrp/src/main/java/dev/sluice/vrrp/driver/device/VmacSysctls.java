@@ -24,8 +24,9 @@ import java.util.Set;
  * parent interfaces. The settings control ARP, reverse path filtering and IPv6 autoconfiguration,
  * and follow keepalived's vrrp_if_config.c.
  *
- * <p>{@code VmacManager} calls the instance methods on the VRRP thread, and calls {@link #restore}
- * when the last device has been removed. Failures are reported as warnings.
+ * <p>{@code VmacManager} calls the instance methods on the VRRP thread, and calls {@link
+ * #restoreUnused} when a device has been removed. A transient error is thrown, so that the caller
+ * tries again. Other errors, such as a read-only /proc/sys, are reported as warnings.
  */
 public final class VmacSysctls {
   private static final Path IPV4_CONF_DIR = Path.of("/proc/sys/net/ipv4/conf");
@@ -104,13 +105,17 @@ public final class VmacSysctls {
    * Its replies would carry its own MAC address instead of the virtual one.
    */
   public void configureParent(String name) {
+    setTemporarily(parentSettings(name));
+  }
+
+  private static Map<String, String> parentSettings(String name) {
     Map<String, String> arpSettings = new LinkedHashMap<>();
     arpSettings.put(Sysctl.of("ipv4", name, "arp_ignore"), "1");
     arpSettings.put(Sysctl.of("ipv4", name, "arp_filter"), "1");
     // Otherwise the parent's ARP requests could name a virtual address as their sender, and
     // neighbors would learn the wrong MAC address for it.
     arpSettings.put(Sysctl.of("ipv4", name, "arp_announce"), "2");
-    setTemporarily(arpSettings);
+    return arpSettings;
   }
 
   /**
@@ -163,7 +168,7 @@ public final class VmacSysctls {
     try {
       TemporarySysctls.set(values);
     } catch (SyscallException e) {
-      warn(String.valueOf(e.getMessage()));
+      onFailure(e);
     }
   }
 
@@ -173,8 +178,15 @@ public final class VmacSysctls {
         Sysctl.write(name, value);
       }
     } catch (SyscallException e) {
-      warn(String.valueOf(e.getMessage()));
+      onFailure(e);
     }
+  }
+
+  private void onFailure(SyscallException e) {
+    if (e.isTransient()) {
+      throw e;
+    }
+    warn(String.valueOf(e.getMessage()));
   }
 
   private void warn(String text) {
@@ -183,9 +195,20 @@ public final class VmacSysctls {
     }
   }
 
-  /** Restores the original values, in the reverse order of the changes. */
-  public void restore() {
-    TemporarySysctls.revert(List.copyOf(changedSysctls).reversed());
-    changedSysctls.clear();
+  /**
+   * Restores the settings that no device needs any longer, in the reverse order of the changes.
+   *
+   * @param parents the interfaces that still carry a virtual MAC device
+   */
+  public void restoreUnused(Set<String> parents) {
+    Set<String> needed = new HashSet<>();
+    parents.forEach(parent -> needed.addAll(parentSettings(parent).keySet()));
+    List<String> unused =
+        changedSysctls.stream()
+            .filter(name ->
+                parents.isEmpty() || !(needed.contains(name) || name.endsWith("/rp_filter")))
+            .toList();
+    TemporarySysctls.revert(unused.reversed());
+    unused.forEach(changedSysctls::remove);
   }
 }

@@ -205,10 +205,10 @@ public final class RouteRecordFile {
     if (toRemove.isEmpty()) {
       return;
     }
-    leftovers.removeIf(filter);
     RtnetlinkBatch batch = netlink.batch();
     toRemove.forEach(leftover -> leftover.delete().accept(batch));
     List<RtnetlinkBatch.Outcome> outcomes = batch.send();
+    leftovers.removeAll(toRemove);
     for (int i = 0; i < toRemove.size(); i++) {
       Leftover leftover = toRemove.get(i);
       SyscallException failure = outcomes.get(i).failure();

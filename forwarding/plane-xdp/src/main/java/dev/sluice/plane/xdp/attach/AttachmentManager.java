@@ -29,7 +29,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.IntConsumer;
+import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -120,6 +120,14 @@ public final class AttachmentManager implements AutoCloseable {
   /** The devices that have lost a program, which the next {@link #reconcile} attaches again. */
   private final Set<Integer> devicesWithLostProgram = new HashSet<>();
 
+  /** The programs that are still to be detached. Empty unless a removal has failed. */
+  private final List<HookLink> obsolete = new ArrayList<>();
+
+  private final DetachmentLog lossLog = new DetachmentLog();
+
+  /** The devices on which a shortage has kept a program from its hook. Each tick tries again. */
+  private final Set<Integer> devicesToRetry = new HashSet<>();
+
   private Set<Integer> devicesWithDroppedXdp = Set.of();
   private InterfaceTopology linkStack = new InterfaceTopology(List.of());
   private volatile List<Attachment> status = List.of();
@@ -187,35 +195,23 @@ public final class AttachmentManager implements AutoCloseable {
   }
 
   /**
-   * Detects links that another program has detached, and returns whether any device has lost a
-   * program. The caller must then call {@link #reconcile}.
+   * Detects programs that another program has detached, and returns whether any device has lost
+   * one. The caller must then call {@link #reconcile}.
+   *
+   * @param isDue selects the devices to poll, by interface index
    */
-  boolean detectDetachedLinks() {
+  boolean detectDetachedPrograms(IntPredicate isDue) {
     for (AttachedDevice device : attached.values()) {
-      for (HookLink hookLink : device.hookLinks) {
-        if (hookLink.isDetached()) {
-          onProgramLost(device);
-        }
+      if (isDue.test(device.ifindex) && device.hookLinks.stream().anyMatch(HookLink::isDetached)) {
+        onProgramLost(device);
       }
     }
     return !devicesWithLostProgram.isEmpty();
   }
 
-  /**
-   * Detects clsact filters that were deleted together with their qdisc, for example by {@code tc
-   * qdisc del}. The callback receives the interface index of each such device.
-   */
-  void detectDeletedFilters(IntConsumer onDeleted) {
-    for (AttachedDevice device : attached.values()) {
-      if (device.has(BpfHook.CLSACT) && !HookLinks.hasClsactFilter(device.ifindex)) {
-        onProgramLost(device);
-        onDeleted.accept(device.ifindex);
-      }
-    }
-  }
-
   private void onProgramLost(AttachedDevice device) {
     if (devicesWithLostProgram.add(device.ifindex)) {
+      lossLog.onLost(device.name);
       publishStatus();
     }
   }
@@ -229,6 +225,7 @@ public final class AttachmentManager implements AutoCloseable {
 
   /** Attaches and detaches programs so that they match the given list of the host's devices. */
   public void reconcile(List<Link> links) {
+    detachObsolete();
     linkStack = new InterfaceTopology(links);
     for (AttachedDevice device : List.copyOf(attached.values())) {
       if (linkStack.link(device.ifindex).isEmpty()) {
@@ -264,6 +261,7 @@ public final class AttachmentManager implements AutoCloseable {
       policy.onAttached(link, current != null && current.has(BpfHook.XDP_NATIVE));
     }
     devicesWithLostProgram.clear();
+
     previousNativeXdp = policy.nativeXdp();
     failureReasons
         .keySet()
@@ -272,6 +270,8 @@ public final class AttachmentManager implements AutoCloseable {
                 .filter(Attachment::refused)
                 .map(Attachment::index)
                 .toList());
+    devicesToRetry.removeIf(
+        index -> !attached.containsKey(index) && !failureReasons.containsKey(index));
     publishStatus();
   }
 
@@ -285,6 +285,11 @@ public final class AttachmentManager implements AutoCloseable {
    */
   boolean hasFailures() {
     return !failureReasons.isEmpty();
+  }
+
+  /** Returns whether a shortage has kept a program from its hook. */
+  boolean hasTransientFailures() {
+    return !devicesToRetry.isEmpty();
   }
 
   /** Sets whether new tcx links run before or after the other tcx programs of a device. */
@@ -303,13 +308,9 @@ public final class AttachmentManager implements AutoCloseable {
     if (previous == null) {
       attach(link, choices);
     } else if (devicesWithLostProgram.contains(link.index())) {
-      LOG.log(
-          System.Logger.Level.WARNING,
-          "{0} from {1}; it is attached again",
-          PROGRAM_LOST_REASON,
-          link.name());
       reattach(previous, link, choices);
-    } else if (!previous.wanted.equals(choices.getFirst())
+    } else if (devicesToRetry.contains(link.index())
+        || !previous.wanted.equals(choices.getFirst())
         || previous.shouldRetryPreferredHook(link)) {
       reattach(previous, link, choices);
     } else {
@@ -356,67 +357,107 @@ public final class AttachmentManager implements AutoCloseable {
    * the new hook is attached.
    */
   private void reattach(AttachedDevice previous, Link link, List<HookChoice> choices) {
-    attached.remove(link.index());
     attach(link, choices);
     AttachedDevice current = attached.get(link.index());
+    if (current != null && current.hookLinks.equals(previous.hookLinks)) {
+      return; // Nothing was replaced.
+    }
     for (HookLink hookLink : previous.hookLinks) {
       BpfLink old = hookLink.link();
       if (current == null || !current.has(hookLink.hook())) {
-        hookLinks.detach(hookLink);
+        obsolete.add(hookLink);
       } else if (old != null) {
         old.close(); // The hook stays in use; the pinned link or its successor has the new program.
       }
     }
+    detachObsolete();
+  }
+
+  private void detachObsolete() {
+    while (!obsolete.isEmpty()) {
+      hookLinks.detach(obsolete.getFirst());
+      obsolete.removeFirst();
+    }
   }
 
   private void attach(Link link, List<HookChoice> choices) {
+    AttachedDevice previous = attached.remove(link.index());
+    devicesToRetry.remove(link.index());
     List<String> errors = new ArrayList<>();
     for (HookChoice choice : choices) {
       try {
-        BpfProgram program = program(link, choice.hook());
-        BpfProgram idle =
-            !choice.hook().isXdp() && keepsNativeXdp(link) ? maps.program("sluice_idle") : null;
-        if (choice.hook().isXdp()) {
-          writeDevice(link, choice.hook());
-        }
-        List<HookLink> newLinks = new ArrayList<>();
-        newLinks.add(hookLinks.attach(link.index(), choice.hook(), program));
-        if (choice.hook().isXdp()) {
-          errors.add(attachTcFallback(link, newLinks));
-        } else if (idle != null) {
-          errors.add(attachIdleProgram(link, idle, newLinks));
-        } else if (errors.isEmpty()) {
-          errors.addAll(foreignXdpWarnings(link));
-        }
-        String reason =
-            errors.isEmpty() ? choice.reason() : choice.reason() + "; " + String.join("; ", errors);
-        attached.put(
-            link.index(),
-            new AttachedDevice(
-                link.name(), link.index(), choices.getFirst(), link.mtu(), newLinks, reason));
-        writeDevice(link, choice.hook());
-        boolean fellBack =
-            idle != null
-                || (choice.hook() != BpfHook.XDP_NATIVE
-                    && policy.nativeXdp().contains(link.name()));
-        LOG.log(
-            fellBack ? System.Logger.Level.WARNING : System.Logger.Level.INFO,
-            "forwarding on {0} by {1}: {2}",
-            link.name(),
-            choice.hook().label(),
-            reason);
+        attach(link, choice, choices.getFirst(), errors, previous);
         return;
       } catch (UnsupportedKernelException | SyscallException | BpfException e) {
-        errors.add(
-            choice.hook().label()
-                + " was refused: "
-                + HookErrorFormatter.format(e, choice.hook(), link));
+        errors.add(refusal(link, choice.hook(), e));
         if (policy.requiresNativeXdp() && HookErrorFormatter.isHookOccupied(e)) {
           break; // No fallback to tc: the other XDP program may still go away.
         }
       }
     }
-    recordFailure(link, String.join("; ", errors));
+    if (previous != null
+        && devicesToRetry.contains(link.index())
+        && !devicesWithLostProgram.contains(link.index())) {
+      attached.put(link.index(), previous); // The old programs forward until the retry.
+    } else {
+      recordFailure(link, String.join("; ", errors));
+    }
+  }
+
+  /** Attaches the programs for one hook. If this method throws, it has attached nothing. */
+  private void attach(
+      Link link,
+      HookChoice choice,
+      HookChoice wanted,
+      List<String> errors,
+      @Nullable AttachedDevice previous) {
+    BpfHook hook = choice.hook();
+    BpfProgram program = program(link, hook);
+    BpfProgram idle = !hook.isXdp() && keepsNativeXdp(link) ? maps.program("sluice_idle") : null;
+    List<String> notes = new ArrayList<>(errors);
+    if (hook.isXdp()) {
+      writeDevice(link, hook);
+    } else if (idle == null && errors.isEmpty()) {
+      notes.addAll(foreignXdpWarnings(link));
+    }
+    List<HookLink> newLinks =
+        new ArrayList<>(List.of(hookLinks.attach(link.index(), hook, program)));
+    if (hook.isXdp()) {
+      notes.add(attachTcFallback(link, newLinks));
+    } else if (idle != null) {
+      notes.add(attachIdleProgram(link, idle, newLinks));
+    }
+    notes.addFirst(choice.reason());
+    String reason = String.join("; ", notes);
+    attached.put(
+        link.index(),
+        new AttachedDevice(link.name(), link.index(), wanted, link.mtu(), newLinks, reason));
+    try {
+      writeDevice(link, hook);
+    } catch (SyscallException _) {
+      devicesToRetry.add(link.index());
+    }
+    if (previous == null || previous.hook() != hook || !previous.reason.equals(reason)) {
+      boolean fellBack =
+          idle != null || (hook != BpfHook.XDP_NATIVE && policy.nativeXdp().contains(link.name()));
+      LOG.log(
+          fellBack ? System.Logger.Level.WARNING : System.Logger.Level.INFO,
+          "forwarding on {0} by {1}: {2}",
+          link.name(),
+          hook.label(),
+          reason);
+    }
+  }
+
+  /**
+   * Describes why the kernel has refused a hook, and schedules a retry after a shortage. Native XDP
+   * is not retried, because many drivers reset the device at each attempt.
+   */
+  private String refusal(Link link, BpfHook hook, RuntimeException e) {
+    if (hook != BpfHook.XDP_NATIVE && e instanceof SyscallException call && call.isTransient()) {
+      devicesToRetry.add(link.index());
+    }
+    return hook.label() + " was refused: " + HookErrorFormatter.format(e, hook, link);
   }
 
   /** Returns whether the device already has a pinned native XDP link that should stay attached. */
@@ -468,7 +509,7 @@ public final class AttachmentManager implements AutoCloseable {
         newLinks.add(hookLinks.attach(link.index(), hook, maps.program("sluice_send")));
         return "with " + hook.label() + " as fallback";
       } catch (UnsupportedKernelException | SyscallException | BpfException e) {
-        errors.add(hook.label() + " was refused: " + HookErrorFormatter.format(e, hook, link));
+        errors.add(refusal(link, hook, e));
       }
     }
     return "packets that need fragmentation, or that leave through a device without XDP, are lost: "
@@ -514,7 +555,8 @@ public final class AttachmentManager implements AutoCloseable {
   private void detach(AttachedDevice device) {
     attached.remove(device.ifindex);
     devices.remove(device.ifindex);
-    device.hookLinks.forEach(hookLinks::detach);
+    obsolete.addAll(device.hookLinks);
+    detachObsolete();
   }
 
   /** Removes the links and filters of a previous process that this process does not use. */
@@ -528,7 +570,7 @@ public final class AttachmentManager implements AutoCloseable {
       if (link.masterIndex() != 0
           && unattached.containsKey(link.index())
           && HookLinks.hasClsactFilter(link.index())) {
-        ClsactFilter.detachQuietly(link.index());
+        ClsactFilter.detachBoth(link.index());
       }
     }
   }
@@ -576,6 +618,7 @@ public final class AttachmentManager implements AutoCloseable {
 
   /** Detaches the programs from all devices. */
   public void detachAll() {
+    detachObsolete();
     List.copyOf(attached.values()).forEach(this::detach);
     removeStale();
     publishStatus();
@@ -585,5 +628,6 @@ public final class AttachmentManager implements AutoCloseable {
   @Override
   public void close() {
     attached.values().forEach(device -> HookLinks.close(device.hookLinks));
+    HookLinks.close(obsolete);
   }
 }

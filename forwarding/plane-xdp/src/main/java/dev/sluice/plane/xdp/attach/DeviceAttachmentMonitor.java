@@ -2,9 +2,11 @@ package dev.sluice.plane.xdp.attach;
 
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
+import dev.sluice.linux.StopRetry;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.bpf.BpfException;
 import dev.sluice.linux.bpf.TcxChain;
+import dev.sluice.linux.netlink.Link;
 import dev.sluice.linux.netlink.RtnetlinkClient;
 import dev.sluice.lvs.DataPlane.Attachment;
 import dev.sluice.plane.xdp.layout.Layout;
@@ -12,6 +14,8 @@ import dev.sluice.plane.xdp.maps.PlaneMaps;
 import dev.sluice.plane.xdp.route.NextHopResolver;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +42,11 @@ public final class DeviceAttachmentMonitor implements AutoCloseable {
   /** The interval at which devices are polled for other tc programs that run before the plane. */
   private static final int ORDER_POLL_INTERVAL_TICKS = 5;
 
+  /** The interval at which each of many {@link #guestPorts} is polled for a detached program. */
+  private static final int PORT_POLL_INTERVAL_TICKS = 8;
+
+  private static final Set<String> GUEST_PORT_KINDS = Set.of("veth", "tun", "netkit");
+
   private final HookPolicy policy;
   private final PlaneMaps maps;
   private final NextHopResolver nextHops;
@@ -60,6 +69,9 @@ public final class DeviceAttachmentMonitor implements AutoCloseable {
 
   private long ticks;
 
+  /** The indexes of the attached devices that lead to containers or virtual machines. */
+  private Set<Integer> guestPorts = Set.of();
+
   /**
    * Creates the object. The programs of a new plane are not attached until {@link #attach}. An
    * adopted plane is already forwarding, so its links are taken over at once.
@@ -74,12 +86,17 @@ public final class DeviceAttachmentMonitor implements AutoCloseable {
     localTraffic = new LocalTrafficHooks(maps, pins.fs(), pins.path());
     syncRecordHook = new SyncRecordHook(maps, pins.fs(), pins.path());
     nextHops.onLinksChanged(() -> linksChanged = true);
-    if (maps.adopted()) {
-      attachNow();
-    } else {
-      // Predict the XDP devices. Otherwise the first service table would be written twice: before
-      // the programs are attached, and again afterwards.
-      nextHops.xdpDevices(policy.xdpDevices(netlink.links()));
+    try {
+      if (maps.adopted()) {
+        attachNow();
+      } else {
+        // Predict the XDP devices. Otherwise the first service table would be written twice: before
+        // the programs are attached, and again afterwards.
+        nextHops.xdpDevices(policy.xdpDevices(netlink.links()));
+      }
+    } catch (RuntimeException e) {
+      close();
+      throw e;
     }
   }
 
@@ -154,8 +171,14 @@ public final class DeviceAttachmentMonitor implements AutoCloseable {
   }
 
   private void reconcile() {
-    linksChanged = false;
+    linksChanged = true; // An exception leaves the work for the next tick.
     attachments.reconcile(netlink.links());
+    linksChanged = false;
+    guestPorts =
+        attachments.links().stream()
+            .filter(link -> GUEST_PORT_KINDS.contains(String.valueOf(link.kind())))
+            .map(Link::index)
+            .collect(Collectors.toSet());
     nextHops.xdpDevices(attachments.xdpDevices());
   }
 
@@ -164,17 +187,27 @@ public final class DeviceAttachmentMonitor implements AutoCloseable {
    * once per second.
    */
   public void tick() {
-    localTraffic.tick();
     if (!repositionPending && ticks % ORDER_POLL_INTERVAL_TICKS == 0) {
       foreignPrograms.poll(status());
     }
+    ticks++;
+    linksChanged |=
+        attachments.hasTransientFailures()
+            || (ticks % RETRY_INTERVAL_TICKS == 0 && attachments.hasFailures());
+    linksChanged |= attachments.detectDetachedPrograms(this::isPollDue);
+    localTraffic.tick(this::isPollDue);
     linksChanged |= attachments.hasDriverSupportChanged();
     attachments.detectDroppedXdp();
-    if (++ticks % RETRY_INTERVAL_TICKS == 0 && !linksChanged) {
-      attachments.detectDeletedFilters(localTraffic::forgetEgressLink);
-      linksChanged = attachments.hasFailures();
-    }
-    linksChanged |= attachments.detectDetachedLinks();
+  }
+
+  /**
+   * Returns whether this tick polls a device's programs. Each poll takes the kernel's lock of the
+   * network configuration, so the many ports of a host with containers or guests take turns.
+   */
+  private boolean isPollDue(int ifindex) {
+    return guestPorts.size() <= PORT_POLL_INTERVAL_TICKS
+        || !guestPorts.contains(ifindex)
+        || (ifindex + ticks) % PORT_POLL_INTERVAL_TICKS == 0;
   }
 
   /**
@@ -234,9 +267,10 @@ public final class DeviceAttachmentMonitor implements AutoCloseable {
 
   /** Detaches the programs from all devices. */
   public void detachAll() {
-    attachments.detachAll();
-    localTraffic.detachAll();
-    syncRecordHook.detach();
+    var retry = new StopRetry();
+    retry.run(attachments::detachAll);
+    retry.run(localTraffic::detachAll);
+    retry.run(syncRecordHook::detach);
   }
 
   /** Closes the file descriptors. Pinned links stay attached. */

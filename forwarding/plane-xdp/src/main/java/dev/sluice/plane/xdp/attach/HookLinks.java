@@ -41,11 +41,13 @@ final class HookLinks {
    */
   record HookLink(int ifindex, BpfHook hook, @Nullable BpfLink link) {
     /**
-     * Returns whether the link has lost its device, as after {@code bpftool link detach}. The
-     * kernel sends no notification of that. Always false for a clsact filter.
+     * Returns whether the program is no longer attached, as after {@code bpftool link detach} or
+     * {@code tc qdisc del}. The kernel sends no notification for a link.
      */
     boolean isDetached() {
-      return link != null && link.info().ifindex() == 0;
+      return link == null
+          ? !ClsactFilter.isAttached(ifindex, hook == BpfHook.CLSACT_OUT)
+          : link.info().ifindex() == 0;
     }
   }
 
@@ -95,7 +97,12 @@ final class HookLinks {
           }
         };
     if (created != null && fs != null) {
-      fs.pin(created.fd(), pinPath(ifindex, hook));
+      try {
+        fs.pin(created.fd(), pinPath(ifindex, hook));
+      } catch (RuntimeException e) {
+        created.close();
+        throw e;
+      }
     }
     return new HookLink(ifindex, hook, created);
   }
@@ -174,6 +181,10 @@ final class HookLinks {
         return link;
       }
     } catch (SyscallException e) {
+      if (e.isTransient()) {
+        link.close();
+        throw e; // The link stays pinned, and goes on forwarding.
+      }
       LOG.log(
           System.Logger.Level.WARNING,
           "a program is attached again, as its link cannot be taken over: {0}",
@@ -227,7 +238,10 @@ final class HookLinks {
   static boolean hasClsactFilter(int ifindex) {
     try {
       return TcFilters.ingress(ifindex).stream().anyMatch(f -> f.name().startsWith("sluice_"));
-    } catch (SyscallException _) {
+    } catch (SyscallException e) {
+      if (e.isTransient()) {
+        throw e;
+      }
       return false; // the device has just been removed
     }
   }

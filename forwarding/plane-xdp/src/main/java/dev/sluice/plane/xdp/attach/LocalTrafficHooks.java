@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +54,10 @@ final class LocalTrafficHooks implements AutoCloseable {
   private final Map<Integer, HookLink> egressLinks = new HashMap<>();
   private final Set<Integer> warnedDevices = new HashSet<>();
   private @Nullable HookLink loopbackLink;
+
+  /** Whether a shortage has kept the loopback from being set up. */
+  private boolean retryLoopback;
+
   private boolean staleLinksRemoved;
   private volatile @Nullable Attachment status;
 
@@ -69,15 +74,16 @@ final class LocalTrafficHooks implements AutoCloseable {
    * @param hasLocalServers whether this host is a real server of such a service
    */
   void reconcile(Supplier<List<Link>> devices, boolean hasNatServices, boolean hasLocalServers) {
-    if (hasNatServices && loopbackLink == null && status == null) {
+    if (hasNatServices && (retryLoopback || (loopbackLink == null && status == null))) {
       attachLoopback();
     } else if (!hasNatServices) {
       HookLink old = loopbackLink;
-      loopbackLink = null;
-      status = null;
       if (old != null) {
         hookLinks.detach(old);
       }
+      loopbackLink = null;
+      status = null;
+      retryLoopback = false;
     }
     Map<Integer, Link> wanted =
         hasLocalServers
@@ -85,24 +91,17 @@ final class LocalTrafficHooks implements AutoCloseable {
             : Map.of();
     for (int ifindex : Set.copyOf(egressLinks.keySet())) {
       if (!wanted.containsKey(ifindex)) {
-        Optional.ofNullable(egressLinks.remove(ifindex)).ifPresent(hookLinks::detach);
+        Optional.ofNullable(egressLinks.get(ifindex)).ifPresent(hookLinks::detach);
+        egressLinks.remove(ifindex);
       }
     }
     wanted.values().stream()
         .filter(l -> !egressLinks.containsKey(l.index()))
         .forEach(this::attachEgress);
-    if (!staleLinksRemoved) {
-      staleLinksRemoved = true;
+    if (!staleLinksRemoved && !retryLoopback) {
       hookLinks.removeStale(activeLinks(), _ -> false);
+      staleLinksRemoved = true;
     }
-  }
-
-  /**
-   * Makes the next {@link #reconcile} attach the egress program again to a device that has lost its
-   * tc filters.
-   */
-  void forgetEgressLink(int ifindex) {
-    egressLinks.remove(ifindex);
   }
 
   /** Sets whether new tcx links run before or after the other tcx programs of a device. */
@@ -123,10 +122,14 @@ final class LocalTrafficHooks implements AutoCloseable {
   }
 
   private void attachLoopback() {
+    boolean reported = retryLoopback;
+    retryLoopback = false;
     try {
-      loopbackLink =
-          hookLinks.attachWithFallback(
-              LOOPBACK_IFINDEX, BpfHook.TCX, BpfHook.CLSACT, maps.program("sluice_own"));
+      if (loopbackLink == null) {
+        loopbackLink =
+            hookLinks.attachWithFallback(
+                LOOPBACK_IFINDEX, BpfHook.TCX, BpfHook.CLSACT, maps.program("sluice_own"));
+      }
       // Replies come from a VIP, which is a local address. The kernel drops packets with a local
       // source address unless accept_local is set.
       TemporarySysctls.set(ACCEPT_LOCAL_SYSCTL, "1");
@@ -135,7 +138,10 @@ final class LocalTrafficHooks implements AutoCloseable {
       status =
           new Attachment(
               "lo", LOOPBACK_IFINDEX, null, REASON + " get no answer: " + e.getMessage());
-      LOG.log(System.Logger.Level.WARNING, "{0} get no answer: {1}", REASON, e.getMessage());
+      retryLoopback = e instanceof SyscallException call && call.isTransient();
+      if (!reported) {
+        LOG.log(System.Logger.Level.WARNING, "{0} get no answer: {1}", REASON, e.getMessage());
+      }
     }
   }
 
@@ -168,10 +174,13 @@ final class LocalTrafficHooks implements AutoCloseable {
    *
    * <p>Also drops the links that another program has detached, so that the next {@link #reconcile}
    * attaches their programs again.
+   *
+   * @param isDue selects the devices to poll, by interface index
    */
-  void tick() {
+  void tick(IntPredicate isDue) {
+
     for (HookLink link : activeLinks()) {
-      if (link.isDetached()) {
+      if (isDue.test(link.ifindex()) && link.isDetached()) {
         hookLinks.detach(link);
         if (!egressLinks.remove(link.ifindex(), link)) {
           loopbackLink = null;

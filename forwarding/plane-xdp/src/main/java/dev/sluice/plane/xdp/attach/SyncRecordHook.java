@@ -30,6 +30,7 @@ final class SyncRecordHook implements AutoCloseable {
   private final HookLinks hookLinks;
   private @Nullable HookLink link;
   private boolean attachFailed;
+  private boolean failureReported;
 
   SyncRecordHook(PlaneMaps maps, @Nullable BpfFs fs, Path directory) {
     this.maps = maps;
@@ -38,7 +39,8 @@ final class SyncRecordHook implements AutoCloseable {
 
   /**
    * Attaches the program unless it is attached, and returns whether it is attached now. After a
-   * failure, no further attempt is made until {@link #detach} has been called.
+   * failure other than a shortage, no further attempt is made until {@link #detach} has been
+   * called.
    */
   boolean attach() {
     if (link != null && link.isDetached()) {
@@ -53,11 +55,12 @@ final class SyncRecordHook implements AutoCloseable {
                 BpfHook.CLSACT_OUT,
                 maps.program("sluice_record"));
       } catch (SyscallException | BpfException e) {
-        attachFailed = true;
+        attachFailed = !(e instanceof SyscallException call && call.isTransient());
         LOG.log(
-            System.Logger.Level.WARNING,
+            failureReported ? System.Logger.Level.DEBUG : System.Logger.Level.WARNING,
             "the peers get no sync datagrams for new connections: {0}",
             e.getMessage());
+        failureReported = true;
       }
     }
     return link != null;
@@ -70,6 +73,7 @@ final class SyncRecordHook implements AutoCloseable {
     }
     link = null;
     attachFailed = false;
+    failureReported = false;
     hookLinks.removeStale(List.of(), _ -> false);
   }
 

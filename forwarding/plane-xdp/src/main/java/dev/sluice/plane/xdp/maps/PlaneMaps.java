@@ -168,6 +168,19 @@ public final class PlaneMaps implements AutoCloseable {
             map(Layout.WAY_FLAGS_MAP).mmap(), map(Layout.BLOCK_FLAGS_MAP).mmap(), config);
   }
 
+  /** Maps the tables into memory, and closes the maps and programs if that fails. */
+  private static PlaneMaps mapOrClose(
+      Map<String, BpfMap> maps, PlanePrograms programs, boolean adopted, boolean replaces) {
+    try {
+      var mapped = new PlaneMaps(maps, programs, adopted, replaces);
+      return adopted ? mapped : mapped.initialize();
+    } catch (RuntimeException e) {
+      programs.close();
+      maps.values().forEach(BpfMap::close);
+      throw e;
+    }
+  }
+
   /**
    * Creates new maps, as {@link #load} does. Tests substitute a factory whose programs are already
    * loaded.
@@ -235,7 +248,7 @@ public final class PlaneMaps implements AutoCloseable {
         new BpfObjectVariant(
             CpuArchitecture.current(), BpfTableFactory.areSingleValues(pinned), testClock);
     PlaneMaps created =
-        new PlaneMaps(
+        mapOrClose(
             pinned, new PlanePrograms(source, pinned), /* adopted= */ true, /* replaces= */ false);
     try {
       created.programs.setPinDirectory(fs, directory);
@@ -309,12 +322,18 @@ public final class PlaneMaps implements AutoCloseable {
               withSizeConstants(spec, sizes)
                   .withPrograms(BpfObjectVariant.programNames(firstParts)));
       Map<String, BpfMap> maps = new HashMap<>();
-      for (MapShape shape : Layout.MAPS) {
-        maps.put(shape.name(), object.map(shape.name()).duplicate());
-      }
       PlanePrograms programs = new PlanePrograms(source, maps);
-      programs.add(object, firstParts);
-      return new PlaneMaps(maps, programs, false, replaces).initialize();
+      try {
+        for (MapShape shape : Layout.MAPS) {
+          maps.put(shape.name(), object.map(shape.name()).duplicate());
+        }
+        programs.add(object, firstParts);
+      } catch (RuntimeException e) {
+        object.close();
+        maps.values().forEach(BpfMap::close);
+        throw e;
+      }
+      return mapOrClose(maps, programs, false, replaces);
     } finally {
       tables.values().forEach(BpfMap::close);
     }
@@ -326,9 +345,13 @@ public final class PlaneMaps implements AutoCloseable {
    */
   public PlaneMaps reuseForNewPlane(boolean replacing) {
     Map<String, BpfMap> duplicates = new HashMap<>();
-    maps.forEach((name, map) -> duplicates.put(name, map.duplicate()));
-    return new PlaneMaps(duplicates, programs.newBorrower(duplicates), false, replacing)
-        .initialize();
+    try {
+      maps.forEach((name, map) -> duplicates.put(name, map.duplicate()));
+    } catch (RuntimeException e) {
+      duplicates.values().forEach(BpfMap::close);
+      throw e;
+    }
+    return mapOrClose(duplicates, programs.newBorrower(duplicates), false, replacing);
   }
 
   /** Configures a BPF object so that its programs use these existing maps and their sizes. */
@@ -536,6 +559,21 @@ public final class PlaneMaps implements AutoCloseable {
   private static Map<String, BpfMap> findAdoptableMaps(
       BpfFs fs, Path directory, PlaneOptions options, Map<String, Integer> sizes) {
     Map<String, BpfMap> found = new LinkedHashMap<>();
+    try {
+      return findAdoptableMaps(fs, directory, options, sizes, found);
+    } catch (RuntimeException e) {
+      found.values().forEach(BpfMap::close);
+      throw e;
+    }
+  }
+
+  /** Does the search, and puts each map that it opens into {@code found}. */
+  private static Map<String, BpfMap> findAdoptableMaps(
+      BpfFs fs,
+      Path directory,
+      PlaneOptions options,
+      Map<String, Integer> sizes,
+      Map<String, BpfMap> found) {
     String mismatch = null;
     for (MapShape shape : Layout.MAPS) {
       OptionalInt fd = fs.get(pin(directory, shape.pin()));
@@ -568,6 +606,7 @@ public final class PlaneMaps implements AutoCloseable {
       sizes.putAll(sizes(MapSizes.enlargeToMatch(options, found)));
     }
     found.values().forEach(BpfMap::close);
+    found.clear();
     if (mismatch == null) {
       LOG.log(System.Logger.Level.DEBUG, "the running plane is replaced by a larger one");
     } else if (ReplacedPlaneReader.isReadable(fs, directory)) {

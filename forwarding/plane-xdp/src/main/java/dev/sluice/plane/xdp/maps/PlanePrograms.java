@@ -291,6 +291,9 @@ public final class PlanePrograms implements AutoCloseable {
   /** The cached digests for the names of pins, by object name. */
   private final Map<String, String> digests = new HashMap<>();
 
+  /** The loaded groups whose programs are not in their program array yet. */
+  private final Set<Part> unconnected = ConcurrentHashMap.newKeySet();
+
   private volatile boolean ipv6;
   private volatile boolean fullNat;
   private volatile boolean synProxy;
@@ -460,6 +463,7 @@ public final class PlanePrograms implements AutoCloseable {
       throwIfInterrupted();
       add(source.load(object, maps, objectParts), objectParts);
     });
+    connectTailCalls();
   }
 
   /**
@@ -484,10 +488,9 @@ public final class PlanePrograms implements AutoCloseable {
   void add(BpfObject object, Collection<Part> parts) {
     objects.add(object);
     programs.putAll(object.programs());
-    for (Part part : parts) {
-      installTailCalls(part);
-      pin(part);
-    }
+    unconnected.addAll(parts);
+    parts.forEach(this::pin);
+    connectTailCalls();
     releaseUnusedMaps();
   }
 
@@ -512,8 +515,7 @@ public final class PlanePrograms implements AutoCloseable {
       found.values().forEach(BpfProgram::close);
       return false;
     }
-    programs.putAll(found);
-    installTailCalls(part);
+    register(part, found);
     return true;
   }
 
@@ -522,10 +524,29 @@ public final class PlanePrograms implements AutoCloseable {
     if (owner == null) {
       return false;
     }
-    part.programs.forEach(name -> programs.put(name, owner.get(name).duplicate()));
-    installTailCalls(part);
+    Map<String, BpfProgram> borrowed = new HashMap<>();
+    try {
+      part.programs.forEach(name -> borrowed.put(name, owner.get(name).duplicate()));
+    } catch (RuntimeException e) {
+      borrowed.values().forEach(BpfProgram::close);
+      throw e;
+    }
+    register(part, borrowed);
     pin(part);
     return true;
+  }
+
+  private void register(Part part, Map<String, BpfProgram> loaded) {
+    programs.putAll(loaded);
+    unconnected.add(part);
+  }
+
+  /** Connects the tail calls of the loaded groups. After a failure, the next call goes on. */
+  public void connectTailCalls() {
+    for (Part part : List.copyOf(unconnected)) {
+      installTailCalls(part);
+      unconnected.remove(part);
+    }
   }
 
   /**

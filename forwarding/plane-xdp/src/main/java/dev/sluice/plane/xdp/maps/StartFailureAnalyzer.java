@@ -6,7 +6,6 @@ import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.bpf.BpfException;
 import dev.sluice.lvs.PersistentFixCommands;
 import dev.sluice.lvs.PlaneException;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,16 +19,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StartFailureAnalyzer {
   private static final System.Logger LOG = System.getLogger(StartFailureAnalyzer.class.getName());
-  private static final int ENFILE = 23;
-  private static final int EMFILE = 24;
-
-  /**
-   * The errors that come from shortages and signals, after which another attempt may succeed. EPERM
-   * is not among them: a kernel before 5.11 returns it even to root if the tables exceed the limit
-   * of locked memory.
-   */
-  private static final Set<Integer> TRANSIENT_ERRNOS =
-      Set.of(ENFILE, EMFILE, Errno.ENOMEM, Errno.EAGAIN, Errno.EINTR);
 
   private StartFailureAnalyzer() {}
 
@@ -51,12 +40,12 @@ public final class StartFailureAnalyzer {
     String firstLine = message.lines().findFirst().orElse(message);
     Diagnosis diagnosis =
         switch (syscallError == null ? 0 : syscallError.errno()) {
-          case EMFILE ->
+          case Errno.EMFILE ->
               new Diagnosis(
                   "the daemon may not open as many files as its tables need",
                   "restart it with"
                       + " LimitNOFILE=524288 in its service, or with 'ulimit -n 524288' in its start script");
-          case ENFILE ->
+          case Errno.ENFILE ->
               new Diagnosis(
                   "this machine has reached its limit of open files",
                   PersistentFixCommands.sysctl("fs.file-max=1000000") + " && sluice reload");
@@ -97,11 +86,12 @@ public final class StartFailureAnalyzer {
    * succeed.
    */
   public static boolean isProgramRejection(@Nullable Throwable failure) {
-    // Only a failed load comes with libbpf's log.
+    // Only a failed load comes with libbpf's log. EPERM counts as a rejection, because a kernel
+    // before 5.11 returns it even to root if the tables exceed the limit of locked memory.
     return failure instanceof BpfException load
         && !load.log().isEmpty()
         && load.getCause() instanceof SyscallException call
-        && !TRANSIENT_ERRNOS.contains(call.errno());
+        && !call.isTransient();
   }
 
   private static @Nullable SyscallException findSyscallError(Throwable failure) {

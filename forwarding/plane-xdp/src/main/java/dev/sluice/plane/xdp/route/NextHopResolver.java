@@ -268,8 +268,24 @@ public final class NextHopResolver implements AutoCloseable {
     this.monitor = monitor;
     this.hopListener = hopListener;
     mirror = new KernelTableMirror<>(monitor, new MirrorHandler());
-    mirror.resync();
-    boolean _ = mirror.drain();
+    try {
+      mirror.resync();
+      boolean _ = mirror.drain();
+    } catch (RuntimeException e) {
+      close();
+      throw e;
+    }
+  }
+
+  /** Creates a resolver with its own sockets, in the calling thread's network namespace. */
+  public static NextHopResolver open(Consumer<InetAddress> hopListener) {
+    RtnetlinkClient netlink = RtnetlinkClient.open();
+    try {
+      return new NextHopResolver(netlink, RtnetlinkMonitor.open(), hopListener);
+    } catch (RuntimeException e) {
+      netlink.close();
+      throw e;
+    }
   }
 
   /** Sets the listener that is called when a network device is added, removed or changed. */
@@ -507,6 +523,11 @@ public final class NextHopResolver implements AutoCloseable {
       route = netlink.routeTo(address, vrfMapping().ofAddress(target.vip)).orElse(null);
     } catch (SyscallException e) {
       LOG.log(System.Logger.Level.DEBUG, "no route to {0}: {1}", address, e.getMessage());
+      if (e.isTransient()) {
+        // The route is unknown, and has probably not changed.
+        routesDirty = true;
+        return target.hop;
+      }
       route = null;
     }
     if (route == null) {
