@@ -167,6 +167,7 @@ final class SubsystemLifecycle implements ServiceManagerNotifier.SupervisedDaemo
             subsystems::pollVrrpState,
             subsystems.conflictMonitor::tick,
             subsystems.loopback::tick,
+            subsystems.bfd::tick,
             subsystems.ipvs::tick,
             subsystems.overrides::tick,
             subsystems.revisions::tick,
@@ -301,7 +302,8 @@ final class SubsystemLifecycle implements ServiceManagerNotifier.SupervisedDaemo
 
     @Override
     public @Nullable String awaitDrivers() {
-      return subsystems.vrrp.awaitApplied();
+      String failure = subsystems.vrrp.awaitApplied();
+      return failure != null ? failure : subsystems.bfd.failure();
     }
 
     @Override

@@ -97,6 +97,7 @@ public final class ConfigChecker {
   private static LoadResult withHostWarnings(LoadResult loaded) {
     List<Diagnostic> all = new ArrayList<>(loaded.diagnostics());
     all.addAll(ServerBehindRouterCheck.warnings(loaded));
+    all.addAll(HmacKeyCheck.warnings(loaded));
     try (var kernel = new LiveHostNetworkState()) {
       all.addAll(FullNatCheck.warnings(kernel, loaded.configuration()));
     }

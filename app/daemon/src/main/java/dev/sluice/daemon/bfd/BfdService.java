@@ -37,9 +37,9 @@ import org.jspecify.annotations.Nullable;
  * ignored from then on (RFC 5882 4.1), so that a daemon that starts while the session is disabled
  * is not worse off. {@link BfdSessionStateTracker} implements these rules.
  *
- * <p>{@link #configure}, {@link #apply} and {@link #close} must be called by one thread at a time:
- * the core thread, and the main thread when the daemon stops. Any thread may call the other
- * methods.
+ * <p>{@link #configure}, {@link #apply}, {@link #tick} and {@link #close} must be called by one
+ * thread at a time: the core thread, and the main thread when the daemon stops. Any thread may call
+ * the other methods.
  */
 public final class BfdService implements BfdStateSource, AutoCloseable {
   private static final long APPLY_TIMEOUT_SECONDS = 5;
@@ -50,7 +50,13 @@ public final class BfdService implements BfdStateSource, AutoCloseable {
   private final BfdSessionStateTracker stateTracker;
   private volatile Configuration activeConfiguration = EmptyConfiguration.get();
   private boolean reconfigured;
+  private volatile boolean closed;
   private volatile @Nullable BfdDriver driver;
+
+  /** The sessions that wait for a driver that could not be started, or null. */
+  private @Nullable BfdDesiredState unstarted;
+
+  private volatile @Nullable String failure;
 
   /**
    * Receives the state of each configured session. It is called on the BFD thread, and must not
@@ -108,7 +114,7 @@ public final class BfdService implements BfdStateSource, AutoCloseable {
    */
   public void apply(BfdDesiredState desired) {
     BfdDriver current = driver;
-    if (reconfigured) {
+    if (reconfigured || unstarted != null) {
       reconfigured = false;
       applyAndReport(desired);
     } else if (current != null) {
@@ -116,7 +122,22 @@ public final class BfdService implements BfdStateSource, AutoCloseable {
     }
   }
 
+  /** Starts the driver if an earlier attempt has failed. Called once a second. */
+  public void tick() {
+    if (unstarted != null && !closed) {
+      applyAndReport(unstarted);
+    }
+  }
+
+  /** Returns why the last configuration could not be applied, or null if it was applied. */
+  public @Nullable String failure() {
+    return failure;
+  }
+
   private void applyAndReport(BfdDesiredState desired) {
+    boolean retry = unstarted != null;
+    unstarted = null;
+    failure = null;
     List<BfdInstance> instances = activeConfiguration.trackers().bfdInstances();
     BfdDriver current = driver;
     if (current == null) {
@@ -126,12 +147,17 @@ public final class BfdService implements BfdStateSource, AutoCloseable {
       try {
         current = BfdDriver.start(this::onEvent);
       } catch (SyscallException e) {
+        unstarted = desired;
+        failure = "BFD could not be started: " + e.getMessage();
+        if (retry) {
+          return;
+        }
         journal.accept(
             new JournalEvent.Bfd(
                 new BfdEvent.Warning(
                     "no session runs; VRRP and checks continue without BFD: "
                         + e.getMessage()
-                        + "; fix that and reload")));
+                        + "; it is retried every second")));
         instances.forEach(
             instance -> listener.onSessionState(instance.name(), null, "BFD does not run"));
         return;
@@ -151,6 +177,7 @@ public final class BfdService implements BfdStateSource, AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException e) {
+      failure = "BFD could not apply the configuration: " + reason(e);
       journal.accept(
           new JournalEvent.Bfd(
               new BfdEvent.Warning("not all configured sessions were applied: " + reason(e))));
@@ -205,6 +232,7 @@ public final class BfdService implements BfdStateSource, AutoCloseable {
   /** Sends AdminDown to the peers, and stops the BFD thread. */
   @Override
   public void close() {
+    closed = true;
     BfdDriver current = driver;
     if (current != null) {
       current.close();

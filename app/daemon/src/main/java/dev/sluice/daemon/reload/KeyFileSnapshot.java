@@ -16,6 +16,7 @@ import dev.sluice.vrrp.driver.HmacKeyStore;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
@@ -23,6 +24,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,14 +41,44 @@ import org.jspecify.annotations.Nullable;
  * @param certificate the client certificate that the {@code SSL} block names, or null if there is
  *     none
  * @param vrrpKeys the keys of {@code auth_hmac}, which VRRP uses until the next reload
+ * @param timedOut whether the files could not be read in time, so that the snapshot has none of
+ *     them
  */
 public record KeyFileSnapshot(
-    Map<String, String> digests, @Nullable X509Certificate certificate, HmacKeyStore vrrpKeys) {
+    Map<String, String> digests,
+    @Nullable X509Certificate certificate,
+    HmacKeyStore vrrpKeys,
+    boolean timedOut) {
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
   public static final KeyFileSnapshot NONE =
-      new KeyFileSnapshot(Map.of(), null, HmacKeyStore.none());
+      new KeyFileSnapshot(Map.of(), null, HmacKeyStore.none(), false);
+
+  private static final KeyFileSnapshot TIMED_OUT =
+      new KeyFileSnapshot(Map.of(), null, HmacKeyStore.none(), true);
 
   /** Takes a snapshot of a configuration's files. Unreadable files are omitted. */
   public static KeyFileSnapshot of(Configuration configuration) {
+    return within(TIMEOUT, () -> read(configuration));
+  }
+
+  /** Reads on a thread of its own, because a read from a hung file system cannot be interrupted. */
+  static KeyFileSnapshot within(Duration timeout, Supplier<KeyFileSnapshot> read) {
+    var reading = new FutureTask<>(read::get);
+    Thread.ofPlatform().name("sluice-keys").daemon().start(reading);
+    try {
+      return reading.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+    } catch (ExecutionException e) {
+      throw new IllegalStateException("the key files could not be read", e.getCause());
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      return TIMED_OUT;
+    } catch (TimeoutException _) {
+      return TIMED_OUT;
+    }
+  }
+
+  private static KeyFileSnapshot read(Configuration configuration) {
     Map<String, String> digests = new LinkedHashMap<>();
     ClientCertificate ssl = configuration.lvs().clientCertificate();
     if (ssl != null) {
@@ -63,15 +99,21 @@ public record KeyFileSnapshot(
       }
     }
     return new KeyFileSnapshot(
-        digests, readCertificate(ssl), HmacKeyStore.read(configuration.vrrpInstances()));
+        digests, readCertificate(ssl), HmacKeyStore.read(configuration.vrrpInstances()), false);
   }
 
   /**
-   * Returns why VRRP cannot run with these files, or null if it can. An instance that lacks one of
-   * its keys goes to FAULT, and would do so on every director that gets the same configuration.
+   * Returns why the daemon cannot run with these files, or null if it can. A VRRP instance that
+   * lacks one of its keys goes to FAULT, and would do so on every director that gets the same
+   * configuration.
    */
-  @Nullable Diagnosis vrrpRefusal() {
-    String error = vrrpKeys.firstError();
+  @Nullable Diagnosis refusal(boolean runsVrrp) {
+    if (timedOut) {
+      return new Diagnosis(
+          "the key and certificate files could not be read within " + TIMEOUT.toSeconds() + " s",
+          "check the file system on which they are stored");
+    }
+    String error = runsVrrp ? vrrpKeys.firstError() : null;
     return error == null
         ? null
         : new Diagnosis(

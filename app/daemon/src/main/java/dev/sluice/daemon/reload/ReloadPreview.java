@@ -63,13 +63,14 @@ final class ReloadPreview {
     LoadResult loaded = target.withPlaneDiagnostics(DaemonNamespace.load(options, candidateFile));
     List<String> changes =
         ConfigurationChanges.allBetween(running.loaded().configuration(), loaded.configuration());
-    changes.addAll(KeyFileSnapshot.of(loaded.configuration()).changesSince(running.keys()));
+    KeyFileSnapshot keyFiles = KeyFileSnapshot.of(loaded.configuration());
+    changes.addAll(keyFiles.changesSince(running.keys()));
     return new DiffAnswer(
         name,
         running.generation(),
         changes,
         target.describeOverrides(loaded),
-        Objects.toString(validate(loaded, running, false, null, candidate), null));
+        Objects.toString(validate(loaded, keyFiles, running, false, null, candidate), null));
   }
 
   /**
@@ -91,17 +92,20 @@ final class ReloadPreview {
             ? source.successor(file, name, file)
             : openCandidate(source, candidate, file);
     LoadResult next = target.withPlaneDiagnostics(DaemonNamespace.load(options, candidateFile));
-    Diagnosis refusal = validateWithPeers(next, running, force, daemonConflict, candidate);
+    KeyFileSnapshot keyFiles = KeyFileSnapshot.of(next.configuration());
+    Diagnosis refusal =
+        validateWithPeers(next, keyFiles, running, force, daemonConflict, candidate);
     return refusal == null
-        ? successfulDryRun(name, next, running)
+        ? successfulDryRun(name, next, keyFiles, running)
         : new ReloadResult.Refused(name, running.generation(), refusal).toResponse();
   }
 
   /** Returns the response to a dry run that would succeed. */
-  ReloadAnswer successfulDryRun(String name, LoadResult next, ConfigSnapshot running) {
+  ReloadAnswer successfulDryRun(
+      String name, LoadResult next, KeyFileSnapshot keyFiles, ConfigSnapshot running) {
     List<String> changes =
         ConfigurationChanges.between(running.loaded().configuration(), next.configuration());
-    changes.addAll(KeyFileSnapshot.of(next.configuration()).changesSince(running.keys()));
+    changes.addAll(keyFiles.changesSince(running.keys()));
     return new ReloadAnswer(
         ReloadOutcome.POSSIBLE,
         name,
@@ -146,11 +150,12 @@ final class ReloadPreview {
    */
   @Nullable Diagnosis validateWithPeers(
       LoadResult next,
+      KeyFileSnapshot keyFiles,
       ConfigSnapshot running,
       boolean force,
       @Nullable String daemonConflict,
       @Nullable Candidate candidate) {
-    Diagnosis refusal = validate(next, running, force, daemonConflict, candidate);
+    Diagnosis refusal = validate(next, keyFiles, running, force, daemonConflict, candidate);
     return refusal != null || force || !options.vrrp()
         ? refusal
         : SplitBrainConfigRule.refusal(
@@ -167,6 +172,7 @@ final class ReloadPreview {
    */
   @Nullable Diagnosis validate(
       LoadResult next,
+      KeyFileSnapshot keyFiles,
       ConfigSnapshot running,
       boolean force,
       @Nullable String daemonConflict,
@@ -181,8 +187,7 @@ final class ReloadPreview {
     if (refusal != null) {
       return Diagnosis.of(refusal);
     }
-    Diagnosis badKey =
-        options.vrrp() ? KeyFileSnapshot.of(next.configuration()).vrrpRefusal() : null;
+    Diagnosis badKey = keyFiles.refusal(options.vrrp());
     if (badKey != null || force) {
       return badKey;
     }

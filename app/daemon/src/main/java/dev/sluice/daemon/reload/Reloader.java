@@ -14,6 +14,7 @@ import dev.sluice.config.diff.ConfigurationChanges;
 import dev.sluice.daemon.process.RunOptions;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.linux.Diagnosis;
+import dev.sluice.linux.ExceptionMessages;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.lvs.PlaneException;
 import dev.sluice.vrrp.VrrpSnapshot;
@@ -271,7 +272,7 @@ public final class Reloader {
                   file,
                   before,
                   // A rollback cannot be refused, so it falls back on the keys that ran before.
-                  keyFiles.vrrpRefusal() == null ? keyFiles : ended.before().keys(),
+                  keyFiles.refusal(options.vrrp()) == null ? keyFiles : ended.before().keys(),
                   "the trial of "
                       + ended.name()
                       + " ended, "
@@ -321,7 +322,10 @@ public final class Reloader {
     return currentTrial == null
         ? new ReloadResult.NoTrial(target.generation()).toResponse()
         : preview.successfulDryRun(
-            String.valueOf(options.configFile()), currentTrial.before().loaded(), target.running());
+            String.valueOf(options.configFile()),
+            currentTrial.before().loaded(),
+            KeyFileSnapshot.of(currentTrial.before().loaded().configuration()),
+            target.running());
   }
 
   /**
@@ -374,12 +378,9 @@ public final class Reloader {
             parsed.onIpvs(),
             parsed.text());
     ConfigDiagnosticLogger.write(loaded, running.loaded, name);
-    Diagnosis refusal =
-        preview.validateWithPeers(loaded, running, force, daemonConflict, candidate);
     KeyFileSnapshot keyFiles = KeyFileSnapshot.of(loaded.configuration());
-    if (refusal == null && options.vrrp()) {
-      refusal = keyFiles.vrrpRefusal(); // The files may have changed while the peers were probed.
-    }
+    Diagnosis refusal =
+        preview.validateWithPeers(loaded, keyFiles, running, force, daemonConflict, candidate);
     boolean monitorClients = candidate == null || !candidate.rollsOut();
     return refusal == null
         ? activate(name, loaded, keyFiles, "", candidate != null, monitorClients)
@@ -408,8 +409,11 @@ public final class Reloader {
     try {
       target.apply(
           name, next, keyFiles, cause.isEmpty() ? description : cause + ": " + description);
-    } catch (PlaneException | SyscallException e) {
-      return failureResult(name, running.generation, String.valueOf(e.getMessage()));
+    } catch (RuntimeException e) {
+      String reason = ExceptionMessages.of(e, LOG);
+      return target.generation() == running.generation
+          ? new ReloadResult.Refused(name, running.generation, Diagnosis.of(reason))
+          : restore(running, name, reason);
     }
     String driverFailure = target.awaitDrivers();
     if (driverFailure != null) {
@@ -435,11 +439,15 @@ public final class Reloader {
 
   /** Applies the previous configuration again, after a driver has failed to apply a new one. */
   private ReloadResult restore(ConfigSnapshot previous, String name, String failure) {
-    target.apply(
-        String.valueOf(options.configFile()),
-        previous.loaded,
-        previous.keys,
-        "the previous configuration is restored, because " + name + " could not be applied");
+    try {
+      target.apply(
+          String.valueOf(options.configFile()),
+          previous.loaded,
+          previous.keys,
+          "the previous configuration is restored, because " + name + " could not be applied");
+    } catch (PlaneException | SyscallException _) {
+      return new ReloadResult.PartlyApplied(name, target.generation(), failure);
+    }
     return target.awaitDrivers() == null
         ? new ReloadResult.Refused(name, target.generation(), Diagnosis.of(failure))
         : new ReloadResult.PartlyApplied(name, target.generation(), failure);

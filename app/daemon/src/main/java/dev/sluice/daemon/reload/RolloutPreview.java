@@ -142,7 +142,15 @@ public final class RolloutPreview {
     var servers = new ChangedServers(planBefore, planAfter);
     Cluster.Director self = next.cluster() == null ? null : next.cluster().self();
     String refusal =
-        Objects.toString(preview.validate(loaded, running, force, daemonConflict, candidate), null);
+        Objects.toString(
+            preview.validate(
+                loaded,
+                KeyFileSnapshot.of(loaded.configuration()),
+                running,
+                force,
+                daemonConflict,
+                candidate),
+            null);
     return Answer.of(
         new ChangePreview(
             refusal,

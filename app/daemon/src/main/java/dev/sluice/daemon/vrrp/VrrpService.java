@@ -85,6 +85,10 @@ public final class VrrpService implements VrrpStateSource, BfdService.NeighborLo
   private volatile @Nullable VrrpDriver driver;
   private volatile VrrpStatus status = VrrpStatus.NONE;
   private volatile boolean closed;
+
+  /** Whether the driver seems to hang, so that a second long wait would be in vain. */
+  private volatile boolean lastApplyTimedOut;
+
   private VrrpTakeoverHolds holds = VrrpTakeoverHolds.NONE;
   private HmacKeyStore hmacKeys = HmacKeyStore.none();
 
@@ -321,11 +325,15 @@ public final class VrrpService implements VrrpStateSource, BfdService.NeighborLo
    */
   public @Nullable String awaitApplied() {
     try {
-      applied.get(APPLY_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+      applied.get(lastApplyTimedOut ? 1 : APPLY_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+      lastApplyTimedOut = false;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (TimeoutException _) {
-      // The driver is still at work, and would not get to another configuration any sooner.
+      lastApplyTimedOut = true;
+      return "VRRP's thread has not applied the configuration within "
+          + APPLY_TIMEOUT_SECONDS
+          + " s; if that lasts, restart sluice";
     } catch (ExecutionException e) {
       return "VRRP could not apply the configuration: "
           + (e.getCause() instanceof SyscallException failure

@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -49,6 +50,7 @@ class ReloaderTest {
             0);
     private boolean forgets;
     private boolean breaks;
+    private boolean refusesAll;
 
     @Override
     public Reloader.ConfigSnapshot running() {
@@ -66,7 +68,7 @@ class ReloaderTest {
     @Override
     public void apply(String name, LoadResult loaded, KeyFileSnapshot files, String changes) {
       running = new Reloader.ConfigSnapshot(loaded, files, running.generation() + 1);
-      if (weight() == 13) {
+      if (weight() == 13 || refusesAll) {
         throw new PlaneException("no room for it");
       }
     }
@@ -272,8 +274,25 @@ class ReloaderTest {
   }
 
   @Test
+  void aReloadThatTheHostRefusesRestoresThePreviousConfiguration() throws IOException {
+    Path _ = Files.writeString(file, service(13));
+    assertThat(reloader.reload(false, null))
+        .isEqualTo(new ReloadResult.Refused(file.toString(), 3, Diagnosis.of("no room for it")));
+    assertThat(engine.weight()).isEqualTo(1);
+  }
+
+  @Test
+  void keyFilesThatCannotBeReadInTimeRefuseAReload() {
+    var disk = new CompletableFuture<KeyFileSnapshot>();
+    KeyFileSnapshot hung = KeyFileSnapshot.within(Duration.ofMillis(10), disk::join);
+    disk.complete(KeyFileSnapshot.NONE);
+    assertThat(hung.refusal(false).sentence()).contains("could not be read within");
+  }
+
+  @Test
   void aReloadThatSucceedsInPartEndsTheTrial() throws IOException {
     ReloadResult _ = apply(2);
+    engine.refusesAll = true;
     Path _ = Files.writeString(file, service(13));
     assertThat(reloader.reload(false, null)).isInstanceOf(ReloadResult.PartlyApplied.class);
     assertThat(reloader.problems().getFirst().summary())
