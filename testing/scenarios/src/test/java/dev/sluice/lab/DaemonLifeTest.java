@@ -34,6 +34,7 @@ class DaemonLifeTest {
   @Test
   @Tag("long")
   void aFullHeapIsACrashThatKeepsForwarding(Lab lab) throws IOException {
+    LoggedExceptions.allow(lab);
     DirectRouting net = DirectRouting.serving(lab);
     net.director.process().kill();
     net.director.environment("SLUICE_JAVA_OPTS", "-XX:MaxRAM=128m").start();

@@ -34,7 +34,9 @@ final class GuestTest {
     Constructor<?> constructor = type.getDeclaredConstructor();
     constructor.setAccessible(true);
     int status = 0;
+    LoggedExceptions exceptions;
     try (Lab lab = Lab.open()) {
+      exceptions = new LoggedExceptions(lab);
       LabExtension.spareCompiler(lab);
       try {
         test.invoke(constructor.newInstance(), lab);
@@ -48,6 +50,12 @@ final class GuestTest {
           status = 1;
         }
       }
+    }
+    try {
+      exceptions.assertNone();
+    } catch (AssertionError e) {
+      System.out.println(e.getMessage());
+      status = 1;
     }
     System.exit(status);
   }

@@ -60,6 +60,7 @@ class KubernetesTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
   private Lab lab;
+  private LoggedExceptions exceptions;
   private LabKubernetesCluster cluster;
   private KubernetesAdminClient api;
   private LabDirector first;
@@ -74,6 +75,7 @@ class KubernetesTest {
         LabKubernetesCluster.programs(launcher).isPresent(),
         LabKubernetesCluster.MISSING_PROGRAMS_MESSAGE);
     lab = Lab.open();
+    exceptions = new LoggedExceptions(lab);
     lab.commandRunner(InProcessVerbs::run);
     cluster = new LabKubernetesCluster(lab, launcher);
     api = cluster.api();
@@ -102,6 +104,7 @@ class KubernetesTest {
   void stop() {
     if (lab != null) {
       lab.close();
+      exceptions.assertNone();
     }
   }
 

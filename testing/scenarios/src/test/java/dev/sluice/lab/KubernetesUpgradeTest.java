@@ -25,6 +25,7 @@ class KubernetesUpgradeTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
   private Lab lab;
+  private LoggedExceptions exceptions;
   private LabKubernetesCluster cluster;
   private List<LabDirector> pair;
   private HttpTrafficProbe clients;
@@ -34,6 +35,7 @@ class KubernetesUpgradeTest {
   void stop() {
     if (lab != null) {
       lab.close();
+      exceptions.assertNone();
     }
   }
 
@@ -44,6 +46,7 @@ class KubernetesUpgradeTest {
         LabKubernetesCluster.programs(Requirements.launcher()).isPresent(),
         LabKubernetesCluster.MISSING_PROGRAMS_MESSAGE);
     lab = Lab.open();
+    exceptions = new LoggedExceptions(lab);
     lab.commandRunner(InProcessVerbs::run);
     cluster = new LabKubernetesCluster(lab, Requirements.launcher());
     shell(KubernetesTest.printed("kubernetes.md", "sh"));

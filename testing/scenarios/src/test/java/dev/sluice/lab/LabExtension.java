@@ -11,7 +11,7 @@ import org.opentest4j.TestAbortedException;
 
 /**
  * Gives each test its own {@link Lab}, takes it down afterwards, and shows the logs of its
- * processes when it failed.
+ * processes when it failed. A test also fails if a process has logged an exception.
  */
 @SuppressWarnings("exports") // a test class in an exported package: nobody sees it
 public final class LabExtension
@@ -46,6 +46,7 @@ public final class LabExtension
       spareCompiler(lab);
     }
     context.getStore(STORE).put("lab", lab);
+    context.getStore(STORE).put("exceptions", new LoggedExceptions(lab));
     return lab;
   }
 
@@ -72,6 +73,7 @@ public final class LabExtension
     Lab lab = context.getStore(STORE).remove("lab", Lab.class);
     if (lab != null) {
       lab.close();
+      context.getStore(STORE).remove("exceptions", LoggedExceptions.class).assertNone();
     }
   }
 }
