@@ -17,7 +17,10 @@ class HmacKeyCheckTest {
             folder.resolve("sluice.conf"),
             """
             vrrp_instance VI_1 {
-              interface lo
+              unicast_src_ip 192.0.2.1
+              unicast_peer {
+                192.0.2.2
+              }
               virtual_router_id 51
               auth_hmac {
                 key 1 file:%s

@@ -210,7 +210,7 @@ final class VmacManager implements AutoCloseable {
             prefix,
             linkName ->
                 interfaces.byName(linkName).filter(link -> !isPendingRemoval(link)).orElse(null),
-            List.copyOf(interfaces.links()),
+            interfaces.links().stream().filter(link -> !isPendingRemoval(link)).toList(),
             devices::containsKey);
     // If a reload has released an identical device that is not removed yet, reuse that device.
     ManagedDevice reused = null;
@@ -230,7 +230,8 @@ final class VmacManager implements AutoCloseable {
   }
 
   private boolean isPendingRemoval(Link link) {
-    return pendingRemoval.stream().anyMatch(managed -> managed.ifindex == link.index());
+    return !pendingRemoval.isEmpty()
+        && pendingRemoval.stream().anyMatch(managed -> managed.ifindex == link.index());
   }
 
   /** Returns whether two configurations of an instance need the same devices. */

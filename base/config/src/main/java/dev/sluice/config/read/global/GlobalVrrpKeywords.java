@@ -187,7 +187,7 @@ public final class GlobalVrrpKeywords {
       VMAC_KEYWORDS
           .value("vmac_prefix", ValueTypes.text("PREFIX", 10))
           .byDefault("vrrp")
-          .meaning("Prefix of macvlan names.");
+          .meaning("Prefix of macvlan names. Existing devices keep their names until a restart.");
 
   private static final Setting<String> VMAC_ADDR_PREFIX =
       VMAC_KEYWORDS
