@@ -53,14 +53,18 @@ public final class RtnetlinkMonitor
    */
   private static final int DATAGRAMS_PER_DRAIN = 256;
 
-  private final Arena arena;
-  private final MemorySegment in;
+  private final Arena arena = Arena.ofShared();
+  private final MemorySegment in = arena.allocate(BUFFER, 8);
   private final NetlinkReader reader = new NetlinkReader();
   private final int fd;
   private boolean closed;
 
-  private RtnetlinkMonitor(int groups) {
-    fd =
+  private RtnetlinkMonitor(int fd) {
+    this.fd = fd;
+  }
+
+  private static int subscribe(int groups) {
+    int fd =
         SocketSyscalls.open(
             Sockaddr.AF_NETLINK,
             SocketSyscalls.SOCK_RAW | SocketSyscalls.SOCK_NONBLOCK,
@@ -83,9 +87,7 @@ public final class RtnetlinkMonitor
       Fd.close(fd);
       throw e;
     }
-    // The buffer comes last, because only close() frees it.
-    arena = Arena.ofShared();
-    in = arena.allocate(BUFFER, 8);
+    return fd;
   }
 
   /** Subscribes to all topics. */
@@ -102,7 +104,8 @@ public final class RtnetlinkMonitor
     for (Topic topic : topics) {
       groups |= topic.groups;
     }
-    return new RtnetlinkMonitor(groups);
+    // The buffer comes last, because only close() frees it.
+    return new RtnetlinkMonitor(subscribe(groups));
   }
 
   /**
