@@ -51,7 +51,7 @@ final class ConfigRevisionStore {
             "configuration revisions",
             "rw-------",
             StateFileChecksum.JSON,
-            StateFile.thread());
+            StateFile.thread("storing the configuration's revision"));
   }
 
   /**

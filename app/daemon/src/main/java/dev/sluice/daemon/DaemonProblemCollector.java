@@ -39,6 +39,8 @@ record DaemonProblemCollector(
             subsystems.lossMonitor.problems(),
             editedFiles.problems(),
             failingThreads(System.nanoTime()),
+            subsystems.stalls.problems(),
+            subsystems.overdueChecks.problems(subsystems.director.view().names()),
             editedFiles.rolloutProblems(),
             damagedStateFiles(runtime.directory()),
             damagedStateFiles(runtime.state()))

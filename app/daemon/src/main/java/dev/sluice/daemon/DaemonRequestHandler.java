@@ -12,6 +12,7 @@ import dev.sluice.api.maintenance.ServerWait;
 import dev.sluice.api.maintenance.StopAnswer;
 import dev.sluice.api.maintenance.SwitchoverOrder;
 import dev.sluice.api.override.ServiceChanges;
+import dev.sluice.api.problem.Problem;
 import dev.sluice.api.request.DaemonApi;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.trace.TraceQuestion;
@@ -323,7 +324,10 @@ final class DaemonRequestHandler implements DaemonApi {
           new Failure(
               commands.isChangingConfiguration()
                   ? "the daemon is loading another configuration: try again"
-                  : "the daemon is busy: try again"));
+                  : handler.subsystems.stalls.problems().stream()
+                      .map(Problem::sentence)
+                      .findFirst()
+                      .orElse("the daemon is busy: try again")));
     }
   }
 

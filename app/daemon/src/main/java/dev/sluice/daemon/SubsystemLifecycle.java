@@ -7,6 +7,7 @@ import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.global.GlobalDefs;
 import dev.sluice.daemon.loop.CoreThread;
+import dev.sluice.daemon.loop.FailureLoggingTask;
 import dev.sluice.daemon.process.HeapReclaimer;
 import dev.sluice.daemon.process.RunOptions;
 import dev.sluice.daemon.process.StartException;
@@ -107,7 +108,11 @@ final class SubsystemLifecycle implements ServiceManagerNotifier.SupervisedDaemo
     // The reloader gets the thread that does the daemon's disk I/O for state files.
     this.reloader =
         new Reloader(
-            options, namespace, new ReloadTarget(), subsystems.journal::append, StateFile.thread());
+            options,
+            namespace,
+            new ReloadTarget(),
+            subsystems.journal::append,
+            StateFile.thread("accessing the files of a reload"));
     this.requestHandler =
         new SubsystemRequestHandler(options, subsystems, reloader::problems, namespace);
     this.shutdownHandover = new ShutdownHandover(subsystems);
@@ -161,8 +166,15 @@ final class SubsystemLifecycle implements ServiceManagerNotifier.SupervisedDaemo
    * prevent the others from running.
    */
   private void startHousekeeping() {
+    Runnable findStalls = () -> subsystems.stalls.scan(System.nanoTime());
+    var _ =
+        subsystems.timers.scheduleWithFixedDelay(
+            new FailureLoggingTask("looking for stalls", findStalls), 5, 5, TimeUnit.SECONDS);
     core.scheduleEverySecond(
         List.of(
+            findStalls,
+            () -> subsystems.overdueChecks.tick(System.nanoTime()),
+            new StateDirectoryMonitor(subsystems.tokens)::tick,
             () -> subsystems.plane.tick(subsystems.serviceMonitor::tick),
             subsystems::pollVrrpState,
             subsystems.conflictMonitor::tick,
@@ -180,7 +192,9 @@ final class SubsystemLifecycle implements ServiceManagerNotifier.SupervisedDaemo
             reloader::tick,
             subsystems.lossMonitor::tick,
             new ReferencedFileMonitor(
-                    configuration::get, subsystems.director::post, StateFile.thread())
+                    configuration::get,
+                    subsystems.director::post,
+                    StateFile.thread("reading the files that the configuration names"))
                 ::tick,
             requestHandler::tick,
             () -> subsystems.traffic.tick(subsystems.plane.get(), Instant.now()),
@@ -374,9 +388,8 @@ final class SubsystemLifecycle implements ServiceManagerNotifier.SupervisedDaemo
   }
 
   @Override
-  public void pingThreads() {
-    boolean _ = core.call(() -> true);
-    subsystems.vrrp.awaitLoopIteration();
+  public boolean isAlive() {
+    return !subsystems.stalls.needsRestart();
   }
 
   /**

@@ -22,7 +22,6 @@ import dev.sluice.api.status.Overview;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.TrafficHistory;
 import dev.sluice.api.status.TrafficReport;
-import dev.sluice.api.token.TokenStore;
 import dev.sluice.api.why.WhyAnswer;
 import dev.sluice.config.ConfigText;
 import dev.sluice.config.LoadResult;
@@ -111,16 +110,19 @@ final class SubsystemRequestHandler implements CommandTextProvider.DaemonState {
     this.reloadProblems = reloadProblems;
     this.metrics = new DaemonMetricsWriter(subsystems);
     this.editedFiles =
-        new EditedFileMonitor(namespace.source(), options.runtimeDir(), StateFile.thread());
+        new EditedFileMonitor(
+            namespace.source(),
+            options.runtimeDir(),
+            StateFile.thread("looking for edits of the configuration"));
     this.peerComparison = new PeerDiffHandler(subsystems.director, core);
     this.problemMonitor =
         new ProblemMonitor(
             subsystems.sync,
-            () -> queryAfterDiskReads(this::currentProblems),
+            () -> queryWithFailovers(this::currentProblems),
             history,
             subsystems.journal::append,
             subsystems.director::post,
-            StateFile.thread());
+            StateFile.thread("collecting the problems"));
   }
 
   /** Runs the periodic checks. Called once a second on the core thread. */
@@ -214,12 +216,11 @@ final class SubsystemRequestHandler implements CommandTextProvider.DaemonState {
 
   @Override
   public StatusReport status(@Nullable String name) {
-    return queryAfterDiskReads(() -> buildStatus(name));
+    return queryWithFailovers(() -> buildStatus(name));
   }
 
-  private <T> T queryAfterDiskReads(Callable<T> query) {
-    // Do the disk reads on the calling thread, because the core thread must not block on a disk.
-    new TokenStore(options.runtimeDir()).verify();
+  private <T> T queryWithFailovers(Callable<T> query) {
+    // The first requests wait a moment for the stored failovers, which the core thread must not do.
     FailoverTracker _ = subsystems.events.failovers(EventHistory.SHORT_LOAD_TIMEOUT);
     return core.callAndWait(CoreThread.QUERY_TIMEOUT_MILLIS, query);
   }

@@ -28,6 +28,7 @@ import dev.sluice.daemon.journal.JournalLogger;
 import dev.sluice.daemon.kubernetes.KubernetesService;
 import dev.sluice.daemon.loop.CoreThread;
 import dev.sluice.daemon.loop.DirectorLoop;
+import dev.sluice.daemon.loop.StallReporter;
 import dev.sluice.daemon.override.ChangeCommandHandler;
 import dev.sluice.daemon.override.OverrideStore;
 import dev.sluice.daemon.plane.PlaneSelector;
@@ -48,8 +49,10 @@ import dev.sluice.director.port.DirectorOptions.PlanePolicy;
 import dev.sluice.hooks.notify.Notifier;
 import dev.sluice.hooks.script.ScriptRunner;
 import dev.sluice.linux.state.StateFile;
+import dev.sluice.linux.thread.StallMonitor;
 import dev.sluice.linux.thread.SupervisedTimers;
 import dev.sluice.linux.thread.ThreadSupervisor;
+import dev.sluice.linux.thread.WatchedScheduler;
 import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.pool.ServicePool;
 import dev.sluice.report.dbus.DbusAdapter;
@@ -80,18 +83,24 @@ import org.jspecify.annotations.Nullable;
  */
 final class Subsystems {
   final ScheduledThreadPoolExecutor coreExecutor =
-      withCancelPolicies(new ScheduledThreadPoolExecutor(1, Subsystems::newCoreThread));
+      withCancelPolicies(
+          new WatchedScheduler(
+              "the core thread", StallMonitor.Kind.LOOP, Subsystems::newCoreThread));
   final CoreThread core = new CoreThread(coreExecutor);
   final ScheduledThreadPoolExecutor timers =
       withCancelPolicies(new SupervisedTimers("sluice-scripts"));
   final ScriptRunner scripts = new ScriptRunner(timers);
   final FloatingIpCallExecutor floating = new FloatingIpCallExecutor(scripts);
+  final StallReporter stalls = new StallReporter();
+  final TokenStore tokens;
+  final OverdueCheckMonitor overdueChecks;
   final EventHistory events;
   final FirewallRulePoller firewall = new FirewallRulePoller();
   final TrafficRecorder traffic = new TrafficRecorder();
   final OverviewRowCache overviewRows = new OverviewRowCache();
   final HeapReclaimer heap = new HeapReclaimer();
-  final SiteHealthFileWriter healthFile = new SiteHealthFileWriter(StateFile.thread());
+  final SiteHealthFileWriter healthFile =
+      new SiteHealthFileWriter(StateFile.thread("writing the site's health file"));
   final Notifier notifier;
   final JournalEventBus journal;
   final DirectorLoop director;
@@ -206,7 +215,9 @@ final class Subsystems {
             service -> DiscoveredServerHealthView.of(director.view(), plane.get(), service),
             configuration::onServersDiscovered);
     kubernetes = new KubernetesService(runtime, core::execute, configuration::onKubernetesChanged);
-    http = new HttpApiService(api, new TokenStore(runtime), options.api());
+    overdueChecks = new OverdueCheckMonitor(checks::overdue, vrrp::overduePrograms, director::post);
+    tokens = new TokenStore(runtime);
+    http = new HttpApiService(api, tokens, options.api());
     snmp =
         new SnmpService(
             options.snmp(),

@@ -52,5 +52,6 @@ public final class DamagedFiles {
           .contains(file.toString(), "lost");
     }
     boolean _ = Files.deleteIfExists(file.resolveSibling(file.getFileName() + ".damaged"));
+    DamagedStateFiles.forgetDeleted();
   }
 }

@@ -168,6 +168,7 @@ public final class Director {
         parts.services().on(checked.result());
         parts.refusedDatagrams().on(checked.result(), now);
       }
+      case DirectorInput.ChecksNotRunning checks -> parts.instances().impairments().on(checks);
       case DirectorInput.DatagramRefused refused -> parts.refusedDatagrams().on(refused, now);
       case DirectorInput.HandshakesFailed failed -> parts.pauses().on(failed);
       case DirectorInput.Probed probed -> parts.pauses().on(probed.report());
@@ -389,7 +390,7 @@ public final class Director {
 
   private void updateVrrp(ClockReading now) {
     if (!isStopping()) {
-      parts.instances().reconcile();
+      parts.instances().reconcile(now);
       parts.garpRefresher().reconcile(now);
     }
   }

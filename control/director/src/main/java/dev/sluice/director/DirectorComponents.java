@@ -26,6 +26,7 @@ import dev.sluice.director.drain.ServerDrainTracker;
 import dev.sluice.director.drain.SiteDrainMonitor;
 import dev.sluice.director.drift.DriftDetector;
 import dev.sluice.director.election.GarpRefresher;
+import dev.sluice.director.election.ImpairmentTracker;
 import dev.sluice.director.election.QuorumTracker;
 import dev.sluice.director.election.VrrpController;
 import dev.sluice.director.floating.FloatingAddressManager;
@@ -135,7 +136,16 @@ record DirectorComponents(
         new ReadinessEvaluator(
             addresses, catalog, services, loader, plane, peers, timedHolds, drains, kubernetes);
     var quorums = new QuorumTracker(catalog, services, addresses, readiness, peers);
-    var instances = new VrrpController(options, addresses, loader, plane, readiness, quorums, out);
+    var instances =
+        new VrrpController(
+            options,
+            addresses,
+            loader,
+            plane,
+            readiness,
+            quorums,
+            new ImpairmentTracker(catalog, readiness),
+            out);
     var announcements = new AnnouncementController(readiness, drains, peers, out);
     var reachability =
         new SiteReachability(

@@ -73,7 +73,12 @@ final class DirectorSummaryBuilder {
   private static Router withoutBackupRole(Router router) {
     return router.state() == State.BACKUP
         ? new Router(
-            router.id(), State.INIT, router.priority(), router.addresses(), router.fullPriority())
+            router.id(),
+            State.INIT,
+            router.priority(),
+            router.addresses(),
+            router.fullPriority(),
+            router.impairment())
         : router;
   }
 }

@@ -6,6 +6,7 @@ import dev.sluice.config.model.address.Announce;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.ExceptionMessages;
 import dev.sluice.linux.StopRetry;
+import dev.sluice.linux.thread.StallMonitor;
 import dev.sluice.linux.thread.ThreadSupervisor;
 import java.net.InetAddress;
 import java.util.HashMap;
@@ -111,8 +112,10 @@ public final class RouteAnnouncer implements AutoCloseable {
 
   private void run() {
     while (!closed) {
-      LockSupport.parkNanos(PERIOD_NANOS);
-      renew();
+      try (var _ = StallMonitor.during("renewing the announced routes", StallMonitor.Kind.LOOP)) {
+        LockSupport.parkNanos(PERIOD_NANOS);
+        renew();
+      }
     }
   }
 

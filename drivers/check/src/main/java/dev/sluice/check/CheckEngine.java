@@ -44,6 +44,11 @@ public final class CheckEngine implements AutoCloseable {
   private final EventLoop loop = EventLoop.open("check");
   private final CheckResources resources;
   private final CheckLimits limits;
+  private final OverdueCheckFinder overdueFinder = new OverdueCheckFinder();
+
+  /** Whether a task that restarts the overdue checks is already queued on the loop. */
+  private final AtomicBoolean restartScheduled = new AtomicBoolean();
+
   private final Thread thread;
 
   private volatile CheckAssignment<RunningCheck> checks = CheckAssignment.none();
@@ -194,6 +199,23 @@ public final class CheckEngine implements AutoCloseable {
         resources.rechecks().notifyIfDone();
       });
     }
+  }
+
+  /**
+   * Returns the checks whose result is overdue, and starts them again where that is possible. It
+   * does not wait for the engine's thread.
+   */
+  public synchronized List<OverdueCheck> overdue(long nowNanos) {
+    boolean queueMoves =
+        loop.lateNanos(nowNanos) < OverdueCheck.TOLERANCE_NANOS && resources.gate().running() > 0;
+    List<OverdueCheck> found = overdueFinder.find(checks, queueMoves, nowNanos);
+    if (!found.isEmpty() && !restartScheduled.getAndSet(true)) {
+      loop.execute(() -> {
+        restartScheduled.set(false);
+        checks.checks().values().forEach(check -> check.cycle().restartIfOverdue());
+      });
+    }
+    return found;
   }
 
   /** Returns the current state of every check. */

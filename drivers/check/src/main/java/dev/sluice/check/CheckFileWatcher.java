@@ -90,7 +90,7 @@ final class CheckFileWatcher implements AutoCloseable {
     FileWatch watch = FileWatch.open();
     EventLoop watcherLoop;
     try {
-      watcherLoop = EventLoop.open("check-files");
+      watcherLoop = EventLoop.open("check-files").accessingFiles();
     } catch (SyscallException e) {
       watch.close();
       throw e;

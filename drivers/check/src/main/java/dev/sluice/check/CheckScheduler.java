@@ -128,6 +128,15 @@ public final class CheckScheduler {
   private long dueNanos;
   private long attemptStartNanos;
 
+  /** The time by which the next attempt must have ended. It never moves back. */
+  private volatile long resultDueNanos;
+
+  /**
+   * Whether an attempt has been lost or could not run since the last outcome. Further attempts then
+   * do not move {@link #resultDueNanos}, because they may be lost in the same way.
+   */
+  private boolean impeded;
+
   /** When the current round over all URLs began, which is the start of the first URL's attempt. */
   private long roundStartNanos;
 
@@ -178,6 +187,7 @@ public final class CheckScheduler {
     this.advisory = AdvisoryCheckFilter.of(checker, before == null ? null : before.advisory);
     this.silence = SilentProgramFilter.of(checker);
     long now = driver.nowNanos();
+    resultDueNanos = now + checker.timeout().toNanos();
     if (before == null) {
       state = CheckerState.initial(checker);
       status =
@@ -367,6 +377,7 @@ public final class CheckScheduler {
 
   /** Records that an attempt has started. */
   public void onAttemptStarted() {
+    expectResultBy(driver.nowNanos() + maxAttemptNanos());
     if (probe != null) {
       probe.onAttemptStarted(driver.nowNanos());
     }
@@ -385,6 +396,7 @@ public final class CheckScheduler {
    * URL.
    */
   int onRequeued() {
+    impeded = true;
     if (probe != null && probe.isExtra()) {
       probe.onRequeued();
     } else {
@@ -398,6 +410,7 @@ public final class CheckScheduler {
    * so it is repeated after the retry delay.
    */
   void onInconclusive() {
+    impeded = true;
     if (endProbe(null)) {
       return;
     }
@@ -408,6 +421,8 @@ public final class CheckScheduler {
 
   /** Handles the outcome of an attempt. */
   public void onEnded(CheckOutcome outcome) {
+    impeded = false;
+    expectResultBy(Math.max(dueNanos, driver.nowNanos()) + checker.timeout().toNanos());
     CheckOutcome filtered =
         checker.toleratesClosedPort() ? outcome.toleratingClosedPort() : outcome;
     if (checker.isAgent()) {
@@ -559,7 +574,54 @@ public final class CheckScheduler {
 
   private void scheduleAttempt(long nanos) {
     dueNanos = nanos;
+    expectResultBy(nanos + checker.timeout().toNanos());
     driver.setAttemptTimer(nanos);
+  }
+
+  private void expectResultBy(long nanos) {
+    if (!impeded && nanos > resultDueNanos) {
+      resultDueNanos = nanos;
+    }
+  }
+
+  /** The timeout applies to each wait for the server, so a slow response can take several. */
+  private long maxAttemptNanos() {
+    return Math.max(4 * checker.timeout().toNanos(), checker.pace().delayLoop().toNanos());
+  }
+
+  /** Returns the time from which the result is overdue. May be called from any thread. */
+  public long overdueNanos() {
+    return resultDueNanos + OverdueCheck.TOLERANCE_NANOS;
+  }
+
+  /**
+   * Starts an overdue check again, in case it has lost its timer or its attempt. An attempt that
+   * waits for a disk is left alone, because a second one would hang beside it.
+   */
+  void restartIfOverdue() {
+    long now = driver.nowNanos();
+    boolean lost =
+        isIdle()
+            ? dueNanos < now
+            : isTrying() && !usesDisk() && now - attemptStartNanos > maxAttemptNanos();
+    if (lost && now >= overdueNanos() && !isProbeAttempt()) {
+      impeded = true;
+      stage = Stage.IDLE;
+      driver.abort();
+      scheduleAttempt(now);
+    }
+  }
+
+  Checker checker() {
+    return checker;
+  }
+
+  boolean usesDisk() {
+    return checker instanceof Checker.Misc || checker instanceof Checker.FileValue;
+  }
+
+  boolean isQueued() {
+    return stage == Stage.QUEUED;
   }
 
   boolean isProbeAttempt() {
@@ -634,7 +696,8 @@ public final class CheckScheduler {
         at.runs,
         at.failed,
         isTrying(), // Read without synchronization, so it may be slightly stale.
-        at.history);
+        at.history,
+        driver.nowNanos() >= overdueNanos());
   }
 
   private CheckResult result(CheckId subscriber, Status at, boolean changed) {

@@ -11,6 +11,7 @@ package dev.sluice.check;
  * @param failed the number of failed attempts so far
  * @param running whether an attempt is running
  * @param history the past transitions
+ * @param overdue whether the last result is too old to be trusted
  */
 public record CheckSnapshot(
     CheckResult last,
@@ -18,7 +19,8 @@ public record CheckSnapshot(
     long runs,
     long failed,
     boolean running,
-    CheckHistory history) {
+    CheckHistory history,
+    boolean overdue) {
   public CheckId id() {
     return last.id();
   }

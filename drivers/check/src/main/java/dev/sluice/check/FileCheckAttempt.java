@@ -3,6 +3,7 @@ package dev.sluice.check;
 import dev.sluice.config.model.check.Checker;
 import dev.sluice.config.model.track.FileNumber;
 import dev.sluice.linux.loop.EventLoop;
+import dev.sluice.linux.thread.BlockingCalls;
 import java.nio.file.Path;
 
 /**
@@ -11,8 +12,8 @@ import java.nio.file.Path;
  * down. With weight 0 the file is a switch: any number but 0 marks the server down, or with {@code
  * reverse} only 0 does. These rules were measured with keepalived 2.2.7.
  *
- * <p>The file is read on a virtual thread, because its disk may hang. The check keeps its state
- * until the read returns.
+ * <p>The file is read on another thread, because its disk may hang. The check keeps its state until
+ * the read returns.
  */
 final class FileCheckAttempt extends AbstractCheckAttempt {
   private final Checker.FileValue check;
@@ -35,7 +36,7 @@ final class FileCheckAttempt extends AbstractCheckAttempt {
 
   private End readFile() {
     try {
-      FileNumber number = FileNumber.read(Path.of(check.file()));
+      FileNumber number = BlockingCalls.call(() -> FileNumber.read(Path.of(check.file())));
       return new End.Completed(outcome(check, number, System.nanoTime() - startedNanos()));
     } catch (RuntimeException | Error e) {
       return End.fromException(e, System.nanoTime() - startedNanos());

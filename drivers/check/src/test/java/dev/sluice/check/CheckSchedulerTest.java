@@ -328,4 +328,37 @@ class CheckSchedulerTest implements CheckScheduler.Driver, CheckListener {
     tries(true, true, false);
     assertThat(cycle.isDown()).isTrue();
   }
+
+  @Test
+  void attemptsThatCannotRunLeaveTheResultOverdueAndTheServerUp() {
+    long overdueAt = cycle.overdueNanos();
+    assertThat(overdueAt).isGreaterThan(due + cycle.checker().timeout().toNanos());
+    for (int i = 0; i < 3; i++) {
+      begin();
+      trying = false;
+      cycle.onInconclusive();
+    }
+    CheckSnapshot stale = cycle.snapshot(Checks.id(80, 0));
+    assertThat(stale.overdue()).isTrue();
+    assertThat(stale.last().up()).isTrue();
+
+    tries(true);
+    assertThat(cycle.snapshot(Checks.id(80, 0)).overdue()).isFalse();
+  }
+
+  @Test
+  void anAttemptThatNeverEndsIsStartedAgainOnceItIsOverdue() {
+    begin();
+    now = cycle.overdueNanos() - 1;
+    cycle.restartIfOverdue();
+    assertThat(trying).isTrue();
+
+    now++;
+    cycle.restartIfOverdue();
+    assertThat(trying).isFalse();
+    begin();
+    assertThat(cycle.snapshot(Checks.id(80, 0)).overdue()).as("until there is a result").isTrue();
+    end(true);
+    assertThat(cycle.snapshot(Checks.id(80, 0)).overdue()).isFalse();
+  }
 }

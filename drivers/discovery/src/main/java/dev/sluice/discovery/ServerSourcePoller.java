@@ -4,6 +4,8 @@ import dev.sluice.config.model.service.ServerSource.Kind;
 import dev.sluice.config.model.service.ServerSource.Origin;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.ExceptionMessages;
+import dev.sluice.linux.thread.BlockingCalls;
+import dev.sluice.linux.thread.StallMonitor;
 import dev.sluice.linux.thread.ThreadSupervisor;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -175,12 +177,17 @@ public final class ServerSourcePoller implements AutoCloseable {
   }
 
   private ServerListing.Accepted poll() throws ServerSourceException {
-    ServerListing listing =
-        switch (origin.kind()) {
-          case DNS -> new DnsServerResolver(origin).resolveAddresses();
-          case SRV -> new DnsServerResolver(origin).resolveSrv(state.servers);
-          case FILE -> ServerListFileReader.read(Path.of(origin.name()));
-        };
+    ServerListing listing;
+    try (var _ =
+        StallMonitor.during("polling real_server " + origin.label(), StallMonitor.Kind.IO)) {
+      listing =
+          switch (origin.kind()) {
+            case DNS -> new DnsServerResolver(origin).resolveAddresses();
+            case SRV -> new DnsServerResolver(origin).resolveSrv(state.servers);
+            case FILE ->
+                BlockingCalls.call(() -> ServerListFileReader.read(Path.of(origin.name())));
+          };
+    }
     // Cached, because thousands of sources must not each list the host's addresses every second.
     Set<DiscoveredServer> named = Set.copyOf(listing.servers());
     if (!named.equals(screened) || !unusable.services().equals(services)) {

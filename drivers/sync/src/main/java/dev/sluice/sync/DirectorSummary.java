@@ -158,6 +158,18 @@ public record DirectorSummary(
     FAULT
   }
 
+  /** A fault that a daemon has been unable to repair, from the least to the most harmful. */
+  public enum Impairment {
+    NONE,
+    /** Checks of the instance's servers or tracked programs do not run. */
+    STALE_CHECKS,
+    /**
+     * As master, the director could not put an address, route or rule of the instance into the
+     * kernel.
+     */
+    MISSING_OBJECT
+  }
+
   /**
    * A VRRP instance. It is not identified by its name, which may differ between directors.
    *
@@ -166,11 +178,29 @@ public record DirectorSummary(
    * @param addresses the first few VIPs of the instance, sorted by their bytes
    * @param fullPriority the priority while no tracker reduces it; 0 if the director does not report
    *     it
+   * @param impairment the worst fault that affects the instance; none if the director does not
+   *     report it
    */
   public record Router(
-      int id, State state, int priority, List<InetAddress> addresses, int fullPriority) {
+      int id,
+      State state,
+      int priority,
+      List<InetAddress> addresses,
+      int fullPriority,
+      Impairment impairment) {
     public Router {
       addresses = List.copyOf(addresses);
+    }
+
+    /** Creates an instance without an impairment. */
+    public Router(
+        int id, State state, int priority, List<InetAddress> addresses, int fullPriority) {
+      this(id, state, priority, addresses, fullPriority, Impairment.NONE);
+    }
+
+    /** Returns a copy with another impairment. */
+    public Router with(Impairment other) {
+      return new Router(id, state, priority, addresses, fullPriority, other);
     }
 
     /** Creates an instance as an older release reports it, without the full priority. */

@@ -165,6 +165,8 @@ public record SyncSnapshot(
    *     connected
    * @param absence details about an unreachable peer; null if the peer is connected, or the first
    *     attempt has not ended
+   * @param clockAheadMillis how far the peer's wall clock is ahead of the local one; 0 if they
+   *     agree within a second, or if the peer's release does not report its clock
    */
   public record Peer(
       InetAddress address,
@@ -175,7 +177,32 @@ public record SyncSnapshot(
       long tableFullCount,
       long portClashCount,
       @Nullable DirectorSummary summary,
-      @Nullable Absence absence) {
+      @Nullable Absence absence,
+      long clockAheadMillis) {
+    /** Creates the state of a peer whose clock agrees with the local one. */
+    public Peer(
+        InetAddress address,
+        boolean connectAttempted,
+        Direction inbound,
+        Direction outbound,
+        long unknownServiceCount,
+        long tableFullCount,
+        long portClashCount,
+        @Nullable DirectorSummary summary,
+        @Nullable Absence absence) {
+      this(
+          address,
+          connectAttempted,
+          inbound,
+          outbound,
+          unknownServiceCount,
+          tableFullCount,
+          portClashCount,
+          summary,
+          absence,
+          0);
+    }
+
     /** Creates the state of a peer without port clashes. */
     public Peer(
         InetAddress address,

@@ -6,6 +6,7 @@ import static dev.sluice.cli.status.StatusReportFormatter.NONE;
 import dev.sluice.api.override.DrainedMachine;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceOverride;
+import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.status.ClientRates;
 import dev.sluice.api.status.PlaneType;
 import dev.sluice.api.status.ServerCondition;
@@ -235,6 +236,7 @@ public final class ServiceStatusFormatter {
         + up
         + "/"
         + s.reals().size()
+        + (hasOverdueCheck(s) ? " at the last check, now unknown" : "")
         + (paused == 0 ? "" : ", " + paused + " paused")
         + (ProblemAndSymptomFormatter.forwardsNothing(report.plane())
             ? ", clients not served"
@@ -309,6 +311,11 @@ public final class ServiceStatusFormatter {
    */
   public static String serviceName(Service s) {
     return endpoint(s.vip(), s.port()) + "/" + s.protocol().toLowerCase(Locale.ROOT);
+  }
+
+  private boolean hasOverdueCheck(Service s) {
+    return report.problems().stream()
+        .anyMatch(p -> p.is(ProblemCode.CHECK_OVERDUE) && p.subject().id().equals(serviceName(s)));
   }
 
   private static String endpoint(String address, int port) {

@@ -67,7 +67,7 @@ public final class HandoverCommandHandler {
 
   private final DirectorLoop director;
   private final Consumer<JournalEvent> journal;
-  private final Executor disk = StateFile.thread();
+  private final Executor disk = StateFile.thread("storing the director's drain");
 
   /**
    * Stores since when {@code drain director} applies to the announced addresses, which are the VIPs

@@ -39,7 +39,7 @@ final class SiteDrainFile {
   private final StateFile legacyFile;
 
   SiteDrainFile(Path path, Path legacyPath) {
-    Executor disk = StateFile.thread();
+    Executor disk = StateFile.thread("storing the drains of sites");
     this.file =
         StateFile.persistent(path, DESCRIPTION, "rw-r--r--", StateFileChecksum.FIRST_LINE, disk);
     this.legacyFile =

@@ -94,7 +94,7 @@ public final class ServerDiscoveryService {
             "servers from DNS and files",
             "rw-------",
             StateFileChecksum.FIRST_LINE,
-            StateFile.thread());
+            StateFile.thread("storing the discovered servers"));
     this.lastGoodServers = store.load(ServerDiscoveryService::parse).orElse(Map.of());
     this.priorityReviewTask = new TaskCoalescer(core, this::reviewPriorities);
     this.serversChangedTask =

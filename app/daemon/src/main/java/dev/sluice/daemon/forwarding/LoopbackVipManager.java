@@ -68,7 +68,7 @@ public final class LoopbackVipManager {
             "records of the VIPs on lo",
             "rw-r--r--",
             StateFileChecksum.SECOND_LINE,
-            StateFile.thread());
+            StateFile.thread("storing the VIPs on lo"));
     file.load(serialize -> serialize.lines().skip(1).toList())
         .orElse(List.of())
         .forEach(this::readLine);

@@ -53,7 +53,8 @@ public final class IpvsadmRuleStore {
 
   /** Returns the store of the calling thread's network namespace. */
   public static IpvsadmRuleStore of(Path directory) {
-    return new IpvsadmRuleStore(directory, namespaceId(), bootId(), StateFile.thread());
+    return new IpvsadmRuleStore(
+        directory, namespaceId(), bootId(), StateFile.thread("storing the rules of ipvsadm"));
   }
 
   private static String namespaceId() {

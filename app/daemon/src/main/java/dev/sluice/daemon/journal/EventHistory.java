@@ -94,7 +94,11 @@ public final class EventHistory implements JournalEventBus.Reader {
    * folder.
    */
   public EventHistory(Path folder) {
-    this(folder, StateFile::thread, Clock.systemUTC(), EventCategory.CAPACITY);
+    this(
+        folder,
+        () -> StateFile.thread("storing the events"),
+        Clock.systemUTC(),
+        EventCategory.CAPACITY);
   }
 
   EventHistory(Path folder, Supplier<Executor> disk, Clock clock, int capacity) {

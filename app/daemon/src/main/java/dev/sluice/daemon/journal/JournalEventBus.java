@@ -1,6 +1,7 @@
 package dev.sluice.daemon.journal;
 
 import dev.sluice.director.event.JournalEvent;
+import dev.sluice.linux.thread.StallMonitor;
 import dev.sluice.linux.thread.ThreadSupervisor;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -74,9 +75,12 @@ public final class JournalEventBus implements AutoCloseable {
   }
 
   private void run() {
-    try {
+    try (var watch = StallMonitor.watch("delivering events", StallMonitor.Kind.IO)) {
       while (true) {
-        switch (queue.take()) {
+        watch.idle();
+        Item next = queue.take();
+        watch.dueAt(System.nanoTime());
+        switch (next) {
           case Item.Event(JournalEvent event) -> deliver(event);
           case Item.Marker(CountDownLatch reached) -> reached.countDown();
         }

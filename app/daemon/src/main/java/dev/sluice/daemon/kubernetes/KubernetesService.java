@@ -78,7 +78,7 @@ public final class KubernetesService {
             "Kubernetes Services",
             "rw-------",
             StateFileChecksum.FIRST_LINE,
-            StateFile.thread());
+            StateFile.thread("storing the Kubernetes Services"));
     this.updateTask =
         new TaskCoalescer(
             core,

@@ -1,6 +1,7 @@
 package dev.sluice.daemon.log;
 
 import dev.sluice.config.TextSanitizer;
+import dev.sluice.linux.thread.StallMonitor;
 import dev.sluice.linux.thread.ThreadSupervisor;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
@@ -100,9 +101,12 @@ public final class LogWriter {
   }
 
   private void run() {
-    try {
+    try (var watch = StallMonitor.watch("writing the log", StallMonitor.Kind.IO)) {
       while (true) {
-        switch (queue.take()) {
+        watch.idle();
+        Item next = queue.take();
+        watch.dueAt(System.nanoTime());
+        switch (next) {
           case Line line -> write(line);
           case Marker marker -> marker.reached().countDown();
         }

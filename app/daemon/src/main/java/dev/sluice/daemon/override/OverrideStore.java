@@ -55,7 +55,7 @@ public final class OverrideStore {
             "runtime overrides",
             "rw-------",
             StateFileChecksum.JSON,
-            StateFile.thread());
+            StateFile.thread("storing the runtime overrides"));
   }
 
   /**

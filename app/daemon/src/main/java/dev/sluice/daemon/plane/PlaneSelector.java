@@ -246,7 +246,8 @@ public final class PlaneSelector implements PlaneFactory {
           "forwarding with the kernel's IPVS, because " + decision.reason());
     }
     if (previousKind != kind) {
-      StateFile.thread().execute(() -> LastPlaneKindFile.write(runtime, kind));
+      StateFile.thread("storing the kind of plane")
+          .execute(() -> LastPlaneKindFile.write(runtime, kind));
       if (previousKind != null) {
         LOG.log(
             System.Logger.Level.WARNING,

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The notifier sends READY once it is known whether the data plane forwards, and the peers'
  * connections have arrived. After that it keeps the status text up to date, and pings the watchdog.
- * Each ping first waits for the core thread and the VRRP thread to respond, so the watchdog fires
- * if either thread hangs.
+ * There is no ping while one of the daemon's loops is stuck, so the watchdog then restarts the
+ * daemon.
  *
  * <p>Because all of this involves waiting, the notifier has a thread of its own. The main thread
  * starts it, and runs reloads through {@link #reload}. Without a service manager the notifier does
@@ -47,8 +47,8 @@ public final class ServiceManagerNotifier implements AutoCloseable {
      */
     void awaitConnections();
 
-    /** Returns when each thread that must not hang has completed an iteration of its loop. */
-    void pingThreads();
+    /** Returns whether all loops make progress. */
+    boolean isAlive();
   }
 
   /**
@@ -123,9 +123,11 @@ public final class ServiceManagerNotifier implements AutoCloseable {
         waitNanos = POLL_INTERVAL.toNanos();
         if (!pingInterval.isZero()) {
           if (System.nanoTime() - nextPingNanos >= 0) {
-            daemon.pingThreads();
-            manager.alive.run();
-            nextPingNanos = System.nanoTime() + pingInterval.toNanos();
+            boolean alive = daemon.isAlive();
+            if (alive) {
+              manager.alive.run();
+            }
+            nextPingNanos = System.nanoTime() + (alive ? pingInterval : POLL_INTERVAL).toNanos();
           }
           waitNanos = Math.min(waitNanos, Math.max(0, nextPingNanos - System.nanoTime()));
         }

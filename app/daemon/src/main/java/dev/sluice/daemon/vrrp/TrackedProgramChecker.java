@@ -4,6 +4,7 @@ import dev.sluice.check.CheckEngine;
 import dev.sluice.check.CheckId;
 import dev.sluice.check.CheckResult;
 import dev.sluice.check.CheckTarget;
+import dev.sluice.check.OverdueCheck;
 import dev.sluice.config.model.check.Checker;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.config.model.track.TrackProgram;
@@ -88,6 +89,17 @@ final class TrackedProgramChecker implements AutoCloseable {
     if (engine != null) {
       engine.apply(targets);
     }
+  }
+
+  /** Returns an overdue check of each program that has one, by the program's name. */
+  synchronized Map<String, OverdueCheck> overdue(long nowNanos) {
+    Map<String, OverdueCheck> found = new HashMap<>();
+    for (OverdueCheck check : engine == null ? List.<OverdueCheck>of() : engine.overdue(nowNanos)) {
+      programs.stream()
+          .filter(program -> program.key.equals(check.id().service()))
+          .forEach(program -> found.put(program.config.name(), check));
+    }
+    return found;
   }
 
   private Program getOrCreateProgram(TrackProgram config) {

@@ -32,7 +32,7 @@ final class VirtualAddressFile {
             "records of the virtual addresses",
             "rw-r--r--",
             StateFileChecksum.SECOND_LINE,
-            StateFile.thread());
+            StateFile.thread("storing the list of VIPs"));
   }
 
   /**

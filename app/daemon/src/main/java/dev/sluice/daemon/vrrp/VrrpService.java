@@ -1,6 +1,7 @@
 package dev.sluice.daemon.vrrp;
 
 import dev.sluice.api.RuntimeDir;
+import dev.sluice.check.OverdueCheck;
 import dev.sluice.config.KeepalivedCompat;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.address.StaticObjects;
@@ -71,6 +72,7 @@ public final class VrrpService implements VrrpStateSource, BfdService.NeighborLo
   private static final long APPLY_TIMEOUT_SECONDS = 30;
 
   private final VrrpTrackers trackers;
+  private volatile Map<String, OverdueCheck> overduePrograms = Map.of();
   private final StrandedConnectionResetter stranded = new StrandedConnectionResetter(this::warn);
   private final Consumer<JournalEvent> journal;
   private final Map<String, String> causeByInstance = new ConcurrentHashMap<>();
@@ -400,17 +402,15 @@ public final class VrrpService implements VrrpStateSource, BfdService.NeighborLo
     }
   }
 
-  /**
-   * Waits until VRRP's thread has completed an iteration of its loop, which shows that the thread
-   * does not hang. Returns at once if the driver has not started.
-   */
-  public void awaitLoopIteration() {
-    var iteration = new CompletableFuture<VrrpSnapshot>();
-    VrrpDriver current = driver;
-    if (current != null) {
-      current.requestSnapshot(iteration::complete);
-      iteration.join();
-    }
+  /** Returns the overdue checks of the tracked programs, by the program's name. */
+  public Map<String, OverdueCheck> overduePrograms(long nowNanos) {
+    overduePrograms = trackers.overduePrograms(nowNanos);
+    return overduePrograms;
+  }
+
+  @Override
+  public boolean isProgramOverdue(String name) {
+    return overduePrograms.containsKey(name);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package dev.sluice.daemon.vrrp;
 
+import dev.sluice.check.OverdueCheck;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.track.BfdInstance;
 import dev.sluice.config.model.track.TrackFile;
@@ -52,6 +53,10 @@ final class VrrpTrackers implements AutoCloseable {
     this.driver = driver;
     this.scripts = new TrackScriptScheduler(runner, timers, this::onScriptResult);
     this.filesAndProcesses = new FileAndProcessTrackers(new FileAndProcessListener(), warn);
+  }
+
+  Map<String, OverdueCheck> overduePrograms(long nowNanos) {
+    return programs.overdue(nowNanos);
   }
 
   TrackScriptScheduler scripts() {

@@ -67,6 +67,7 @@ class StoredStateTest {
           .asString()
           .contains("orders are lost");
       Files.delete(folder.resolve("drained.damaged"));
+      DamagedStateFiles.forgetDeleted();
       assertThat(DamagedStateFiles.warnings(folder).values()).isEmpty();
     }
   }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.director.testing.Eventually;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -13,6 +14,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class ServiceManagerNotifierTest {
+  private static final String STUCK = "a loop is stuck";
+
   @Test
   void sendsThreeHeartbeatsPerWatchdogTimeout() {
     assertThat(ServiceManagerNotifier.watchdogInterval(Map.of("WATCHDOG_USEC", "60000000"), 7))
@@ -74,6 +77,23 @@ class ServiceManagerNotifierTest {
     }
   }
 
+  @Test
+  void aDaemonWithAStuckLoopSendsNoHeartbeatUntilTheLoopContinues() throws InterruptedException {
+    var note = new AtomicReference<@Nullable String>(STUCK);
+    var reported = new LinkedBlockingQueue<String>();
+    var manager =
+        new ServiceManagerNotifier.Manager(
+            reported::add, () -> {}, () -> reported.add("alive"), () -> {});
+    try (var _ =
+        ServiceManagerNotifier.start(
+            manager, new State(note, new CountDownLatch(0)), Duration.ofMillis(20))) {
+      assertThat(next(reported)).endsWith(STUCK);
+      assertThat(reported.poll(200, TimeUnit.MILLISECONDS)).isNull();
+      note.set(null);
+      assertThat(List.of(next(reported), next(reported))).contains("forwarding", "alive");
+    }
+  }
+
   /** A reload during the start, as when a configuration is changed while the machine boots. */
   @Test
   void aReloadThatMeetsTheStartDoesNotEndIt() throws InterruptedException {
@@ -125,6 +145,8 @@ class ServiceManagerNotifierTest {
     public void awaitConnections() {}
 
     @Override
-    public void pingThreads() {}
+    public boolean isAlive() {
+      return !STUCK.equals(note.get());
+    }
   }
 }

@@ -113,6 +113,10 @@ public enum ProblemCode {
       CRITICAL,
       "A program of vrrp_track_program, such as nginx, fails its checks on this director. It is critical only on a master, whose clients then fail.",
       "start or restart the program; if it runs, compare the address and port that it listens on with vrrp_track_program"),
+  CHECK_OVERDUE(
+      WARNING,
+      "A health check has had no result for 5 s longer than its interval and timeout allow, so the state of its server or program is unknown. The last result stays in use. With connection_sync, a master whose checks do not run hands its addresses to a peer whose checks do.",
+      "look for the cause in the log and under work_stuck, such as a lack of file descriptors or a hung disk; if checks wait for each other, raise delay_loop or lower connect_timeout"),
   TRACKER_FAILED(
       WARNING,
       "A tracker with a weight has failed, which lowers the priority of a VRRP instance. A master keeps its addresses unless a backup then has a higher priority. Without a weight, the problem is instance_fault.",
@@ -331,10 +335,18 @@ public enum ProblemCode {
       WARNING,
       "A state file cannot be written, so its contents would be lost in a restart.",
       "free space on that file system, or make the directory writable for the daemon"),
+  CLOCKS_DIFFER(
+      WARNING,
+      "The wall clock of a peer differs from this director's by 3 s or more. Deadlines of drains and blocks are converted, but auth_hmac drops adverts from a difference of time_window on, SYN cookies of the peer are refused from a minute on, and the logs do not line up.",
+      "synchronize the clocks of all directors, for example with NTP"),
   STATE_DAMAGED(
       WARNING,
       "A state file was found damaged, and its contents are lost.",
       "if drains or other runtime changes are lost, enter them again; to end this warning, delete the damaged file"),
+  WORK_STUCK(
+      WARNING,
+      "A loop of the daemon, a poll or an access to a disk has made no progress for 10 s. Under systemd, a stuck loop ends in a restart of the daemon, but a wait for a disk or another program does not.",
+      "check the disk or the program that it waits for; if a loop is stuck, restart the daemon and report this as a bug"),
   THREAD_FAILING(
       WARNING,
       "A thread of the daemon has died or keeps failing, and its work is retried. The problem ends"

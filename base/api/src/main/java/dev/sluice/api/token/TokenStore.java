@@ -5,8 +5,11 @@ import dev.sluice.api.RuntimeDir;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.state.AtomicFile;
 import dev.sluice.linux.state.DamagedStateFiles;
+import dev.sluice.linux.state.StateFile;
 import dev.sluice.linux.state.StateFileChecksum;
 import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
@@ -24,6 +27,13 @@ import java.util.Base64;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -33,16 +43,24 @@ import org.jspecify.annotations.Nullable;
  * {@code NAME.SECRET}, and only a digest of the secret is stored. The command {@code sluice token}
  * writes the tokens, and the HTTP server reads them.
  *
- * <p>Each token is a file of its own in the daemon's state directory, and nothing is cached. A new
- * or revoked token therefore takes effect at once, and concurrent commands do not disturb each
- * other. Any thread may call the methods, which block on file I/O.
+ * <p>Each token is a file of its own in the daemon's state directory, which is read for each
+ * request. A new or revoked token therefore takes effect at once, and concurrent commands do not
+ * disturb each other. While the disk does not answer, the tokens count as they were last read, so
+ * that monitoring goes on. Thread-safe.
  */
 public final class TokenStore {
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9_-]{0,31}");
   private static final int SECRET_BYTES = 32;
   private static final int MAX_TOKEN_LENGTH = 200;
 
+  private static final long DISK_TIMEOUT_MILLIS = 1_000;
+
   private final Path folder;
+  private final Executor disk = StateFile.thread("reading the tokens");
+  private final Map<String, Token> lastRead = new ConcurrentHashMap<>();
+
+  /** The last read that has timed out. Until it ends, further reads would only queue behind it. */
+  private volatile CompletableFuture<?> overdueRead = CompletableFuture.completedFuture(null);
 
   /** Creates the store for the daemon with these directories. */
   public TokenStore(RuntimeDir runtime) {
@@ -103,8 +121,9 @@ public final class TokenStore {
 
   /** Reports the tokens whose files are cut off or damaged to {@link DamagedStateFiles}. */
   public void verify() {
+    lastRead.keySet().removeIf(name -> Files.notExists(file(name)));
     if (!Files.isDirectory(folder)) {
-      // This is the usual case, and may occur every two seconds, so avoid the cost of an exception.
+      // This is the usual case, so avoid the cost of an exception.
       return;
     }
     try (Stream<Path> files = Files.list(folder)) {
@@ -148,7 +167,7 @@ public final class TokenStore {
         || !isName(credential.substring(0, dot))) {
       return null;
     }
-    Token token = read(credential.substring(0, dot));
+    Token token = readInTime(credential.substring(0, dot));
     // Compare in constant time, so that the timing reveals nothing about the digest.
     return token != null
             && MessageDigest.isEqual(
@@ -164,11 +183,49 @@ public final class TokenStore {
    * @throws IOException if the state directory cannot be read
    */
   public @Nullable Token revalidate(Token known) throws IOException {
-    Token token = read(known.name());
+    Token token = readInTime(known.name());
     return token != null && token.digest().equals(known.digest()) ? token : null;
   }
 
+  private @Nullable Token readInTime(String name) throws IOException {
+    if (overdueRead.isDone()) {
+      CompletableFuture<@Nullable Token> reading =
+          CompletableFuture.supplyAsync(() -> readUnchecked(name), disk);
+      try {
+        return reading.get(DISK_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+      } catch (TimeoutException _) {
+        overdueRead = reading;
+      } catch (ExecutionException e) {
+        throw e.getCause() instanceof UncheckedIOException failure
+            ? failure.getCause()
+            : new IOException(e);
+      } catch (InterruptedException _) {
+        Thread.currentThread().interrupt();
+        throw new InterruptedIOException();
+      }
+    }
+    Token token = lastRead.get(name);
+    if (token == null) {
+      throw new IOException("the disk of " + folder + " does not answer");
+    }
+    return token;
+  }
+
+  private @Nullable Token readUnchecked(String name) {
+    try {
+      return read(name);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
   private @Nullable Token read(String name) throws IOException {
+    Token token = readFile(name);
+    lastRead.compute(name, (_, _) -> token);
+    return token;
+  }
+
+  private @Nullable Token readFile(String name) throws IOException {
     String json;
     try {
       json = new String(Files.readAllBytes(file(name)), StandardCharsets.UTF_8);

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -83,6 +84,24 @@ class TokenStoreTest {
     assertThat(folder.resolve("state/tokens")).isDirectoryContaining(p -> p.equals(file));
     try (var files = Files.list(folder.resolve("state/tokens"))) {
       assertThat(files).hasSize(1);
+    }
+  }
+
+  /** A pipe without a writer blocks its reader, as a hung disk does. */
+  @Test
+  @Tag("rest")
+  void aKnownTokenStaysValidWhileTheDiskHangs() throws Exception {
+    String shown = tokens.create("grafana", Token.Role.READ_ONLY, NOW);
+    tokens.verify();
+    Path file = folder.resolve("state/tokens/grafana");
+    Files.delete(file);
+    assertThat(new ProcessBuilder("mkfifo", file.toString()).start().waitFor()).isZero();
+    try {
+      assertThat(tokens.find(shown)).isNotNull();
+      assertThat(tokens.find(shown + "x")).isNull();
+      assertThatThrownBy(() -> tokens.find("other.secret")).hasMessageContaining("does not answer");
+    } finally {
+      Files.writeString(file, "");
     }
   }
 }

@@ -1,5 +1,6 @@
 package dev.sluice.linux.loop;
 
+import dev.sluice.linux.thread.StallMonitor;
 import dev.sluice.linux.thread.ThreadSupervisor;
 import java.util.Arrays;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -86,6 +87,11 @@ public final class EventLoop implements AutoCloseable {
   private final String name;
   private final Epoll epoll;
   private final EventFd wakeup;
+
+  /** Knows when the next iteration is due, or is null while the loop does not run. */
+  private volatile StallMonitor.@Nullable Watch progress;
+
+  private StallMonitor.Kind stallKind = StallMonitor.Kind.LOOP;
   private final TimerHeap timers = new TimerHeap();
   private final ConcurrentLinkedQueue<Runnable> taskQueue = new ConcurrentLinkedQueue<>();
 
@@ -155,6 +161,18 @@ public final class EventLoop implements AutoCloseable {
     rateLimit = new LoopRateLimiter(burst, intervalNanos, System.nanoTime());
   }
 
+  /** Declares that the handlers access files, so that a stall need not be the loop's own fault. */
+  public EventLoop accessingFiles() {
+    stallKind = StallMonitor.Kind.IO;
+    return this;
+  }
+
+  /** Returns for how long an iteration has been running or due. Any thread may call this method. */
+  public long lateNanos(long nowNanos) {
+    StallMonitor.Watch current = progress;
+    return current == null ? 0 : current.lateNanos(nowNanos);
+  }
+
   /**
    * Sets a handler that runs on the loop's thread after any handler, timer or task has thrown, so
    * that the owner can schedule the repair of whatever was left half done.
@@ -172,11 +190,12 @@ public final class EventLoop implements AutoCloseable {
       throw new IllegalStateException("loop " + name + " is run by " + owner);
     }
     owner = Thread.currentThread();
-    try {
+    try (var watch = StallMonitor.watch("the loop " + name, stallKind)) {
+      progress = watch;
       int backoffMillis = 0;
       while (!stopped) {
         long before = failures;
-        runIteration();
+        runIteration(watch);
         // A handler that throws before it reads would be called again at once, so back off. A
         // rate-limited loop sleeps anyway.
         backoffMillis =
@@ -186,6 +205,7 @@ public final class EventLoop implements AutoCloseable {
         park(TimeUnit.MILLISECONDS.toNanos(backoffMillis));
       }
     } finally {
+      progress = null;
       owner = null;
     }
   }
@@ -214,6 +234,10 @@ public final class EventLoop implements AutoCloseable {
 
   private void wake() {
     if (asleep.compareAndSet(true, false)) {
+      StallMonitor.Watch current = progress;
+      if (current != null) {
+        current.dueAt(System.nanoTime());
+      }
       wakeup.signal();
     }
   }
@@ -264,10 +288,17 @@ public final class EventLoop implements AutoCloseable {
     return failures;
   }
 
-  private void runIteration() {
+  private void runIteration(StallMonitor.Watch watch) {
+    TimerHeap.Entry next = timers.first();
+    if (next == null) {
+      watch.idle();
+    } else {
+      watch.dueAt(next.dueNanos() - now > 0 ? next.dueNanos() : now);
+    }
     int ready = epoll.await(sleepNanos());
     asleep.set(false);
     now = System.nanoTime();
+    watch.dueAt(now);
     for (int i = 0; i < ready; i++) {
       dispatch(epoll.token(i), epoll.events(i));
     }

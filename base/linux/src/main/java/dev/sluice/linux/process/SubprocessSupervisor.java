@@ -58,7 +58,7 @@ final class SubprocessSupervisor {
    */
   private static final int MAX_READS_PER_ITERATION = 16;
 
-  private final EventLoop loop = EventLoop.open("spawner");
+  private final EventLoop loop = EventLoop.open("spawner").accessingFiles();
   private final MemorySegment buffer = Arena.ofAuto().allocate(8192);
   private final Map<Subprocess, Running> running = new HashMap<>();
 

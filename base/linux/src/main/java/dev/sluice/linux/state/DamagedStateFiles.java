@@ -84,12 +84,13 @@ public final class DamagedStateFiles {
     WARNINGS.remove(file);
   }
 
-  /**
-   * Returns the warnings for the damaged files in a directory and its subdirectories. Warnings
-   * about deleted files are dropped.
-   */
-  public static Map<Path, Diagnosis> warnings(Path directory) {
+  /** Drops the warnings about files that have been deleted. This method waits for the disk. */
+  public static void forgetDeleted() {
     WARNINGS.keySet().removeIf(file -> Files.notExists(file, LinkOption.NOFOLLOW_LINKS));
+  }
+
+  /** Returns the warnings for the damaged files in a directory and its subdirectories. */
+  public static Map<Path, Diagnosis> warnings(Path directory) {
     return WARNINGS.entrySet().stream()
         .filter(entry -> entry.getKey().startsWith(directory))
         .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));

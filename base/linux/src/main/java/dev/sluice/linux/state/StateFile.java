@@ -2,6 +2,7 @@ package dev.sluice.linux.state;
 
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.FileError;
+import dev.sluice.linux.thread.StallMonitor;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -146,9 +147,11 @@ public final class StateFile {
   }
 
   /**
-   * Returns a single-threaded executor for writing state files, whose thread ends when it is idle.
+   * Returns a single-threaded executor for file access, whose thread ends when it is idle.
+   *
+   * @param work names the tasks if one hangs, such as "storing the runtime overrides"
    */
-  public static Executor thread() {
+  public static Executor thread(String work) {
     var thread =
         new ThreadPoolExecutor(
             1,
@@ -158,7 +161,12 @@ public final class StateFile {
             new LinkedBlockingQueue<>(),
             task -> Thread.ofPlatform().name("sluice-state").daemon().unstarted(task));
     thread.allowCoreThreadTimeOut(true);
-    return thread;
+    return task ->
+        thread.execute(() -> {
+          try (var _ = StallMonitor.during(work, StallMonitor.Kind.IO)) {
+            task.run();
+          }
+        });
   }
 
   /**

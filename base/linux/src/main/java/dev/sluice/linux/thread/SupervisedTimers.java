@@ -1,7 +1,6 @@
 package dev.sluice.linux.thread;
 
 import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -9,14 +8,18 @@ import org.jspecify.annotations.Nullable;
  * ThreadSupervisor}. A plain executor only stores an exception in the task's future, so the failure
  * of a timer whose result nobody reads would go unnoticed.
  */
-public final class SupervisedTimers extends ScheduledThreadPoolExecutor {
+public final class SupervisedTimers extends WatchedScheduler {
   /** Creates an executor whose thread has this name and starts with the first task. */
   public SupervisedTimers(String name) {
-    super(1, Thread.ofPlatform().name(name).daemon().factory());
+    super(
+        "the thread " + name,
+        StallMonitor.Kind.IO,
+        Thread.ofPlatform().name(name).daemon().factory());
   }
 
   @Override
   protected void afterExecute(Runnable task, @Nullable Throwable thrown) {
+    super.afterExecute(task, thrown);
     if (task instanceof Future<?> result && result.state() == Future.State.FAILED) {
       ThreadSupervisor.failed("a timer", result.exceptionNow());
     }

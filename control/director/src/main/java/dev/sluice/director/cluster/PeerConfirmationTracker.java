@@ -214,7 +214,7 @@ final class PeerConfirmationTracker {
         return unconfirmed(peer);
       }
       String skipReason = peerChanges.skipped().get(peerChange.item());
-      if (!Objects.equals(peerChange.value(), change.value())) {
+      if (peerChange.supersedes(change) && !Objects.equals(peerChange.value(), change.value())) {
         problem = OverrideValueCodec.describe(peerChange, lookup) + " has replaced it";
       } else if (skipReason != null) {
         problem = OverrideValueCodec.label(change.item(), lookup) + ": " + skipReason;

@@ -225,7 +225,10 @@ public final class SharedOverrides {
       anyShares |= peerChanges != null;
       allReported &= peer.summary() != null || peer.inbound().stage() == Stage.IN_STEP;
       if (peerChanges != null && lastMergedByPeer.get(peer.address()) != peerChanges.known()) {
-        merge(peerChanges.known(), alreadyWaited, now);
+        merge(
+            OverrideValueCodec.onLocalClock(peerChanges.known(), peer.clockAheadMillis()),
+            alreadyWaited,
+            now);
         if (!awaitedUndrains.isEmpty()) {
           return true;
         }

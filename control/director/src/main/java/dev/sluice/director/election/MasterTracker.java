@@ -1,6 +1,7 @@
 package dev.sluice.director.election;
 
 import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.DirectorSummary.Impairment;
 import dev.sluice.sync.DirectorSummary.Router;
 import dev.sluice.sync.DirectorSummary.State;
 import dev.sluice.sync.SyncSnapshot.Peer;
@@ -110,12 +111,14 @@ public final class MasterTracker {
     // priority seen in its adverts. Any later drop then counts as the effect of a tracker.
     int highest = previous != null && sameSource ? previous.router.fullPriority() : 0;
     int fullPriority = Math.max(instance.masterPriority(), highest);
+    Impairment impairment = Impairment.NONE;
     for (Peer peer : peers) {
       for (Router peerRouter : routers(peer)) {
         if (peerRouter.state() == State.MASTER
             && localRouter.isSameVirtualRouter(peerRouter)
             && (!source.equals(masterPeer) || source.equals(peer.address()))) {
           masterPeer = peer.address();
+          impairment = peerRouter.impairment();
           fullPriority = peerRouter.fullPriority() == 0 ? fullPriority : peerRouter.fullPriority();
         }
       }
@@ -126,7 +129,8 @@ public final class MasterTracker {
             State.MASTER,
             instance.masterPriority(),
             localRouter.addresses(),
-            fullPriority);
+            fullPriority,
+            impairment);
     return new Master(source, masterPeer, master, isDegraded(master, List.of(localRouter)));
   }
 

@@ -9,6 +9,7 @@ import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.director.address.VipOwnershipTable;
 import dev.sluice.director.plane.PlaneLoader;
 import dev.sluice.director.plane.PlaneState;
+import dev.sluice.director.port.ClockReading;
 import dev.sluice.director.port.DirectorEffect;
 import dev.sluice.director.port.DirectorEffect.MoveInstances.Move;
 import dev.sluice.director.port.DirectorInput;
@@ -36,6 +37,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -61,6 +63,7 @@ public final class VrrpController {
   private final PlaneState plane;
   private final ReadinessEvaluator readiness;
   private final QuorumTracker quorums;
+  private final ImpairmentTracker impairments;
   private final EffectOutbox out;
   private Configuration configuration = EmptyConfiguration.get();
   private Map<String, PlaneDependency> planeNeeds = Map.of();
@@ -103,6 +106,7 @@ public final class VrrpController {
       PlaneState plane,
       ReadinessEvaluator readiness,
       QuorumTracker quorums,
+      ImpairmentTracker impairments,
       EffectOutbox out) {
     this.options = options;
     this.addresses = addresses;
@@ -110,6 +114,7 @@ public final class VrrpController {
     this.plane = plane;
     this.readiness = readiness;
     this.quorums = quorums;
+    this.impairments = impairments;
     this.out = out;
     out.assumeApplied(new DirectorEffect.StoreSwitchovers(Map.of()));
   }
@@ -140,6 +145,7 @@ public final class VrrpController {
    */
   public void servicesChanged() {
     servicesChanged = true;
+    impairments.invalidate();
   }
 
   /** Records the states of all instances. */
@@ -150,6 +156,7 @@ public final class VrrpController {
     }
     routers = List.copyOf(next.instances().stream().map(priorities::toRouter).toList());
     masters.update(all(), routers, peers);
+    impairments.invalidate();
     rolesChanged = true;
   }
 
@@ -189,7 +196,8 @@ public final class VrrpController {
    * so that they already apply to new instances. VRRP does not start on an interface while
    * attaching native XDP is about to reset the links.
    */
-  public void reconcile() {
+  public void reconcile(ClockReading now) {
+    impairments.update(configuration, status, masters, now);
     if (!options.vrrp() || (all().isEmpty() && loader.willResetLinks())) {
       return;
     }
@@ -231,9 +239,9 @@ public final class VrrpController {
     Map<String, String> reasons = new HashMap<>(stepDownHolds);
     reasons.putAll(guardHolds);
     reasons.putAll(providerHolds);
-    if (!deadGateways.isEmpty()) {
+    if (!deadGateways.isEmpty() || !impairments.isEmpty()) {
       for (Instance instance : all()) {
-        gatewayHold(instance).ifPresent(reason -> reasons.put(instance.name(), reason.fact()));
+        faultHold(instance).ifPresent(reason -> reasons.put(instance.name(), reason.fact()));
       }
     }
     VrrpTakeoverHolds all =
@@ -245,17 +253,25 @@ public final class VrrpController {
   }
 
   /**
-   * Returns the dead gateway that keeps an instance from preempting, if there is one.
+   * Returns the dead gateway or the impairment that keeps an instance from preempting, if there is
+   * one.
    *
-   * <p>No peer reports its health in this case, so the master may have the same dead gateway. The
-   * hold therefore does not overrule trackers: if a failed tracker has reduced the master's
-   * priority (the master is degraded), the instance preempts anyway. The hold also does not apply
-   * to the address owner (priority 255).
+   * <p>The master may have the same fault. The hold therefore does not overrule trackers: if a
+   * failed tracker has reduced the master's priority (the master is degraded), the instance
+   * preempts anyway. The hold also does not apply to the address owner (priority 255).
    */
-  private Optional<Diagnosis> gatewayHold(Instance instance) {
+  private Optional<Diagnosis> faultHold(Instance instance) {
     return masters.isDegraded(instance) || instance.priority() == 255
         ? Optional.empty()
-        : addressesOf(instance).flatMap(a -> Stream.ofNullable(deadGateways.get(a))).findFirst();
+        : addressesOf(instance)
+            .flatMap(a -> Stream.ofNullable(deadGateways.get(a)))
+            .findFirst()
+            .or(() ->
+                Optional.ofNullable(impairments.preemptionHold(instance.name()))
+                    .map(reason ->
+                        new Diagnosis(
+                            reason,
+                            "remove the cause that the log names; the instance then preempts by itself")));
   }
 
   private static Stream<InetAddress> addressesOf(Instance instance) {
@@ -397,7 +413,16 @@ public final class VrrpController {
 
   /** Returns all instances in the form in which they are published to the peers. */
   public List<DirectorSummary.Router> routers() {
-    return routers;
+    return impairments.isEmpty()
+        ? routers
+        : IntStream.range(0, routers.size())
+            .mapToObj(i -> routers.get(i).with(impairments.of(all().get(i).name())))
+            .toList();
+  }
+
+  /** Returns the tracker of the faults that this daemon has been unable to repair. */
+  public ImpairmentTracker impairments() {
+    return impairments;
   }
 
   /** Returns whether any instance has an address that this director cannot forward. */
@@ -445,17 +470,15 @@ public final class VrrpController {
                 .criticalIf(instance.state() == VrrpState.MASTER));
       }
     }
-    all().stream()
-        .filter(this::wouldPreempt)
-        .forEach(i -> deadGatewayProblem(i).ifPresent(all::add));
+    all().stream().filter(this::wouldPreempt).forEach(i -> faultProblem(i).ifPresent(all::add));
     if (quorums.hasPeerWithQuorum()) {
       all().forEach(instance -> quorumProblem(instance).ifPresent(all::add));
     }
     return all;
   }
 
-  private Optional<Problem> deadGatewayProblem(Instance instance) {
-    return gatewayHold(instance)
+  private Optional<Problem> faultProblem(Instance instance) {
+    return faultHold(instance)
         .map(reason ->
             ProblemCode.DIRECTOR_UNFIT.of(
                 subject(instance), reason.prefixed(instance.name() + " does not preempt: ")));

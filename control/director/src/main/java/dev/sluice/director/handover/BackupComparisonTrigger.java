@@ -5,17 +5,19 @@ import dev.sluice.director.port.ClockReading;
 /**
  * Schedules when a VRRP master compares itself with a backup, to decide whether it should step down
  * and hand its VIPs to that backup. The comparison needs the backup's health report, its list of
- * working services and servers, which is sent only on request. Two reasons for stepping down need
+ * working services and servers, which is sent only on request. Three reasons for stepping down need
  * such a comparison:
  *
  * <ul>
  *   <li>All directors have a forwarding fault, but the backup may forward more services ({@link
  *       VipMovePolicy#SHARED_FAULT}).
  *   <li>This master has an outdated configuration ({@link VipMovePolicy#OUTDATED}).
+ *   <li>This master is impaired ({@link VipMovePolicy#STALE_CHECKS}, {@link
+ *       VipMovePolicy#MISSING_OBJECT}).
  * </ul>
  *
- * <p>The two share one timer, because one report serves both. {@link StepDownPolicy} owns the
- * trigger and calls it on the core thread.
+ * <p>They share one timer, because one report serves all. {@link StepDownPolicy} owns the trigger
+ * and calls it on the core thread.
  */
 final class BackupComparisonTrigger {
   /**
@@ -26,12 +28,18 @@ final class BackupComparisonTrigger {
 
   private final ConditionTimer timer = new ConditionTimer();
   private boolean configOutdated;
+  private boolean impaired;
   private boolean due;
 
-  void update(boolean forwardingFault, boolean configOutdated, ClockReading now) {
+  void update(boolean forwardingFault, boolean configOutdated, boolean impaired, ClockReading now) {
+    if (impaired && !this.impaired) {
+      timer.restart(now.nanos() + StepDownPolicy.GRACE_PERIOD_NANOS);
+    }
+    this.impaired = impaired;
     this.configOutdated = configOutdated;
     timer.update(
-        forwardingFault || configOutdated, now.nanos() + StepDownPolicy.GRACE_PERIOD_NANOS);
+        forwardingFault || configOutdated || impaired,
+        now.nanos() + StepDownPolicy.GRACE_PERIOD_NANOS);
   }
 
   /**
@@ -46,7 +54,9 @@ final class BackupComparisonTrigger {
   void onAttempted(ClockReading now) {
     timer.restart(
         now.nanos()
-            + (configOutdated ? StepDownPolicy.RETRY_INTERVAL_NANOS : SHARED_FAULT_INTERVAL_NANOS));
+            + (configOutdated || impaired
+                ? StepDownPolicy.RETRY_INTERVAL_NANOS
+                : SHARED_FAULT_INTERVAL_NANOS));
   }
 
   /** Returns whether the current attempt includes the comparison. */

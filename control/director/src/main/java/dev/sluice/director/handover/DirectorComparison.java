@@ -6,7 +6,9 @@ import dev.sluice.director.election.MasterTracker;
 import dev.sluice.director.handover.SuccessorShortcoming.Kind;
 import dev.sluice.director.plan.ServiceNameLookup;
 import dev.sluice.sync.DirectorHealthReport.Service;
+import dev.sluice.sync.DirectorSummary.Impairment;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
@@ -25,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param differences what clients would lose, and what is not known yet
  * @param gains for each service that works only at the successor, the reason why it fails at the
- *     current director; also {@code REVISION} if the successor has the newer configuration
+ *     current director; also {@code REVISION} if the successor has the newer configuration, and
+ *     {@code IMPAIRED} if it is less impaired
  */
 record DirectorComparison(List<SuccessorShortcoming> differences, Set<Kind> gains) {
 
@@ -94,7 +97,24 @@ record DirectorComparison(List<SuccessorShortcoming> differences, Set<Kind> gain
           new SuccessorShortcoming(
               Kind.DEGRADED, "a tracker has lowered the priority of " + to.name()));
     }
+    Impairment impairment = impairmentOf(to);
+    if (impairment.compareTo(impairmentOf(from)) > 0) {
+      String text =
+          impairment == Impairment.STALE_CHECKS
+              ? "the health checks of " + to.name() + " do not run"
+              : to.name() + " could not restore an address or a route as master";
+      differences.add(new SuccessorShortcoming(Kind.IMPAIRED, text));
+    } else if (impairment != impairmentOf(from)) {
+      gains.add(Kind.IMPAIRED);
+    }
     return new DirectorComparison(differences, gains);
+  }
+
+  private static Impairment impairmentOf(DirectorServingState director) {
+    return director.election().routers().stream()
+        .map(router -> router.impairment())
+        .max(Comparator.naturalOrder())
+        .orElse(Impairment.NONE);
   }
 
   /**

@@ -4,9 +4,11 @@ import dev.sluice.director.election.QuorumTracker;
 import dev.sluice.director.handover.HandoverPlan.Direction;
 import dev.sluice.director.handover.HandoverPlan.PreparePeers;
 import dev.sluice.director.port.ClockReading;
+import dev.sluice.sync.DirectorSummary.Impairment;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import java.net.InetAddress;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -29,8 +31,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@link ResignWithoutSyncTrigger}: the master forwards nothing, and has no connection sync
  *       to find a backup. It then resigns <em>blindly</em>, by advertising priority 0 in case a
  *       backup exists.
- *   <li>{@link BackupComparisonTrigger}: all directors have a fault, or the master's configuration
- *       is outdated.
+ *   <li>{@link BackupComparisonTrigger}: all directors have a fault, the master's configuration is
+ *       outdated, or the master has a fault that it cannot repair.
  *   <li>{@link HealedSplitBrainTrigger}: the master won its role in a network split.
  * </ul>
  *
@@ -80,7 +82,11 @@ final class StepDownPolicy {
     boolean cannotForward = context.instances().isAnyIneligible();
     boolean forwardingFault = !context.readiness().unforwardedAddresses().isEmpty();
     serviceLoss.update(quorumLost, cannotForward, now);
-    comparison.update(forwardingFault, context.revisions().wasFoundOutdated(), now);
+    comparison.update(
+        forwardingFault,
+        context.revisions().wasFoundOutdated(),
+        context.instances().impairments().isAnyLasting(),
+        now);
     deadGateway.update(cannotForward, now);
     healedSplit.update(now);
     if (!serviceLoss.isPresent()) {
@@ -214,7 +220,19 @@ final class StepDownPolicy {
         reports.compare(ComparedDirector.LOCAL, ComparedDirector.of(backup), group);
     return (healedSplit.isDue() && VipMovePolicy.HEALED_SPLIT.allows(result))
         || (comparison.isConfigOutdated() && VipMovePolicy.OUTDATED.allows(result))
-        || (hasLocalFault(group) && VipMovePolicy.SHARED_FAULT.allows(result));
+        || (hasLocalFault(group) && VipMovePolicy.SHARED_FAULT.allows(result))
+        || switch (lastingImpairment(group)) {
+          case NONE -> false;
+          case STALE_CHECKS -> VipMovePolicy.STALE_CHECKS.allows(result);
+          case MISSING_OBJECT -> VipMovePolicy.MISSING_OBJECT.allows(result);
+        };
+  }
+
+  private Impairment lastingImpairment(VrrpFailoverGroup group) {
+    return group.names().stream()
+        .map(context.instances().impairments()::lasting)
+        .max(Comparator.naturalOrder())
+        .orElse(Impairment.NONE);
   }
 
   /**
@@ -271,6 +289,7 @@ final class StepDownPolicy {
         healedSplit.isDue()
             || (comparison.isDue()
                 && (comparison.isConfigOutdated()
+                    || lastingImpairment(group) != Impairment.NONE
                     || (hasLocalFault(group) && !isIneligible(group))));
     return comparisonDue ? context.successor(group) : null;
   }

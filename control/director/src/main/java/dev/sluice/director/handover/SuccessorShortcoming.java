@@ -57,6 +57,11 @@ record SuccessorShortcoming(Kind kind, String text, String remedy) {
     STANDBY,
     /** A tracker has reduced the successor's VRRP priority. */
     DEGRADED,
+    /**
+     * The successor has a worse fault that its daemon cannot repair, such as checks that do not
+     * run.
+     */
+    IMPAIRED,
     /** One of the two directors has not sent its health report yet, so the losses are unknown. */
     NO_REPORT,
     /**

@@ -2,10 +2,8 @@ package dev.sluice.director.handover;
 
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.track.TrackedObject;
-import dev.sluice.config.model.track.Tracking;
-import dev.sluice.config.model.vrrp.VrrpInstance;
-import dev.sluice.config.model.vrrp.VrrpSyncGroup;
 import dev.sluice.director.election.MasterTracker;
+import dev.sluice.director.election.TrackedPrograms;
 import dev.sluice.director.election.VrrpController;
 import dev.sluice.director.handover.HandoverPlan.Direction;
 import dev.sluice.sync.DirectorSummary.Router;
@@ -72,15 +70,7 @@ public final class TrackedProgramRules {
   /** Returns the programs whose failure reduces the priority of the named instances. */
   private static Stream<TrackedObject> trackedPrograms(
       Configuration config, List<String> instances) {
-    return Stream.concat(
-            config.vrrpInstances().stream()
-                .filter(instance -> instances.contains(instance.name()))
-                .map(VrrpInstance::tracking),
-            config.syncGroups().stream()
-                .filter(group -> !Collections.disjoint(group.members(), instances))
-                .map(VrrpSyncGroup::tracking))
-        .map(Tracking::programs)
-        .flatMap(List::stream)
+    return TrackedPrograms.of(config, instances)
         .filter(program -> program.weight() != 0 && !program.reverse());
   }
 

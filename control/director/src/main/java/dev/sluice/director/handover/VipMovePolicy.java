@@ -6,6 +6,7 @@ import static dev.sluice.director.handover.SuccessorShortcoming.Kind.DEGRADED;
 import static dev.sluice.director.handover.SuccessorShortcoming.Kind.DRAINED;
 import static dev.sluice.director.handover.SuccessorShortcoming.Kind.FLOATING;
 import static dev.sluice.director.handover.SuccessorShortcoming.Kind.FORWARDING;
+import static dev.sluice.director.handover.SuccessorShortcoming.Kind.IMPAIRED;
 import static dev.sluice.director.handover.SuccessorShortcoming.Kind.NO_REPORT;
 import static dev.sluice.director.handover.SuccessorShortcoming.Kind.PROGRAM;
 import static dev.sluice.director.handover.SuccessorShortcoming.Kind.QUORUM;
@@ -39,12 +40,12 @@ enum VipMovePolicy {
    */
   SWITCHOVER(
       stops(FORWARDING, SERVICE, QUORUM, SERVER, REMOTE_SERVER, REVISION, CONNECTIONS),
-      stops(PROGRAM, FLOATING, DRAINED, NO_REPORT)),
+      stops(PROGRAM, FLOATING, DRAINED, IMPAIRED, NO_REPORT)),
 
   /** A drain of a director or a site, or the handover before the daemon stops. */
   DRAIN(
       stops(FORWARDING, SERVICE, QUORUM, SERVER, REMOTE_SERVER, REVISION, CONNECTIONS),
-      stops(PROGRAM, FLOATING, DRAINED, STANDBY, NO_REPORT)),
+      stops(PROGRAM, FLOATING, DRAINED, STANDBY, IMPAIRED, NO_REPORT)),
 
   /** The return of an announced address after a drain. */
   UNDRAIN(
@@ -86,13 +87,13 @@ enum VipMovePolicy {
       stops(FORWARDING, SERVICE, QUORUM, DRAINED, STANDBY, DEGRADED), needsGainOf(FORWARDING)),
 
   /** A master steps down because it has lost a quorum under {@code track_quorum}. */
-  LOST_QUORUM(stops(FORWARDING, SERVICE, QUORUM), needsGainOf(FORWARDING, QUORUM)),
+  LOST_QUORUM(stops(FORWARDING, SERVICE, QUORUM, IMPAIRED), needsGainOf(FORWARDING, QUORUM)),
 
   /**
    * A master that was elected during a network split steps down for the master that it displaced.
    */
   HEALED_SPLIT(
-      stops(FORWARDING, SERVICE, QUORUM, REVISION, DRAINED, STANDBY, DEGRADED),
+      stops(FORWARDING, SERVICE, QUORUM, REVISION, DRAINED, STANDBY, DEGRADED, IMPAIRED),
       needsGainOf(SERVICE)),
 
   /**
@@ -100,8 +101,40 @@ enum VipMovePolicy {
    * not block this, because the newer configuration may have removed them.
    */
   OUTDATED(
-      stops(FORWARDING, QUORUM, CONNECTIONS, FLOATING, DRAINED, STANDBY, DEGRADED, NO_REPORT),
+      stops(
+          FORWARDING,
+          QUORUM,
+          CONNECTIONS,
+          FLOATING,
+          DRAINED,
+          STANDBY,
+          DEGRADED,
+          IMPAIRED,
+          NO_REPORT),
       needsGainOf(REVISION)),
+  /**
+   * A master whose checks do not run steps down for a backup whose checks do. A server that is down
+   * only at the backup does not block this, because the backup's result is the newer one.
+   */
+  STALE_CHECKS(
+      stops(
+          FORWARDING,
+          SERVICE,
+          QUORUM,
+          REVISION,
+          CONNECTIONS,
+          PROGRAM,
+          FLOATING,
+          DRAINED,
+          DEGRADED,
+          NO_REPORT),
+      needsGainOf(IMPAIRED)),
+  /**
+   * A master that cannot restore an address, a route or a rule steps down for a backup without that
+   * fault.
+   */
+  MISSING_OBJECT(
+      stops(FORWARDING, SERVICE, QUORUM, PROGRAM, FLOATING, NO_REPORT), needsGainOf(IMPAIRED)),
 
   /**
    * A master steps down because the provider refuses to move a floating address to it, although

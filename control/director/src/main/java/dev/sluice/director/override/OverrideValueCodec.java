@@ -11,11 +11,14 @@ import dev.sluice.linux.ObjectNames;
 import dev.sluice.sync.SharedChange;
 import dev.sluice.sync.SharedChange.Aspect;
 import dev.sluice.sync.SharedChange.Item;
+import dev.sluice.sync.SharedChangeSet;
 import java.net.InetSocketAddress;
+import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.time.temporal.ChronoUnit;
 import java.util.EnumMap;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -120,6 +123,47 @@ public final class OverrideValueCodec {
       }
     }
     throw invalid(value);
+  }
+
+  /**
+   * Returns a peer's changes with their deadlines converted to the local wall clock. The versions
+   * stay the same, so directors may hold one change with different values.
+   *
+   * @param aheadMillis how far the peer's clock is ahead
+   */
+  public static SharedChangeSet onLocalClock(SharedChangeSet changes, long aheadMillis) {
+    if (aheadMillis == 0) {
+      return changes;
+    }
+    Map<Item, SharedChange> converted = new LinkedHashMap<>();
+    changes
+        .byItem()
+        .forEach((item, c) ->
+            converted.put(
+                item,
+                new SharedChange(
+                    item, shiftedValue(c, -aheadMillis), c.version(), c.author(), c.terms())));
+    return new SharedChangeSet(converted);
+  }
+
+  private static @Nullable String shiftedValue(SharedChange change, long millis) {
+    String value = change.value();
+    try {
+      if (value != null && change.endMillis() != Long.MAX_VALUE) {
+        return Long.toString(Math.max(0, Math.addExact(change.endMillis(), millis)));
+      }
+      Admin admin = change.item().aspect() == Aspect.ADMIN ? parseAdmin(value) : null;
+      if (admin != null && admin.deadline != null && admin.then != null) {
+        return admin.state
+            + " "
+            + Instant.parse(admin.deadline).plusSeconds(Math.round(millis / 1e3))
+            + " "
+            + admin.then.wireName();
+      }
+    } catch (IllegalArgumentException | ArithmeticException | DateTimeException _) {
+      // An invalid value stays as it is, and is reported when the change is applied.
+    }
+    return value;
   }
 
   private static @Nullable Integer parseWeight(@Nullable String value) {

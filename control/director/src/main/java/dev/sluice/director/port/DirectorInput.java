@@ -339,6 +339,18 @@ public sealed interface DirectorInput {
   /** A health check has changed its state, or has started. */
   record Checked(CheckResult result) implements DirectorInput {}
 
+  /**
+   * All checks that cannot run in this daemon, and whose results are therefore overdue.
+   *
+   * @param pools the pools that have such a check of a server
+   * @param programs the names of the tracked programs that have such a check
+   */
+  record ChecksNotRunning(Set<VirtualServer.Key> pools, Set<String> programs)
+      implements DirectorInput {
+    /** The input while all checks run. */
+    public static final ChecksNotRunning NONE = new ChecksNotRunning(Set.of(), Set.of());
+  }
+
   /** An update from a check that {@link DirectorEffect.ProbeChecks} triggered. */
   record Probed(ProbeReport report) implements DirectorInput {}
 

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -81,6 +82,28 @@ final class SimulatedCheckThread implements CheckListener {
       change.started().forEach(check -> check.cycle.start(host.random));
       change.reported().forEach(reader -> reader.check().cycle.report(reader.id()));
     });
+  }
+
+  /** Stalls the thread. As in the real daemon, the director's thread finds the overdue results. */
+  void stall(long nanos) {
+    thread.stall(nanos);
+    daemon.director.thread.post(this::reportOverdue);
+  }
+
+  private void reportOverdue() {
+    var input =
+        new DirectorInput.ChecksNotRunning(
+            checks.stream()
+                .filter(check -> host.clock.nanos() >= check.cycle.overdueNanos())
+                .flatMap(check -> check.cycle.subscribers().stream())
+                .map(CheckId::service)
+                .collect(Collectors.toSet()),
+            Set.of());
+    daemon.director.deliver(input);
+    if (thread.isStalled() || !input.pools().isEmpty()) {
+      host.cluster.scheduler.after(
+          DiscreteEventScheduler.SECOND, () -> daemon.director.thread.post(this::reportOverdue));
+    }
   }
 
   void retry() {

@@ -161,6 +161,20 @@ public final class SimulatedHost {
     }
   }
 
+  /** Stalls the check thread of a running daemon for this long. */
+  public void stallChecks(long nanos) {
+    if (daemon != null) {
+      daemon.checks.stall(nanos);
+    }
+  }
+
+  /** Sets whether the kernel refuses a route of each MASTER instance of a running daemon. */
+  public void refuseRoute(boolean refuses) {
+    if (daemon != null) {
+      daemon.vrrp.refuseRoute(refuses);
+    }
+  }
+
   /** Replaces the configuration file, and makes a running daemon reload it. */
   public void reload(ConfigurationWithPlan next) {
     setup = next;

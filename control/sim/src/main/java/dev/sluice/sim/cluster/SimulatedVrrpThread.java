@@ -6,6 +6,7 @@ import dev.sluice.director.port.DirectorInput;
 import dev.sluice.vrrp.DesiredVrrpConfig;
 import dev.sluice.vrrp.VrrpEvent;
 import dev.sluice.vrrp.VrrpListener;
+import dev.sluice.vrrp.VrrpState;
 import dev.sluice.vrrp.VrrpStatus;
 import dev.sluice.vrrp.VrrpTakeoverHolds;
 import dev.sluice.vrrp.copy.AdvertCopySettings;
@@ -22,6 +23,7 @@ import dev.sluice.vrrp.machine.VrrpMachineEvent;
 import java.net.InetAddress;
 import java.time.Instant;
 import java.util.ArrayDeque;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
@@ -50,6 +52,7 @@ final class SimulatedVrrpThread implements InstanceHost<SimulatedVrrpInstance>, 
   private final SimulatedAdvertFile adverts;
   private final VrrpLifecycle<SimulatedVrrpInstance> lifecycle;
   private final Map<String, SimulatedVrrpInstance> instances;
+  private VrrpStatus.@Nullable Unrepaired refusedRoute;
   private final DiscreteEventScheduler.Timer timer;
   private final Runnable runIteration = this::runIteration;
   private final Queue<Advert> socket = new ArrayDeque<>();
@@ -193,7 +196,19 @@ final class SimulatedVrrpThread implements InstanceHost<SimulatedVrrpInstance>, 
     lifecycle.tick(nowNanos());
   }
 
+  void refuseRoute(boolean refuses) {
+    thread.post(() ->
+        refusedRoute = refuses ? new VrrpStatus.Unrepaired("a route", host.clock.nanos()) : null);
+  }
+
   private void afterIteration() {
+    Map<String, VrrpStatus.Unrepaired> unrepaired = new HashMap<>();
+    for (String name : instances.keySet()) {
+      if (refusedRoute != null && lifecycle.router().state(name).kind() == VrrpState.MASTER) {
+        unrepaired.put(name, refusedRoute);
+      }
+    }
+    lifecycle.setUnrepaired(unrepaired);
     lifecycle.publishStatus();
     timer.set(host.clock.toSimulationTime(lifecycle.deadlineNanos()));
   }

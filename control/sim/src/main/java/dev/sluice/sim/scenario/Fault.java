@@ -161,7 +161,10 @@ public record Fault(Kind kind, int director, int detail, long from, long until, 
     BLOCK_REMOVED(
         "a reload takes the block kubernetes from D", "a reload gives D the block kubernetes"),
     SYNC_SLOW("D takes seconds to enter its peers' connections", "D enters connections at once"),
-    NO_ROOM("D has no room for its peers' connections", "D has room for its peers' connections");
+    NO_ROOM("D has no room for its peers' connections", "D has room for its peers' connections"),
+    CHECKS_HANG("the check thread of D hangs", "the check thread of D goes on"),
+    /** The kernel refuses a route of each instance that is MASTER. No client needs that route. */
+    ROUTE_REFUSED("the kernel of D refuses a route", "the kernel of D takes that route");
 
     private final String begins;
     private final String ends;

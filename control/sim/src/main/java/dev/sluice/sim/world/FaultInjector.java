@@ -96,6 +96,8 @@ final class FaultInjector {
       }
       case SHARED_DRAIN, WEIGHT_SET, SERVER_TAKEN_OUT -> override(host, fault, begins);
       case SLOW_DIRECTOR -> host.stallDirector(fault.until() - world.now());
+      case CHECKS_HANG -> host.stallChecks(begins ? fault.until() - world.now() : 0);
+      case ROUTE_REFUSED -> host.refuseRoute(on);
       case CABLE, TRACKED_LINK -> host.setDeviceUp(fault.subject(), latest(fault).isEmpty());
       case TRACKER ->
           host.setPriorityTerm(

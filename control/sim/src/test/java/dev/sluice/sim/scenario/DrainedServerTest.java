@@ -29,6 +29,8 @@ import java.util.Objects;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.RepetitionInfo;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Drains of real servers on a pair with {@code share_changes}. */
 class DrainedServerTest {
@@ -97,6 +99,26 @@ class DrainedServerTest {
     pair.pass(15);
     assertThat(pair.broken(pair.b)).isEqualTo(2);
     assertThat(state(pair.b)).isEqualTo("drained");
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {3_600_000, -3_600_000})
+  void aDeadlineLastsAsLongAsAskedOnAPeerWithAnotherClock(long aheadMillis) {
+    String both = SYNC.replace("}", "share_changes\n}") + CHECKED;
+    ScriptedPair pair = new ScriptedPair(1, both + web(150, ""), both + web(100, "")).start();
+    pair.connect(pair.a, 4);
+    pair.a.stepWallClock(aheadMillis);
+
+    var drain =
+        new ServiceChange(
+            Operation.DRAIN, null, FIRST.toString(), null, 20L, ServiceChange.Then.RESET, null);
+    assertThat(pair.change(pair.b, drain, false))
+        .extracting(PeerResult::state)
+        .containsExactly(PeerResult.State.APPLIED);
+
+    pair.stays("all go on", 17, () -> pair.broken(pair.a) == 0);
+    pair.pass(6);
+    assertThat(pair.broken(pair.a)).isEqualTo(2);
   }
 
   @RepeatedTest(5)

@@ -4,6 +4,7 @@ import dev.sluice.announce.AnnounceEvent;
 import dev.sluice.announce.router.RouterTroubleDetector.Trouble;
 import dev.sluice.announce.router.RoutingDaemonSnapshot.Session;
 import dev.sluice.config.model.address.Announce;
+import dev.sluice.linux.thread.StallMonitor;
 import dev.sluice.linux.thread.ThreadSupervisor;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -77,7 +78,9 @@ public final class RouterPoller implements AutoCloseable {
   private void run() {
     while (!closed) {
       long began = System.nanoTime();
-      poll(settings.get());
+      try (var _ = StallMonitor.during("polling the routing daemon", StallMonitor.Kind.IO)) {
+        poll(settings.get());
+      }
       long took = view.answers() ? System.nanoTime() - began : 0;
       LockSupport.parkNanos(Math.max(PERIOD.toNanos(), took * INTERVAL_FACTOR));
     }

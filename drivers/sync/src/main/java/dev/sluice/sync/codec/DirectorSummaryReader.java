@@ -1,6 +1,7 @@
 package dev.sluice.sync.codec;
 
 import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.DirectorSummary.Impairment;
 import dev.sluice.sync.DirectorSummary.Router;
 import dev.sluice.sync.DirectorSummary.State;
 import dev.sluice.sync.HandoverNotice;
@@ -160,15 +161,21 @@ final class DirectorSummaryReader {
     State state = FrameFormat.decodeState(body.get() & 0xff);
     int priority = body.get() & 0xff;
     int fullPriority = 0;
+    Impairment impairment = Impairment.NONE;
     List<InetAddress> addresses = new ArrayList<>();
     while (body.hasRemaining()) {
       int length = body.get() & 0xff;
       if (length > body.remaining()) {
         throw new ProtocolException("it sent an address that is cut off");
       }
-      // An "address" of one byte carries the instance's full priority.
       if (length == 1) {
         fullPriority = body.get() & 0xff;
+        continue;
+      }
+      if (length == 2) {
+        // A value that only a later release knows counts as the worst one.
+        List<Impairment> known = FrameFormat.IMPAIRMENTS;
+        impairment = known.get(Math.min(body.getShort() & 0xffff, known.size() - 1));
         continue;
       }
       InetAddress address = FrameReader.readAddress(body, length);
@@ -177,7 +184,7 @@ final class DirectorSummaryReader {
       }
     }
     if (state != null) {
-      routers.add(new Router(id, state, priority, addresses, fullPriority));
+      routers.add(new Router(id, state, priority, addresses, fullPriority, impairment));
     }
   }
 

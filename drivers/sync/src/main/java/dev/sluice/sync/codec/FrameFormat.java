@@ -2,6 +2,7 @@ package dev.sluice.sync.codec;
 
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.DirectorSummary.Impairment;
 import dev.sluice.sync.SyncSnapshot.Gap;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -39,6 +40,10 @@ final class FrameFormat {
    * frame.
    */
   static final List<Gap> GAPS = List.of(Gap.NONE, Gap.SERVERS, Gap.PORTS, Gap.OTHER, Gap.EVICTED);
+
+  /** The impairments of a VRRP instance, indexed by their wire value in a {@link #ROUTER} frame. */
+  static final List<Impairment> IMPAIRMENTS =
+      List.of(Impairment.NONE, Impairment.STALE_CHECKS, Impairment.MISSING_OBJECT);
 
   static final int HELLO = 1;
   static final int ACK = 2;
@@ -79,7 +84,8 @@ final class FrameFormat {
 
   /**
    * A VRRP instance: its ID, state and priority (8 bits each), then its addresses, each preceded by
-   * its length (8 bits).
+   * its length (8 bits). An "address" of one byte is the full priority, and one of two bytes is the
+   * impairment. Older releases skip both.
    */
   static final int ROUTER = 12;
 
@@ -225,6 +231,9 @@ final class FrameFormat {
 
   /** The sender's monotonic clock in nanoseconds (64 bits). Older releases skip it. */
   static final int CLOCK = 70;
+
+  /** The sender's wall clock in milliseconds since the epoch (64 bits). Older releases skip it. */
+  static final int WALL_CLOCK = 71;
 
   /** The maximum number of services in a health report, and also of unforwarded addresses. */
   static final int MAX_SERVICES = 1 << 17;

@@ -123,6 +123,8 @@ public final class FrameReader {
               readOptionalGap(body));
       case FrameFormat.SYNC_RECORD_REQUEST ->
           new SyncMessage.SyncRecordRequest(requireBytes(type, body, 16).getLong(), body.getLong());
+      case FrameFormat.WALL_CLOCK ->
+          new SyncMessage.WallClock(requireBytes(type, body, 8).getLong());
       case FrameFormat.CLOCK -> new SyncMessage.Clock(requireBytes(type, body, 8).getLong());
       case FrameFormat.NOT_READY -> new SyncMessage.NotReady();
       case FrameFormat.ROUND ->

@@ -81,6 +81,8 @@ public final class FrameWriter {
       }
       case SyncMessage.SyncRecordRequest(long channel, long nanos) ->
           beginFrame(FrameFormat.SYNC_RECORD_REQUEST, 16).putLong(channel).putLong(nanos);
+      case SyncMessage.WallClock(long millis) ->
+          beginFrame(FrameFormat.WALL_CLOCK, 8).putLong(millis);
       case SyncMessage.Clock(long nanos) -> beginFrame(FrameFormat.CLOCK, 8).putLong(nanos);
       case SyncMessage.NotReady _ -> beginFrame(FrameFormat.NOT_READY, 0);
       case SyncMessage.Round(long table, long after, long upTo, long slots) -> {
@@ -185,15 +187,20 @@ public final class FrameWriter {
               .map(InetAddress::getAddress)
               .toList();
       int length = addresses.stream().mapToInt(address -> 1 + address.length).sum();
+      boolean impaired = router.impairment() != DirectorSummary.Impairment.NONE;
       ByteBuffer frame =
-          beginFrame(FrameFormat.ROUTER, 3 + length + (router.fullPriority() == 0 ? 0 : 2))
+          beginFrame(
+                  FrameFormat.ROUTER,
+                  3 + length + (impaired ? 3 : 0) + (router.fullPriority() == 0 ? 0 : 2))
               .put((byte) router.id())
               .put((byte) FrameFormat.encode(router.state()))
               .put((byte) router.priority());
       addresses.forEach(address -> frame.put((byte) address.length).put(address));
       if (router.fullPriority() != 0) {
-        // The full priority is encoded as an address of one byte, which older releases skip.
         frame.put((byte) 1).put((byte) router.fullPriority());
+      }
+      if (impaired) {
+        frame.put((byte) 2).putShort((short) FrameFormat.IMPAIRMENTS.indexOf(router.impairment()));
       }
     }
   }

@@ -97,6 +97,12 @@ public sealed interface SyncMessage {
    */
   record Clock(long nanos) implements SyncMessage {}
 
+  /**
+   * A reading of the sender's wall clock, by which the deadlines in its summary are given. It
+   * precedes each summary and the end of each round.
+   */
+  record WallClock(long epochMillis) implements SyncMessage {}
+
   /** A batch of connections within a round. */
   record Connections(List<SyncedConnection> connections) implements SyncMessage {
     public Connections {

@@ -1,5 +1,6 @@
 package dev.sluice.sync.driver;
 
+import dev.sluice.linux.thread.StallMonitor;
 import dev.sluice.sync.machine.ConnectionStoreReader;
 import dev.sluice.sync.machine.ConnectionStoreReader.Scan;
 import dev.sluice.sync.machine.SyncTiming;
@@ -172,12 +173,16 @@ final class ConnectionChangeScanner implements Runnable {
 
   @Override
   public void run() {
-    try {
+    try (var watch = StallMonitor.watch("the scan of connection sync", StallMonitor.Kind.LOOP)) {
       while (awaitReceivers()) {
+        watch.dueAt(System.nanoTime());
         onIteration.run();
         long startNanos = System.nanoTime();
         Scan scan = scanIfNeeded();
-        publishAndSleep(scan, startNanos, SyncTiming.scanInterval(System.nanoTime() - startNanos));
+        long interval = SyncTiming.scanInterval(System.nanoTime() - startNanos);
+        watch.dueAt(startNanos + interval);
+        publishAndSleep(scan, startNanos, interval);
+        watch.idle();
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -57,8 +57,11 @@ public final class PeerSummaryClient {
     link.send(VersionNegotiation.createHello(new SecureRandom().nextLong()));
     SyncMessage _ = link.read(SyncTiming.SILENCE_TIMEOUT_NANOS);
     link.send(SyncMessage.Ack.NOTHING);
-    return link.read(SyncTiming.SILENCE_TIMEOUT_NANOS)
-            instanceof SyncMessage.Summary(DirectorSummary summary)
+    SyncMessage response = link.read(SyncTiming.SILENCE_TIMEOUT_NANOS);
+    if (response instanceof SyncMessage.WallClock) {
+      response = link.read(SyncTiming.SILENCE_TIMEOUT_NANOS);
+    }
+    return response instanceof SyncMessage.Summary(DirectorSummary summary)
         ? Optional.of(summary)
         : Optional.empty();
   }

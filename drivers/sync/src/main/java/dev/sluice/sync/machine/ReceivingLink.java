@@ -62,6 +62,7 @@ public final class ReceivingLink {
   private final LongAdder tableFullCount = new LongAdder();
   private final LongAdder portClashCount = new LongAdder();
   private final MissingConnectionTracker missing;
+  private volatile WallClockOffset wallClock = new WallClockOffset();
   private volatile long incarnationId;
   private volatile Contact contact =
       new Contact(/* connectAttempted= */ false, /* summary= */ null, /* absence= */ null);
@@ -181,7 +182,8 @@ public final class ReceivingLink {
         tableFullCount.sum(),
         portClashCount.sum(),
         current.summary(),
-        current.absence());
+        current.absence(),
+        wallClock.aheadMillis());
   }
 
   /**
@@ -200,6 +202,8 @@ public final class ReceivingLink {
   /** Starts a new connection attempt. */
   public void onConnecting() {
     attempt = new Attempt(host.nanos());
+    wallClock = new WallClockOffset();
+    wallClock.onRequest(host.nanos());
   }
 
   /**
@@ -222,6 +226,11 @@ public final class ReceivingLink {
       attempt.catchUpStartNanos = host.nanos();
     } else if (message instanceof SyncMessage.Clock(long nanos)) {
       attempt.clock.onClock(nanos, host.nanos());
+      return READ;
+    } else if (message instanceof SyncMessage.WallClock(long millis)) {
+      if (wallClock.onReading(millis, host.instant().toEpochMilli(), host.nanos())) {
+        host.onChange();
+      }
       return READ;
     } else if (message instanceof Round round) {
       onRound(round);
@@ -262,6 +271,7 @@ public final class ReceivingLink {
       }
       case Next.SendAck(var ack) -> {
         attempt.clock.onRequest(host.nanos());
+        wallClock.onRequest(host.nanos());
         transport.send(
             new SyncMessage.Ack(ack.tableId(), ack.scan(), missing.overflowCount(), missing.gap()));
         yield finishMessage();

@@ -153,6 +153,7 @@ public final class SendingLink {
     boolean urgent = hasUrgentChanges();
     DirectorSummary summary = host.summary();
     if (summary != null && !summary.equals(sentSummary)) {
+      transport.write(wallClock());
       transport.send(new SyncMessage.Summary(summary));
       sentSummary = summary;
     }
@@ -191,10 +192,15 @@ public final class SendingLink {
     writePage(host.reader().readHalfOpen(sender.round()));
     if (sender.finishRound(!roundOpened, host.nanos())) {
       writeInRound(new SyncMessage.Clock(host.nanos()));
+      writeInRound(wallClock());
       writeInRound(new SyncMessage.RoundEnd());
       transport.flush();
     }
     status.setSyncedAt(sender.syncedAtNanos(), sender.syncedAtNanos());
+  }
+
+  private SyncMessage wallClock() {
+    return new SyncMessage.WallClock(host.instant().toEpochMilli());
   }
 
   private void writePage(DatedPage datedPage) throws IOException {

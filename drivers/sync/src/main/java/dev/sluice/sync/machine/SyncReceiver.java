@@ -123,7 +123,11 @@ public final class SyncReceiver {
       case Hello hello -> onHello(hello, localTableId);
       // Heartbeats, the peer's state, clock readings and traffic counts do not affect the position.
       // ReceivingLink handles them.
-      case SyncMessage.NotReady _, SyncMessage.Summary _, SyncMessage.Clock _ -> LISTEN;
+      case SyncMessage.NotReady _,
+          SyncMessage.Summary _,
+          SyncMessage.Clock _,
+          SyncMessage.WallClock _ ->
+          LISTEN;
       case SyncMessage.TrafficOffer _, SyncMessage.TrafficRequest _, SyncMessage.Traffic _ ->
           LISTEN;
       case Round next -> onRoundStart(next, localTableId);

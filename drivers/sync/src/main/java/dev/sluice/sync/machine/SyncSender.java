@@ -79,6 +79,7 @@ public final class SyncSender {
           Round _,
           SyncMessage.ServerRemoved _,
           SyncMessage.Clock _,
+          SyncMessage.WallClock _,
           SyncMessage.Connections _,
           SyncMessage.RoundEnd _ ->
           "it sent a message out of sequence";

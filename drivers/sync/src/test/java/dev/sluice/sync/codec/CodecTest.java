@@ -205,6 +205,17 @@ class CodecTest {
         new SyncMessage.ServerRemoved(server));
   }
 
+  @Test
+  void anImpairmentAndAWallClockRoundTrip() throws IOException {
+    var web =
+        new Router(51, State.MASTER, 150, List.of())
+            .with(DirectorSummary.Impairment.MISSING_OBJECT);
+    same(
+        "00000005 0b 00 0001 61" + "00000007 0c 33 02 96 02 0002",
+        new SyncMessage.Summary(new DirectorSummary("a", false, false, List.of(web))));
+    same("00000009 47 0000000000000102", new SyncMessage.WallClock(258));
+  }
+
   /** Frames that the first releases skip. */
   @Test
   void aDirectorsStatusRoundTrips() throws IOException {

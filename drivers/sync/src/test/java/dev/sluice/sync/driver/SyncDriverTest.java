@@ -435,6 +435,7 @@ class SyncDriverTest {
     }
     var round = (SyncMessage.Round) first;
     assertThat(link.read(SyncTiming.ACK_TIMEOUT_NANOS)).isInstanceOf(SyncMessage.Clock.class);
+    assertThat(link.read(SyncTiming.ACK_TIMEOUT_NANOS)).isInstanceOf(SyncMessage.WallClock.class);
     assertThat(link.read(SyncTiming.ACK_TIMEOUT_NANOS)).isInstanceOf(SyncMessage.RoundEnd.class);
     link.send(new SyncMessage.Ack(round.tableId(), round.upToScan()));
   }

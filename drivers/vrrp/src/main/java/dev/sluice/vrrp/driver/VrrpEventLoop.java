@@ -161,7 +161,7 @@ final class VrrpEventLoop implements AutoCloseable {
               ? null
               : new RouteRecordFile(
                   lastAdverts.sibling("virtual-routes"),
-                  networkMonitor.viaReaderThread(StateFile.thread()),
+                  networkMonitor.viaReaderThread(StateFile.thread("storing the state of VRRP")),
                   loop,
                   netlink,
                   interfaces,

@@ -73,7 +73,7 @@ final class PipeReaderWatch implements AutoCloseable {
   void add(NotifyPipeWriter pipe) {
     EventLoop currentLoop = loop;
     if (currentLoop == null) {
-      EventLoop opened = EventLoop.open("pipes");
+      EventLoop opened = EventLoop.open("pipes").accessingFiles();
       currentLoop = opened;
       loop = currentLoop;
       Thread _ = Thread.ofPlatform().name("sluice-pipes").daemon().start(() -> run(opened));

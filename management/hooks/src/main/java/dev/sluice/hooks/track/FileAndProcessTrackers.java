@@ -85,7 +85,7 @@ public final class FileAndProcessTrackers implements AutoCloseable {
       if (wantedFiles.isEmpty() && wantedProcesses.isEmpty()) {
         return;
       }
-      EventLoop opened = EventLoop.open("track");
+      EventLoop opened = EventLoop.open("track").accessingFiles();
       currentLoop = opened;
       loop = currentLoop;
       Thread _ = Thread.ofPlatform().name("sluice-track").daemon().start(() -> run(opened));

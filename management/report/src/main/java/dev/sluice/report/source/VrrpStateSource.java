@@ -31,6 +31,13 @@ public interface VrrpStateSource {
   /** Returns the scripts whose last run could not be started, each with the reason. */
   Map<String, Diagnosis> scriptsNotRun();
 
+  /**
+   * Returns whether a check of the named tracked program is overdue, so that its state is unknown.
+   */
+  default boolean isProgramOverdue(String name) {
+    return false;
+  }
+
   /** Returns the tracked scripts that have been running for a while. */
   List<LongRunningScript> longRuns();
 

@@ -25,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  * take over. {@link StatusReports} calls it on the core thread.
  */
 public final class PeerReports {
+  /** This is below the 5 s from which {@code auth_hmac} drops adverts by default. */
+  private static final long MAX_CLOCK_DIFFERENCE_MILLIS = 3_000;
+
   private static final String PREFIX = "connection_sync: ";
 
   private PeerReports() {}
@@ -94,10 +97,22 @@ public final class PeerReports {
       }
       all.addAll(shortfalls(p, forwards));
       all.addAll(missingRecords(p, snapshot));
+      if (p.summary() != null && Math.abs(p.clockAheadMillis()) >= MAX_CLOCK_DIFFERENCE_MILLIS) {
+        all.add(clockProblem(p));
+      }
     }
     ServiceNameLookup names = view.names();
     missing.forEach(server -> all.add(unknown(server, names)));
     return all;
+  }
+
+  private static Problem clockProblem(SyncSnapshot.Peer p) {
+    long ahead = p.clockAheadMillis();
+    return ProblemCode.CLOCKS_DIFFER.of(
+        Subject.peer(p.address(), p.name()),
+        "the clock of %s is %s s %s this director's"
+            .formatted(
+                p.label(), Math.round(Math.abs(ahead) / 1e3), ahead > 0 ? "ahead of" : "behind"));
   }
 
   private static boolean isDisconnected(SyncSnapshot.Peer p) {

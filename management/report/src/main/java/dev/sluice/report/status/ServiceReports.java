@@ -129,7 +129,7 @@ final class ServiceReports {
     return new StatusReport.Check(
         last.checker().keyword(),
         last.up(),
-        last.evidence(),
+        evidence(decisive),
         Math.round(last.durationNanos() / 1e3) / 1e3,
         last.decided() ? times.iso(decisive.sinceNanos()) : null);
   }
@@ -164,9 +164,9 @@ final class ServiceReports {
     return new StatusReport.CheckDetail(
         last.checker().keyword(),
         CheckTargetFormatter.text(last.checker()),
-        CheckState.valueOf(last.phase().name()),
+        check.overdue() ? CheckState.UNCHECKED : CheckState.valueOf(last.phase().name()),
         outcome != null && outcome.passed(),
-        last.evidence(),
+        evidence(check),
         Math.round(last.durationNanos() / 1e3) / 1e3,
         tried ? times.iso(last.atNanos()) : null,
         last.decided() ? times.iso(check.sinceNanos()) : null,
@@ -175,5 +175,14 @@ final class ServiceReports {
         check.history().inARow(),
         Math.round(check.history().downNanos(System.nanoTime()) / 1e6) / 1e3,
         changes);
+  }
+
+  private static String evidence(CheckSnapshot check) {
+    String last = check.last().evidence();
+    return check.overdue() ? overdueEvidence(last) : last;
+  }
+
+  static String overdueEvidence(String last) {
+    return "the check is overdue" + (last.isEmpty() ? "" : "; its last result was: " + last);
   }
 }

@@ -65,7 +65,7 @@ final class VrrpReports {
               millis(i.timer()),
               millis(i.election().preemptIn()),
               i.election().wantsMaster(),
-              trackers(i, withoutFailover.get(i.name())),
+              trackers(service, i, withoutFailover.get(i.name())),
               i.election().history().stream().map(VrrpReports::transition).toList(),
               i.election().decisions().stream().map(VrrpReports::decision).toList(),
               new VrrpReport.Lease(i.lease().seconds(), i.lease().active()),
@@ -161,16 +161,18 @@ final class VrrpReports {
    * those of {@code track_bfd}; if they cannot run, an extra entry gives the reason.
    */
   private static List<VrrpReport.Tracker> trackers(
-      VrrpSnapshot.Instance i, @Nullable String withoutFailover) {
+      VrrpStateSource service, VrrpSnapshot.Instance i, @Nullable String withoutFailover) {
     var trackers = new ArrayList<VrrpReport.Tracker>();
     for (VrrpSnapshot.Tracker t : i.trackers()) {
+      TrackerKind kind = TrackerKind.valueOf(t.source().name());
+      boolean overdue = kind == TrackerKind.PROGRAM && service.isProgramOverdue(t.name());
       trackers.add(
           new VrrpReport.Tracker(
-              TrackerKind.valueOf(t.source().name()),
+              kind,
               t.name(),
               t.weight(),
-              t.reading().description(),
-              t.evidence(),
+              overdue ? "unknown" : t.reading().description(),
+              overdue ? ServiceReports.overdueEvidence(t.evidence()) : t.evidence(),
               t.term(),
               t.fused()));
     }

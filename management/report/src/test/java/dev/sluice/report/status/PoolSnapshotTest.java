@@ -65,7 +65,7 @@ class PoolSnapshotTest {
             null,
             0,
             CheckResult.NEVER);
-    return new CheckSnapshot(last, 0, 0, 0, false, CheckHistory.EMPTY);
+    return new CheckSnapshot(last, 0, 0, 0, false, CheckHistory.EMPTY, false);
   }
 
   private static DataPlane.RealCounters counted(int server, int active) {

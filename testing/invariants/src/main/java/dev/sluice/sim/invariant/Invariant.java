@@ -27,6 +27,8 @@ public enum Invariant {
   CHANGES("shared changes reach every director, and one that was replaced never returns"),
   DRIFT("a director reports drift if its services differ from a peer's for long, and only then"),
   QUORUM("track_quorum moves an address only from a director that sees less, and not back to it"),
+  IMPAIRMENT(
+      "a master with a fault that it cannot repair steps down for a healthy peer, and only for such a peer"),
   DRAINS("a wait for a server ends when it has no connection left, or is up, and only then"),
   SITES("a drained site's servers are borrowed last, and a wait ends when its clients have left"),
   KUBERNETES("one director allocates addresses, and none preempts without the master's Services"),

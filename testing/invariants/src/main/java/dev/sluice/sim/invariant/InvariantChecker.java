@@ -29,6 +29,7 @@ public final class InvariantChecker {
   private final ServerInvariant servers;
   private final RecoveryInvariant recovery;
   private final DriftInvariant drift;
+  private final ImpairmentInvariant impairments;
   private final ChangeInvariant shared;
   private final SplittableRandom random;
 
@@ -70,6 +71,8 @@ public final class InvariantChecker {
     world.watch(new HandoverInvariant(world, commands, placement, coverage));
     var quorums = new QuorumInvariant(world, coverage, delivery);
     world.watch(quorums);
+    this.impairments = new ImpairmentInvariant(world, delivery, coverage);
+    world.watch(impairments);
     this.shared = new ChangeInvariant(world, coverage);
     world.watch(shared);
     var kubernetes = new KubernetesInvariant(world, coverage);
@@ -104,6 +107,7 @@ public final class InvariantChecker {
     while (true) {
       world.cluster().runUntil(world.now() + random.nextLong(2 * SimulationTime.SECOND));
       servers.audit();
+      impairments.audit();
       if (random.nextInt(4) == 0) {
         recompute(world.hosts().get(random.nextInt(world.hosts().size())));
         audit();
@@ -119,7 +123,11 @@ public final class InvariantChecker {
         if (problem == null) {
           break;
         }
-        if (world.now() > lastFault + RECOVERY_NANOS + world.provider().deniedNanos()) {
+        if (world.now()
+            > lastFault
+                + RECOVERY_NANOS
+                + world.provider().deniedNanos()
+                + impairments.backoffNanos()) {
           throw new Violation(broken, problem);
         }
       }

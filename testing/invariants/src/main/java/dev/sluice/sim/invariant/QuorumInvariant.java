@@ -50,7 +50,9 @@ final class QuorumInvariant extends AbstractChecker implements SimulationWatcher
     if (!(effect instanceof DirectorEffect.MoveInstances it)
         || it.move() != DirectorEffect.MoveInstances.Move.STEP_DOWN
         || delivery.mayStepDown(host)
-        || lately(fault -> fault.director() == host.index() && breaksPlane(fault))
+        || lately(fault ->
+            fault.director() == host.index()
+                && (breaksPlane(fault) || ImpairmentInvariant.isImpairment(fault)))
         || wonSplitWithOlderFile(host)
         || hasMissedRollout(host)) {
       return;

@@ -72,6 +72,9 @@ public final class RandomScenarios {
 
   /** Always the same story for a seed. */
   public static FaultScenario of(long seed) {
+    if (seed % 40 == 7) {
+      return new RandomScenarios(seed).generateImpairments(seed);
+    }
     FaultScenario plain = withMissedRollout(new RandomScenarios(seed).generate(seed));
     return withFilteredProtocol(withSlowWorld(withFilteredRecords(withRedispatch(plain))));
   }
@@ -164,6 +167,22 @@ public final class RandomScenarios {
     return with(Option.REDISPATCH, scenario)
         .with(
             scenario.faults().stream().map(f -> random.nextBoolean() ? f.refusing() : f).toList());
+  }
+
+  /** Impairs some directors of a VRRP cluster, at about the same time. */
+  private FaultScenario generateImpairments(long seed) {
+    var draft = new ScenarioDraft(random, layout(Theme.SPLIT));
+    Fault.Kind kind = chance(60) ? Fault.Kind.CHECKS_HANG : Fault.Kind.ROUTE_REFUSED;
+    long from = draft.between(12, 16);
+    long until = from + draft.between(2, 70);
+    int first = draft.director();
+    boolean all = chance(30);
+    for (int director = 0; director < draft.layout.directors(); director++) {
+      if (all || director == first) {
+        draft.put(kind, director, 0, from, until);
+      }
+    }
+    return FaultScenario.of(seed, draft.layout).with(draft.faults);
   }
 
   private FaultScenario generate(long seed) {

@@ -1,8 +1,9 @@
 package dev.sluice.plane.xdp.sweep;
 
+import dev.sluice.linux.thread.StallMonitor;
 import dev.sluice.linux.thread.ThreadSupervisor;
+import dev.sluice.linux.thread.WatchedScheduler;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -42,7 +43,9 @@ public final class SweepScheduler implements AutoCloseable {
   /** Starts the sweep thread, on which all further work runs. */
   public void startThread() {
     executor =
-        Executors.newSingleThreadScheduledExecutor(
+        new WatchedScheduler(
+            "the sweep of the connection table",
+            StallMonitor.Kind.LOOP,
             Thread.ofPlatform().name("sluice-sweep").daemon().factory());
   }
 

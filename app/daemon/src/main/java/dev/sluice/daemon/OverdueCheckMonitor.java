@@ -1,0 +1,95 @@
+package dev.sluice.daemon;
+
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
+import dev.sluice.api.status.TrackerKind;
+import dev.sluice.check.OverdueCheck;
+import dev.sluice.director.plan.ServiceNameLookup;
+import dev.sluice.director.port.DirectorInput;
+import dev.sluice.linux.Addresses;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.LongFunction;
+import java.util.stream.Collectors;
+
+/**
+ * Polls both check engines for overdue results. It lists them as problems, and tells the director
+ * of those that a peer could do better. Runs on the core thread.
+ */
+final class OverdueCheckMonitor {
+  private final LongFunction<List<OverdueCheck>> serverChecks;
+  private final LongFunction<Map<String, OverdueCheck>> programChecks;
+  private final Consumer<DirectorInput> director;
+  private List<OverdueCheck> servers = List.of();
+  private Map<String, OverdueCheck> programs = Map.of();
+  private DirectorInput.ChecksNotRunning posted = DirectorInput.ChecksNotRunning.NONE;
+
+  OverdueCheckMonitor(
+      LongFunction<List<OverdueCheck>> serverChecks,
+      LongFunction<Map<String, OverdueCheck>> programChecks,
+      Consumer<DirectorInput> director) {
+    this.serverChecks = serverChecks;
+    this.programChecks = programChecks;
+    this.director = director;
+  }
+
+  void tick(long nowNanos) {
+    servers = serverChecks.apply(nowNanos);
+    programs = programChecks.apply(nowNanos);
+    var next =
+        servers.isEmpty() && programs.isEmpty()
+            ? DirectorInput.ChecksNotRunning.NONE
+            : new DirectorInput.ChecksNotRunning(
+                servers.stream()
+                    .filter(OverdueCheckMonitor::isNotRunning)
+                    .map(check -> check.id().service())
+                    .collect(Collectors.toSet()),
+                programs.entrySet().stream()
+                    .filter(program -> isNotRunning(program.getValue()))
+                    .map(Map.Entry::getKey)
+                    .collect(Collectors.toSet()));
+    if (!next.equals(posted)) {
+      posted = next;
+      director.accept(next);
+    }
+  }
+
+  private static boolean isNotRunning(OverdueCheck check) {
+    return check.cause() == OverdueCheck.Cause.NOT_RUNNING;
+  }
+
+  /** Returns one problem for each program, and one for each service. */
+  List<Problem> problems(ServiceNameLookup names) {
+    List<Problem> all = new ArrayList<>();
+    programs.forEach((name, check) ->
+        all.add(
+            ProblemCode.CHECK_OVERDUE.of(
+                Subject.tracker(TrackerKind.PROGRAM.wireName(), name),
+                "it is unknown whether " + name + " works, because its check " + explain(check))));
+    Map<String, OverdueCheck> byService = new LinkedHashMap<>();
+    servers.forEach(check -> byService.putIfAbsent(check.id().service().toString(), check));
+    byService.forEach((service, check) ->
+        all.add(
+            ProblemCode.CHECK_OVERDUE.of(
+                new Subject(Subject.Kind.SERVICE, service, names.ofIds(service, null).service()),
+                "%s: the state of %s is unknown, because its %s %s"
+                    .formatted(
+                        service,
+                        Addresses.endpoint(check.id().address(), check.id().port()),
+                        check.keyword(),
+                        explain(check)))));
+    return all;
+  }
+
+  private static String explain(OverdueCheck check) {
+    return switch (check.cause()) {
+      case NOT_RUNNING -> "does not run";
+      case QUEUED -> "waits for other checks";
+      case DISK -> "does not end";
+    };
+  }
+}
