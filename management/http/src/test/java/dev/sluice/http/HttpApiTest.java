@@ -1,6 +1,8 @@
 package dev.sluice.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.api.Answer;
 import dev.sluice.api.Failure;
@@ -13,9 +15,14 @@ import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.testing.ProblemLifecycle;
 import dev.sluice.api.token.Token;
+import dev.sluice.http.server.RunningHttpListener;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -222,6 +229,29 @@ class HttpApiTest {
       Site.awaitOpen(port);
       api.apply(List.of());
       await(() -> closed(port));
+    }
+  }
+
+  /** As on a backup whose listener is on a VIP. */
+  @Test
+  void anAbsentAddressLeaksNoDescriptor() throws Exception {
+    var absent = InetAddress.ofLiteral("192.0.2.99");
+    Path nonlocalBind = Path.of("/proc/sys/net/ipv4/ip_nonlocal_bind");
+    assumeTrue(Files.readAllLines(nonlocalBind).equals(List.of("0")));
+    assumeTrue(NetworkInterface.getByInetAddress(absent) == null);
+    var listener = new HttpListenerConfig(absent, 8080, List.of(), null, true);
+    long before = openDescriptors();
+    for (int i = 0; i < 600; i++) {
+      assertThatThrownBy(() -> RunningHttpListener.open(listener, null, (_, _) -> {}).close())
+          .isInstanceOf(IOException.class);
+    }
+    // Other tests may have opened some descriptors meanwhile.
+    assertThat(openDescriptors() - before).isLessThan(300);
+  }
+
+  private static long openDescriptors() throws IOException {
+    try (var all = Files.list(Path.of("/proc/self/fd"))) {
+      return all.count();
     }
   }
 

@@ -6,6 +6,7 @@ import dev.sluice.http.HttpListenerConfig;
 import dev.sluice.http.access.ListenerExposure;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
@@ -61,6 +62,12 @@ public final class RunningHttpListener implements AutoCloseable {
       HttpListenerConfig listener, @Nullable ReloadingTlsContext tls, Handler handler)
       throws IOException {
     var address = new InetSocketAddress(listener.address(), listener.port());
+    // The JDK's server never closes its socket if the bind fails, and the caller retries every
+    // second. So test the address first, with a socket that does not listen.
+    try (var probe = new Socket()) {
+      probe.setReuseAddress(true);
+      probe.bind(address);
+    }
     HttpServer server;
     if (tls == null) {
       server = HttpServer.create(address, BACKLOG);
