@@ -176,6 +176,10 @@ public final class DirectorLoop {
             }
           } catch (RuntimeException e) {
             failure = failure == null ? e : failure;
+          } catch (OutOfMemoryError e) {
+            // The JVM throws this error when the host cannot start another thread. The director
+            // does not repeat the round's other effects, so they must still be executed.
+            failure = failure == null ? new IllegalStateException(e.getMessage(), e) : failure;
           }
         }
       }

@@ -109,6 +109,19 @@ class DirectorLoopTest {
   }
 
   @Test
+  void anEffectWithoutAThreadKeepsNoOtherFromBeingCarriedOut() {
+    observer =
+        effect -> {
+          if (effect instanceof DirectorEffect.ConfigurePlane) {
+            throw new OutOfMemoryError("unable to create native thread");
+          }
+        };
+    assertThatThrownBy(() -> loop.process(configured(instance(100) + service())))
+        .hasCauseInstanceOf(OutOfMemoryError.class);
+    assertThat(effects).hasAtLeastOneElementOfType(DirectorEffect.ConfigureVrrp.class);
+  }
+
+  @Test
   void aDriverIsAskedForItsStateOnceAndLate() {
     var asked = new AtomicInteger();
     Runnable changed =
