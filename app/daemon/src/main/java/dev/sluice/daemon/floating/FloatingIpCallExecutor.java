@@ -50,13 +50,21 @@ public final class FloatingIpCallExecutor {
    * throws.
    */
   public void start(DirectorEffect.CallProvider call, Consumer<DirectorInput> onResponse) {
-    Thread.ofPlatform()
-        .name("sluice-floating")
-        .daemon()
-        .start(() ->
-            onResponse.accept(
-                new DirectorInput.ProviderResponded(
-                    call.callId(), call(call.settings(), call.call()))));
+    Consumer<FloatingIpResponse> respond =
+        response -> onResponse.accept(new DirectorInput.ProviderResponded(call.callId(), response));
+    try {
+      Thread.ofPlatform()
+          .name("sluice-floating")
+          .daemon()
+          .start(() -> respond.accept(call(call.settings(), call.call())));
+    } catch (OutOfMemoryError e) {
+      // The host cannot start another thread. Without a response, the director would never call
+      // the provider for this address again.
+      respond.accept(
+          new FloatingIpResponse.Refused(
+              FloatingIpResponse.Reason.UNAVAILABLE,
+              "no thread could be started: " + e.getMessage()));
+    }
   }
 
   private FloatingIpResponse call(FloatingAddress settings, FloatingIpOperation call) {
