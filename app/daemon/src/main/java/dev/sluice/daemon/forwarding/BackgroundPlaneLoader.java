@@ -56,11 +56,11 @@ final class BackgroundPlaneLoader {
   public void start(Supplier<DataPlane> opener) {
     CompletableFuture<Void> done = new CompletableFuture<>();
     finished = done;
-    thread =
+    Thread loading =
         Thread.ofPlatform()
             .name("sluice-plane")
             .daemon()
-            .start(() -> {
+            .unstarted(() -> {
               try {
                 interrupter = SyscallInterrupter.ofThisThread();
                 // Queue the result before the waiting threads are released.
@@ -69,6 +69,15 @@ final class BackgroundPlaneLoader {
                 done.complete(null);
               }
             });
+    thread = loading;
+    try {
+      loading.start();
+    } catch (OutOfMemoryError e) {
+      // The host cannot start another thread. The director tries again only after a result.
+      Diagnosis cause = Diagnosis.of("no thread could be started: " + e.getMessage());
+      core.execute(() -> onFailed.accept(cause));
+      done.complete(null);
+    }
   }
 
   /** Loads the plane, and returns the task that delivers the result on the core thread. */
