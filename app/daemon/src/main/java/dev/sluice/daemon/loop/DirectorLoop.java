@@ -6,8 +6,11 @@ import dev.sluice.director.plan.ServiceTableApplyResult;
 import dev.sluice.director.port.ClockReading;
 import dev.sluice.director.port.DirectorEffect;
 import dev.sluice.director.port.DirectorInput;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
+import java.util.SequencedMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -48,6 +51,10 @@ public final class DirectorLoop {
   private final Queue<Supplier<DirectorInput>> inputs = new ConcurrentLinkedQueue<>();
   private final Queue<DirectorInput> checkResults = new ConcurrentLinkedQueue<>();
   private final TaskCoalescer iterations;
+
+  /** The effects that have failed, and that no later effect of the same kind has replaced. */
+  private final SequencedMap<Class<?>, DirectorEffect> failedEffects = new LinkedHashMap<>();
+
   private @Nullable ScheduledFuture<?> timer;
   private long timerDeadlineNanos = ClockReading.NEVER;
   private long lastReconcileNanos;
@@ -170,7 +177,7 @@ public final class DirectorLoop {
       for (List<DirectorEffect> round = nextRound(); !round.isEmpty(); round = nextRound()) {
         for (DirectorEffect effect : round) {
           try {
-            DirectorInput result = effectExecutor.apply(effect);
+            DirectorInput result = execute(effect);
             if (result != null) {
               director.on(result, now());
             }
@@ -193,6 +200,43 @@ public final class DirectorLoop {
     if (failure != null) {
       throw failure;
     }
+  }
+
+  /**
+   * Executes the oldest failed effect again, because the director requests each state only once.
+   * Called once a second on the core thread.
+   */
+  public void retryFailedEffect() {
+    Map.Entry<Class<?>, DirectorEffect> oldest = failedEffects.pollFirstEntry();
+    DirectorInput result = oldest == null ? null : execute(oldest.getValue());
+    if (result != null) {
+      process(result);
+    }
+  }
+
+  private @Nullable DirectorInput execute(DirectorEffect effect) {
+    if (isRepeatable(effect)) {
+      failedEffects.put(effect.getClass(), effect);
+    }
+    DirectorInput result = effectExecutor.apply(effect);
+    failedEffects.remove(effect.getClass());
+    return result;
+  }
+
+  /** Returns whether an effect sets a complete state, and is safe to repeat after a failure. */
+  private static boolean isRepeatable(DirectorEffect effect) {
+    return switch (effect) {
+      case DirectorEffect.ConfigurePlane _,
+          DirectorEffect.ConfigureSync _,
+          DirectorEffect.StoreDrain _,
+          DirectorEffect.StoreOverrides _,
+          DirectorEffect.StoreRevisions _,
+          DirectorEffect.StoreSiteCommands _,
+          DirectorEffect.StoreSwitchovers _,
+          DirectorEffect.WriteHealthFile _ ->
+          true;
+      default -> false;
+    };
   }
 
   /** Passes all queued inputs to the director, and returns its next round of effects. */

@@ -122,6 +122,25 @@ class DirectorLoopTest {
   }
 
   @Test
+  void aFailedStateIsSetAgainUntilThatSucceeds() {
+    observer =
+        effect -> {
+          if (effect instanceof DirectorEffect.ConfigurePlane) {
+            throw new IllegalStateException("refused");
+          }
+        };
+    assertThatThrownBy(() -> loop.process(configured(instance(100) + service())))
+        .hasMessage("refused");
+    assertThatThrownBy(loop::retryFailedEffect).hasMessage("refused");
+
+    observer = _ -> {};
+    effects.clear();
+    loop.retryFailedEffect();
+    loop.retryFailedEffect();
+    assertThat(effects).singleElement().isInstanceOf(DirectorEffect.ConfigurePlane.class);
+  }
+
+  @Test
   void aDriverIsAskedForItsStateOnceAndLate() {
     var asked = new AtomicInteger();
     Runnable changed =
