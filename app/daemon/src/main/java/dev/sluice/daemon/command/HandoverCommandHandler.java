@@ -305,6 +305,9 @@ public final class HandoverCommandHandler {
       clearRestartDrain();
     }
     resumeHostDrain();
+    if (switchovers.isOutdated() && standbyWrite.isDone()) {
+      standbyWrite = CompletableFuture.runAsync(switchovers::retry, disk);
+    }
     drainFile.tick();
     hostDrain.file().tick();
     siteDrains.file().tick();

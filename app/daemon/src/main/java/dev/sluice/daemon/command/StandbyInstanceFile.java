@@ -21,6 +21,9 @@ final class StandbyInstanceFile {
   private final Path file;
   private Map<String, Instant> written;
 
+  /** Whether the file lacks the last change, because its write has not succeeded. */
+  private volatile boolean outdated;
+
   /** Loads the file. A missing or damaged file means that no instance is on standby. */
   StandbyInstanceFile(Path file) {
     this.file = file;
@@ -49,10 +52,29 @@ final class StandbyInstanceFile {
 
   /** Writes the instances to the file if they have changed. Deletes the file if there are none. */
   synchronized void store(Map<String, Instant> next) throws IOException {
-    if (next.equals(written)) {
+    if (next.equals(written) && !outdated) {
       return;
     }
     written = next;
+    outdated = true;
+    write(next);
+    outdated = false;
+  }
+
+  boolean isOutdated() {
+    return outdated;
+  }
+
+  /** Repeats a failed write. */
+  synchronized void retry() {
+    try {
+      store(written);
+    } catch (IOException _) {
+      // The first failure has been reported, and the file stays outdated until the next retry.
+    }
+  }
+
+  private void write(Map<String, Instant> next) throws IOException {
     if (next.isEmpty()) {
       Files.deleteIfExists(file);
       return;

@@ -1,8 +1,10 @@
 package dev.sluice.daemon.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.daemon.DamagedFiles;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -22,6 +24,22 @@ class StandbyInstanceFileTest {
         .as("older versions skip it")
         .doesNotContain(" ");
     DamagedFiles.areNeverMisread(file, () -> new StandbyInstanceFile(file).instances(), Map.of());
+  }
+
+  @Test
+  void aFailedWriteIsRepeated(@TempDir Path folder) throws Exception {
+    Path obstacle = Files.createFile(folder.resolve("run"));
+    Path file = obstacle.resolve("standing-back");
+    var standby = new StandbyInstanceFile(file);
+    assertThatThrownBy(() -> standby.store(Map.of("VI_1", NOON))).isInstanceOf(IOException.class);
+    standby.retry();
+    assertThat(standby.isOutdated()).isTrue();
+
+    Files.delete(obstacle);
+    Path _ = Files.createDirectory(obstacle);
+    standby.retry();
+    assertThat(standby.isOutdated()).isFalse();
+    assertThat(new StandbyInstanceFile(file).instances()).isEqualTo(Map.of("VI_1", NOON));
   }
 
   @Test
