@@ -47,6 +47,9 @@ final class PlaneConnectionAccess implements ConnectionTableAccess {
    */
   private static final int MAX_WAITING_RECORDS = 1 << 16;
 
+  /** The delay before refused settings are applied again, which may load programs. */
+  private static final long RETRY_DELAY_NANOS = 10_000_000_000L;
+
   private final ExecutorService core;
   private final LongSupplier clock;
   private final MissingServerTracker missingServers;
@@ -61,6 +64,9 @@ final class PlaneConnectionAccess implements ConnectionTableAccess {
   private record AppliedSettings(DataPlane plane, PlaneSyncSettings recording) {}
 
   private @Nullable AppliedSettings lastApplied;
+
+  /** When the plane refused those settings, or null if it has not refused them. */
+  private volatile @Nullable Long refusedNanos;
 
   /**
    * Creates the access.
@@ -117,9 +123,19 @@ final class PlaneConnectionAccess implements ConnectionTableAccess {
     DataPlane currentPlane = plane.get();
     AppliedSettings next =
         currentPlane == null ? null : new AppliedSettings(currentPlane, recording);
-    if (!Objects.equals(next, lastApplied)) {
+    Long refused = refusedNanos;
+    boolean retryDue = refused != null && clock.getAsLong() - refused >= RETRY_DELAY_NANOS;
+    if (retryDue || !Objects.equals(next, lastApplied)) {
       lastApplied = next;
-      runOnCore(current -> current.configureSyncRecords(recording));
+      refusedNanos = null;
+      runOnCore(current -> {
+        try {
+          current.configureSyncRecords(recording);
+        } catch (RuntimeException e) {
+          refusedNanos = clock.getAsLong();
+          throw e;
+        }
+      });
     }
   }
 
@@ -135,7 +151,10 @@ final class PlaneConnectionAccess implements ConnectionTableAccess {
 
   private void runOnCore(Consumer<DataPlane> task) {
     try {
-      core.execute(() -> Optional.ofNullable(plane.get()).ifPresent(task));
+      // The core thread's executor would drop an exception without a trace.
+      core.execute(
+          new FailureLoggingTask(
+              "connection sync", () -> Optional.ofNullable(plane.get()).ifPresent(task)));
     } catch (RejectedExecutionException _) {
       // The daemon is stopping.
     }

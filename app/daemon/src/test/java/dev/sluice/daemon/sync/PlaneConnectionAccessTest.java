@@ -10,6 +10,7 @@ import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.connection.ConnectionState;
 import dev.sluice.lvs.connection.ConnectionStore;
+import dev.sluice.lvs.connection.PlaneSyncSettings;
 import dev.sluice.lvs.connection.SyncedConnection;
 import dev.sluice.lvs.connection.SyncedConnection.Server;
 import java.lang.reflect.Proxy;
@@ -22,6 +23,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -71,6 +74,33 @@ class PlaneConnectionAccessTest {
 
   private void receive(SyncedConnection... all) {
     var _ = connections.insert(PEER, List.of(all));
+  }
+
+  @Test
+  void refusedSettingsAreAppliedAgainAfterAWhile() throws Exception {
+    var attempts = new AtomicInteger();
+    var plane =
+        (DataPlane)
+            Proxy.newProxyInstance(
+                DataPlane.class.getClassLoader(),
+                new Class<?>[] {DataPlane.class},
+                (_, _, _) -> {
+                  if (attempts.incrementAndGet() == 1) {
+                    throw new IllegalStateException("no memory");
+                  }
+                  return null;
+                });
+    var clock = new AtomicLong();
+    var access =
+        new PlaneConnectionAccess(core, clock::get, () -> plane, (_, _) -> false, (_, _) -> false);
+
+    List<Integer> counts = new ArrayList<>();
+    for (long second : List.of(0L, 1L, 10L, 30L)) {
+      clock.set(second * 1_000_000_000L);
+      access.configureSyncRecords(PlaneSyncSettings.OFF);
+      counts.add(core.submit(() -> attempts.get()).get());
+    }
+    assertThat(counts).containsExactly(1, 1, 2, 2);
   }
 
   @Test
