@@ -172,12 +172,16 @@ final class RunningConfiguration {
     subsystems.healthFile.setPath(
         options.checkers() && next.site() != null ? next.site().healthFile() : null);
     subsystems.vrrp.useKeys(keyFiles.vrrpKeys());
-    configureDirector(next);
-    running = next;
-    // Evaluate the file again, because the kind of data plane may have changed since the file was
-    // read.
-    loaded = subsystems.planeChoice.withPlaneDiagnostics(file);
-    keys = keyFiles;
+    try {
+      configureDirector(next);
+    } finally {
+      // The director keeps the new configuration even if one of its effects has failed.
+      running = next;
+      // Evaluate the file again, because the kind of data plane may have changed since the file
+      // was read.
+      loaded = subsystems.planeChoice.withPlaneDiagnostics(file);
+      keys = keyFiles;
+    }
     subsystems.firewall.pollSoon();
   }
 
