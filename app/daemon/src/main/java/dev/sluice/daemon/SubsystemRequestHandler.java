@@ -394,9 +394,8 @@ final class SubsystemRequestHandler implements CommandTextProvider.DaemonState {
    * that expires soon.
    */
   List<String> describeFileProblems() {
-    return core.callAndWait(CoreThread.QUERY_TIMEOUT_MILLIS, this::fileProblems).stream()
-        .map(Problem::sentence)
-        .toList();
+    // Use the long timeout, because a timeout here would fail a reload that has been applied.
+    return core.call(this::fileProblems).stream().map(Problem::sentence).toList();
   }
 
   private List<Problem> fileProblems() {
