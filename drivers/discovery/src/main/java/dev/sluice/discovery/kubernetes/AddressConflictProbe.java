@@ -1,5 +1,6 @@
 package dev.sluice.discovery.kubernetes;
 
+import dev.sluice.linux.Errno;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.linux.netlink.Neighbour;
@@ -84,7 +85,11 @@ public interface AddressConflictProbe {
       }
       netlink.probeNeighbour(route.outInterface(), address);
       return true;
-    } catch (SyscallException _) {
+    } catch (SyscallException e) {
+      if (e.is(Errno.ENOBUFS) || e.is(Errno.ENOMEM)) {
+        // Nobody was asked, for example because the neighbor table is full. The caller retries.
+        throw e;
+      }
       return false; // The lookup fails for a blackhole route, which announced pools often have.
     }
   }
