@@ -444,11 +444,15 @@ final class SubsystemLifecycle implements ServiceManagerNotifier.SupervisedDaemo
 
   private void removeServices() {
     List<ServicePool> pools = List.copyOf(view.pools());
-    subsystems.discovery.stop();
-    subsystems.kubernetes.stop();
-    subsystems.checks.close();
-    subsystems.director.process(new DirectorInput.Stopped());
-    subsystems.plane.stop(options.keepPlane());
+    try {
+      subsystems.discovery.stop();
+      subsystems.kubernetes.stop();
+      subsystems.checks.close();
+      subsystems.director.process(new DirectorInput.Stopped());
+    } finally {
+      // Otherwise the kernel would go on forwarding, with nobody to check the servers.
+      subsystems.plane.stop(options.keepPlane());
+    }
     subsystems.snmp.ended(pools, configuration.get().global().lvs().flushesOnStop());
     subsystems.ipvs.stop(options.keepPlane());
   }
