@@ -258,7 +258,7 @@ public final class KubernetesWatcher implements AutoCloseable {
           writer.reconnected();
         }
         KubernetesSnapshot cluster = currentSession.mirror.snapshot();
-        var inputs = new WriteInputs(scope, allocates, cluster.services());
+        var inputs = new WriteInputs(scope, allocates, state.connected(), cluster.services());
         if (System.nanoTime() - retryAt >= 0 || !inputs.equals(done)) {
           done = inputs;
           writer.remember(cluster);
@@ -280,6 +280,7 @@ public final class KubernetesWatcher implements AutoCloseable {
   private record WriteInputs(
       KubernetesAddressPolicy scope,
       boolean allocates,
+      boolean connected,
       Map<String, LoadBalancerService> services) {}
 
   private void write(
