@@ -28,11 +28,15 @@ public final class HostNetworkPoller {
   private static final System.Logger LOG = System.getLogger(HostNetworkPoller.class.getName());
   private static final int GATEWAY_TICKS = 60;
 
+  /** The interval after a failure. No address is allocated until the gateways are known. */
+  private static final int GATEWAY_RETRY_TICKS = 5;
+
   private final Runnable changed;
   private HostNetwork network = HostNetwork.UNKNOWN;
   private List<Link> links = List.of();
   private List<InterfaceAddress> addresses = List.of();
   private volatile @Nullable Set<InetAddress> gateways;
+  private volatile boolean gatewaysFailed;
   private int ticks;
 
   /**
@@ -60,7 +64,7 @@ public final class HostNetworkPoller {
     if (!network(settings).equals(before) || !interfacesUp().equals(wereUp)) {
       changed.run();
     }
-    if (++ticks % GATEWAY_TICKS == 0) {
+    if (++ticks % (gatewaysFailed ? GATEWAY_RETRY_TICKS : GATEWAY_TICKS) == 0) {
       readGateways();
     }
   }
@@ -107,6 +111,7 @@ public final class HostNetworkPoller {
 
   /** Reads the gateways on a separate thread, because a full routing table takes seconds. */
   private void readGateways() {
+    gatewaysFailed = false;
     Thread.ofPlatform()
         .name("sluice-gateways")
         .daemon()
@@ -118,6 +123,7 @@ public final class HostNetworkPoller {
               changed.run();
             }
           } catch (SyscallException e) {
+            gatewaysFailed = true;
             warn(e);
           }
         });
