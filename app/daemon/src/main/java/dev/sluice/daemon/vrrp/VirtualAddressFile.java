@@ -61,6 +61,11 @@ final class VirtualAddressFile {
             .collect(Collectors.joining("", "sluice addresses 1\n", "")));
   }
 
+  /** Retries a failed write. */
+  void tick() {
+    file.tick();
+  }
+
   /** Deletes the file, because a normal stop leaves no address behind. */
   void clear() {
     file.save(null);

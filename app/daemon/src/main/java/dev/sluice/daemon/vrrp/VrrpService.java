@@ -345,6 +345,13 @@ public final class VrrpService implements VrrpStateSource, BfdService.NeighborLo
     return null;
   }
 
+  /** Retries a failed write of the record of addresses. Called once a second on the core thread. */
+  public void tick() {
+    if (!closed) {
+      addressFile.tick();
+    }
+  }
+
   /** Sets the keys of {@code auth_hmac} for the following calls of {@link #apply}. */
   public void useKeys(HmacKeyStore keys) {
     hmacKeys = keys;
