@@ -114,7 +114,8 @@ public final class ReferencedFileMonitor {
       Optional<Path> path = file.locate();
       Object version = path.map(ReferencedFileMonitor::fileVersion).orElse("missing");
       CachedDigest cached = digestCache.get(file);
-      if (cached == null || !cached.version.equals(version)) {
+      // A file may lack its digest only because the last read has failed.
+      if (cached == null || cached.file == null || !cached.version.equals(version)) {
         cached = new CachedDigest(version, digestFile(file, path.orElse(null), key));
       }
       next.put(file, cached);
@@ -146,7 +147,7 @@ public final class ReferencedFileMonitor {
    */
   private @Nullable ClusterKeys loadClusterKeys(Path file) {
     Object version = fileVersion(file);
-    if (!version.equals(keyFileVersion)) {
+    if (keys == null || !version.equals(keyFileVersion)) {
       keyFileVersion = version;
       digestCache = Map.of();
       try {
