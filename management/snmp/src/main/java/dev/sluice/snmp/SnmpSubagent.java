@@ -68,7 +68,8 @@ public final class SnmpSubagent implements AutoCloseable {
               before,
               () -> new AgentxSession(MibRoots.KEEPALIVED, mibs.subtrees(), handler::handle));
     } catch (IOException e) {
-      LOG.log(System.Logger.Level.ERROR, "no SNMP: " + e.getMessage());
+      settings = null; // Otherwise a reload with the same settings would not try again.
+      LOG.log(System.Logger.Level.ERROR, "no SNMP: " + e.getMessage() + "; a reload tries again");
     }
   }
 
