@@ -91,6 +91,8 @@ final class HttpResponseWriter extends OutputStream {
       throw why == null ? new IOException("broken off: " + refusal.reason()) : why;
     }
     begin(refusal.status(), JSON);
+    // The replaced response may have been compressed, and the error is not.
+    exchange.getResponseHeaders().remove("Content-Encoding");
     refusal.headers().forEach(exchange.getResponseHeaders()::set);
     var body = new Failure(refusal.reason(), refusal.code());
     write((ApiJson.toJsonWithoutNulls(body) + "\n").getBytes(StandardCharsets.UTF_8));
