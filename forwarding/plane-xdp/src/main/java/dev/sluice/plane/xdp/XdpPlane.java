@@ -529,6 +529,14 @@ public final class XdpPlane implements DataPlane {
     };
   }
 
+  /**
+   * Returns whether this plane has begun to take the pins and devices of the plane that it
+   * replaces. That cannot be undone.
+   */
+  public boolean hasTakenOver() {
+    return migration.hasTakenOver();
+  }
+
   @Override
   public void inheritConnections(Supplier<ServiceTable> expected) {
     if (maps.replaces()) {

@@ -95,6 +95,9 @@ final class GrowingPlane implements DataPlane {
   /** Whether a service table did not fit, and waits for the plane that is being loaded. */
   private volatile boolean outgrown;
 
+  /** Whether the current plane's first table has failed halfway, and has to be applied again. */
+  private boolean switchIncomplete;
+
   private boolean growthFailed;
   private long failedAtNanos;
 
@@ -219,6 +222,10 @@ final class GrowingPlane implements DataPlane {
   @Override
   public void tick() {
     plane.tick();
+    if (switchIncomplete) {
+      var _ = plane.apply(table);
+      switchIncomplete = false;
+    }
     PlaneSize currentSize = plane.size();
     // The table of local ports has one slot per connection and grows with the connection table, so
     // a full port table counts as a full connection table.
@@ -348,7 +355,8 @@ final class GrowingPlane implements DataPlane {
 
   /**
    * Makes the larger plane forward in place of the current one, with the same configuration,
-   * services and counts, and closes the current one. If that fails, the current plane stays.
+   * services and counts, and closes the current one. If that fails before the takeover, the current
+   * plane stays.
    */
   private void switchTo(XdpPlane larger) {
     XdpPlane previous = plane;
@@ -363,10 +371,18 @@ final class GrowingPlane implements DataPlane {
     try {
       larger.copyConfigurationFrom(previous);
       var _ = larger.apply(table);
-    } catch (RuntimeException e) {
-      successor = null;
-      abandon(larger, e);
-      return;
+    } catch (RuntimeException | OutOfMemoryError e) {
+      if (!larger.hasTakenOver()) {
+        successor = null;
+        abandon(larger, e);
+        return;
+      }
+      // The devices may already run the new programs, which no change of the old plane would reach.
+      switchIncomplete = true;
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "the switch to the larger plane is incomplete, and is retried every second: {0}",
+          e.getMessage());
     }
     stopWatching();
     larger.takeUnreportedCountsFrom(previous);

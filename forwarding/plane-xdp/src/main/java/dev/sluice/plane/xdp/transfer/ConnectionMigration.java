@@ -102,6 +102,9 @@ public final class ConnectionMigration {
   /** Whether {@link #takeOver} has run, and {@link #complete} has not. */
   private boolean takenOver;
 
+  /** Whether {@link #takeOver} has failed to pin the new plane, which its next call retries. */
+  private boolean pinsPending;
+
   private boolean prepared;
 
   /** The indexes of a server and its service in the new plane. */
@@ -179,6 +182,9 @@ public final class ConnectionMigration {
    */
   public void takeOver(ServiceMapWriter tables) {
     BpfFs bpfFs = fs;
+    if (pinsPending && bpfFs != null) {
+      replacePins(bpfFs);
+    }
     if (!migrationPending || bpfFs == null) {
       return;
     }
@@ -196,7 +202,18 @@ public final class ConnectionMigration {
       totals = source.totals(maps).orElse(null);
       transferTotals(source);
     });
+    replacePins(bpfFs);
+  }
+
+  /** Returns whether this plane has begun to take the old plane's pins and devices. */
+  public boolean hasTakenOver() {
+    return maps.replaces() && !migrationPending;
+  }
+
+  private void replacePins(BpfFs bpfFs) {
+    pinsPending = true;
     maps.replacePins(bpfFs, directory);
+    pinsPending = false;
     withOldPlane(source -> {
       dropUnknownPackets();
       source.dropUnknownPackets();
