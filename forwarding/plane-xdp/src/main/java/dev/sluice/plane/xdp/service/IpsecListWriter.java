@@ -48,6 +48,9 @@ public final class IpsecListWriter {
 
   private IpsecPolicyMatcher rules = IpsecPolicyMatcher.NONE;
 
+  /** Whether the last read has failed. The kernel does not repeat its notification. */
+  private boolean readFailed;
+
   /**
    * Creates the writer, and reads the current policies.
    *
@@ -65,14 +68,21 @@ public final class IpsecListWriter {
    * Processes the kernel's pending notifications, and returns whether the policies have changed.
    */
   public boolean refresh() {
-    return kernelPolicies != null && kernelPolicies.changed() && read(kernelPolicies);
+    return kernelPolicies != null
+        && (kernelPolicies.changed() || readFailed)
+        && read(kernelPolicies);
   }
 
   private boolean read(XfrmPolicyReader source) {
     try {
-      return setRules(new IpsecPolicyMatcher(source.read()));
+      var next = new IpsecPolicyMatcher(source.read());
+      readFailed = false;
+      return setRules(next);
     } catch (SyscallException e) {
-      LOG.log(System.Logger.Level.WARNING, "{0}", e.getMessage());
+      if (!readFailed) {
+        LOG.log(System.Logger.Level.WARNING, "{0}; it is retried every second", e.getMessage());
+      }
+      readFailed = true;
       return false;
     }
   }
