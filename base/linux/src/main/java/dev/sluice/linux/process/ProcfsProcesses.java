@@ -6,8 +6,11 @@ import dev.sluice.linux.UnixAccounts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryStream;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,7 +52,11 @@ public final class ProcfsProcesses {
     }
   }
 
-  /** Returns all processes, sorted by PID. */
+  /**
+   * Returns all processes, sorted by PID.
+   *
+   * @throws SyscallException if the list would be incomplete, as for lack of descriptors
+   */
   public static List<Running> all() {
     List<Running> all = new ArrayList<>();
     try (DirectoryStream<Path> entries = Files.newDirectoryStream(PROC, "[0-9]*")) {
@@ -64,9 +71,13 @@ public final class ProcfsProcesses {
     return all;
   }
 
-  /** Returns the process with this PID, or empty if it does not exist. */
+  /** Returns the process with this PID, or empty if it does not exist or cannot be read. */
   public static Optional<Running> of(int pid) {
-    return of(PROC.resolve(Integer.toString(pid)));
+    try {
+      return of(PROC.resolve(Integer.toString(pid)));
+    } catch (SyscallException _) {
+      return Optional.empty();
+    }
   }
 
   /**
@@ -104,6 +115,16 @@ public final class ProcfsProcesses {
               name,
               splitArguments(Files.readAllBytes(folder.resolve("cmdline"))),
               state == 'Z' || state == 'X'));
+    } catch (NoSuchFileException | AccessDeniedException _) {
+      return Optional.empty(); // The process has exited, or is hidden.
+    } catch (FileSystemException e) {
+      // Java does not give the errno. access(2) needs no descriptor, so it shows whether the
+      // process is still there and only a resource was lacking.
+      if (Files.isReadable(folder.resolve("stat"))) {
+        throw new SyscallException(
+            "open", Errno.EAGAIN, "read " + folder, String.valueOf(e.getReason()));
+      }
+      return Optional.empty();
     } catch (IOException | NumberFormatException e) {
       return Optional.empty(); // The process exited during the read.
     }
