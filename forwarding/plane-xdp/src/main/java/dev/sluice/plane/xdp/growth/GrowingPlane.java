@@ -249,15 +249,22 @@ final class GrowingPlane implements DataPlane {
     loading = true;
     rejection = null;
     PlaneSizing wanted = sizing;
-    inBackground(() -> {
-      XdpPlane created = null;
-      try {
-        created = createSuccessor(wanted, nextSize);
-      } finally {
-        XdpPlane larger = created;
-        owner.execute(() -> copyConnections(larger));
-      }
-    });
+    try {
+      inBackground(() -> {
+        XdpPlane created = null;
+        try {
+          created = createSuccessor(wanted, nextSize);
+        } finally {
+          XdpPlane larger = created;
+          owner.execute(() -> copyConnections(larger));
+        }
+      });
+    } catch (OutOfMemoryError e) {
+      // No thread has started, so nothing else would end the loading.
+      loading = false;
+      recordFailure(e);
+      startBackoff();
+    }
   }
 
   private static void inBackground(Runnable work) {
@@ -281,7 +288,7 @@ final class GrowingPlane implements DataPlane {
                     larger.prepareToReplace(plane, table), GrowingPlane::inBackground)
                 .whenComplete(
                     (_, failure) -> owner.execute(() -> onConnectionsCopied(larger, failure)));
-      } catch (RuntimeException e) {
+      } catch (RuntimeException | OutOfMemoryError e) {
         onConnectionsCopied(larger, e);
       }
     }
