@@ -189,9 +189,11 @@ public final class KernelTableMirror<E, S> {
         found = reader.get();
       } catch (SyscallException e) {
         LOG.log(System.Logger.Level.WARNING, "{0}; sluice will retry", e.getMessage());
+      } finally {
+        // Any failure must end the dump, because no other dump starts while this one seems to run.
+        S result = found;
+        ownerExecutor.execute(() -> onDumpFinished(sequence, result));
       }
-      S result = found;
-      ownerExecutor.execute(() -> onDumpFinished(sequence, result));
     });
   }
 

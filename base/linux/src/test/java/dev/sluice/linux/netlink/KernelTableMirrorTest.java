@@ -1,6 +1,7 @@
 package dev.sluice.linux.netlink;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.linux.Errno;
 import dev.sluice.linux.SyscallException;
@@ -128,6 +129,24 @@ class KernelTableMirrorTest {
     do {
       settled = follower.drain();
     } while (!settled);
+  }
+
+  @Test
+  void aDumpThatThrowsDoesNotBlockTheNextOne() {
+    Kernel kernel = new Kernel(2);
+    var follower = new KernelTableMirror<>(kernel, copy);
+    kernel.changeSilently(1, 1);
+    copy.reader =
+        () -> {
+          throw new IllegalStateException("unexpected");
+        };
+    assertThatThrownBy(follower::resync).isInstanceOf(IllegalStateException.class);
+    assertThat(follower.isStale()).isTrue();
+
+    copy.reader = () -> new TreeMap<>(kernel.table);
+    follower.resync();
+    assertThat(follower.drain()).isTrue();
+    assertThat(copy.table).isEqualTo(kernel.table);
   }
 
   @Test
