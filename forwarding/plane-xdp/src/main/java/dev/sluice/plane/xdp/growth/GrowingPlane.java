@@ -2,6 +2,7 @@ package dev.sluice.plane.xdp.growth;
 
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Diagnosis;
+import dev.sluice.linux.SyscallException;
 import dev.sluice.lvs.ConnectionAttempts;
 import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.LoggedConnection;
@@ -89,6 +90,7 @@ final class GrowingPlane implements DataPlane {
   private ServiceTable table = ServiceTable.empty();
   private Consumer<PlaneEvent> listener = _ -> {};
   private @Nullable PlaneFdWatcher watcher;
+  private boolean watcherFailed;
   private boolean loading;
   private int ticks;
 
@@ -159,8 +161,20 @@ final class GrowingPlane implements DataPlane {
 
   private void startWatching(XdpPlane target) {
     target.setListener(listener);
-    watcher =
-        PlaneFdWatcher.start(target, owner, () -> listener.accept(new PlaneEvent.NetworkChanged()));
+    Runnable onNetworkChanged = () -> listener.accept(new PlaneEvent.NetworkChanged());
+    try {
+      watcher = PlaneFdWatcher.start(target, owner, onNetworkChanged);
+      watcherFailed = false;
+    } catch (SyscallException | OutOfMemoryError e) {
+      if (!watcherFailed) {
+        LOG.log(
+            System.Logger.Level.WARNING,
+            "cannot watch for failing handshakes and network changes: {0}; it is retried every"
+                + " second",
+            e.getMessage());
+      }
+      watcherFailed = true;
+    }
   }
 
   @Override
@@ -221,6 +235,9 @@ final class GrowingPlane implements DataPlane {
 
   @Override
   public void tick() {
+    if (watcherFailed) {
+      startWatching(plane);
+    }
     plane.tick();
     if (switchIncomplete) {
       var _ = plane.apply(table);

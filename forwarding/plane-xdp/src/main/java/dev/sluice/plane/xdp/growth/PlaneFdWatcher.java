@@ -46,14 +46,21 @@ final class PlaneFdWatcher implements AutoCloseable {
             onNetworkChanged.run();
           }
         };
-    plane.networkFds().forEach(fd -> watcher.register(fd, owner, networkHandler));
-    watcher.register(plane.signalFd(), owner, plane::onSignals);
-    watcher.thread.start();
+    try {
+      plane.networkFds().forEach(fd -> watcher.register(fd, owner, networkHandler));
+      watcher.register(plane.signalFd(), owner, plane::onSignals);
+      watcher.thread.start();
+    } catch (RuntimeException | OutOfMemoryError e) {
+      loop.close();
+      throw e;
+    }
     return watcher;
   }
 
   private void register(int fd, Executor owner, Runnable handler) {
     var registration = new EventLoop.Watch[1];
+    // This is a timer because the loop runs a timer again if it throws, and epoll_ctl may fail.
+    EventLoop.Timer watchAgain = loop.timer(() -> registration[0].interest(EventLoop.READ));
     registration[0] =
         loop.watch(
             fd,
@@ -67,7 +74,7 @@ final class PlaneFdWatcher implements AutoCloseable {
                 try {
                   handler.run();
                 } finally {
-                  loop.execute(() -> registration[0].interest(EventLoop.READ));
+                  loop.execute(() -> watchAgain.after(0));
                 }
               });
             });
