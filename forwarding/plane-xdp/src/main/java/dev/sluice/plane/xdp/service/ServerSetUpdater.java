@@ -114,8 +114,8 @@ final class ServerSetUpdater {
 
   /**
    * Applies the removals and the changes of existing servers, then the additions in the order of
-   * the configuration, and writes the new schedule. If the schedule does not fit, the additions and
-   * removals are undone.
+   * the configuration, and writes the new schedule. If a server or the schedule does not fit, the
+   * additions and removals are undone.
    */
   private void update(
       PlaneService service,
@@ -143,24 +143,24 @@ final class ServerSetUpdater {
       }
       reals.update(service, real, desiredReal);
     }
-    int position = 0;
-    for (ServiceTable.Real desiredReal : desired.reals()) {
-      if (!service.reals.containsKey(desiredReal.key())) {
-        order =
-            order.add(
-                desiredReal.key(),
-                desiredReal.weight(),
-                compatibility.newestFirst() ? 0 : position);
-        Real real = reals.addOrRestore(service, desiredReal);
-        service.reals.put(desiredReal.key(), real);
-        added.add(real);
-      }
-      position++;
-    }
-    service.invalidateSnapshot();
-    service.persistence = desired.persistence();
-    serviceRecords.writePersistence(service.index, service.persistence);
     try {
+      int position = 0;
+      for (ServiceTable.Real desiredReal : desired.reals()) {
+        if (!service.reals.containsKey(desiredReal.key())) {
+          order =
+              order.add(
+                  desiredReal.key(),
+                  desiredReal.weight(),
+                  compatibility.newestFirst() ? 0 : position);
+          Real real = reals.addOrRestore(service, desiredReal);
+          service.reals.put(desiredReal.key(), real);
+          added.add(real);
+        }
+        position++;
+      }
+      service.invalidateSnapshot();
+      service.persistence = desired.persistence();
+      serviceRecords.writePersistence(service.index, service.persistence);
       scheduleWriter.write(service, inConfiguredOrder(service, order, desired));
     } catch (PlaneException e) {
       for (Real real : added) {
