@@ -314,6 +314,7 @@ final class IpvsPlane implements DataPlane {
   @Override
   public synchronized void tick() {
     managed.write();
+    settings.tick();
     // Probes go out a tick after their server was deleted, when the kernel has expired the entries.
     resetter.tick();
     if (resetter.hasListed()) {

@@ -49,6 +49,9 @@ final class IpvsSettingsApplier {
 
   private static final String QUIESCENT = "expire_quiescent_template";
 
+  /** Retries are rare, because each one writes the file of the original values. */
+  private static final int RETRY_INTERVAL_TICKS = 10;
+
   private final IpvsNetlinkClient kernel;
   private final OwnedIpvsEntries managed;
   private Map<String, Integer> configured = Map.of();
@@ -61,6 +64,11 @@ final class IpvsSettingsApplier {
   private boolean expireTemplates;
 
   private boolean hasTable;
+
+  /** The values of the sysctls that could not be set, by their full names. */
+  private final Map<String, String> failedSysctls = new LinkedHashMap<>();
+
+  private long ticks;
 
   IpvsSettingsApplier(IpvsNetlinkClient kernel, OwnedIpvsEntries managed) {
     this.kernel = kernel;
@@ -104,6 +112,19 @@ final class IpvsSettingsApplier {
         && s.reals().stream().anyMatch(r -> r.exclusion() != ServiceTable.Exclusion.NONE);
   }
 
+  /** Retries the sysctls that could not be set, because the cause may have been a shortage. */
+  void tick() {
+    if (failedSysctls.isEmpty() || ++ticks % RETRY_INTERVAL_TICKS != 0) {
+      return;
+    }
+    try {
+      TemporarySysctls.set(failedSysctls);
+    } catch (SyscallException _) {
+      return; // The warnings stay.
+    }
+    applySysctls();
+  }
+
   private void applySysctls() {
     Map<String, Integer> wanted = new LinkedHashMap<>();
     // As in the eBPF data plane, reset the client of a dead server instead of letting it time out.
@@ -119,6 +140,7 @@ final class IpvsSettingsApplier {
             .map(PREFIX::concat)
             .toList());
     List<PlaneWarning> found = new ArrayList<>();
+    failedSysctls.clear();
     wanted.forEach((name, value) -> {
       try {
         TemporarySysctls.set(PREFIX + name, text(name, value));
@@ -127,6 +149,7 @@ final class IpvsSettingsApplier {
               refused(name, "this kernel has no " + PREFIX + name, "take it out of lvs_settings"));
         }
       } catch (SyscallException e) {
+        failedSysctls.put(PREFIX + name, text(name, value));
         found.add(
             refused(
                 name,
@@ -187,6 +210,7 @@ final class IpvsSettingsApplier {
 
   /** Restores all of the host's original sysctls and timeouts. */
   void restore() {
+    failedSysctls.clear();
     TemporarySysctls.revert(names().stream().map(PREFIX::concat).toList());
     applyTimeouts(Timeouts.PLANE_DEFAULTS);
   }
