@@ -14,6 +14,7 @@ import dev.sluice.plane.xdp.layout.AddressBytes;
 import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.maps.BpfCompiler;
 import dev.sluice.plane.xdp.maps.PlaneMaps;
+import dev.sluice.plane.xdp.maps.StartFailureAnalyzer;
 import dev.sluice.plane.xdp.service.PlaneService;
 import dev.sluice.plane.xdp.service.ServiceMapWriter;
 import dev.sluice.plane.xdp.service.SynProxyNatAdapter;
@@ -240,15 +241,16 @@ public final class SynProxyManager {
 
   /**
    * Loads the SYN proxy's programs if necessary, and returns whether the kernel has accepted them.
-   * A rejection is final for this plane.
+   * A rejection is final for this plane, whereas after a shortage the next table tries again.
    */
   private boolean ensureProgramsLoaded() {
     if (!programsRejected) {
       try {
         maps.programs().enableFullNat();
         maps.programs().enableSynProxy();
+        return true;
       } catch (BpfException e) {
-        programsRejected = true;
+        programsRejected = StartFailureAnalyzer.isProgramRejection(e);
         // A bug report about a compiler needs the verifier's output.
         boolean untested = BpfCompiler.OF_THIS_BUILD.diagnose(e).isPresent();
         LOG.log(
@@ -257,6 +259,6 @@ public final class SynProxyManager {
             e.getMessage());
       }
     }
-    return !programsRejected;
+    return false;
   }
 }
