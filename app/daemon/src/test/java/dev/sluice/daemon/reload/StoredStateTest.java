@@ -1,6 +1,7 @@
 package dev.sluice.daemon.reload;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.token.Token;
@@ -19,6 +20,8 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -37,6 +40,23 @@ class StoredStateTest {
 
   private void add(String text) throws IOException {
     texts.add(text.getBytes(StandardCharsets.UTF_8), "it is lost");
+  }
+
+  @Test
+  void aSaveThatGetsNoThreadIsWrittenAtTheNextTick() {
+    var noThreads = new AtomicBoolean(true);
+    Executor disk =
+        task -> {
+          if (noThreads.getAndSet(false)) {
+            throw new OutOfMemoryError("unable to create native thread");
+          }
+          task.run();
+        };
+    Path path = folder.resolve("orders");
+    var file = StateFile.runtime(path, "orders", "rw-------", StateFileChecksum.NONE, disk);
+    assertThatThrownBy(() -> file.save("drain")).isInstanceOf(OutOfMemoryError.class);
+    file.tick();
+    assertThat(path).hasContent("drain");
   }
 
   @Test

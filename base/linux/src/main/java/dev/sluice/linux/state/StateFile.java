@@ -253,7 +253,10 @@ public final class StateFile {
 
   /** Retries a failed write, because a full disk may have space again. */
   public void tick() {
-    if (writeError != null && lastWrite.isDone()) {
+    if (pending.get() != null && lastWrite.isDone()) {
+      // The writing thread could not be started for the last save.
+      lastWrite = CompletableFuture.runAsync(this::writeIfPending, disk);
+    } else if (writeError != null && lastWrite.isDone()) {
       save(desiredText);
     }
   }
