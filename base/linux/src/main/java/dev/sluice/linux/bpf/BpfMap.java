@@ -212,7 +212,7 @@ public final class BpfMap implements AutoCloseable {
 
   /** Bytes that one element of a per-CPU map takes for all CPUs. */
   public long perCpuBytes() {
-    return stride() * PossibleCpus.COUNT;
+    return stride() * PossibleCpus.get();
   }
 
   /**
@@ -223,7 +223,7 @@ public final class BpfMap implements AutoCloseable {
   public long[] sumPerCpu(int index, MemorySegment buffer) {
     lookup(index, buffer);
     long[] sums = new long[info.valueSize / 8];
-    int cpus = PossibleCpus.COUNT;
+    int cpus = PossibleCpus.get();
     for (int cpu = 0; cpu < cpus; cpu++) {
       for (int word = 0; word < sums.length; word++) {
         sums[word] += buffer.get(JAVA_LONG, cpu * stride() + word * 8L);

@@ -11,9 +11,19 @@ import java.nio.file.Path;
  * adopt a running data plane without loading that library.
  */
 final class PossibleCpus {
-  static final int COUNT = read();
+  /** 0 until it has been read. The JVM would never repeat a static initializer that has failed. */
+  private static volatile int cached;
 
   private PossibleCpus() {}
+
+  static int get() {
+    int cpus = cached;
+    if (cpus == 0) {
+      cpus = read();
+      cached = cpus;
+    }
+    return cpus;
+  }
 
   private static int read() {
     Path file = Path.of("/sys/devices/system/cpu/possible");
