@@ -98,7 +98,13 @@ final class HookLinks {
         };
     if (created != null && fs != null) {
       try {
-        fs.pin(created.fd(), pinPath(ifindex, hook));
+        try {
+          fs.pin(created.fd(), pinPath(ifindex, hook));
+        } catch (RuntimeException e) {
+          // The link would keep the hook occupied, and nothing could detach it.
+          created.close();
+          throw e;
+        }
       } catch (RuntimeException e) {
         created.close();
         throw e;
