@@ -13,6 +13,7 @@ import dev.sluice.linux.Sys;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.ThreadBuffers;
 import dev.sluice.linux.UnsupportedKernelException;
+import dev.sluice.linux.loop.EventLoop;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
@@ -26,6 +27,8 @@ import org.jspecify.annotations.Nullable;
  * child costs a thread, and death by a signal is reported as an exit status.
  */
 final class PosixSpawn {
+  private static final long REAP_POLL_NANOS = 100_000_000;
+
   private static final int O_WRONLY = 1;
   private static final short SETSIGDEF = 0x04;
   private static final short SETSIGMASK = 0x08;
@@ -256,6 +259,23 @@ final class PosixSpawn {
           ? new Subprocess.Exit.Exited(status)
           : new Subprocess.Exit.Signalled(status);
     }
+  }
+
+  /** Reaps a child whose exit cannot be watched, for lack of a descriptor or of memory. */
+  static void reapByPolling(EventLoop loop, int pid, Runnable onReaped) {
+    Runnable poll =
+        () -> {
+          try {
+            if (exitOf(pid, true) == null) {
+              reapByPolling(loop, pid, onReaped);
+              return;
+            }
+          } catch (SyscallException _) {
+            // The OrphanReaper was faster.
+          }
+          onReaped.run();
+        };
+    loop.timer(poll).after(REAP_POLL_NANOS);
   }
 
   /**

@@ -99,7 +99,12 @@ final class ScriptOutputDrainer {
               "/proc/self/fd/" + pipe,
               "/dev/null",
               "/proc/self/fd/" + lifeline.reading());
-      reapWhenExited(pid);
+      children.add(pid);
+      try {
+        reapWhenExited(pid);
+      } catch (SyscallException _) {
+        PosixSpawn.reapByPolling(loop, pid, () -> forget(pid));
+      }
       return OptionalInt.of(pid);
     } catch (SyscallException e) {
       LOG.log(System.Logger.Level.DEBUG, "no reader for a script: {0}", e.getMessage());
@@ -107,21 +112,29 @@ final class ScriptOutputDrainer {
     }
   }
 
+  private void forget(int pid) {
+    children.remove(pid);
+    standbys.values().remove(pid);
+  }
+
   /** Watches a reader process, and reaps it when it exits. */
   private void reapWhenExited(int pid) {
     int exitFd = exitFdFactory.applyAsInt(pid);
-    children.add(pid);
     var watch = new EventLoop.Watch[1];
-    watch[0] =
-        loop.watch(
-            exitFd,
-            EventLoop.READ,
-            _ -> {
-              watch[0].close();
-              Fd.close(exitFd);
-              children.remove(pid);
-              standbys.values().remove(pid);
-              var _ = PosixSpawn.exitOf(pid, true);
-            });
+    try {
+      watch[0] =
+          loop.watch(
+              exitFd,
+              EventLoop.READ,
+              _ -> {
+                watch[0].close();
+                Fd.close(exitFd);
+                forget(pid);
+                var _ = PosixSpawn.exitOf(pid, true);
+              });
+    } catch (SyscallException e) {
+      Fd.close(exitFd);
+      throw e;
+    }
   }
 }

@@ -149,10 +149,25 @@ final class SubprocessSupervisor {
         boolean _ = new File(outputPath).setWritable(/* writable= */ true, /* ownerOnly= */ false);
       }
       int pid = PosixSpawn.start(command(spec), environment(spec), outputPath);
-      int exitFd = endOf(pid);
-      EventLoop.Watch output =
-          loop.watch(pipe.reading(), EventLoop.READ, _ -> read(process, pipe.reading()));
-      EventLoop.Watch end = loop.watch(exitFd, EventLoop.READ, _ -> onChildExit(process));
+      int exitFd = -1;
+      EventLoop.Watch output = null;
+      EventLoop.Watch end;
+      try {
+        exitFd = endOf.applyAsInt(pid);
+        output = loop.watch(pipe.reading(), EventLoop.READ, _ -> read(process, pipe.reading()));
+        end = loop.watch(exitFd, EventLoop.READ, _ -> onChildExit(process));
+      } catch (RuntimeException e) {
+        // The caller learns that the script did not start, so it must not run on.
+        PosixSpawn.kill(-pid, Subprocess.SIGKILL);
+        PosixSpawn.reapByPolling(loop, pid, () -> {});
+        if (output != null) {
+          output.close();
+        }
+        if (exitFd >= 0) {
+          Fd.close(exitFd);
+        }
+        throw e;
+      }
       EventLoop.Timer standby = loop.timer(() -> drains.standBy(pipe.reading()));
       if (!spec.independent()) {
         standby.after(STANDBY_NANOS);
@@ -174,19 +189,6 @@ final class SubprocessSupervisor {
       if (!begun) {
         Fd.close(pipe.reading());
       }
-    }
-  }
-
-  /**
-   * Returns a descriptor that becomes readable when the process exits. If none can be created, the
-   * process group is killed.
-   */
-  private int endOf(int pid) {
-    try {
-      return endOf.applyAsInt(pid);
-    } catch (RuntimeException e) {
-      PosixSpawn.kill(-pid, Subprocess.SIGKILL);
-      throw e;
     }
   }
 

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.linux.Capabilities;
 import dev.sluice.linux.Capability;
+import dev.sluice.linux.Errno;
+import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.UnixAccounts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -17,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
@@ -57,6 +60,20 @@ class SubprocessTest {
 
   private Subprocess shell(String script) {
     return start(Subprocess.Spec.of("/bin/sh", "-c", script));
+  }
+
+  @Test
+  void aChildThatCannotBeWatchedLeavesNoZombie() {
+    var child = new AtomicInteger();
+    SubprocessSupervisor blind =
+        SubprocessSupervisor.create(pid -> {
+          child.set(pid);
+          throw new SyscallException("pidfd_open", Errno.ENOMEM, "watch process " + pid);
+        });
+    Subprocess process = Subprocess.start(Subprocess.Spec.of("/bin/true"), blind);
+    assertThatThrownBy(() -> exitOf(process)).hasCauseInstanceOf(IOException.class);
+    assertThat(child.get()).isPositive();
+    until(() -> Files.notExists(Path.of("/proc/" + child.get())));
   }
 
   @Test
