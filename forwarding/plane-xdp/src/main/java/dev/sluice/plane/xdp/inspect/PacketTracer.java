@@ -38,6 +38,9 @@ public final class PacketTracer {
   /** A filter is dropped when no client has polled with it for this long. */
   private static final long IDLE_TIMEOUT_NANOS = 5_000_000_000L;
 
+  /** Beyond this, the count of packets restarts, because a negative number means "no packets". */
+  private static final int MAX_SEQUENCE = 1 << 30;
+
   /**
    * The BPF map {@code watches}, which holds the filter and the number of packets that have matched
    * it.
@@ -78,6 +81,10 @@ public final class PacketTracer {
     lastPolledNanos.put(wanted, System.nanoTime());
     updateFilter();
     int newest = SharedMemory.getInt(traceFilter, Layout.TraceFilter.MATCH_COUNT);
+    if (Integer.compareUnsigned(newest, MAX_SEQUENCE) > 0) {
+      SharedMemory.putInt(traceFilter, Layout.TraceFilter.MATCH_COUNT, 0);
+      newest = 0;
+    }
     if (after < 0) {
       return new PacketTraceBatch(newest, List.of(), 0);
     }
