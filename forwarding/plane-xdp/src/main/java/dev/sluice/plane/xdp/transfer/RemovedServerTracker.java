@@ -42,6 +42,11 @@ final class RemovedServerTracker {
     servicesChanged.set(true);
   }
 
+  /** Forgets the removals, which would seem to lie in the future once scan numbers restart. */
+  void clear() {
+    removals.clear();
+  }
+
   /**
    * Records the servers that were removed since the previous scan.
    *

@@ -89,7 +89,7 @@ public final class XdpConnectionStore implements ConnectionStore {
   private final IntSupplier clock;
   private final Supplier<int[]> timeouts;
   private final int jiffiesPerSecond;
-  private final ConnectionChangeTracker changeTracker;
+  private ConnectionChangeTracker changeTracker;
   private final ConnectionImporter importer;
   private final SyncRecordImporter recordImporter;
   private final PeerHandshakeFilter peerHandshakes = new PeerHandshakeFilter();
@@ -108,7 +108,7 @@ public final class XdpConnectionStore implements ConnectionStore {
    * A random ID of these tables. When it changes, the peers know that scan numbers start from 1
    * again.
    */
-  private final long storeId = randomId();
+  private volatile long storeId = randomId();
 
   /**
    * A random ID that changes when connections that peers have sent may be missing here. The peers
@@ -262,6 +262,9 @@ public final class XdpConnectionStore implements ConnectionStore {
   @Override
   public synchronized long scan(Set<VirtualServer.Key> requested, Set<VirtualServer.Key> ignored) {
     if (!closed) {
+      if (lastScan == Integer.MAX_VALUE) {
+        restartScans();
+      }
       setIgnoredServices(ignored);
       Set<VirtualServer.Key> withholdable = changeTracker.mayHaveMoved() ? Set.of() : requested;
       boolean rulesChanged =
@@ -276,6 +279,19 @@ public final class XdpConnectionStore implements ConnectionStore {
       removals.scan(lastScan, maps.realLimit(), this::isRemoved, this::namesForRemovals);
     }
     return lastScan;
+  }
+
+  /**
+   * Numbers the scans from 1 again, because a mark has only 31 bits for the number. They last 6.8
+   * years at ten scans a second. The new ID makes the peers start with a full copy.
+   */
+  private void restartScans() {
+    ConnectionChangeTracker exhausted = changeTracker;
+    changeTracker = new ConnectionChangeTracker(maps, jiffiesPerSecond, new ServiceRules());
+    exhausted.close();
+    removals.clear();
+    lastScan = 0;
+    storeId = randomId();
   }
 
   private IntFunction<@Nullable Server> namesForRemovals() {
