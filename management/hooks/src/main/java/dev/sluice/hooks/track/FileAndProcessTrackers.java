@@ -25,11 +25,16 @@ public final class FileAndProcessTrackers implements AutoCloseable {
   /** How long {@link #apply} waits for the initial states. */
   private static final long FIRST_SCAN_TIMEOUT_SECONDS = 5;
 
+  private static final long RETRY_DELAY_NANOS = 1_000_000_000L;
+
   private final Sink sink;
   private final Consumer<String> warn;
   private @Nullable EventLoop loop;
   private @Nullable FileTracker files;
   private @Nullable ProcessTracker processes;
+
+  /** Repeats the last {@link #apply} if it has failed. Only the loop's thread uses it. */
+  private EventLoop.@Nullable Timer retry;
 
   /**
    * Receives the states of the tracked objects. Its methods are called on any thread, and must not
@@ -91,15 +96,31 @@ public final class FileAndProcessTrackers implements AutoCloseable {
       Thread _ = Thread.ofPlatform().name("sluice-track").daemon().start(() -> run(opened));
     }
     EventLoop trackerLoop = currentLoop;
-    runAndWait(
-        trackerLoop,
+    Runnable task =
         () -> {
-          applyFiles(trackerLoop, wantedFiles);
-          applyProcesses(trackerLoop, wantedProcesses);
+          try {
+            applyFiles(trackerLoop, wantedFiles);
+          } finally {
+            // A file that cannot be watched must not keep the processes from being tracked.
+            applyProcesses(trackerLoop, wantedProcesses);
+          }
           if (processes != null && processBuffer != null) {
             processes.receiveBuffer(processBuffer);
           }
-        });
+        };
+    runAndWait(trackerLoop, () -> runUntilDone(trackerLoop, task));
+  }
+
+  /** Runs a task now. If it throws, a timer repeats it until it succeeds or is replaced. */
+  private void runUntilDone(EventLoop trackerLoop, Runnable task) {
+    if (retry != null) {
+      retry.cancel();
+    }
+    EventLoop.Timer next = trackerLoop.timer(task);
+    retry = next;
+    next.after(RETRY_DELAY_NANOS);
+    task.run();
+    next.cancel();
   }
 
   private static void run(EventLoop loop) {

@@ -58,8 +58,13 @@ final class FileTracker implements AutoCloseable {
     this.loop = loop;
     this.sink = sink;
     this.warn = warn;
-    this.inotifyRegistration =
-        loop.watch(watch.fd(), EventLoop.READ, _ -> watch.drain(this::onFileChanged));
+    try {
+      this.inotifyRegistration =
+          loop.watch(watch.fd(), EventLoop.READ, _ -> watch.drain(this::onFileChanged));
+    } catch (RuntimeException e) {
+      watch.close();
+      throw e;
+    }
     this.poll = loop.timer(this::poll);
   }
 

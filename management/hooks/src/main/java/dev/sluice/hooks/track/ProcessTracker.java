@@ -84,8 +84,15 @@ final class ProcessTracker implements AutoCloseable {
     this.events = open(warn);
     this.mirror = events == null ? null : new KernelTableMirror<>(events, new TableUpdater());
     this.exitWatch = new ProcessExitWatch(loop, this::onProcessExit);
-    this.eventRegistration =
-        events == null ? null : loop.watch(events.fd(), EventLoop.READ, _ -> onEvents());
+    try {
+      this.eventRegistration =
+          events == null ? null : loop.watch(events.fd(), EventLoop.READ, _ -> onEvents());
+    } catch (RuntimeException e) {
+      if (events != null) {
+        events.close();
+      }
+      throw e;
+    }
   }
 
   private static @Nullable ProcessEventMonitor open(Consumer<String> warn) {

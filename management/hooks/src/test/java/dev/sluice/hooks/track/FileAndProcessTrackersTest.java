@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -117,6 +118,23 @@ class FileAndProcessTrackersTest {
     Path _ = Files.writeString(folder.resolve("b"), "2");
     number("b", 2);
     assertThat(numbers).containsEntry("a", 0L);
+  }
+
+  /** inotify needs permission to read the folder. Reading the file does not. */
+  @Test
+  void aFileThatCannotBeWatchedIsReadAndProcessesAreTracked() throws IOException {
+    Path hidden = Files.createDirectory(folder.resolve("hidden"));
+    Path _ = Files.writeString(hidden.resolve("a"), "3");
+    Path _ = Files.setPosixFilePermissions(hidden, PosixFilePermissions.fromString("--x------"));
+    try {
+      trackings.apply(
+          List.of(file("hidden/a", null, false)),
+          List.of(tracked("none", TrackProcess.Match.NONE, "slc-never-runs")));
+      assertThat(up).containsEntry("none", false);
+      number("hidden/a", 3);
+    } finally {
+      Path _ = Files.setPosixFilePermissions(hidden, PosixFilePermissions.fromString("rwx------"));
+    }
   }
 
   @Test
