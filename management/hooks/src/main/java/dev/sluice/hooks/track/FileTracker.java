@@ -47,6 +47,9 @@ final class FileTracker implements AutoCloseable {
     final boolean polled;
     FileNumber number = new FileNumber(0, "");
 
+    /** Whether the last read failed although the file is readable. It is then read every second. */
+    boolean stale;
+
     Entry(TrackFile config, Path path, boolean polled) {
       this.config = config;
       this.path = path;
@@ -138,7 +141,7 @@ final class FileTracker implements AutoCloseable {
 
   private void poll() {
     for (Entry entry : List.copyOf(entries.values())) {
-      if (entry.polled) {
+      if (entry.polled || entry.stale) {
         boolean _ = refresh(entry);
       }
     }
@@ -175,7 +178,7 @@ final class FileTracker implements AutoCloseable {
   }
 
   private void armPoll() {
-    if (entries.values().stream().anyMatch(entry -> entry.polled)) {
+    if (entries.values().stream().anyMatch(entry -> entry.polled || entry.stale)) {
       poll.at(loop.nowNanos() + POLL_NANOS);
     } else if (!entries.isEmpty()) {
       poll.at(nextResyncNanos);
@@ -185,6 +188,19 @@ final class FileTracker implements AutoCloseable {
   /** Reads a file and publishes its number if that has changed. Returns whether it has changed. */
   private boolean refresh(Entry entry) {
     FileNumber current = FileNumber.read(entry.path);
+    if (current.readFailed() && Files.isRegularFile(entry.path) && Files.isReadable(entry.path)) {
+      // A lack of descriptors or an I/O error says nothing about the number. Reporting 0 would end
+      // the FAULT that the file asks for.
+      if (!entry.stale) {
+        entry.stale = true;
+        warn.accept(
+            "track_file %s: reading %s fails, so its last number, %d, stays in use"
+                .formatted(entry.config.name(), entry.path, entry.number.value()));
+        armPoll();
+      }
+      return false;
+    }
+    entry.stale = false;
     if (current.equals(entry.number)) {
       return false;
     }

@@ -111,6 +111,19 @@ class FileAndProcessTrackersTest {
   }
 
   @Test
+  void aFailedReadKeepsTheLastNumber() throws IOException {
+    Path there = Files.writeString(folder.resolve("there"), "3");
+    trackings.apply(List.of(file("there", null, false)), List.of());
+    // This file is readable, but reading its start fails with EIO.
+    Path failing = Files.createSymbolicLink(folder.resolve("failing"), Path.of("/proc/self/mem"));
+    Path _ = Files.move(failing, there, StandardCopyOption.ATOMIC_MOVE);
+    Eventually.until("the warning", () -> !warnings.isEmpty());
+    assertThat(numbers).containsEntry("there", 3L);
+    Files.delete(there);
+    number("there", 0);
+  }
+
+  @Test
   void aFileThatIsNoLongerTrackedIsNotReported() throws IOException {
     trackings.apply(List.of(file("a", null, false), file("b", null, false)), List.of());
     trackings.apply(List.of(file("b", null, false)), List.of());

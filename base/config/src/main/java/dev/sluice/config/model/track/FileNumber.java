@@ -26,6 +26,7 @@ public record FileNumber(long value, String evidence) {
   }
 
   private static final int MAX_READ_BYTES = 256;
+  private static final String UNREADABLE = " cannot be read, which counts as 0: ";
 
   /** A number with more digits does not fit into a long, in any base. */
   private static final int MAX_DIGITS = 16;
@@ -40,7 +41,12 @@ public record FileNumber(long value, String evidence) {
 
   /** Returns the value for an unreadable file, which is 0. */
   public static FileNumber unreadable(String file, String why) {
-    return new FileNumber(0, file + " cannot be read, which counts as 0: " + why);
+    return new FileNumber(0, file + UNREADABLE + why);
+  }
+
+  /** Returns whether the value only stands in for a file that could not be read. */
+  public boolean readFailed() {
+    return evidence.contains(UNREADABLE);
   }
 
   /** Parses the content of a file. */
