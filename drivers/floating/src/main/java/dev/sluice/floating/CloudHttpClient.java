@@ -13,8 +13,11 @@ import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.hc.client5.http.classic.methods.HttpUriRequestBase;
 import org.apache.hc.client5.http.config.ConnectionConfig;
 import org.apache.hc.client5.http.config.RequestConfig;
 import org.apache.hc.client5.http.config.TlsConfig;
@@ -30,7 +33,6 @@ import org.apache.hc.core5.http.Header;
 import org.apache.hc.core5.http.HttpHost;
 import org.apache.hc.core5.http.io.SocketConfig;
 import org.apache.hc.core5.http.io.entity.ByteArrayEntity;
-import org.apache.hc.core5.http.message.BasicClassicHttpRequest;
 import org.apache.hc.core5.util.Timeout;
 import org.jspecify.annotations.Nullable;
 
@@ -45,6 +47,12 @@ final class CloudHttpClient {
   private static final LastWorkingFirstResolver RESOLVER = new LastWorkingFirstResolver();
   private static final TlsStrategyCache TLS = new TlsStrategyCache();
   private static final int MAX_BODY_BYTES = 8 << 20;
+
+  /**
+   * The limit for a whole request. A response that trickles in never reaches the read timeout, and
+   * the director makes no other call for the address until this one has ended.
+   */
+  private static final int REQUEST_SECONDS = 30;
 
   private CloudHttpClient() {}
 
@@ -98,7 +106,7 @@ final class CloudHttpClient {
       throws CloudApiException {
     String where = url.getAuthority() + (proxy == null ? "" : " through the proxy " + proxy);
     String firstHop = proxy == null ? url.getHost() : proxy.host();
-    var request = new BasicClassicHttpRequest(method, url);
+    var request = new HttpUriRequestBase(method, url);
     request.setHeader("Accept", "*/*");
     headers.forEach(request::setHeader);
     request.removeHeaders("Content-Length"); // The client sets this header itself.
@@ -106,6 +114,9 @@ final class CloudHttpClient {
       request.setEntity(new ByteArrayEntity(body.getBytes(StandardCharsets.UTF_8), null));
     }
     var context = HttpClientContext.create();
+    CompletableFuture<Boolean> deadline =
+        CompletableFuture.supplyAsync(
+            request::cancel, CompletableFuture.delayedExecutor(REQUEST_SECONDS, TimeUnit.SECONDS));
     try (CloseableHttpClient client = client(url, proxy)) {
       // Closing the client ends the response, without reading an endless body to its end.
       Response response = read(client.executeOpen(null, request, context));
@@ -121,7 +132,14 @@ final class CloudHttpClient {
     } catch (UnknownHostException _) {
       throw new CloudApiException(Reason.UNAVAILABLE, "cannot resolve " + firstHop);
     } catch (IOException e) {
+      if (request.isCancelled()) {
+        throw new CloudApiException(
+            Reason.UNAVAILABLE,
+            "no complete answer from " + where + " within " + REQUEST_SECONDS + " s");
+      }
       throw explain(e, where);
+    } finally {
+      deadline.cancel(false);
     }
   }
 
