@@ -141,7 +141,9 @@ final class ProcessTracker implements AutoCloseable {
 
   private void recount(List<TrackProcess> desired) {
     if (mirror != null) {
-      table.reset(desired, List.of());
+      // If /proc cannot be read, this throws and the counts stay. With an empty table, the next
+      // event would report every tracked program as gone.
+      table.reset(desired, ProcfsProcesses.all());
       mirror.resync();
       for (int i = 0; i < MAX_DRAINS; i++) {
         if (mirror.drain()) {
