@@ -117,10 +117,14 @@ public final class SyncDriver implements AutoCloseable {
     ctx.peers = Set.copyOf(desired.peers());
     PeerAcceptor openAcceptor = ensureAcceptor(ctx, desired.port());
     peers.apply(desired.peers(), peer -> startReceiver(ctx, peer, desired.port()));
-    ensureRecordListener(ctx, desired.port()).peers(peers());
     running =
         new Running(ctx, openAcceptor, peers().stream().map(driver -> driver.receiving).toList());
-    SyncDriverContext.startThread("key", () -> readKey(ctx));
+    try {
+      ensureRecordListener(ctx, desired.port()).peers(peers());
+    } finally {
+      // The links work without the listener, and must not keep a key that has been removed.
+      SyncDriverContext.startThread("key", () -> readKey(ctx));
+    }
   }
 
   private SyncDriverContext createContext() {
@@ -134,9 +138,10 @@ public final class SyncDriver implements AutoCloseable {
     created.summary = localSummary;
     created.traffic = traffic;
     created.keys.advertKeys = advertKeys;
-    context = created;
     SyncDriverContext.startThread(
         "scanner", ThreadSupervisor.restarting(created.scanner::isClosed, created.scanner));
+    // This comes last, so that the next call starts over if no thread was available.
+    context = created;
     return created;
   }
 
@@ -176,9 +181,16 @@ public final class SyncDriver implements AutoCloseable {
       peers.clear();
     }
     if (acceptor == null) {
-      acceptor = new PeerAcceptor(ctx, bindAddress, port);
-      SyncDriverContext.startThread(
-          "acceptor", ThreadSupervisor.restarting(acceptor::isClosed, acceptor));
+      var opened = new PeerAcceptor(ctx, bindAddress, port);
+      try {
+        SyncDriverContext.startThread(
+            "acceptor", ThreadSupervisor.restarting(opened::isClosed, opened));
+      } catch (RuntimeException | Error e) {
+        // Without its thread, the acceptor would hold the port and never accept a peer.
+        opened.close();
+        throw e;
+      }
+      acceptor = opened;
     }
     return acceptor;
   }

@@ -25,12 +25,16 @@ public final class InboundLinkTable<R> {
 
   /** Opens links to new peers, and closes the links to peers that are no longer configured. */
   public void apply(List<InetAddress> configured, Function<InetAddress, R> opener) {
+    // Open the new links first, so that the table still has every running link if that throws.
+    for (InetAddress peer : configured) {
+      R _ = peers.computeIfAbsent(peer, opener);
+    }
     var before = new LinkedHashMap<>(peers);
     peers.clear();
     for (InetAddress peer : configured) {
-      if (!peers.containsKey(peer)) {
-        R kept = before.remove(peer);
-        peers.put(peer, kept == null ? opener.apply(peer) : kept);
+      R link = before.remove(peer);
+      if (link != null) {
+        peers.put(peer, link);
       }
     }
     before.values().forEach(closer);
