@@ -143,14 +143,21 @@ final class BfdPacketReceiver {
     for (int i = 0; i < engine.table.sessions().size(); i++) {
       RunningBfdSession running = engine.table.sessions().get(i);
       if (running.port == port
-          && running.acceptsInterface(in.ifindex())
           && running.matchesAddresses(
               in.ipv4(),
               in.sourceHigh(),
               in.sourceLow(),
               in.destinationHigh(),
               in.destinationLow())) {
-        return running;
+        if (running.acceptsInterface(in.ifindex())) {
+          return running;
+        }
+        if (running.settings().passive() && !running.caller()) {
+          // The interface may have been created again. A passive session that is down sends
+          // nothing, so no failed send reveals that.
+          running.sendFailed = true;
+          engine.sockets.scheduleRetry();
+        }
       }
     }
     return acceptCaller(port);
