@@ -171,6 +171,9 @@ final class BfdEngine implements BfdSessionEnvironment<RunningBfdSession>, AutoC
     if (!sent && !running.sendFailed) {
       running.sendFailed = true;
       sockets.scheduleRetry();
+    } else if (running.isDownInVrf()) {
+      // If the VRF was created again, sending still works, but nothing is received.
+      sockets.scheduleRetry();
     }
   }
 

@@ -32,8 +32,10 @@ final class BfdReceiveSocket implements AutoCloseable {
    * @param number the UDP port
    * @param vrf the VRF device whose interfaces the socket serves, or empty for the interfaces in no
    *     VRF
+   * @param vrfIndex the index of that device, or 0. A socket stays bound to the index, so a new
+   *     device with the same name needs a new socket
    */
-  record Key(Family family, int number, String vrf) {
+  record Key(Family family, int number, String vrf, int vrfIndex) {
     boolean multihop() {
       return number == MULTIHOP;
     }

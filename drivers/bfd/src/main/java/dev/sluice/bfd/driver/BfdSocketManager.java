@@ -135,8 +135,7 @@ final class BfdSocketManager implements AutoCloseable {
         ifindex = info.ifindex();
         vrf = vrf.isEmpty() ? info.vrf() : vrf;
       }
-      BfdReceiveSocket port =
-          port(new BfdReceiveSocket.Key(Family.of(ends.peer()), portNumber(ends), vrf));
+      BfdReceiveSocket port = port(portKey(Family.of(ends.peer()), portNumber(ends), vrf));
       if (port == null) {
         return "another program has UDP port " + portNumber(ends);
       }
@@ -162,6 +161,11 @@ final class BfdSocketManager implements AutoCloseable {
   }
 
   // --- ports ------------------------------------------------------------------------------------
+
+  private BfdReceiveSocket.Key portKey(Family family, int number, String vrf) {
+    InterfaceLookup.InterfaceInfo info = vrf.isEmpty() ? null : links.find(vrf);
+    return new BfdReceiveSocket.Key(family, number, vrf, info == null ? 0 : info.ifindex());
+  }
 
   private @Nullable BfdReceiveSocket port(BfdReceiveSocket.Key key) {
     for (BfdReceiveSocket port : ports) {
@@ -295,8 +299,7 @@ final class BfdSocketManager implements AutoCloseable {
         continue;
       }
       for (Family family : Family.values()) {
-        BfdReceiveSocket.Key key =
-            new BfdReceiveSocket.Key(family, BfdReceiveSocket.SINGLE_HOP, info.vrf());
+        BfdReceiveSocket.Key key = portKey(family, BfdReceiveSocket.SINGLE_HOP, info.vrf());
         wanted.add(key);
         try {
           if (port(key) == null) {
@@ -325,7 +328,9 @@ final class BfdSocketManager implements AutoCloseable {
   private void retry() {
     for (int i = 0; i < engine.table.sessions().size(); i++) {
       RunningBfdSession running = engine.table.sessions().get(i);
-      if (!running.waitReason.isEmpty() || (running.sendFailed && wasInterfaceRecreated(running))) {
+      if (!running.waitReason.isEmpty()
+          || (running.sendFailed && wasInterfaceRecreated(running))
+          || wasVrfRecreated(running)) {
         assignSockets(running);
       }
       running.sendFailed = false;
@@ -341,6 +346,14 @@ final class BfdSocketManager implements AutoCloseable {
     String device = running.settings().ends().device();
     InterfaceLookup.InterfaceInfo info = device == null ? null : links.find(device);
     return info != null && info.ifindex() != running.ifindex;
+  }
+
+  /** Returns whether a session that is down receives on a socket of a VRF's earlier device. */
+  private boolean wasVrfRecreated(RunningBfdSession running) {
+    BfdReceiveSocket port = running.port;
+    InterfaceLookup.InterfaceInfo info =
+        port != null && running.isDownInVrf() ? links.find(port.key.vrf()) : null;
+    return port != null && info != null && info.ifindex() != port.key.vrfIndex();
   }
 
   @Override

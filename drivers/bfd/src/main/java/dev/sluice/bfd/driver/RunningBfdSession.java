@@ -187,6 +187,11 @@ final class RunningBfdSession extends ManagedBfdSession {
     reported.clear();
   }
 
+  /** Returns whether the session is Down, and its receive socket is bound to a VRF. */
+  boolean isDownInVrf() {
+    return session.state() == BfdState.DOWN && port != null && !port.key.vrf().isEmpty();
+  }
+
   void close() {
     timer.cancel();
     if (sender != null) {
