@@ -104,6 +104,7 @@ final class LeasedAddresses {
         LockSupport.parkNanos((round - 1) * ROUND_NANOS);
         assigned = readAssigned(netlink, devices);
       }
+      removed.onRestored();
       return new ReconcileResult(routed, refusals);
     }
   }

@@ -22,9 +22,12 @@ import org.jspecify.annotations.Nullable;
 final class RemovedAddressMonitor implements AutoCloseable {
   private @Nullable RtnetlinkMonitor monitor;
 
+  /** The kernel reports a removal only once, so it is kept here until the route is restored. */
+  private final Set<InetAddress> lost = new HashSet<>();
+
   /**
-   * Returns the announced addresses that other devices have lost since the last call. The first
-   * call subscribes.
+   * Returns the announced addresses that other devices have lost since the last call of {@link
+   * #onRestored}. The first call subscribes.
    *
    * @param classDevices the indexes of the devices of the classes
    */
@@ -32,7 +35,6 @@ final class RemovedAddressMonitor implements AutoCloseable {
     if (monitor == null) {
       monitor = RtnetlinkMonitor.open(Set.of(RtnetlinkMonitor.Topic.ADDRESSES));
     }
-    Set<InetAddress> lost = new HashSet<>();
     boolean empty = false;
     while (!empty) {
       empty =
@@ -47,7 +49,12 @@ final class RemovedAddressMonitor implements AutoCloseable {
             }
           });
     }
-    return lost;
+    return Set.copyOf(lost);
+  }
+
+  /** Records that the addresses from the last {@link #poll} have been added again. */
+  void onRestored() {
+    lost.clear();
   }
 
   /** Ends the subscription, until the next {@link #poll}. */
