@@ -35,6 +35,9 @@ public final class RouterPoller implements AutoCloseable {
    */
   private static final int INTERVAL_FACTOR = 20;
 
+  /** Limits that interval, because one stalled poll would leave its result in use for minutes. */
+  private static final Duration MAX_INTERVAL = Duration.ofSeconds(10);
+
   private final Supplier<Announce> settings;
   private final Supplier<Set<InetAddress>> announced;
   private final Runnable changed;
@@ -82,7 +85,8 @@ public final class RouterPoller implements AutoCloseable {
         poll(settings.get());
       }
       long took = view.answers() ? System.nanoTime() - began : 0;
-      LockSupport.parkNanos(Math.max(PERIOD.toNanos(), took * INTERVAL_FACTOR));
+      LockSupport.parkNanos(
+          Math.clamp(took * INTERVAL_FACTOR, PERIOD.toNanos(), MAX_INTERVAL.toNanos()));
     }
   }
 
