@@ -4,6 +4,7 @@ import dev.sluice.sync.SyncEvent;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -62,17 +63,35 @@ final class ClusterKeyLoader {
 
   /**
    * Reads the file if a read is pending, and returns the keys. Returns the previous keys if the
-   * file is unusable. While there are no keys at all, the read is retried at most once a second.
+   * file is unusable. A failed read is retried at most once a second.
    */
   synchronized @Nullable PeerTls reloadIfNeeded() {
     Path path = file;
-    boolean shouldRetry = tls == null && System.nanoTime() - lastReadNanos > RETRY_INTERVAL_NANOS;
+    boolean failed = tls == null || !fault.isEmpty();
+    boolean shouldRetry = failed && System.nanoTime() - lastReadNanos > RETRY_INTERVAL_NANOS;
     if (path != null && (read != fileGeneration || shouldRetry)) {
       read = fileGeneration;
       read(path);
       lastReadNanos = System.nanoTime();
     }
     return tls;
+  }
+
+  /** Returns a number that changes with each call of {@link #setFile}. */
+  long generation() {
+    return fileGeneration;
+  }
+
+  /**
+   * Waits a few seconds if a failed read has left the previous keys in use, and returns whether the
+   * caller must try again. After another {@link #setFile}, that is the task of a newer thread.
+   */
+  boolean awaitRetry(long generation) {
+    if (tls == null || fault.isEmpty()) {
+      return false;
+    }
+    LockSupport.parkNanos(5 * RETRY_INTERVAL_NANOS);
+    return generation == fileGeneration;
   }
 
   private void read(Path path) {

@@ -146,10 +146,13 @@ public final class SyncDriver implements AutoCloseable {
   }
 
   private void readKey(SyncDriverContext ctx) {
-    PeerTls _ = ctx.keys.reloadIfNeeded();
-    ctx.receivers.links().forEach(ctx.keys::closeIfKeyDropped);
-    peers().forEach(SyncReceiverTask::checkKey);
-    ctx.onSyncRecordSettingsChanged();
+    long generation = ctx.keys.generation();
+    do {
+      PeerTls _ = ctx.keys.reloadIfNeeded();
+      ctx.receivers.links().forEach(ctx.keys::closeIfKeyDropped);
+      peers().forEach(SyncReceiverTask::checkKey);
+      ctx.onSyncRecordSettingsChanged();
+    } while (ctx.keys.awaitRetry(generation) && !ctx.scanner.isClosed());
   }
 
   private SyncRecordListener ensureRecordListener(SyncDriverContext ctx, int port) {
