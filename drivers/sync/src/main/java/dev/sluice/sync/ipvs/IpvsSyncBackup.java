@@ -98,8 +98,14 @@ final class IpvsSyncBackup implements SyncDaemonRole {
     if (socket == null) {
       try {
         SyncSocket<RawIpSocket> opened = SyncSocket.openReceiver(settings);
+        try {
+          watch = loop.watch(opened.socket().fd(), EventLoop.READ, _ -> receiveMessages(opened));
+        } catch (RuntimeException e) {
+          // Nothing would read this socket. The next poll opens another.
+          opened.close();
+          throw e;
+        }
         socket = opened;
-        watch = loop.watch(opened.socket().fd(), EventLoop.READ, _ -> receiveMessages(opened));
         fault = "";
       } catch (NotReadyException e) {
         if (!e.getMessage().equals(fault)) {
@@ -162,6 +168,10 @@ final class IpvsSyncBackup implements SyncDaemonRole {
     if (pending.isEmpty()) {
       return;
     }
+    if (watch != null) {
+      // Reading resumes before the insertion, because nothing would resume it if that throws.
+      watch.interest(EventLoop.READ);
+    }
     // The list is cleared first, so that a batch that makes the data plane throw is not retried
     // forever.
     List<SyncedConnection> batch = List.copyOf(pending);
@@ -175,8 +185,8 @@ final class IpvsSyncBackup implements SyncDaemonRole {
       counters.dropped(SyncDropReason.SERVICE, result.unknownService());
       counters.dropped(SyncDropReason.ROOM, result.tableFull());
     }
-    if (watch != null) {
-      watch.interest(result == null ? 0 : EventLoop.READ);
+    if (result == null && watch != null) {
+      watch.interest(0);
     }
   }
 
