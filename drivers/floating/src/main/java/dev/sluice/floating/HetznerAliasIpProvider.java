@@ -119,9 +119,17 @@ final class HetznerAliasIpProvider implements FloatingIpProvider {
   }
 
   private void change(long server, List<String> aliases) throws CloudApiException {
-    hetzner.runAction(
-        "/servers/" + server + "/actions/change_alias_ips",
-        Map.of("network", network(), "alias_ips", aliases));
+    try {
+      hetzner.runAction(
+          "/servers/" + server + "/actions/change_alias_ips",
+          Map.of("network", network(), "alias_ips", aliases));
+    } catch (CloudApiException e) {
+      if (e.reason == Reason.DENIED) {
+        // The network may have been replaced by one with another ID.
+        network = null;
+      }
+      throw e;
+    }
   }
 
   @Override
