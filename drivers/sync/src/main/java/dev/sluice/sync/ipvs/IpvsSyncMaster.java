@@ -65,6 +65,12 @@ final class IpvsSyncMaster implements SyncDaemonRole {
   private volatile boolean stopped;
   private volatile String fault = "";
 
+  /**
+   * The fault that was reported last, or empty if a message has been sent since. Unlike {@code
+   * fault}, it outlasts a new socket, which opens without an error on an interface that is down.
+   */
+  private String reportedFault = "";
+
   private int messagesInBurst;
 
   /**
@@ -103,8 +109,9 @@ final class IpvsSyncMaster implements SyncDaemonRole {
   }
 
   private void reportFault(String reason) {
-    if (!reason.equals(fault)) {
-      fault = reason;
+    fault = reason;
+    if (!reason.equals(reportedFault)) {
+      reportedFault = reason;
       onFault.accept(reason);
     }
   }
@@ -221,6 +228,7 @@ final class IpvsSyncMaster implements SyncDaemonRole {
                 "send to " + Addresses.text(settings.group()) + " by " + settings.device());
         throw new NotReadyException("cannot " + cause.getMessage() + "; sluice will retry", cause);
       }
+      reportedFault = "";
       counters.countMessage();
       counters.connections(message.entryCount());
       message.clear();
