@@ -53,6 +53,12 @@ final class ScriptOutputDrainer {
     this.exitFdFactory = exitFdFactory;
   }
 
+  /** Closes the {@link #lifeline} of a drainer that will not be used. */
+  void close() {
+    Fd.close(lifeline.reading());
+    Fd.close(lifeline.writing());
+  }
+
   /**
    * Starts a standby reader, which takes over the pipe if the daemon exits before {@link #release}.
    * The reader's shell blocks on descriptor 3, which is the {@link #lifeline}, and then becomes

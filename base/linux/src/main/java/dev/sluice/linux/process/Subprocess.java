@@ -30,7 +30,10 @@ public final class Subprocess {
   static final int SIGTERM = 15;
 
   private final Spec spec;
-  private final SubprocessSupervisor spawner;
+
+  /** Null if the supervisor could not be started, in which case {@link #exit} has failed. */
+  private final @Nullable SubprocessSupervisor spawner;
+
   private final CompletableFuture<Exit> exit = new CompletableFuture<>();
   private final byte[] tail = new byte[MAX_OUTPUT_BYTES];
   private int tailLength;
@@ -38,7 +41,7 @@ public final class Subprocess {
   private volatile @Nullable ScriptDefect defect;
   private final CompletableFuture<Long> begun = new CompletableFuture<>();
 
-  private Subprocess(Spec spec, SubprocessSupervisor spawner) {
+  private Subprocess(Spec spec, @Nullable SubprocessSupervisor spawner) {
     this.spec = spec;
     this.spawner = spawner;
   }
@@ -125,7 +128,14 @@ public final class Subprocess {
    * future from {@link #exit} fails.
    */
   public static Subprocess start(Spec spec) {
-    return start(spec, SubprocessSupervisor.shared());
+    try {
+      return start(spec, SubprocessSupervisor.shared());
+    } catch (SyscallException e) {
+      var failed = new Subprocess(spec, null);
+      var reason = new IOException("cannot run " + spec.command().getFirst(), e);
+      boolean _ = failed.exit.completeExceptionally(reason);
+      return failed;
+    }
   }
 
   static Subprocess start(Spec spec, SubprocessSupervisor spawner) {
@@ -152,12 +162,16 @@ public final class Subprocess {
    * process then exits, {@link #kill} can still reach the rest of its group.
    */
   public void terminate() {
-    spawner.signal(this, SIGTERM);
+    if (spawner != null) {
+      spawner.signal(this, SIGTERM);
+    }
   }
 
   /** Sends SIGKILL to the process group, unless the process has exited without being signaled. */
   public void kill() {
-    spawner.signal(this, SIGKILL);
+    if (spawner != null) {
+      spawner.signal(this, SIGKILL);
+    }
   }
 
   /**

@@ -4,6 +4,7 @@ import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 
 import dev.sluice.linux.Capabilities;
 import dev.sluice.linux.Capability;
+import dev.sluice.linux.Errno;
 import dev.sluice.linux.Fd;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.UnixAccounts;
@@ -58,6 +59,8 @@ final class SubprocessSupervisor {
    */
   private static final int MAX_READS_PER_ITERATION = 16;
 
+  private static @Nullable SubprocessSupervisor sharedInstance;
+
   private final EventLoop loop = EventLoop.open("spawner").accessingFiles();
   private final MemorySegment buffer = Arena.ofAuto().allocate(8192);
   private final Map<Subprocess, Running> running = new HashMap<>();
@@ -67,15 +70,12 @@ final class SubprocessSupervisor {
 
   private SubprocessSupervisor(IntUnaryOperator endOf) {
     this.endOf = endOf;
-    this.drains = new ScriptOutputDrainer(loop, endOf);
-  }
-
-  /**
-   * Holds the shared instance. Its thread starts on first use, in the network namespace of the
-   * thread that uses it first.
-   */
-  private static final class Holder {
-    static final SubprocessSupervisor SHARED = create(PosixSpawn::exitFd);
+    try {
+      this.drains = new ScriptOutputDrainer(loop, endOf);
+    } catch (SyscallException e) {
+      loop.close();
+      throw e;
+    }
   }
 
   /**
@@ -90,12 +90,28 @@ final class SubprocessSupervisor {
           RootPrivileges.restore();
           spawner.loop.runSupervised();
         };
-    Thread _ = Thread.ofPlatform().name("sluice-spawner").daemon().start(life);
+    try {
+      Thread _ = Thread.ofPlatform().name("sluice-spawner").daemon().start(life);
+    } catch (OutOfMemoryError _) {
+      spawner.drains.close();
+      spawner.loop.close();
+      throw new SyscallException("clone", Errno.EAGAIN, "start the thread for scripts");
+    }
     return spawner;
   }
 
-  static SubprocessSupervisor shared() {
-    return Holder.SHARED;
+  /**
+   * Returns the shared instance. Its thread starts on first use, in the network namespace of the
+   * thread that uses it first. A holder class would not do, because the JVM never repeats a failed
+   * initialization of a class.
+   *
+   * @throws SyscallException if descriptors or threads are lacking; the next call tries again
+   */
+  static synchronized SubprocessSupervisor shared() {
+    if (sharedInstance == null) {
+      sharedInstance = create(PosixSpawn::exitFd);
+    }
+    return sharedInstance;
   }
 
   void start(Subprocess process) {
