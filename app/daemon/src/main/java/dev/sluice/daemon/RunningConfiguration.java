@@ -212,6 +212,8 @@ final class RunningConfiguration {
   private void configureDirector(Configuration next) {
     if (next.connectionSync() != null && subsystems.planeChoice.forbidsConnectionSync()) {
       subsystems.advertKeys.read(next.connectionSync().key());
+    } else {
+      subsystems.advertKeys.cancel();
     }
     var predecessor =
         new DirectorEnvironment.Predecessor(

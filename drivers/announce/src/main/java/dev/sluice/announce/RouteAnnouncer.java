@@ -80,8 +80,14 @@ public final class RouteAnnouncer implements AutoCloseable {
       Consumer<AnnounceEvent> events) {
     var announcer = new RouteAnnouncer(first, refusalsChanged, routerAnswered, events);
     announcer.renew();
-    announcer.thread.start();
-    announcer.router.start();
+    try {
+      announcer.thread.start();
+      announcer.router.start();
+    } catch (OutOfMemoryError e) {
+      // The host cannot start another thread. Nobody would own the routes of this announcer.
+      announcer.close();
+      throw e;
+    }
     return announcer;
   }
 

@@ -54,9 +54,8 @@ final class KernelSyncController {
   /** Stops the roles that {@link #setRoles} has requested. */
   void stop() {
     if (desired != null) {
-      desired = null;
       reconcile(List.of());
-      fault = null;
+      desired = fault == null ? null : List.of();
     }
   }
 

@@ -226,7 +226,8 @@ public final class DirectorLoop {
   /** Returns whether an effect sets a complete state, and is safe to repeat after a failure. */
   private static boolean isRepeatable(DirectorEffect effect) {
     return switch (effect) {
-      case DirectorEffect.ConfigurePlane _,
+      case DirectorEffect.AnnounceRoutes _,
+          DirectorEffect.ConfigurePlane _,
           DirectorEffect.ConfigureSync _,
           DirectorEffect.StoreDrain _,
           DirectorEffect.StoreOverrides _,

@@ -5,12 +5,13 @@ import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
 import dev.sluice.config.ConfigFile;
+import dev.sluice.daemon.loop.FailureLoggingTask;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,7 +28,7 @@ public final class EditedFileMonitor {
   private final @Nullable ConfigFile source;
   private final Executor disk;
   private final RolloutWarningMonitor rolloutWarning;
-  private final AtomicBoolean polling = new AtomicBoolean();
+  private CompletableFuture<Void> polling = CompletableFuture.completedFuture(null);
   private int ticks;
   private volatile @Nullable Sample lastSample;
 
@@ -55,16 +56,9 @@ public final class EditedFileMonitor {
 
   /** Starts a poll if the interval has elapsed and none is running. Called once a second. */
   public void tick() {
-    if (source != null
-        && ticks++ % POLL_INTERVAL_TICKS == 0
-        && polling.compareAndSet(false, true)) {
-      disk.execute(() -> {
-        try {
-          poll();
-        } finally {
-          polling.set(false);
-        }
-      });
+    if (source != null && ticks++ % POLL_INTERVAL_TICKS == 0 && polling.isDone()) {
+      polling =
+          CompletableFuture.runAsync(new FailureLoggingTask("polling files", () -> poll()), disk);
     }
   }
 

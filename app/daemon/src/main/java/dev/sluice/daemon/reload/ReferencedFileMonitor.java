@@ -1,6 +1,7 @@
 package dev.sluice.daemon.reload;
 
 import dev.sluice.config.model.Configuration;
+import dev.sluice.daemon.loop.FailureLoggingTask;
 import dev.sluice.director.port.DirectorInput;
 import dev.sluice.director.port.DirectorInput.LocalFiles;
 import dev.sluice.sync.PeerReport;
@@ -15,8 +16,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -36,7 +37,7 @@ public final class ReferencedFileMonitor {
   private final Supplier<Configuration> running;
   private final Consumer<DirectorInput> director;
   private final Executor disk;
-  private final AtomicBoolean polling = new AtomicBoolean();
+  private CompletableFuture<Void> polling = CompletableFuture.completedFuture(null);
   private int ticks;
 
   // The following fields are confined to the disk executor.
@@ -69,15 +70,12 @@ public final class ReferencedFileMonitor {
 
   /** Starts a poll if the interval has elapsed and none is running. Called once a second. */
   public void tick() {
-    if (ticks++ % POLL_INTERVAL_TICKS == 0 && polling.compareAndSet(false, true)) {
+    if (ticks++ % POLL_INTERVAL_TICKS == 0 && polling.isDone()) {
       Configuration configuration = running.get();
-      disk.execute(() -> {
-        try {
-          publish(computeDigests(configuration));
-        } finally {
-          polling.set(false);
-        }
-      });
+      polling =
+          CompletableFuture.runAsync(
+              new FailureLoggingTask("polling files", () -> publish(computeDigests(configuration))),
+              disk);
     }
   }
 

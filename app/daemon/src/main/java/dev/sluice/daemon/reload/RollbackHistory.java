@@ -6,8 +6,8 @@ import dev.sluice.linux.state.TwoVersionTextStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +23,7 @@ final class RollbackHistory {
 
   private final TwoVersionTextStore texts;
   private final Executor disk;
-  private final AtomicBoolean retrying = new AtomicBoolean();
+  private CompletableFuture<Void> retry = CompletableFuture.completedFuture(null);
 
   /**
    * The newest text if writing it failed, and otherwise null. Only the disk executor sets this
@@ -54,14 +54,16 @@ final class RollbackHistory {
 
   /** Retries a failed write, since a full disk may have space again. Called once a second. */
   void tick() {
-    if (unwritten != null && retrying.compareAndSet(false, true)) {
-      disk.execute(() -> {
-        byte[] text = unwritten;
-        if (text != null) {
-          write(text, true);
-        }
-        retrying.set(false);
-      });
+    if (unwritten != null && retry.isDone()) {
+      retry =
+          CompletableFuture.runAsync(
+              () -> {
+                byte[] text = unwritten;
+                if (text != null) {
+                  write(text, true);
+                }
+              },
+              disk);
     }
   }
 

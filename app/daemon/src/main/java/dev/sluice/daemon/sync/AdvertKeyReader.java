@@ -15,9 +15,13 @@ import java.util.function.Consumer;
  * plane. The core thread calls {@link #read}, and each reading runs on a new thread.
  */
 public final class AdvertKeyReader {
+  private static final int RETRY_INTERVAL_TICKS = 5;
+
   private final Consumer<List<byte[]>> consumer;
   private volatile Path file = Path.of("");
   private List<byte[]> keys = List.of();
+  private volatile boolean failed;
+  private long ticks;
 
   /**
    * Creates a reader.
@@ -35,10 +39,24 @@ public final class AdvertKeyReader {
     var _ = Thread.ofPlatform().name("sluice-sync-key").daemon().start(this::readLatest);
   }
 
+  /** Repeats a failed reading. Called once a second on the core thread. */
+  public void tick() {
+    if (failed && ++ticks % RETRY_INTERVAL_TICKS == 0) {
+      read(file);
+    }
+  }
+
+  /** Ends the retries, because the key file is no longer this reader's task. */
+  public void cancel() {
+    failed = false;
+  }
+
   private synchronized void readLatest() {
+    failed = false;
     try {
       keys = ClusterKeys.read(file).advertKeys();
     } catch (KeyFileException _) {
+      failed = true;
       // The previous keys stay in use, as with connection sync. If there are none, 'sluice why
       // instance' reports that.
     }

@@ -59,7 +59,14 @@ public final class BpfObject implements AutoCloseable {
       if (result < 0) {
         throw loadFailure(spec, "load", -result, log);
       }
-      var loaded = new BpfObject(spec.name(), maps(object), programs(spec, object));
+      var loaded = new BpfObject(spec.name(), new LinkedHashMap<>(), new LinkedHashMap<>());
+      try {
+        loaded.addMaps(object);
+        loaded.addPrograms(spec, object);
+      } catch (RuntimeException e) {
+        loaded.close();
+        throw e;
+      }
       TestCostCounter.PROGRAM.add(loaded.programs.size());
       return loaded;
     } finally {
@@ -161,12 +168,10 @@ public final class BpfObject implements AutoCloseable {
     return handles;
   }
 
-  private static Map<String, BpfMap> maps(MemorySegment object) {
-    Map<String, BpfMap> maps = new LinkedHashMap<>();
+  private void addMaps(MemorySegment object) {
     for (MemorySegment m : mapHandles(object)) {
       maps.put(LibBpf.mapName(m), BpfMap.adopt(BpfSyscall.duplicate(LibBpf.mapFd(m))));
     }
-    return maps;
   }
 
   private static List<MemorySegment> programHandles(MemorySegment object) {
@@ -179,15 +184,13 @@ public final class BpfObject implements AutoCloseable {
     return handles;
   }
 
-  private static Map<String, BpfProgram> programs(BpfLoadSpec spec, MemorySegment object) {
-    Map<String, BpfProgram> programs = new LinkedHashMap<>();
+  private void addPrograms(BpfLoadSpec spec, MemorySegment object) {
     for (MemorySegment p : programHandles(object)) {
       String program = LibBpf.programName(p);
       if (spec.programs().isEmpty() || spec.programs().contains(program)) {
         programs.put(program, BpfProgram.adopt(BpfSyscall.duplicate(LibBpf.programFd(p))));
       }
     }
-    return programs;
   }
 
   /**

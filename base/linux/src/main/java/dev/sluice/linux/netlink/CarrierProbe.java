@@ -62,9 +62,14 @@ public final class CarrierProbe implements AutoCloseable {
   }
 
   private CarrierProbe() {
-    fd =
-        SocketSyscalls.open(
-            AF_INET, SocketSyscalls.SOCK_DGRAM, 0, "open a socket to poll the link state");
+    try {
+      fd =
+          SocketSyscalls.open(
+              AF_INET, SocketSyscalls.SOCK_DGRAM, 0, "open a socket to poll the link state");
+    } catch (RuntimeException e) {
+      arena.close();
+      throw e;
+    }
   }
 
   /** A probe of the calling thread's namespace. */

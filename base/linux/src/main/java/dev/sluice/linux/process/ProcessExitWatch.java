@@ -64,7 +64,12 @@ public final class ProcessExitWatch implements AutoCloseable {
   private void begin(int pid) {
     try {
       int pidfd = PosixSpawn.pidfd(pid);
-      watched.put(pid, new Watched(pidfd, loop.watch(pidfd, EventLoop.READ, _ -> end(pid))));
+      try {
+        watched.put(pid, new Watched(pidfd, loop.watch(pidfd, EventLoop.READ, _ -> end(pid))));
+      } catch (SyscallException e) {
+        Fd.close(pidfd);
+        throw e;
+      }
     } catch (SyscallException | UnsupportedKernelException _) {
       // The caller also scans all processes periodically, and will notice the exit then.
     }

@@ -206,6 +206,8 @@ public record SymptomNetworkContext(
               end -> policies.stream().anyMatch(p -> p.demands() && p.destination().contains(end)))
           .findFirst()
           .orElse(null);
+    } catch (SyscallException _) {
+      return null; // Policies that cannot be read must not be named as a cause.
     }
   }
 }
