@@ -233,6 +233,11 @@ export type FloatingReport = {
   failed_calls: number;
 };
 
+export type IdleExpiry = {
+  connections: number;
+  timeout_seconds: number;
+};
+
 export type Interface = {
   name: string;
   index: number;
@@ -497,6 +502,8 @@ export type Service = {
   name: string | null;
   health_hold: string | null;
   clients: ClientRates | null;
+  expected_servers: number | null;
+  idle_expiry: IdleExpiry | null;
 };
 
 export type ServiceChange = {

@@ -237,6 +237,10 @@ public final class Daemon {
                 () ->
                     supervision.reload(
                         () -> engine.reloader().rollback(generation, "and was not confirmed")));
+        case LifecycleCommand.EnableScripts _ ->
+            execute(
+                new CompletableFuture<>(),
+                () -> supervision.reload(() -> engine.reloader().enableAppearedScripts()));
         case LifecycleCommand.Dump(var kind, var written) -> {
           dump(engine, kind);
           written.complete(true);

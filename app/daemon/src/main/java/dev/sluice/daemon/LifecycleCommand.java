@@ -70,6 +70,9 @@ sealed interface LifecycleCommand {
    */
   record EndTrial(long generation) implements LifecycleCommand {}
 
+  /** Enables the scripts that were missing when the active configuration was read. */
+  record EnableScripts() implements LifecycleCommand {}
+
   /** Writes a dump for a caller that waits for {@code written} to complete. */
   record Dump(KeepalivedDumpWriter.Kind kind, CompletableFuture<Boolean> written)
       implements LifecycleCommand {}

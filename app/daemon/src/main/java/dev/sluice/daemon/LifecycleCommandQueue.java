@@ -113,6 +113,7 @@ final class LifecycleCommandQueue implements DbusAdapter.Daemon, AutoCloseable {
                   LifecycleCommand.Dump _,
                   LifecycleCommand.Apply _,
                   LifecycleCommand.Rollback _,
+                  LifecycleCommand.EnableScripts _,
                   LifecycleCommand.EndTrial _ ->
                   false;
               case LifecycleCommand.Signal(DaemonSignal signal) ->
@@ -150,6 +151,7 @@ final class LifecycleCommandQueue implements DbusAdapter.Daemon, AutoCloseable {
       case LifecycleCommand.Reload _,
           LifecycleCommand.Apply _,
           LifecycleCommand.Rollback _,
+          LifecycleCommand.EnableScripts _,
           LifecycleCommand.EndTrial _ ->
           true;
       case LifecycleCommand.Signal(DaemonSignal signal) -> signal == DaemonSignal.HUP;

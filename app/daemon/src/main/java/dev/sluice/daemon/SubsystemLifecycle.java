@@ -17,6 +17,7 @@ import dev.sluice.daemon.reload.ClusterAddressWaiter;
 import dev.sluice.daemon.reload.ConfigDiagnosticLogger;
 import dev.sluice.daemon.reload.DaemonNamespace;
 import dev.sluice.daemon.reload.KeyFileSnapshot;
+import dev.sluice.daemon.reload.MissingScriptMonitor;
 import dev.sluice.daemon.reload.ReferencedFileMonitor;
 import dev.sluice.daemon.reload.Reloader;
 import dev.sluice.daemon.systemd.ServiceManagerNotifier;
@@ -84,6 +85,7 @@ final class SubsystemLifecycle implements ServiceManagerNotifier.SupervisedDaemo
   private final RunningConfiguration configuration;
   private final StartupAndShutdownScripts daemonScripts;
   private final Reloader reloader;
+  private final MissingScriptMonitor missingScripts;
   private final SubsystemRequestHandler requestHandler;
 
   /** Hands this director's VIPs and connections to its peers when the daemon stops. */
@@ -113,6 +115,12 @@ final class SubsystemLifecycle implements ServiceManagerNotifier.SupervisedDaemo
             new ReloadTarget(),
             subsystems.journal::append,
             StateFile.thread("accessing the files of a reload"));
+    this.missingScripts =
+        new MissingScriptMonitor(
+            configuration::loaded,
+            namespace.source(),
+            () -> commands.add(new LifecycleCommand.EnableScripts()),
+            StateFile.thread("looking for missing scripts"));
     this.requestHandler =
         new SubsystemRequestHandler(options, subsystems, reloader::problems, namespace);
     this.shutdownHandover = new ShutdownHandover(subsystems);
@@ -193,6 +201,7 @@ final class SubsystemLifecycle implements ServiceManagerNotifier.SupervisedDaemo
             subsystems.events::tick,
             subsystems.connectionLog::tick,
             reloader::tick,
+            missingScripts::tick,
             subsystems.lossMonitor::tick,
             new ReferencedFileMonitor(
                     configuration::get,

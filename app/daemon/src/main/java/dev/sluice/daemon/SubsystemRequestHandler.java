@@ -32,6 +32,7 @@ import dev.sluice.daemon.journal.EventHistory;
 import dev.sluice.daemon.loop.CoreThread;
 import dev.sluice.daemon.override.ServerStateWaitHandler;
 import dev.sluice.daemon.process.RunOptions;
+import dev.sluice.daemon.reload.ClientCertificateMonitor;
 import dev.sluice.daemon.reload.ConfigFileProblems;
 import dev.sluice.daemon.reload.DaemonNamespace;
 import dev.sluice.daemon.reload.EditedFileMonitor;
@@ -85,6 +86,8 @@ final class SubsystemRequestHandler implements CommandTextProvider.DaemonState {
   private final RunningConfiguration runningConfig;
   private final Supplier<List<Problem>> reloadProblems;
   private final EditedFileMonitor editedFiles;
+  private final ClientCertificateMonitor certificate =
+      new ClientCertificateMonitor(StateFile.thread("reading the client certificate"));
   private final PeerDiffHandler peerComparison;
   private final ProblemHistory history = new ProblemHistory();
   private final ProblemMonitor problemMonitor;
@@ -128,6 +131,7 @@ final class SubsystemRequestHandler implements CommandTextProvider.DaemonState {
   /** Runs the periodic checks. Called once a second on the core thread. */
   void tick() {
     editedFiles.tick();
+    certificate.tick(runningConfig.get(), runningConfig.keys());
     problemMonitor.tick();
   }
 
@@ -400,7 +404,9 @@ final class SubsystemRequestHandler implements CommandTextProvider.DaemonState {
 
   private List<Problem> fileProblems() {
     var faults = new ArrayList<>(subsystems.planeChoice.problems());
-    runningConfig.keys().expiryProblem(runningConfig.get(), Instant.now()).ifPresent(faults::add);
+    certificate
+        .problem(runningConfig.get(), runningConfig.keys(), Instant.now())
+        .ifPresent(faults::add);
     LoadResult loaded = runningConfig.loaded();
     if (loaded != null) {
       faults.addAll(ConfigFileProblems.of(loaded, String.valueOf(options.configFile())));

@@ -36,7 +36,7 @@ public final class ConfigFile {
   public interface Reading {
     /**
      * Returns those of the file and its includes whose contents have changed since the parse. This
-     * method reads the disk, and only one thread at a time may call it.
+     * method reads the disk.
      */
     List<Path> editedFiles();
   }

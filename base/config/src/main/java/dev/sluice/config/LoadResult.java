@@ -74,6 +74,12 @@ public record LoadResult(
   /** The code of a script that does not begin with {@code #!}. */
   public static final String NO_INTERPRETER = "script-no-interpreter";
 
+  /** The beginning of the message about a script that does not exist. Its name follows. */
+  public static final String NO_SCRIPT = "there is no script ";
+
+  /** The end of the message about a script that may not be executed, after its name. */
+  public static final String NOT_EXECUTABLE = " is not executable";
+
   private static final Set<String> SCRIPT_NOT_RUN =
       Set.of(
           "script-absent",
@@ -144,6 +150,17 @@ public record LoadResult(
    */
   public List<Diagnostic> scriptsNotRun() {
     return diagnostics.stream().filter(d -> SCRIPT_NOT_RUN.contains(d.code())).toList();
+  }
+
+  /** Returns the program that a diagnostic reports as missing or not executable, if it does. */
+  public static Optional<String> missingProgram(Diagnostic d) {
+    String message = d.message();
+    return switch (d.code()) {
+      case "script-absent" -> Optional.of(message.substring(NO_SCRIPT.length()));
+      case "script-not-executable" ->
+          Optional.of(message.substring(0, message.length() - NOT_EXECUTABLE.length()));
+      default -> Optional.empty();
+    };
   }
 
   /** Complaints about scripts with Windows line ends or without their interpreter. */

@@ -38,6 +38,9 @@ public final class TlsError {
       return "its certificate has an empty subject or issuer, which Java cannot read: reissue it"
           + " with a subject such as /CN=NAME, or check the server with curl in a MISC_CHECK";
     }
+    if (messages.contains("Failed to parse server certificates")) {
+      return unreadableCertificate(fault, messages);
+    }
     if (messages.contains("CertificateExpired")) {
       return "its certificate has expired";
     }
@@ -52,5 +55,27 @@ public final class TlsError {
     }
     String message = fault.getMessage();
     return message == null ? "it violated the TLS protocol" : NOISE.matcher(message).replaceAll("");
+  }
+
+  private static String unreadableCertificate(Throwable fault, String messages) {
+    String otherwise = ", or check the server with curl in a MISC_CHECK";
+    if (messages.contains("Duplicate extensions")) {
+      return "its certificate has an extension twice, which Java cannot read: reissue it with each"
+          + " extension once"
+          + otherwise;
+    }
+    if (messages.contains("ECParameters")) {
+      return "its certificate has a key with explicit curve parameters, which Java cannot read:"
+          + " reissue it with a named curve (ec_param_enc:named_curve)"
+          + otherwise;
+    }
+    Throwable cause = fault;
+    while (cause.getCause() != null) {
+      cause = cause.getCause();
+    }
+    return "Java cannot read its certificate ("
+        + NOISE.matcher(String.valueOf(cause.getMessage())).replaceAll("")
+        + "): reissue it"
+        + otherwise;
   }
 }

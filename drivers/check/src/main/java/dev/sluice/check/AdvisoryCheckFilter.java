@@ -17,11 +17,14 @@ final class AdvisoryCheckFilter {
   private int passesNeeded = PASSES;
 
   /**
-   * Whether the server refused a check and may be listening only on the VIP. Failures are then
-   * ignored for good: such a server is also silent while it is switched off, so no number of passes
-   * proves that the check suits it.
+   * Whether the server refused a check, and so either starts late or listens only on the VIP.
+   * Silence is then no pass, because such a server is also silent while it is switched off or
+   * limits its ICMP errors. Only a reply, or an {@link OpenUdpPortAttempt}, shows that the port is
+   * open.
    */
   private boolean unsuited;
+
+  private boolean lastPassed;
 
   private AdvisoryCheckFilter(Checker.Udp check) {
     this.check = check;
@@ -48,22 +51,28 @@ final class AdvisoryCheckFilter {
     return filter;
   }
 
+  /** Returns whether the next attempt should find out if a silent port is really open. */
+  boolean needsProof() {
+    return unsuited && passesNeeded > 0 && lastPassed;
+  }
+
   /** Returns the outcome, or a pass in place of a failure that is ignored. */
   CheckOutcome apply(CheckOutcome outcome) {
     if (passesNeeded == 0) {
       return outcome;
     }
-    if (outcome.passed()) {
-      passesNeeded -= unsuited ? 0 : 1;
+    lastPassed = outcome.passed();
+    if (outcome.passed() && (!unsuited || outcome.firstByteNanos() >= 0)) {
+      passesNeeded--;
       return outcome;
     }
-    passesNeeded = PASSES;
+    // Linux limits its ICMP errors, so an attempt without proof says nothing against earlier ones.
+    passesNeeded = outcome.passed() ? passesNeeded : PASSES;
     unsuited |= check.advisory() == Checker.Advisory.DIRECT && outcome.refused();
-    String evidence =
-        outcome.evidence()
-            + (unsuited
-                ? "; ignored, as the server may listen on the virtual address alone"
-                : "; ignored until the server has passed this check");
-    return new CheckOutcome(true, null, evidence, -1, -1, outcome.totalNanos());
+    String reason =
+        unsuited
+            ? "ignored, as the server may listen only on the VIP: "
+            : "ignored until the server has passed this check: ";
+    return new CheckOutcome(true, null, reason + outcome.evidence(), -1, -1, outcome.totalNanos());
   }
 }

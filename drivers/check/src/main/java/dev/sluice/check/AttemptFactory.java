@@ -96,7 +96,7 @@ final class AttemptFactory {
     return new ScriptCheckAttempt(loop, misc, user, as != null && as.groups());
   }
 
-  private static CheckAttempt udp(
+  static CheckAttempt udp(
       CheckResources resources, Checker.Connection to, DatagramCheckProtocol exchange) {
     return new DatagramCheckAttempt(
         resources.loop(),

@@ -268,10 +268,7 @@ public final class CheckEngine implements AutoCloseable {
     loop.execute(() -> {
       try {
         reconcile(Map.of());
-        resources.files().close();
-        resources.workers().close();
-        resources.listeners().close();
-        resources.scratch().path().close();
+        resources.close();
       } finally {
         loop.stop();
       }

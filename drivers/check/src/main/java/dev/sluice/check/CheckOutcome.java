@@ -132,4 +132,9 @@ public record CheckOutcome(
             true, 0, "the node answers, but its health port is closed", -1, -1, totalNanos)
         : this;
   }
+
+  CheckOutcome withEvidence(String text) {
+    return new CheckOutcome(
+        passed, dynamicWeight, text, connectNanos, firstByteNanos, totalNanos, failure, report);
+  }
 }

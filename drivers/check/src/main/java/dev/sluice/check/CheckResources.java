@@ -83,4 +83,13 @@ final class CheckResources {
   void recordStartLatency(long lateNanos) {
     startLatency.add(lateNanos);
   }
+
+  /** Ends the threads, and closes the sockets. */
+  void close() {
+    files.close();
+    workers.close();
+    tls.close();
+    listeners.close();
+    scratch.path().close();
+  }
 }

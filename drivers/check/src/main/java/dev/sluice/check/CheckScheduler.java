@@ -624,6 +624,11 @@ public final class CheckScheduler {
     return stage == Stage.QUEUED;
   }
 
+  /** See {@link AdvisoryCheckFilter#needsProof}. */
+  boolean needsProofOfOpenPort() {
+    return advisory != null && advisory.needsProof();
+  }
+
   boolean isProbeAttempt() {
     return probe != null && probe.isExtra();
   }

@@ -51,6 +51,7 @@ final class DatagramCheckAttempt extends AbstractCheckAttempt {
   private @Nullable ConnectedDatagramSocket socket;
   private EventLoop.@Nullable Watch watch;
   private long sentNanos = -1;
+  private long repliedNanos = -1;
   private int sent;
 
   DatagramCheckAttempt(
@@ -151,6 +152,7 @@ final class DatagramCheckAttempt extends AbstractCheckAttempt {
       scratch.filled(n).get(datagram);
       ResponseEvaluation result = exchange.received(datagram);
       if (result != null) {
+        repliedNanos = System.nanoTime() - startedNanos();
         end(result);
         return;
       }
@@ -189,7 +191,13 @@ final class DatagramCheckAttempt extends AbstractCheckAttempt {
     finish(
         new End.Completed(
             new CheckOutcome(
-                result.passed(), null, result.evidence(), sentNanos, -1, total, failure)));
+                result.passed(),
+                null,
+                result.evidence(),
+                sentNanos,
+                repliedNanos,
+                total,
+                failure)));
   }
 
   @Override

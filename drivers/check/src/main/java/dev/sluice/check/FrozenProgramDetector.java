@@ -78,9 +78,9 @@ final class FrozenProgramDetector {
     return stillPolling ? "listens, but " + process + " hangs and accepts no connections" : null;
   }
 
-  /** Returns the names of the processes that owned the listening sockets at the last sample. */
-  synchronized List<String> ownerNames() {
-    return owners.stream().map(SocketOwner::name).toList();
+  /** Returns the processes that owned the listening sockets at the last sample. */
+  synchronized List<SocketOwner> owners() {
+    return owners;
   }
 
   private void findOwners(List<Listener> listeners, boolean clientsWait, long nowNanos) {

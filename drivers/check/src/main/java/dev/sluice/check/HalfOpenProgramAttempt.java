@@ -3,11 +3,11 @@ package dev.sluice.check;
 import dev.sluice.config.model.check.Checker;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.netlink.TcpSocketDiag.Listener;
+import dev.sluice.linux.process.SocketOwner;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.util.List;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * a SYN from the check thread. The first matching row decides:
  *
  * <pre>
- * the program is frozen (FrozenProgramDetector)     fails
+ * the program is frozen                      fails (FrozenProgramDetector)
+ * clients wait, and it holds no connection   fails (UnattendedPortDetector)
  * clients wait in its accept queue           passes: it is busy or at its limit
  * the SYN is answered                        passes, even without a listener (a container)
  * it listens only on a VIP                   passes: a backup cannot connect to the VIP
@@ -28,15 +29,10 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 final class HalfOpenProgramAttempt extends AbstractCheckAttempt {
-  /**
-   * The programs that listen on a container's published port, while NAT sends the clients directly
-   * to the container.
-   */
-  private static final Set<String> CONTAINER_RUNTIMES = Set.of("docker-proxy", "dockerd", "conmon");
-
   /** The state that a check keeps from one attempt to the next. */
   static final class History {
     private final FrozenProgramDetector freeze = new FrozenProgramDetector();
+    private final UnattendedPortDetector unattended = new UnattendedPortDetector();
 
     /** Whether the last attempt passed, and found no listener of the program itself. */
     private boolean passedInContainer;
@@ -59,7 +55,7 @@ final class HalfOpenProgramAttempt extends AbstractCheckAttempt {
    * @param inContainer whether the program itself has no listening socket on this host, as when it
    *     runs in a container
    * @param onlyOn the VIP on which the program listens instead of the checked address, or null
-   * @param frozen why the program is frozen, or null if it is not
+   * @param frozen why the program is frozen or serves nobody, or null
    */
   private record Findings(
       boolean inContainer,
@@ -102,9 +98,18 @@ final class HalfOpenProgramAttempt extends AbstractCheckAttempt {
       }
     }
     String frozen = history.freeze.examine(listeners, System.nanoTime());
+    if (frozen == null) {
+      frozen =
+          history.unattended.examine(
+              resources.listeners(),
+              check.connection().port(),
+              listeners,
+              history.freeze.owners(),
+              System.nanoTime());
+    }
     return new Findings(
         listeners.isEmpty()
-            || history.freeze.ownerNames().stream().anyMatch(CONTAINER_RUNTIMES::contains),
+            || history.freeze.owners().stream().anyMatch(SocketOwner::isContainerRuntime),
         onlyOn,
         listeners.stream().anyMatch(listener -> listener.waiting() > 0),
         frozen);

@@ -6,11 +6,8 @@ import dev.sluice.check.protocol.BufferedConversation;
 import dev.sluice.check.protocol.GrpcConversation;
 import dev.sluice.check.protocol.LdapConversation;
 import dev.sluice.check.protocol.MemcachedConversation;
-import dev.sluice.check.protocol.MysqlConversation;
-import dev.sluice.check.protocol.PostgresConversation;
 import dev.sluice.check.protocol.RedisConversation;
 import dev.sluice.check.protocol.SshConversation;
-import dev.sluice.check.tls.CheckTlsContextCache;
 import dev.sluice.check.tls.SniName;
 import dev.sluice.check.tls.TlsOptions;
 import dev.sluice.check.tls.TlsResumptionState;
@@ -32,40 +29,51 @@ final class HandshakeAttemptFactory {
       CheckResources resources,
       Checker.Greeting check,
       TlsResumptionState session) {
+    if (check.application().negotiatesTls()) {
+      return new DatabaseCheckAttempt(resources, check, session);
+    }
     return check.application() == Checker.Application.SSH
         ? resources
             .shared()
-            .attempt(loop, check.connection(), () -> newAttempt(loop, resources, check, session))
-        : newAttempt(loop, resources, check, session);
+            .attempt(loop, check.connection(), () -> newAttempt(resources, check, session))
+        : newAttempt(resources, check, session);
   }
 
   private static CheckAttempt newAttempt(
-      EventLoop loop,
+      CheckResources resources, Checker.Greeting check, TlsResumptionState session) {
+    CheckConversation plain = newConversation(check);
+    return overTcp(
+        resources, check, check.tls() ? overTls(resources, check, session, plain) : plain);
+  }
+
+  static CheckConversation overTls(
       CheckResources resources,
       Checker.Greeting check,
-      TlsResumptionState session) {
-    CheckConversation conversation = newConversation(check);
-    if (check.tls()) {
-      boolean grpc = check.application() == Checker.Application.GRPC;
-      var options =
-          new TlsOptions(
-              CheckTlsContextCache.plain(),
-              SniName.ofHost(check.serverName()),
-              false,
-              grpc ? "h2" : "",
-              session);
-      conversation = new TlsConversation(conversation, options, resources.workers()::run);
-    }
+      TlsResumptionState session,
+      CheckConversation inner) {
+    var options =
+        new TlsOptions(
+            resources.tls().of(check.certificate(), false),
+            SniName.ofHost(check.serverName()),
+            // PostgreSQL logs an error for a connection that ends without a close_notify.
+            check.application().negotiatesTls(),
+            check.application() == Checker.Application.GRPC ? "h2" : "",
+            session);
+    return new TlsConversation(inner, options, resources.workers()::run);
+  }
+
+  static CheckAttempt overTcp(
+      CheckResources resources, Checker.Greeting check, CheckConversation conversation) {
     long totalTimeoutNanos =
         Math.max(4 * check.connection().timeout().toNanos(), check.pace().delayLoop().toNanos());
     return new TcpCheckAttempt(
-        loop, resources.scratch(), check.connection(), conversation, totalTimeoutNanos);
+        resources.loop(), resources.scratch(), check.connection(), conversation, totalTimeoutNanos);
   }
 
   private static BufferedConversation newConversation(Checker.Greeting check) {
     return switch (check.application()) {
-      case MYSQL -> new MysqlConversation(check.user());
-      case POSTGRESQL -> new PostgresConversation(check.user(), check.name());
+      case MYSQL, POSTGRESQL ->
+          throw new IllegalArgumentException("a database has its own attempt");
       case REDIS -> new RedisConversation(check.user(), check.password());
       case LDAP -> new LdapConversation();
       case MEMCACHED -> new MemcachedConversation();

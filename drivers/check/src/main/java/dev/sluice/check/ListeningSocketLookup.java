@@ -3,6 +3,7 @@ package dev.sluice.check;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.netlink.TcpSocketDiag;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,10 +16,19 @@ final class ListeningSocketLookup implements AutoCloseable {
   private boolean closed;
 
   /**
-   * Returns the sockets that listen on a port. The list is also empty if the kernel cannot be
-   * queried.
+   * Returns the sockets that listen on a port, or on any port for 0. The list is also empty if the
+   * kernel cannot be queried.
    */
-  synchronized List<TcpSocketDiag.Listener> listenersOn(int port) {
+  List<TcpSocketDiag.Listener> listenersOn(int port) {
+    return query(table -> table.listeners(port));
+  }
+
+  /** Returns the connections to a port, including those that wait to be accepted. */
+  List<TcpSocketDiag.Connection> connectionsOn(int port) {
+    return query(table -> table.connections(local -> local.getPort() == port));
+  }
+
+  private synchronized <T> List<T> query(Function<TcpSocketDiag, List<T>> request) {
     if (closed) {
       return List.of();
     }
@@ -26,7 +36,7 @@ final class ListeningSocketLookup implements AutoCloseable {
       if (sockets == null) {
         sockets = TcpSocketDiag.open();
       }
-      return sockets.listeners(port);
+      return request.apply(sockets);
     } catch (SyscallException _) {
       // Without the list, the handshake alone decides, as it does for a container's port.
       return List.of();

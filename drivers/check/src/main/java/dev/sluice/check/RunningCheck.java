@@ -69,7 +69,8 @@ final class RunningCheck implements AttemptLimiter.Waiter, CheckScheduler.Driver
             resources.listener(),
             resources.rechecks());
     this.timer = resources.loop().timer(cycle::onDue);
-    this.session = overTls(checker) ? new TlsResumptionState() : TlsResumptionState.NONE;
+    boolean mayUseTls = overTls(checker) || checker instanceof Checker.Greeting;
+    this.session = mayUseTls ? new TlsResumptionState() : TlsResumptionState.NONE;
     this.halfOpenHistory = HalfOpenProgramAttempt.History.of(checker);
   }
 
@@ -204,8 +205,10 @@ final class RunningCheck implements AttemptLimiter.Waiter, CheckScheduler.Driver
     CheckAttempt next;
     try {
       next =
-          AttemptFactory.of(
-              resources, definition, session, halfOpenHistory, url, (int) cycle.runs());
+          checker instanceof Checker.Udp udp && cycle.needsProofOfOpenPort()
+              ? new OpenUdpPortAttempt(resources, udp)
+              : AttemptFactory.of(
+                  resources, definition, session, halfOpenHistory, url, (int) cycle.runs());
     } catch (RuntimeException | Error e) {
       onAttemptEnded(CheckAttempt.End.fromException(e, 0));
       return;

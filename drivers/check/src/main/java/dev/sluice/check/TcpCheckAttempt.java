@@ -282,10 +282,15 @@ final class TcpCheckAttempt extends AbstractCheckAttempt {
         return true;
       }
       if (n < 0) {
-        end(
-            false,
-            Errno.text(-n) + (protocol.hasResponseStarted() ? " while answering" : ""),
-            Failure.of(-n));
+        ResponseEvaluation enough = protocol.resultOnError();
+        if (enough != null) {
+          end(enough.passed(), enough.evidence());
+        } else {
+          end(
+              false,
+              Errno.text(-n) + (protocol.hasResponseStarted() ? " while answering" : ""),
+              Failure.of(-n));
+        }
         return false;
       }
       if (n == 0) {
@@ -338,6 +343,7 @@ final class TcpCheckAttempt extends AbstractCheckAttempt {
   private void finishOrWait(CheckConversation protocol) {
     ResponseEvaluation result = protocol.result();
     if (result != null) {
+      sendLastOutput(protocol);
       end(result.passed(), result.evidence());
       return;
     }
@@ -346,6 +352,15 @@ final class TcpCheckAttempt extends AbstractCheckAttempt {
       watch.interest(peerClosed || !shouldRead(protocol) ? write : write | EventLoop.READ);
     }
     arm();
+  }
+
+  /** Sends what {@link CheckConversation#beforeClose} adds. An error does not change the result. */
+  private void sendLastOutput(CheckConversation protocol) {
+    int pending = protocol.toSend().remaining();
+    protocol.beforeClose();
+    if (socket != null && protocol.toSend().remaining() > pending) {
+      int _ = socket.write(scratch.memory(), 0, scratch.fill(protocol.toSend()));
+    }
   }
 
   private long deadlineNanos() {

@@ -87,7 +87,7 @@ class AutomaticChecksTest {
     for (int i = 0; i < tries.length(); i++) {
       char c = tries.charAt(i);
       Failure failure = c == '-' ? Failure.REFUSED : Failure.OTHER;
-      passed = filter.apply(new CheckOutcome(c == '+', null, "", 0, 0, 0, failure)).passed();
+      passed = filter.apply(new CheckOutcome(c == '+', null, "", 0, -1, 0, failure)).passed();
     }
     return !passed;
   }
@@ -111,6 +111,33 @@ class AutomaticChecksTest {
     for (Advisory kind : List.of(Advisory.DIRECT, Advisory.ON)) {
       AdvisoryCheckFilter next = AdvisoryCheckFilter.of(advisory(53, kind), refused);
       assertThat(fails(Objects.requireNonNull(next), "++-")).isEqualTo(kind == Advisory.ON);
+    }
+  }
+
+  @Test
+  void aDirectServerThatStartsLateIsCheckedOnceItsPortIsOpen() throws IOException {
+    var recorder = new Recorder();
+    int port = Checks.reservePort();
+    var check =
+        new Checker.Udp(
+            Checks.to(port, Duration.ofMillis(90)),
+            null,
+            false,
+            null,
+            0,
+            255,
+            Advisory.DIRECT,
+            Checks.quick());
+    try (var engine = CheckEngine.start(recorder)) {
+      engine.apply(List.of(new CheckTarget(Checks.id(1, 0), check)));
+      assertThat(recorder.first().evidence()).startsWith("ignored").endsWith("connection refused");
+      try (var _ = new DatagramSocket(new InetSocketAddress(Checks.LOOPBACK, port))) {
+        var passes = new java.util.concurrent.atomic.AtomicInteger();
+        recorder.await(
+            r -> r.evidence().startsWith("no ICMP error") && passes.incrementAndGet() >= 2);
+      }
+      assertThat(recorder.await(r -> r.changed() && !r.up()).evidence())
+          .isEqualTo("connection refused");
     }
   }
 

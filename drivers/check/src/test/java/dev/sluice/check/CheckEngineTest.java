@@ -203,8 +203,9 @@ class CheckEngineTest {
           false | HTTP/1.0 503 Service Unavailable~~        | HTTP 503, expected 200-299
           false | HTTP/1.0 301 Moved~Location: /other~~     | HTTP 301, expected 200-299
           true  | HTTP/1.1 200 OK~Transfer-Encoding: chunked~~5~hello~0~~ | HTTP 200
-          false | HTTP/1.1 200 OK~Transfer-Encoding: chunked~~zz~hello~0~~ | HTTP 200, bad chunk size
-          false | HTTP/1.1 200 OK~Transfer-Encoding: chunked~~9~hell | HTTP 200, the answer ended inside a chunked body
+          true  | HTTP/1.1 200 OK~Transfer-Encoding: chunked~~zz~hello~0~~ | HTTP 200, bad chunk size
+          true  | HTTP/1.1 200 OK~Content-Length: 2, 2~~hi  | HTTP 200
+          true  | HTTP/1.1 200 OK~Transfer-Encoding: chunked~~9~hell | HTTP 200, the answer ended inside a chunked body
           true  | HTTP/1.1 200 OK~Content-Length: 9~~hello  | HTTP 200, body ended after 5 of 9 bytes
           false | SSH-2.0-OpenSSH_9.2p1~                    | not an HTTP answer
           false | HTTP/1.0 200 OK~Serv                      | the answer ended inside its headers
@@ -232,6 +233,51 @@ class CheckEngineTest {
       assertThat(result.durationNanos()).isLessThan(PATIENT.toNanos());
       assertThat(outcome(result).firstByteNanos())
           .isBetween(outcome(result).connectNanos(), result.durationNanos());
+    }
+  }
+
+  @Test
+  void aResetAfterTheHeadPassesIfOnlyTheStatusIsChecked() {
+    try (var server =
+        new LoopbackServer(c -> {
+          LoopbackServer.answering("HTTP/1.1 200 OK~~hi").serve(c);
+          c.setSoLinger(true, 0);
+        })) {
+      run(get(server.port(), PATIENT, Checks.url("/", null)));
+      assertThat(outcome(recorder.first()).passed()).isTrue();
+    }
+  }
+
+  @Test
+  void aOneTimeRunChecksEveryUrlOnceAndKeepsTheOrder() throws Exception {
+    var requests = new java.util.concurrent.atomic.AtomicInteger();
+    try (var server =
+        new LoopbackServer(c -> {
+          int status = LoopbackServer.head(c).contains("/bad") ? 500 : 200;
+          requests.incrementAndGet();
+          c.getOutputStream()
+              .write(
+                  ("HTTP/1.0 " + status + " x\r\n\r\n")
+                      .getBytes(java.nio.charset.StandardCharsets.US_ASCII));
+        })) {
+      Checker web =
+          Checks.http(
+              Checks.to(server.port(), PATIENT),
+              Checks.quick(),
+              Checks.url("/", null),
+              Checks.url("/bad", null));
+      Checker closed = Checks.tcp(Checks.reservePort(), Checks.quick());
+      assertThat(
+              OneTimeChecks.run(
+                  List.of(
+                      new CheckTarget(Checks.id(1, 0), web),
+                      new CheckTarget(Checks.id(2, 0), closed),
+                      new CheckTarget(Checks.id(3, 0), web))))
+          .extracting(CheckOutcome::evidence)
+          .containsExactly(
+              "HTTP 500, expected 200-299", "connection refused", "HTTP 500, expected 200-299");
+      assertThat(requests).hasValue(2);
+      assertThat(OneTimeChecks.run(List.of())).isEmpty();
     }
   }
 

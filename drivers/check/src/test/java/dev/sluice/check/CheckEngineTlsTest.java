@@ -41,6 +41,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -280,6 +281,26 @@ class CheckEngineTlsTest {
       CheckResult _ = recorder.await(_ -> peers.size() > 1);
       assertThat(peers).containsOnly("CN=second");
       assertThat(recorder.all()).noneMatch(r -> r.changed() || !r.up());
+    }
+  }
+
+  @Test
+  @Tag("rest")
+  void aRenewedCertificateIsShownWithoutAReloadAndAHalfWrittenOneIsNot() throws Exception {
+    Path file = client("old", "ec -pkeyopt ec_paramgen_curve:P-256");
+    String renewed = Files.readString(client("renewed", "ec -pkeyopt ec_paramgen_curve:P-256"));
+    var peers = new ConcurrentLinkedQueue<String>();
+    try (var https = demanding(peers)) {
+      show(https, new ClientCertificate(null, null, "" + file, null));
+      CheckResult _ = recorder.await(r -> r.changed() && r.up());
+      recorder.forget();
+      Files.writeString(file, renewed + "-----BEGIN CERTIFICATE-----\nMIIB");
+      long twoPolls = System.nanoTime() + 3_000_000_000L;
+      CheckResult _ = recorder.await(r -> r.atNanos() > twoPolls);
+      assertThat(peers).containsOnly("CN=old");
+      Files.writeString(file, renewed);
+      CheckResult _ = recorder.await(_ -> peers.contains("CN=renewed"));
+      assertThat(recorder.all()).noneMatch(r -> !r.up());
     }
   }
 

@@ -184,12 +184,12 @@ class HostileServersTest {
         play(
             "a length beyond all numbers",
             Kind.HTTP,
-            ".*content-length is not a number",
+            "the answer stopped for 0.2 s",
             thenSilence(ok + "Content-Length: 99999999999999999999~~")),
         play(
             "a negative length",
             Kind.HTTP,
-            ".*content-length is not a number",
+            "the answer stopped for 0.2 s",
             thenSilence(ok + "Content-Length: -5~~")),
         play(
             "a length that never comes",
@@ -203,12 +203,12 @@ class HostileServersTest {
             thenSilence(ok + "Transfer-Encoding: chunked~~FFFFFFFFFFFFFFF~x")),
         play(
             "a chunk longer than it says",
-            Kind.HTTP,
+            Kind.HTTP_DIGEST,
             "HTTP 200, a chunk is longer than its size",
             thenSilence(ok + "Transfer-Encoding: chunked~~2~xxxx~0~~")),
         play(
             "an endless chunk size",
-            Kind.HTTP,
+            Kind.HTTP_DIGEST,
             "HTTP 200, a line is longer than .*",
             endless(ok + "Transfer-Encoding: chunked~~2;", "aaaa")),
         play(
@@ -218,7 +218,7 @@ class HostileServersTest {
             endless(ok + "Transfer-Encoding: chunked~~", "1;" + "a".repeat(4000) + "~x~")),
         play(
             "endless trailers",
-            Kind.HTTP,
+            Kind.HTTP_DIGEST,
             "HTTP 200, the trailers are longer than .*",
             endless(ok + "Transfer-Encoding: chunked~~0~", "A: b~")),
         play("silence", Kind.HTTP, "no answer within 0.2 s", LoopbackServer::waitForEnd),
@@ -232,7 +232,7 @@ class HostileServersTest {
             reset(ok + "A: ")),
         play(
             "a reset in the body",
-            Kind.HTTP,
+            Kind.HTTP_DIGEST,
             gone + "|.*digest differs.*",
             reset(ok + "Content-Length: 9~~x")),
         play("TLS garbage", Kind.HTTPS, "TLS handshake failed: .*", garbage(2)),

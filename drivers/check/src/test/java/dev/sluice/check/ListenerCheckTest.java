@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.config.model.check.Checker;
+import dev.sluice.linux.process.SocketOwner;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -14,6 +15,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
+import java.util.function.LongFunction;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -34,6 +38,15 @@ class ListenerCheckTest {
           events.register(listener, select.EPOLLIN)
       if sys.argv[1] == "full, edge-triggered":
           events.register(listener, select.EPOLLIN | select.EPOLLET)
+      if sys.argv[1].startswith("full"):
+          other = socket.create_server(("127.0.0.1", 0))
+          held = socket.create_connection(other.getsockname()), other.accept()
+      channel = socket.socketpair()
+      if sys.argv[1] == "full in a child":
+          if os.fork() == 0:
+              listener.close()
+              signal.pause()
+          del held
       print(listener.getsockname()[1], flush=True)
       if sys.argv[1] == "stopped" or (sys.argv[1] == "worker stopped" and os.fork() == 0):
           os.kill(os.getpid(), signal.SIGSTOP)
@@ -110,7 +123,7 @@ class ListenerCheckTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"full", "full, edge-triggered"})
+  @ValueSource(strings = {"full", "full, edge-triggered", "full in a child"})
   void aFullProgramIsNeverFrozen(String state) throws IOException {
     int port = startProgram(state);
     try (var _ = new Socket(VIP, port);
@@ -119,11 +132,39 @@ class ListenerCheckTest {
         assertThat(recorder.await(result -> result.evidence().contains("waiting")).up()).isTrue();
       }
       var detector = new FrozenProgramDetector();
+      var unattended = new UnattendedPortDetector();
       for (int sample = 0; sample < 20; sample++) {
         assertThat(
                 detector.examine(
                     table.listenersOn(port), sample * FrozenProgramDetector.IDLE_NANOS))
             .isNull();
+        assertThat(
+                unattended.examine(
+                    table,
+                    port,
+                    table.listenersOn(port),
+                    detector.owners(),
+                    sample * UnattendedPortDetector.WAIT_NANOS))
+            .isNull();
+      }
+    }
+  }
+
+  @Test
+  void aProgramWithoutWorkersFailsOnceAClientHasWaitedForThreeSeconds() throws IOException {
+    int port = startProgram("without workers");
+    var detector = new UnattendedPortDetector();
+    try (var table = new ListeningSocketLookup()) {
+      List<SocketOwner> owners = SocketOwner.of(Set.of(table.listenersOn(port).getFirst().inode()));
+      LongFunction<Boolean> failsAt =
+          second ->
+              detector.examine(
+                      table, port, table.listenersOn(port), owners, second * 1_000_000_000L)
+                  != null;
+      assertThat(LongStream.of(0, 5, 10).mapToObj(failsAt)).as("idle").containsOnly(false);
+      try (var _ = new Socket(VIP, port)) {
+        assertThat(LongStream.of(11, 13, 14, 15, 20).mapToObj(failsAt))
+            .containsExactly(false, false, true, true, true);
       }
     }
   }

@@ -111,7 +111,7 @@ class MariadbGuestTest {
     return new CheckTarget(
         Checks.id(number, 0),
         new Checker.Greeting(
-            Checker.Application.MYSQL, to, false, null, user, null, null, Checks.quick()));
+            Checker.Application.MYSQL, to, false, null, user, null, null, Checks.quick(), null));
   }
 
   @Test

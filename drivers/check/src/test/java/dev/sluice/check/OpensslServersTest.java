@@ -48,6 +48,16 @@ class OpensslServersTest {
     assertThat(result.outcome()).extracting(CheckOutcome::passed).isEqualTo(up);
   }
 
+  @Test
+  void aWarningAboutTheServerNameDoesNotEndTheHandshake() throws Exception {
+    String second =
+        "-tls1_2 -servername www.example.com -cert2 %s -key2 %s"
+            .formatted(dir.resolve("internal.crt"), dir.resolve("internal.key"));
+    assertThat(asked(second, false, "other.example.com", "HTTP 200").outcome())
+        .extracting(CheckOutcome::passed)
+        .isEqualTo(true);
+  }
+
   /** With TLS 1.3 a server may hand out tickets as often as it likes, and Java keeps them. */
   @Test
   void ticketsWithoutEndAreNoAnswer() throws Exception {

@@ -3,6 +3,7 @@ package dev.sluice.check;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.check.Checker;
+import dev.sluice.config.model.check.ClientCertificate;
 import dev.sluice.linux.testing.RequiredProgram;
 import java.io.File;
 import java.io.IOException;
@@ -80,7 +81,8 @@ class RealServersTest {
   private static Checker.Greeting greeting(
       Checker.Application application, int port, @Nullable String user, @Nullable String password) {
     var to = Checks.to(port, PATIENT);
-    return new Checker.Greeting(application, to, false, null, user, password, null, Checks.quick());
+    return new Checker.Greeting(
+        application, to, false, null, user, password, null, Checks.quick(), null);
   }
 
   /** Under an id of its own, so that no verdict of another check is taken over. */
@@ -216,6 +218,92 @@ class RealServersTest {
       assertThat(up(greeting(Checker.Application.POSTGRESQL, port, "postgres", null)))
           .isEqualTo("lets postgres in");
       downAfter(p);
+    } finally {
+      run("rm", "-rf", data.toString());
+    }
+  }
+
+  /** Writes a key and its certificate, which is also its own authority, for the server's user. */
+  private Path identity(Path data, String owner) throws Exception {
+    Path pem = data.resolve("both.pem");
+    run(
+        "sh",
+        "-c",
+        "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=probe -keyout $0 -out $0.crt && cat $0.crt >> $0 && chown $1 $0",
+        pem.toString(),
+        owner);
+    return pem;
+  }
+
+  private static Checker withCertificate(
+      Checker.Application application, int port, String user, Path pem) {
+    var ssl = new ClientCertificate(null, null, pem.toString(), null);
+    return new Checker.Greeting(
+        application, Checks.to(port, PATIENT), false, null, user, null, null, Checks.quick(), ssl);
+  }
+
+  private void awaitTenMoreRuns() {
+    long runs = engine.snapshot().getFirst().runs();
+    recorder.await(_ -> engine.snapshot().getFirst().runs() > runs + 10);
+  }
+
+  @Test
+  void postgresThatRequiresTlsAndACertificate() throws Exception {
+    needsRoot();
+    String bin = RequiredProgram.find("initdb", "postgresql").getParent() + "/";
+    Path data = Files.createTempDirectory("slc-pg");
+    try {
+      run("chown", "postgres", data.toString());
+      String as = "exec setpriv --reuid=postgres --regid=postgres --clear-groups " + bin;
+      run("sh", "-c", as + "initdb -A trust -N -D " + data);
+      Path pem = identity(data, "postgres");
+      Files.writeString(
+          data.resolve("pg_hba.conf"), "hostssl all all 127.0.0.1/32 trust clientcert=verify-ca\n");
+      int port = Checks.reservePort();
+      Path log = dir.resolve("log" + started.size());
+      start(
+          "sh",
+          "-c",
+          as
+              + "postgres -D %1$s -k %1$s -p %2$d -h 127.0.0.1 -l --ssl_cert_file=%3$s --ssl_key_file=%3$s --ssl_ca_file=%3$s"
+                  .formatted(data, port, pem));
+      assertThat(up(withCertificate(Checker.Application.POSTGRESQL, port, "postgres", pem)))
+          .isEqualTo("lets postgres in");
+      long logged = Files.size(log);
+      awaitTenMoreRuns();
+      assertThat(Files.readString(log).substring((int) logged)).isEmpty();
+      assertThat(down(greeting(Checker.Application.POSTGRESQL, port, "postgres", null)))
+          .contains("pg_hba.conf", "with TLS: ", "certificate");
+    } finally {
+      run("rm", "-rf", data.toString());
+    }
+  }
+
+  @Test
+  void mariadbThatRequiresTlsAndACertificate() throws Exception {
+    needsRoot();
+    RequiredProgram.find("mariadbd", "mariadb-server");
+    Path data = Files.createTempDirectory("slc-my");
+    try {
+      run("chown", "mysql", data.toString());
+      run("mariadb-install-db", "--no-defaults", "--user=mysql", "--datadir=" + data);
+      Path pem = identity(data, "mysql");
+      Files.writeString(data.resolve("init"), "CREATE USER probe REQUIRE X509;\n");
+      int port = Checks.reservePort();
+      start(
+          ("mariadbd --no-defaults --user=mysql --datadir=%1$s --socket=%1$s/s --pid-file=%1$s/pid --bind-address=127.0.0.1"
+                  + " --port=%2$d --skip-name-resolve --init-file=%1$s/init --log-error=%1$s/error.err"
+                  + " --require-secure-transport --ssl-cert=%3$s --ssl-key=%3$s --ssl-ca=%3$s")
+              .formatted(data, port, pem)
+              .split(" "));
+      assertThat(up(withCertificate(Checker.Application.MYSQL, port, "probe", pem)))
+          .endsWith("lets probe in");
+      long logged = Files.size(data.resolve("error.err"));
+      awaitTenMoreRuns();
+      assertThat(Files.readString(data.resolve("error.err")).substring((int) logged))
+          .doesNotContain("[Warning] A");
+      assertThat(down(greeting(Checker.Application.MYSQL, port, "probe", null)))
+          .contains("Access denied");
     } finally {
       run("rm", "-rf", data.toString());
     }

@@ -21,7 +21,8 @@ class SshAttemptCoalescerTest {
         null,
         null,
         null,
-        Checks.pace(Duration.ofMillis(20), retry, Duration.ofMillis(20), false));
+        Checks.pace(Duration.ofMillis(20), retry, Duration.ofMillis(20), false),
+        null);
   }
 
   @Test

@@ -243,6 +243,28 @@ public interface DataPlane
       @Nullable String callId) {}
 
   /**
+   * A TCP handshake that has not completed.
+   *
+   * @param refused whether the server has answered with a reset
+   * @param lastPacket a value that changes with each packet that arrives in a later clock tick
+   * @param idleMillis the time since the last packet
+   */
+  record Handshake(
+      VirtualServer.Key service,
+      java.net.InetSocketAddress client,
+      ServiceTable.RealKey real,
+      boolean refused,
+      int lastPacket,
+      long idleMillis) {}
+
+  /**
+   * The established TCP connections of a service that have expired since the plane was loaded.
+   *
+   * @param timeoutSeconds the idle timeout at which the latest one expired
+   */
+  record ExpiredConnections(long count, int timeoutSeconds) {}
+
+  /**
    * One page of the connection table. A page may be empty even if it is not the last.
    *
    * @param next the position at which the next page begins, or -1 if this is the last page

@@ -89,6 +89,19 @@ public interface InspectablePlane {
     return null;
   }
 
+  /**
+   * Returns the TCP handshakes of these services that have not completed. Of a large number, it
+   * returns a sample that changes little from one call to the next.
+   */
+  default List<DataPlane.Handshake> incompleteHandshakes(Set<VirtualServer.Key> services) {
+    return List.of();
+  }
+
+  /** Returns a service's expired established connections, or null if none were counted. */
+  default DataPlane.@Nullable ExpiredConnections expiredConnections(VirtualServer.Key service) {
+    return null;
+  }
+
   /** Returns up to {@code limit} connections, in no particular order. */
   List<Connection> connections(int limit);
 

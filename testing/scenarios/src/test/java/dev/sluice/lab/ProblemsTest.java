@@ -93,6 +93,39 @@ class ProblemsTest {
   }
 
   @Test
+  void aClusterEnablesAMissingCheckScriptWhenItAppears(Lab lab) throws IOException {
+    Path script = lab.folder("files").resolve("check");
+    LabDirector a =
+        director(
+            lab,
+            """
+            cluster {
+              director a %s
+            }
+            global_defs {
+              script_user root
+            }
+            virtual_server %s 80 {
+              lb_kind DR
+              delay_loop 1
+              real_server %s 80 {
+                MISC_CHECK {
+                  misc_path %s
+                }
+              }
+            }
+            """
+                    .formatted(SyncedPair.A, VIP, SERVERS[0], script)
+                + ConfigBlocks.instance(100, "0.5", VIP + "/24"));
+    var problems = new LiveProblems(a.start());
+    Problem missing = problems.awaitRaised(ProblemCode.SCRIPT_NOT_RUN, script.toString());
+    Files.writeString(script, "#!/bin/sh\nexit 7\n");
+    assertThat(script.toFile().setExecutable(true)).isTrue();
+    problems.awaitEnded(missing);
+    problems.awaitRaised(ProblemCode.SERVICE_DOWN, "exit status 7");
+  }
+
+  @Test
   @Tag("long")
   void faultsOfTheHostEndWithoutAReload(Lab lab) throws IOException {
     Path list = lab.folder("files").resolve("servers");

@@ -80,6 +80,15 @@ final class TestServers implements AutoCloseable {
           say(s, "HTTP/1.0 200 OK\r\nContent-Length: 6\r\n\r\nhello\n");
           LockSupport.parkNanos(LONGER_THAN_ANY_CHECK);
         });
+    tcp(8028, http("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nok\r\n"));
+    tcp(8029, http("HTTP/1.1 200 OK\r\nContent-Length: 2, 2\r\n\r\nok"));
+    tcp(
+        8035,
+        s -> {
+          String _ = head(s);
+          say(s, "HTTP/1.0 200 OK\r\nContent-Length: 100\r\n\r\nhel");
+          LockSupport.parkNanos(LONGER_THAN_ANY_CHECK);
+        });
     String x = "x".repeat(100_000);
     tcp(8101, http("HTTP/1.0 200 OK\r\n\r\n" + x + "needle" + x));
     tcp(8023, smtp("220 mail ready", "250 hello", "221 bye"));

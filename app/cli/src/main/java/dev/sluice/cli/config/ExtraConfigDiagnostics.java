@@ -8,6 +8,8 @@ import dev.sluice.config.SourcePosition;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.service.SelectedService;
 import dev.sluice.config.model.service.VirtualServerGroup;
+import dev.sluice.director.plan.ServicePlan;
+import dev.sluice.lvs.EbpfServiceRules;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -16,8 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Adds the diagnostics that {@code sluice check} reports in addition to those of the configuration
- * parser: an empty file, a firewall-mark service without a {@code match} line, and tracker weights
- * that are too small. The warnings make {@code --strict} fail.
+ * parser: an empty file, a service that the eBPF data plane refuses, a firewall-mark service
+ * without a {@code match} line, and tracker weights that are too small. The warnings make {@code
+ * --strict} fail.
  */
 final class ExtraConfigDiagnostics {
   private ExtraConfigDiagnostics() {}
@@ -54,6 +57,9 @@ final class ExtraConfigDiagnostics {
                     + " ipvs'"));
       }
     }
+    if (!ipvs) {
+      all.addAll(unsupportedServices(loaded));
+    }
     // This check loads the file again, which is impossible with a pipe.
     if (Files.isRegularFile(file)) {
       all.addAll(
@@ -68,6 +74,20 @@ final class ExtraConfigDiagnostics {
         loaded.positions(),
         loaded.onIpvs(),
         loaded.text());
+  }
+
+  private static List<Diagnostic> unsupportedServices(LoadResult loaded) {
+    return ServicePlan.of(loaded.configuration(), true, true).pools().values().stream()
+        .flatMap(service -> EbpfServiceRules.check(service).stream())
+        .map(refusal ->
+            diagnostic(
+                Diagnostic.Severity.WARNING,
+                "unsupported-service",
+                loaded.positions().of("virtual_server " + refusal.service()).orElse(null),
+                "virtual_server " + refusal.service() + " is not supported: " + refusal.reason(),
+                "nobody is served",
+                refusal.remedy()))
+        .toList();
   }
 
   /** Returns the label of a service that a firewall mark selects, or null for any other service. */

@@ -8,6 +8,7 @@ import dev.sluice.api.control.CurrentNetns;
 import dev.sluice.api.control.StuckDaemon;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.status.StatusReport;
+import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.OptionParsers;
 import dev.sluice.cli.command.OutputFormat;
 import dev.sluice.cli.command.Subcommand;
@@ -57,6 +58,14 @@ public final class DoctorCommand implements Subcommand {
             .description(
                 "check against this configuration: its interfaces, VIPs, router IDs and scripts")
             .build());
+    spec.addOption(
+        OptionSpec.builder("--run-checks")
+            .description("with -f: run each network health check of the file's real servers once")
+            .build());
+    spec.addOption(
+        OptionSpec.builder("--run-scripts")
+            .description("like --run-checks, but also run the scripts of MISC_CHECK")
+            .build());
     OutputFormat.declare(spec);
   }
 
@@ -66,13 +75,22 @@ public final class DoctorCommand implements Subcommand {
         new Example("Check this director", "sluice doctor"),
         new Example(
             "Check this machine against a file that is not active yet",
-            "sluice doctor -f sluice.conf"));
+            "sluice doctor -f sluice.conf"),
+        new Example(
+            "Find the servers that sluice would take out, before a migration",
+            "sluice doctor -f /etc/keepalived/keepalived.conf --run-checks"));
   }
 
   @Override
   public int run(ParseResult line, Context context) {
     OutputFormat output = OutputFormat.of(line);
     String file = line.matchedOptionValue("-f", (String) null);
+    boolean runsScripts = line.hasMatchedOption("--run-scripts");
+    boolean runsChecks = runsScripts || line.hasMatchedOption("--run-checks");
+    if (runsChecks && file == null) {
+      throw CommandException.usage(
+          "running the checks needs a file: add -f FILE; 'sluice get checks' shows the results of the daemon");
+    }
     DaemonStatus daemonStatus = queryDaemon(context);
     StatusReport daemon = daemonStatus.report();
     StatusReport running = file == null ? daemon : null;
@@ -107,6 +125,9 @@ public final class DoctorCommand implements Subcommand {
           AdvertFirewallCheck.examine(daemon, configuration, AdvertDroppingChain::read));
       findings.addAll(FullNatCheck.checkLocalAddresses(kernel, configuration));
       findings.addAll(FloatingIpCheck.examine(configuration));
+      if (runsChecks && configuration != null) {
+        findings.addAll(ServerCheckRun.examine(configuration, runsScripts));
+      }
     }
     findings.addAll(PeerSyncCheck.examine(daemon));
     findings.addAll(

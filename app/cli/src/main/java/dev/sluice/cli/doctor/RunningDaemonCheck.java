@@ -120,7 +120,8 @@ public final class RunningDaemonCheck {
                   ProblemCode.SERVICE_DOWN,
                   ProblemCode.SERVICE_BELOW_QUORUM,
                   ProblemCode.SERVICE_FAILS_OPEN,
-                  ProblemCode.SERVERS_DOWN));
+                  ProblemCode.SERVERS_DOWN,
+                  ProblemCode.TOO_MANY_SERVERS_UP));
     }
     if (troubled > MAX_SERVICES_SHOWN) {
       findings.add(

@@ -6,6 +6,7 @@ import dev.sluice.api.problem.Severity;
 import dev.sluice.api.rollout.ChangePreview;
 import dev.sluice.api.rollout.Step.Verdict;
 import dev.sluice.api.status.CheckState;
+import dev.sluice.api.status.ServerCondition;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.linux.Addresses;
 import java.time.Duration;
@@ -195,6 +196,18 @@ final class TrialHealthGate {
         waitReason = "no result yet";
       } else if (!check.passed() && before.wasDown(service, real)) {
         return of(Verdict.Result.PASSED, name + " is not verified: it was down before the change");
+      } else if (!check.passed() && service.expectedServers() != null) {
+        // Another server's first check may still bring the service to the expected number.
+        if (hasExpectedServers(service)) {
+          return of(
+              Verdict.Result.PASSED,
+              name
+                  + " fails its "
+                  + check.type()
+                  + ", which expected_servers allows: "
+                  + check.evidence());
+        }
+        waitReason = check.evidence();
       } else if (!check.passed() && check.phase() == CheckState.DOWN) {
         return of(
             Verdict.Result.FAILED, name + " fails its " + check.type() + ": " + check.evidence());
@@ -208,6 +221,13 @@ final class TrialHealthGate {
     return waitReason == null
         ? new Verdict(Verdict.Result.PASSED, List.of())
         : of(Verdict.Result.WAITING, name + " has not passed a check: " + waitReason);
+  }
+
+  private static boolean hasExpectedServers(StatusReport.Service service) {
+    Integer expected = service.expectedServers();
+    return expected != null
+        && service.reals().stream().filter(real -> real.state() == ServerCondition.UP).count()
+            >= expected;
   }
 
   private static Verdict of(Verdict.Result result, String reason) {

@@ -237,6 +237,7 @@ public final class ServiceStatusFormatter {
         + "/"
         + s.reals().size()
         + (hasOverdueCheck(s) ? " at the last check, now unknown" : "")
+        + (s.expectedServers() == null ? "" : ", " + s.expectedServers() + " expected")
         + (paused == 0 ? "" : ", " + paused + " paused")
         + (ProblemAndSymptomFormatter.forwardsNothing(report.plane())
             ? ", clients not served"
@@ -371,7 +372,10 @@ public final class ServiceStatusFormatter {
           "inactive " + HumanUnits.amount(r.inactive()),
           "total " + HumanUnits.amount(r.connections()) + traffic(r.inPackets(), r.inBytes()),
           notes + seen);
-    } else if (check != null && notes.isEmpty() && r.state() == ServerCondition.UP) {
+    } else if (check != null
+        && !check.isIgnored()
+        && notes.isEmpty()
+        && r.state() == ServerCondition.UP) {
       table.rowWithin(LINE_WIDTH, r.label(), state, weight, active, result(check));
     } else {
       table.row(r.label(), state, weight, active, notes + seen);

@@ -59,6 +59,7 @@ final class WhyServiceFormatter {
           .append(ClientRatesFormatter.incompleteRatesNote(why.ratesLack()))
           .append(persistenceNote(s))
           .append(sourceAddressNote(s))
+          .append(idleExpiryNote(s))
           .append(portDrops(s))
           .append(serverDrops(s))
           .append(otherDrops(s))
@@ -118,7 +119,7 @@ final class WhyServiceFormatter {
           case UNANSWERED ->
               s.protocol().equals("udp") && s.mode().equals("NAT")
                   ? "no answer comes back through the director: check that the servers listen, and that their gateway to the clients is the director"
-                  : "a server does not listen, its replies do not reach the clients, or the attempts come from a scan or a flood; 'sluice trace' shows the packets";
+                  : "a server does not listen, its replies do not reach the clients, or the attempts come from a scan or a flood; 'sluice status' reports real clients that keep failing, and 'sluice trace' shows the packets";
           case OTHER -> "'sluice trace' shows the verdict of each dropped packet";
         };
     return s.isLeftToPeers() ? advice + " (on the director that has the address)" : advice;
@@ -142,6 +143,16 @@ final class WhyServiceFormatter {
         : "  its servers see "
             + String.join(", ", s.localAddresses())
             + " of this director (lb_kind FNAT), and need a route back to it\n";
+  }
+
+  /** Reports the established connections that expired, and names the timeout. */
+  private static String idleExpiryNote(Service s) {
+    var expiry = s.idleExpiry();
+    return expiry == null
+        ? ""
+        : ("  established connections that expired after %d s without a packet (timeout_tcp): %d;"
+                + " unless these clients were gone, raise timeout_tcp, or send keepalives more often\n")
+            .formatted(expiry.timeoutSeconds(), expiry.connections());
   }
 
   /**
@@ -309,6 +320,7 @@ final class WhyServiceFormatter {
     // Service without pods.
     boolean moreFollows =
         why.kubernetes() != null
+            || s.idleExpiry() != null
             || dropped(s, "no_server") > 0
             || !otherDrops(s).isEmpty()
             || s.reals().stream().anyMatch(r -> r.paused() != null);

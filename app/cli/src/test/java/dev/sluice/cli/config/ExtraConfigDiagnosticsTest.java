@@ -47,4 +47,23 @@ class ExtraConfigDiagnosticsTest {
     assertThat(check(MARKED, "ipvs")).isEmpty();
     assertThat(check(MARKED.replace("lb_kind", "match port 80\nlb_kind"), "xdp")).isEmpty();
   }
+
+  @Test
+  void sipWithOpsWorksWithNatAndIsRefusedWithFullNat() throws IOException {
+    String sip =
+        """
+        virtual_server 192.0.2.10 5060 {
+          lb_algo rr
+          lb_kind %s
+          protocol UDP
+          ops
+          persistence_engine sip
+          persistence_timeout 900
+          real_server 192.0.2.21 5060 { PING_CHECK { } }
+        }
+        """;
+    assertThat(check(sip.formatted("NAT"), "xdp")).doesNotContain("ops");
+    assertThat(check(sip.formatted("FNAT"), "xdp"))
+        .contains("sluice.conf:1:", "is not supported: ops");
+  }
 }

@@ -2,6 +2,7 @@ package dev.sluice.daemon.command;
 
 import dev.sluice.daemon.vrrp.StrandedConnectionResetter;
 import java.net.InetAddress;
+import java.util.Collections;
 import java.util.Set;
 
 /**
@@ -25,6 +26,13 @@ final class StrandedConnectionFormatter {
       return "all connections"
           + destination
           + " break; this kernel can neither count nor reset them";
+    }
+    if (!Collections.disjoint(vips, count.hidden())) {
+      return "all connections"
+          + destination
+          + (happened ? " broke" : " will break")
+          + "; the program does not listen in this network namespace, as with a container, so sluice"
+          + " can neither count nor reset its connections, and downloads may hang";
     }
     long open = vips.stream().mapToLong(vip -> count.byAddress().getOrDefault(vip, 0L)).sum();
     String summary =

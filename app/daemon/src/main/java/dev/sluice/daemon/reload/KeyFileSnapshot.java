@@ -1,8 +1,5 @@
 package dev.sluice.daemon.reload;
 
-import dev.sluice.api.problem.Problem;
-import dev.sluice.api.problem.ProblemCode;
-import dev.sluice.api.problem.Subject;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.check.ClientCertificate;
 import dev.sluice.config.model.global.ConnectionSync;
@@ -17,13 +14,11 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -155,18 +150,5 @@ public record KeyFileSnapshot(
         })
         .map(file -> file.getKey() + " has new contents")
         .toList();
-  }
-
-  /** Returns a problem if the client certificate has expired or expires soon. */
-  public Optional<Problem> expiryProblem(Configuration running, Instant now) {
-    ClientCertificate ssl = running.lvs().clientCertificate();
-    String file = ssl == null ? null : ssl.certificate();
-    return file == null || certificate == null
-        ? Optional.empty()
-        : TlsIdentity.validityWarning(file, certificate, now)
-            .map(message ->
-                ProblemCode.CERTIFICATE_EXPIRING.of(
-                    Subject.of(Subject.Kind.FILE, file),
-                    message + "; without a valid one, servers that ask for one count as down"));
   }
 }

@@ -161,7 +161,7 @@ public final class ReferencedFileMonitor {
    * Returns a value that changes whenever the file's contents change. It uses the inode, the size
    * and the ctime, because a copy may preserve the modification time.
    */
-  private static Object fileVersion(Path file) {
+  static Object fileVersion(Path file) {
     try {
       return Files.readAttributes(file, "unix:ino,size,ctime");
     } catch (IOException _) {

@@ -185,6 +185,11 @@ public final class Reloader {
                   target.withPlaneDiagnostics(DaemonNamespace.load(options, source));
               return validateAndActivate(file.toString(), loaded, force, daemonConflict, null);
             });
+    onReloaded(file, result);
+    return result;
+  }
+
+  private void onReloaded(Path file, ReloadResult result) {
     switch (result) {
       case ReloadResult.Applied _ -> {
         refusal = null;
@@ -207,6 +212,30 @@ public final class Reloader {
       }
       case ReloadResult.NoFile _, ReloadResult.NoTrial _ -> {}
     }
+  }
+
+  /**
+   * Reads the active files again if they are unchanged, and applies the result if a missing script
+   * has appeared. Otherwise the result is {@code NoFile}, because nobody has asked for an edit to
+   * be applied.
+   */
+  public ReloadResult enableAppearedScripts() {
+    Path file = options.configFile();
+    ConfigFile source = namespace.source();
+    if (file == null || source == null || trial != null || refusal != null) {
+      return new ReloadResult.NoFile(target.generation());
+    }
+    LoadResult running = target.running().loaded();
+    LoadResult loaded = target.withPlaneDiagnostics(DaemonNamespace.load(options, source));
+    if (!loaded.text().checksums().equals(running.text().checksums())
+        || loaded.scriptsNotRun().equals(running.scriptsNotRun())) {
+      return new ReloadResult.NoFile(target.generation());
+    }
+    String name = file.toString();
+    LOG.log(System.Logger.Level.INFO, "a missing script has appeared, so {0} is read again", name);
+    ReloadResult result =
+        runGuarded(name, () -> validateAndActivate(name, loaded, false, null, null));
+    onReloaded(file, result);
     return result;
   }
 

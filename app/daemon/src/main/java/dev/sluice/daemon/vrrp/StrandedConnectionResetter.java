@@ -1,10 +1,13 @@
 package dev.sluice.daemon.vrrp;
 
 import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.check.Checker;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.netlink.TcpSocketDiag;
 import dev.sluice.linux.netlink.TcpSocketDiag.Connection;
+import dev.sluice.linux.process.SocketOwner;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.vrrp.ConnectionResetter;
 import java.net.InetAddress;
@@ -72,14 +75,25 @@ public final class StrandedConnectionResetter implements ConnectionResetter {
   private final PreexistingConnections preexisting = new PreexistingConnections(executor);
   private volatile TrackedProgramVips addresses = TrackedProgramVips.NONE;
 
+  /** The TCP ports at which the programs of each instance are checked. */
+  private volatile Map<String, List<Integer>> programPorts = Map.of();
+
   /**
    * A count of the connections that a move would break, or has broken.
    *
    * @param byAddress the number of connections on each VIP; empty if the kernel does not list its
    *     sockets
    * @param resettable whether the kernel can reset connections
+   * @param hidden the VIPs of programs whose sockets are not in this network namespace, so that the
+   *     number of their connections is unknown
    */
-  public record Count(Map<InetAddress, Long> byAddress, boolean resettable) {}
+  public record Count(
+      Map<InetAddress, Long> byAddress, boolean resettable, Set<InetAddress> hidden) {
+    /** Creates a count for programs whose sockets are all visible. */
+    public Count(Map<InetAddress, Long> byAddress, boolean resettable) {
+      this(byAddress, resettable, Set.of());
+    }
+  }
 
   /**
    * Creates the object without starting its thread.
@@ -97,6 +111,7 @@ public final class StrandedConnectionResetter implements ConnectionResetter {
     boolean first = !next.all().isEmpty() && executor.prestartCoreThread();
     preexisting.configure(addresses, configuration);
     addresses = next;
+    programPorts = portsByInstance(configuration);
     if (first) {
       // This check also loads the classes and the kernel module before a failover needs them.
       executor.execute(() -> {
@@ -131,10 +146,49 @@ public final class StrandedConnectionResetter implements ConnectionResetter {
       return new Count(Map.of(), false);
     }
     try (TcpSocketDiag sockets = TcpSocketDiag.open()) {
-      return new Count(countByVip(vips, find(sockets, vips)), sockets.canReset());
+      return new Count(
+          countByVip(vips, find(sockets, vips)), sockets.canReset(), hiddenVips(sockets));
     } catch (SyscallException _) {
       return new Count(Map.of(), false);
     }
+  }
+
+  private static Map<String, List<Integer>> portsByInstance(Configuration configuration) {
+    Map<String, List<Integer>> ports = new HashMap<>();
+    for (VrrpInstance instance : configuration.vrrpInstances()) {
+      ports.put(
+          instance.name(),
+          configuration.trackers().programs().stream()
+              .filter(program ->
+                  configuration.programsOf(instance).stream()
+                      .anyMatch(tracked -> tracked.name().equals(program.name())))
+              .flatMap(program -> program.checks().stream())
+              .flatMap(check -> Stream.ofNullable(check.tcpTarget()))
+              .map(Checker.Connection::port)
+              .toList());
+    }
+    return ports;
+  }
+
+  private Set<InetAddress> hiddenVips(TcpSocketDiag sockets) {
+    Map<Integer, Boolean> hidden = new HashMap<>();
+    return addresses.vipsOf(
+        programPorts.entrySet().stream()
+            .filter(instance ->
+                instance.getValue().stream()
+                    .anyMatch(port -> hidden.computeIfAbsent(port, _ -> isHidden(sockets, port))))
+            .map(Map.Entry::getKey)
+            .toList());
+  }
+
+  /** Returns whether nothing but a container runtime listens on a port. */
+  private static boolean isHidden(TcpSocketDiag sockets, int port) {
+    Set<Long> inodes =
+        sockets.listeners(port).stream()
+            .map(TcpSocketDiag.Listener::inode)
+            .collect(Collectors.toSet());
+    return inodes.isEmpty()
+        || SocketOwner.of(inodes).stream().anyMatch(SocketOwner::isContainerRuntime);
   }
 
   /**
@@ -147,7 +201,7 @@ public final class StrandedConnectionResetter implements ConnectionResetter {
         .join();
     Map<InetAddress, Long> found = new HashMap<>(before.byAddress());
     found.putAll(foundByResets);
-    return new Count(found, before.resettable());
+    return new Count(found, before.resettable(), before.hidden());
   }
 
   @Override

@@ -32,4 +32,12 @@ class StrandedConnectionFormatterTest {
                 Set.of(VIP), new Count(Map.of(), false), false))
         .contains("can neither count nor reset");
   }
+
+  @Test
+  void theConnectionsOfAContainerAreNotCountedAsZero() {
+    var count = new Count(Map.of(VIP, 0L), true, Set.of(VIP));
+    assertThat(StrandedConnectionFormatter.describeLeaving(Set.of(VIP), count, false))
+        .startsWith("all connections to 192.0.2.10 will break")
+        .contains("container", "neither count nor reset");
+  }
 }

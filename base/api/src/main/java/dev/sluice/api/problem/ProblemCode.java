@@ -65,6 +65,10 @@ public enum ProblemCode {
       CRITICAL,
       "Servers pass their checks or have none, but the connections of clients are refused or never completed, or UDP flows through NAT no longer get replies. Checks use other addresses than clients, so they do not notice a missing VIP or route on a server, a firewall ban, or a hypervisor's source address filter. The problem is critical only while clients fail, and ends within 10 s after the servers serve them again.",
       "follow the steps of 'sluice why service ADDRESS'"),
+  STRICT_MODE_DROPS(
+      CRITICAL,
+      "A master in strict mode drops all packets to its VIP, although a tracked program or a service of the IPVS data plane should get them. It is only a warning if sluice merely sees a program listen: on the VIP itself, or on port 80 or 443 while the instance tracks a script or process.",
+      "remove vrrp_strict from global_defs, or write 'strict_mode off' in the instance, and reload"),
   SERVER_LOOPS(
       CRITICAL,
       "A server sends the clients' packets back to the director.",
@@ -169,10 +173,22 @@ public enum ProblemCode {
       WARNING,
       "This director keeps dropping packets of a service, and the configuration does not ask for that. The message names the verdict. It ends 6 s after the last drop, or up to 30 s after it if the drops were rare.",
       "apply the fix that 'sluice status' gives for the verdict; 'sluice trace' shows the packets"),
+  SOME_CLIENTS_FAIL(
+      WARNING,
+      "For 15 s or more, at least a tenth of the clients of a TCP service have not completed their handshake, while the others are served. The message names the network or the server that the failing clients have in common. Scans and SYN floods do not count. It ends 30 s after the last failure.",
+      "check the firewalls and routes on the return path from the servers to these clients; 'sluice trace' shows their packets"),
+  VIRTUAL_MAC_BLOCKED(
+      WARNING,
+      "A backup in a cluster reaches the master at its own address, but not at the virtual MAC address of use_vmac, so clients probably fail too. The VIP does not move because of this.",
+      "allow the virtual MAC address in the hypervisor or switch (promiscuous mode, forged transmits, MAC spoofing), or remove use_vmac"),
   SERVERS_DOWN(
       WARNING,
       "Some servers of a service are down. The others serve its clients.",
       "start them, or remove them from the configuration; 'sluice why service ADDRESS' shows their checks"),
+  TOO_MANY_SERVERS_UP(
+      WARNING,
+      "More servers of a service pass their checks than expected_servers says, such as two databases that both accept writes.",
+      "stop or demote the server that should not pass, or drain it; if all of them should pass, raise expected_servers"),
   SYNC_FAILED(
       WARNING,
       "connection_sync cannot run, so connections would break in a failover.",
@@ -302,7 +318,7 @@ public enum ProblemCode {
   CERTIFICATE_EXPIRING(
       WARNING,
       "The client certificate of the checks is not valid, or expires soon.",
-      "renew it, then reload"),
+      "renew it; the checks read the new files by themselves"),
   CLIENTS_LOST_AFTER_CHANGE(
       WARNING,
       "A service lost most of its clients on this director right after a reload or an apply. The message names the change. It ends when this director serves the clients again, when the change is undone, or ten minutes after the change. It stays after a switchover, because the clients may fail again when they return; the message then says that they are left to another director.",

@@ -37,6 +37,9 @@ public final class ServiceProblemFormatter {
   public static List<Problem> of(String id, StatusReport.Service s) {
     String summary = summary(s);
     var subject = new Subject(Subject.Kind.SERVICE, id, s.name());
+    if (hasTooManyServers(s)) {
+      return List.of(ProblemCode.TOO_MANY_SERVERS_UP.of(subject, summary));
+    }
     return summary.isEmpty()
         ? List.of()
         : List.of(
@@ -163,13 +166,20 @@ public final class ServiceProblemFormatter {
    * all are up.
    */
   public static String servers(StatusReport.Service s) {
+    if (hasTooManyServers(s)) {
+      List<String> passing = passingServers(s);
+      return "%d servers pass their checks (%s), but expected_servers is %d"
+          .formatted(passing.size(), joinNames(passing), s.expectedServers());
+    }
+    if (s.expectedServers() != null && s.state() == ServiceCondition.UP) {
+      return fallback(s).orElse("");
+    }
     Map<String, List<String>> down = new LinkedHashMap<>();
 
     for (StatusReport.Real r : s.reals()) {
       if (r.state() == ServerCondition.DOWN) {
         String why = r.check() == null ? "" : r.check().evidence();
-        down.computeIfAbsent(why, _ -> new ArrayList<>())
-            .add(r.name() == null ? r.address() : r.name() + " at " + r.address());
+        down.computeIfAbsent(why, _ -> new ArrayList<>()).add(name(r));
       }
     }
     List<String> parts = new ArrayList<>();
@@ -177,6 +187,9 @@ public final class ServiceProblemFormatter {
       parts.add(describeDownServers(down, s.reals().size()));
     } else if (s.reals().isEmpty()) {
       parts.add("it has no server");
+    }
+    if (s.expectedServers() != null && s.state() == ServiceCondition.DEGRADED) {
+      parts.add(s.expectedServers() + " should be up (expected_servers)");
     }
     if (s.state().lacksQuorum()
         && s.reals().stream().anyMatch(ServiceProblemFormatter::awaitsFirstCheck)) {
@@ -203,6 +216,24 @@ public final class ServiceProblemFormatter {
       return Optional.of("the sorry server takes all traffic");
     }
     return s.failOpenActive() ? Optional.of(FAILS_OPEN) : Optional.empty();
+  }
+
+  private static boolean hasTooManyServers(StatusReport.Service s) {
+    Integer expected = s.expectedServers();
+    return expected != null
+        && s.state() == ServiceCondition.DEGRADED
+        && passingServers(s).size() > expected;
+  }
+
+  private static List<String> passingServers(StatusReport.Service s) {
+    return s.reals().stream()
+        .filter(r -> r.state() == ServerCondition.UP)
+        .map(ServiceProblemFormatter::name)
+        .toList();
+  }
+
+  private static String name(StatusReport.Real r) {
+    return r.name() == null ? r.address() : r.name() + " at " + r.address();
   }
 
   private static boolean isDrained(StatusReport.Real real) {

@@ -275,6 +275,9 @@ public record StatusReport(
    *     the daemon is older
    * @param clients the rates of served and failed clients on all directors together; null if the
    *     service has had no connection attempt in the last minute, or if the daemon is older
+   * @param expectedServers how many servers should pass their checks; null if all should
+   * @param idleExpiry the established TCP connections that have expired on this director; null if
+   *     there are none, or if the data plane does not count them
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Service(
@@ -304,7 +307,9 @@ public record StatusReport(
       @Nullable String notForwarded,
       @Nullable String name,
       @Nullable String healthHold,
-      @Nullable ClientRates clients) {
+      @Nullable ClientRates clients,
+      @Nullable Integer expectedServers,
+      @Nullable IdleExpiry idleExpiry) {
 
     /**
      * Returns the service's label for messages: {@code web (192.0.2.10:80/tcp)}, or the address
@@ -331,6 +336,16 @@ public record StatusReport(
       return isLeftToPeers() || serving == Serving.ABSENT || serving == Serving.UNROUTED;
     }
   }
+
+  /**
+   * The established TCP connections of a service that the data plane has forgotten, because they
+   * were idle for too long.
+   *
+   * @param connections their number since the data plane was loaded
+   * @param timeoutSeconds the service's idle timeout
+   */
+  @Json(naming = Json.Naming.LowerUnderscore)
+  public record IdleExpiry(long connections, int timeoutSeconds) {}
 
   /**
    * A real server (backend) of a service, whether it is up or down.
@@ -466,6 +481,11 @@ public record StatusReport(
       double durationMs,
       @Nullable String since,
       @Nullable String remedy) {
+    /** Returns whether the check passes only because its failures are ignored. */
+    public boolean isIgnored() {
+      return up && evidence.startsWith("ignored");
+    }
+
     /** Creates a result without a remedy. */
     public Check(
         String type, boolean up, String evidence, double durationMs, @Nullable String since) {

@@ -10,6 +10,7 @@ import dev.sluice.api.problem.Severity;
 import dev.sluice.api.testing.ProblemLifecycle;
 import dev.sluice.api.testing.Samples;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -127,5 +128,52 @@ class ServiceProblemFormatterTest {
         .asString()
         .contains("set to weight 0: 1 of 1", "give 10.0.0.1:80 a weight above 0")
         .doesNotContain("reset");
+  }
+
+  private static List<Problem> withOneExpected(ServiceCondition state, StatusReport.Real... reals) {
+    Object[] fields =
+        Arrays.copyOf(
+            new Object[] {
+              "192.0.2.10",
+              80,
+              "tcp",
+              "fo",
+              "FNAT",
+              state,
+              1,
+              null,
+              false,
+              0,
+              0,
+              0,
+              List.of(reals),
+              false,
+              Serving.MASTER,
+              0,
+              32,
+              0,
+              0,
+              null,
+              null,
+              false,
+              false
+            },
+            28);
+    fields[27] = 1;
+    return ServiceProblemFormatter.of(
+        "192.0.2.10:80/tcp", Samples.of(StatusReport.Service.class, fields));
+  }
+
+  @Test
+  void aSecondPrimaryIsAProblemAndAReplicaIsNot() {
+    problems =
+        withOneExpected(ServiceCondition.DEGRADED, real(1, "up"), real(2, "up"), real(3, "down"));
+    var life = ProblemLifecycle.raised(ProblemCode.TOO_MANY_SERVERS_UP, () -> problems);
+    assertThat(life.problem().summary())
+        .contains("2 servers pass their checks (10.0.0.1, 10.0.0.2)");
+    problems =
+        withOneExpected(ServiceCondition.UP, real(1, "up"), real(2, "down"), real(3, "down"));
+    life.assertEnded();
+    assertThat(problems).isEmpty();
   }
 }

@@ -41,12 +41,11 @@ public record SslFileProblem(
                         certificate,
                         fact,
                         "without a valid one, " + SERVERS_DOWN_TEXT,
-                        "renew it, then reload")));
+                        "renew it")));
       }
     } catch (PemException e) {
       problems.add(
-          unreadable(
-              e, "without it SSL_GET sends no client certificate, and " + SERVERS_DOWN_TEXT));
+          unreadable(e, "without it checks send no client certificate, and " + SERVERS_DOWN_TEXT));
     }
     String authority = ssl.authority();
     try {

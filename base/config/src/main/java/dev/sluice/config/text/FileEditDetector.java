@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The parse stores each file's inode, size and modification time. The first call of {@link
  * #edited} that finds these unchanged adds a checksum, which later distinguishes a touched file
- * from an edited one. Used by one thread at a time.
+ * from an edited one. After the parse, any thread may call {@link #edited}.
  */
 public final class FileEditDetector {
   private final Map<Path, File> files = new LinkedHashMap<>();
@@ -72,7 +72,7 @@ public final class FileEditDetector {
    * Returns the files that have changed or disappeared since the parse, and those that an include
    * pattern newly matches.
    */
-  public List<Path> edited() {
+  public synchronized List<Path> edited() {
     Set<Path> edited = new LinkedHashSet<>();
     files.forEach((path, file) -> {
       if (isEdited(path, file)) {

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -43,6 +44,8 @@ public record SocketOwner(int pid, int parent, Path descriptor, String target) {
    * thread's state does not show that it is frozen.
    */
   private static final Set<String> FREEZER_FUNCTIONS = Set.of("do_freezer_trap", "get_signal");
+
+  private static final Set<String> CONTAINER_RUNTIMES = Set.of("docker-proxy", "dockerd", "conmon");
 
   private static final Pattern EPOLL_ENTRY =
       Pattern.compile("tfd:.* events: +(\\p{XDigit}+) .* ino:(\\p{XDigit}+) .*");
@@ -85,6 +88,14 @@ public record SocketOwner(int pid, int parent, Path descriptor, String target) {
     return read(folder().resolve("comm")).strip();
   }
 
+  /**
+   * Returns whether the process listens on a container's published port, while NAT sends the
+   * clients directly to the container.
+   */
+  public boolean isContainerRuntime() {
+    return CONTAINER_RUNTIMES.contains(name());
+  }
+
   /** Whether the process still exists and has the socket open. */
   public boolean stillOwns() {
     return linkTarget(descriptor).equals(target);
@@ -125,6 +136,58 @@ public record SocketOwner(int pid, int parent, Path descriptor, String target) {
     return numberedEntries(folder().resolve("fd"), MAX_DESCRIPTORS).stream()
         .filter(fd -> linkTarget(fd).equals("anon_inode:[eventpoll]"))
         .anyMatch(fd -> polls(folder().resolve("fdinfo").resolve(fd.getFileName()), inodes));
+  }
+
+  /**
+   * Returns whether these processes and their descendants verifiably hold no connection. Each of
+   * their sockets must be one of the given TCP listeners, or a Unix socket that no client has
+   * connected to. Any other socket, and any descriptor that cannot be read, may be a connection.
+   */
+  public static boolean holdNoConnection(List<SocketOwner> owners, Set<Long> listeners) {
+    Set<Long> others = new HashSet<>();
+    // The owners come first, because a busy program is then recognized without a scan of /proc.
+    return !owners.isEmpty()
+        && owners.stream().allMatch(owner -> addSockets(owner.folder(), others))
+        && areIdle(others, listeners)
+        && owners.stream()
+            .flatMap(
+                owner -> ProcessHandle.of(owner.pid).stream().flatMap(ProcessHandle::descendants))
+            .allMatch(child -> addSockets(PROC.resolve(Long.toString(child.pid())), others))
+        && areIdle(others, listeners);
+  }
+
+  /** Adds the inodes of a process's sockets, and returns whether all descriptors were readable. */
+  private static boolean addSockets(Path process, Set<Long> inodes) {
+    List<Path> descriptors = numberedEntries(process.resolve("fd"), MAX_DESCRIPTORS);
+    for (Path descriptor : descriptors) {
+      String target = linkTarget(descriptor);
+      if (target.isEmpty()) {
+        return false;
+      }
+      if (target.startsWith("socket:[")) {
+        inodes.add(Long.parseLong(target, "socket:[".length(), target.length() - 1, 10));
+      }
+    }
+    return descriptors.isEmpty()
+        ? status(process).getOrDefault("State", "").startsWith("Z")
+        : descriptors.size() < MAX_DESCRIPTORS;
+  }
+
+  private static boolean areIdle(Set<Long> sockets, Set<Long> listeners) {
+    Set<Long> unexplained = new HashSet<>(sockets);
+    unexplained.removeAll(listeners);
+    if (!unexplained.isEmpty()) {
+      // The columns are Num, RefCount, Protocol, Flags, Type, St, Inode and Path. An accepted
+      // connection has the state 03, and the path of its listener.
+      read(PROC.resolve("thread-self/net/unix"))
+          .lines()
+          .skip(1)
+          .map(line -> line.strip().split(" +", 8))
+          .filter(row -> row.length == 7 || (row.length == 8 && !row[5].equals("03")))
+          .filter(row -> row[6].matches("[0-9]{1,18}"))
+          .forEach(row -> unexplained.remove(Long.parseLong(row[6])));
+    }
+    return unexplained.isEmpty();
   }
 
   private static boolean polls(Path epoll, Set<Long> inodes) {

@@ -63,6 +63,16 @@ public interface CheckConversation {
   }
 
   /**
+   * Returns the result if the connection breaks now, or null if the broken connection is a failure.
+   */
+  default @Nullable ResponseEvaluation resultOnError() {
+    return null;
+  }
+
+  /** Called once there is a result. Output that this method adds is sent before the close. */
+  default void beforeClose() {}
+
+  /**
    * Returns the pending output, between position and limit. The caller advances the position as it
    * writes.
    */

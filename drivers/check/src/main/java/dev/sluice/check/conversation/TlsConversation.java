@@ -25,6 +25,8 @@ import org.jspecify.annotations.Nullable;
 public final class TlsConversation implements CheckConversation {
   private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
 
+  private static final int WARNING_RECORD_BYTES = 7;
+
   private final SSLEngine engine;
   private final CheckConversation inner;
   private final TlsOptions options;
@@ -163,11 +165,7 @@ public final class TlsConversation implements CheckConversation {
       return;
     }
     if (innerBegun) {
-      if (options.compliant() && !innerClosed && result() == null) {
-        tlsFailure = new ResponseEvaluation(false, "TLS: closed without close_notify");
-      } else {
-        closeInner();
-      }
+      closeInner();
     } else if (tlsFailure == null) {
       tlsFailure = new ResponseEvaluation(false, "closed during the TLS handshake");
     }
@@ -176,6 +174,23 @@ public final class TlsConversation implements CheckConversation {
   @Override
   public @Nullable ResponseEvaluation resultOnTimeout() {
     return inner.resultOnTimeout();
+  }
+
+  @Override
+  public @Nullable ResponseEvaluation resultOnError() {
+    return inner.resultOnError();
+  }
+
+  @Override
+  public void beforeClose() {
+    if (options.compliant() && innerBegun && !busy) {
+      engine.closeOutbound();
+      try {
+        boolean _ = wrap(NOTHING);
+      } catch (SSLException _) {
+        // A connection whose TLS has failed gets no close_notify.
+      }
+    }
   }
 
   @Override
@@ -312,6 +327,10 @@ public final class TlsConversation implements CheckConversation {
 
   private boolean unwrap() throws SSLException {
     netIn.flip();
+    if (!innerBegun && isUnknownNameWarning(netIn)) {
+      netIn.position(WARNING_RECORD_BYTES).compact();
+      return true;
+    }
     SSLEngineResult result;
     try {
       result = engine.unwrap(netIn, plain);
@@ -346,6 +365,17 @@ public final class TlsConversation implements CheckConversation {
     };
   }
 
+  /**
+   * Returns whether the next record is the unencrypted warning unrecognized_name (RFC 6066 section
+   * 3). The server goes on with its default certificate, but Java would abort the handshake.
+   */
+  private static boolean isUnknownNameWarning(ByteBuffer records) {
+    // The record has the type "alert", any version, length 2, level "warning" and description 112.
+    return records.remaining() >= WARNING_RECORD_BYTES
+        && records.get(0) == 21
+        && records.getInt(3) == 0x0002_01_70;
+  }
+
   private void closeInner() {
     if (!innerClosed) {
       innerClosed = true;
@@ -354,9 +384,12 @@ public final class TlsConversation implements CheckConversation {
   }
 
   private void failWith(Throwable e) {
+    ResponseEvaluation enough = inner.resultOnError();
     tlsFailure =
-        new ResponseEvaluation(
-            false, (innerBegun ? "TLS: " : "TLS handshake failed: ") + TlsError.reason(e));
+        enough != null
+            ? enough
+            : new ResponseEvaluation(
+                false, (innerBegun ? "TLS: " : "TLS handshake failed: ") + TlsError.reason(e));
   }
 
   /** Copies a buffer into one of twice the size; both are ready for writing. */

@@ -84,6 +84,11 @@ public final class HttpConversation implements CheckConversation {
   }
 
   @Override
+  public @Nullable ResponseEvaluation resultOnError() {
+    return HttpResponseValidator.validateHead(url, response);
+  }
+
+  @Override
   public boolean hasResponseStarted() {
     return response.sawBytes();
   }

@@ -181,6 +181,11 @@ public final class HttpResponseParser {
     return headComplete;
   }
 
+  /** Returns whether the body matters, because it is hashed or matched. */
+  boolean examinesBody() {
+    return md5 != null || match != null;
+  }
+
   /** Returns whether any byte has arrived. */
   public boolean sawBytes() {
     return sawBytes;
@@ -379,13 +384,12 @@ public final class HttpResponseParser {
       capturedValue = value;
     }
     if (name.equals("content-length")) {
-      if (value.isEmpty()
-          || value.length() > 18
-          || !value.chars().allMatch(HttpResponseParser::digit)) {
-        fail("content-length is not a number");
-      } else {
-        contentLength = Long.parseLong(value);
-      }
+      // As in keepalived, an invalid length is no failure: the body then ends with the connection.
+      boolean valid =
+          !value.isEmpty()
+              && value.length() <= 18
+              && value.chars().allMatch(HttpResponseParser::digit);
+      contentLength = valid ? Long.parseLong(value) : -1;
     } else if (name.equals("location")) {
       location = value;
     } else if (name.equals("transfer-encoding")) {

@@ -3,6 +3,7 @@ package dev.sluice.check.http;
 import dev.sluice.check.conversation.ResponseEvaluation;
 import dev.sluice.config.model.check.Checker;
 import java.util.BitSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether an HTTP response passes a health check, by comparing its status code, digest and
@@ -11,7 +12,10 @@ import java.util.BitSet;
 public final class HttpResponseValidator {
   private HttpResponseValidator() {}
 
-  /** Validates a response that has been parsed to its end. */
+  /**
+   * Validates a response that has ended. A malformed body fails only a check that examines the
+   * body.
+   */
   public static ResponseEvaluation validate(Checker.Url url, HttpResponseParser response) {
     if (!response.problem().isEmpty() && !response.headComplete()) {
       return new ResponseEvaluation(false, response.problem());
@@ -22,7 +26,8 @@ public final class HttpResponseValidator {
           false, "HTTP " + status + ", expected " + ranges(url.statusCodes()));
     }
     if (!response.problem().isEmpty()) {
-      return new ResponseEvaluation(false, "HTTP " + status + ", " + response.problem());
+      return new ResponseEvaluation(
+          !response.examinesBody(), "HTTP " + status + ", " + response.problem());
     }
     String wanted = url.digest();
     if (wanted != null
@@ -53,6 +58,15 @@ public final class HttpResponseValidator {
       text.append(" of ").append(response.contentLength()).append(" bytes");
     }
     return new ResponseEvaluation(true, text.toString());
+  }
+
+  /**
+   * Validates a response whose connection has broken. Returns null unless the head is complete and
+   * only the status is checked.
+   */
+  public static @Nullable ResponseEvaluation validateHead(
+      Checker.Url url, HttpResponseParser response) {
+    return response.headComplete() && !response.examinesBody() ? validate(url, response) : null;
   }
 
   /** Formats status codes as ranges, such as {@code 200-299, 404}. */

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The HTTP/2 protocol of {@code HTTP_GET} and {@code SSL_GET}, for one URL. It rewrites the
@@ -100,6 +101,17 @@ public final class Http2UrlConversation extends Http2Conversation {
   @Override
   public long bodyBytes() {
     return response.bodyLength();
+  }
+
+  @Override
+  public @Nullable ResponseEvaluation resultOnError() {
+    return HttpResponseValidator.validateHead(url, response);
+  }
+
+  @Override
+  protected ResponseEvaluation resultOnClose() {
+    ResponseEvaluation head = resultOnError();
+    return head != null ? head : super.resultOnClose();
   }
 
   private void evaluateIfFinished() {

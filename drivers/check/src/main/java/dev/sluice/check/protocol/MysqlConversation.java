@@ -18,19 +18,20 @@ import org.jspecify.annotations.Nullable;
  * existing account, with that account's authentication method and blocks ({@code find_mpvio_user}).
  *
  * <pre>
- *   GREETING  protocol 10         sends the login; LOGIN
+ *   GREETING  protocol 10         sends the login, inside TLS if both sides want it; LOGIN
  *   LOGIN     OK                  sends COM_QUIT; LEAVING
  *   LOGIN     another method      sends an empty password; LOGIN
  *   LEAVING   connection closed   passes
  *   any       error packet        fails, unless it merely refuses the guest or this host
  * </pre>
  */
-public final class MysqlConversation extends BufferedConversation {
+public final class MysqlConversation extends DatabaseConversation {
   /** The user name if none is configured. Such a check is called a guest. */
   static final String GUEST = "sluice";
 
   private static final int LONG_PASSWORD = 1;
   private static final int PROTOCOL_41 = 0x200;
+  private static final int SSL = 0x800;
   private static final int SECURE_CONNECTION = 0x8000;
   private static final int PLUGIN_AUTH = 0x80000;
   private static final int UTF8 = 33;
@@ -93,6 +94,11 @@ public final class MysqlConversation extends BufferedConversation {
   private String version = "";
   private Stage stage = Stage.GREETING;
   private int switches;
+  private boolean prefersTls;
+  private boolean serverHasTls;
+
+  /** Whether this is the part of a login that runs inside TLS, after the greeting. */
+  private boolean encrypted;
 
   /**
    * Creates a client.
@@ -105,8 +111,18 @@ public final class MysqlConversation extends BufferedConversation {
     this.guest = user == null;
   }
 
+  /** Makes the client switch to TLS if the server offers it. */
+  public MysqlConversation preferringTls() {
+    prefersTls = true;
+    return this;
+  }
+
   @Override
-  public void begin() {}
+  public void begin() {
+    if (encrypted) {
+      sendLogin(2); // The greeting and the request for TLS were the packets 0 and 1.
+    }
+  }
 
   @Override
   protected void parse(ByteBuffer all) {
@@ -146,18 +162,37 @@ public final class MysqlConversation extends BufferedConversation {
       return;
     }
     version = abbreviate(text(body));
+    // The connection's ID, eight bytes of the challenge and a filler precede the capabilities.
+    int capabilities = body.position() + 13;
+    serverHasTls = body.limit() > capabilities + 1 && (body.get(capabilities + 1) << 8 & SSL) != 0;
+    if (prefersTls && serverHasTls) {
+      packet(sequence + 1, loginHead(true));
+      var rest = new MysqlConversation(guest ? null : user);
+      rest.version = version;
+      rest.encrypted = true;
+      switchToTls(rest);
+    } else {
+      sendLogin(sequence + 1);
+    }
+  }
+
+  /** Returns the fixed part of the login packet, which alone is the request for TLS. */
+  private static byte[] loginHead(boolean tls) {
+    ByteBuffer head = ByteBuffer.allocate(32).order(java.nio.ByteOrder.LITTLE_ENDIAN);
+    head.putInt(LONG_PASSWORD | PROTOCOL_41 | SECURE_CONNECTION | PLUGIN_AUTH | (tls ? SSL : 0));
+    return head.putInt(1 << 24).put((byte) UTF8).array();
+  }
+
+  private void sendLogin(int sequence) {
     stage = Stage.LOGIN;
     var login = new ByteArrayOutputStream();
-    ByteBuffer head = ByteBuffer.allocate(32).order(java.nio.ByteOrder.LITTLE_ENDIAN);
-    head.putInt(LONG_PASSWORD | PROTOCOL_41 | SECURE_CONNECTION | PLUGIN_AUTH);
-    head.putInt(1 << 24).put((byte) UTF8);
-    login.writeBytes(head.array());
+    login.writeBytes(loginHead(encrypted));
     login.writeBytes(user.getBytes(StandardCharsets.UTF_8));
     login.write(0);
     login.write(0); // The password has length 0.
     login.writeBytes(NATIVE.getBytes(StandardCharsets.US_ASCII));
     login.write(0);
-    packet(sequence + 1, login.toByteArray());
+    packet(sequence, login.toByteArray());
   }
 
   private void onLoginResponse(int first, ByteBuffer body, int sequence) {
@@ -213,6 +248,9 @@ public final class MysqlConversation extends BufferedConversation {
               + " "
               + abbreviate(message)
               + remedy);
+    } else if (serverHasTls && (code == 3159 || code == 1045 || code == 1698)) {
+      // require_secure_transport has the error 3159, but REQUIRE SSL merely denies access.
+      failUnlessTlsHelps("MySQL says " + code + " " + abbreviate(message));
     } else {
       fail("MySQL says " + code + " " + abbreviate(message));
     }
@@ -245,6 +283,11 @@ public final class MysqlConversation extends BufferedConversation {
       case LOGIN -> guest ? new ResponseEvaluation(true, "MySQL " + version + " greets") : null;
       case LEAVING -> resultOnClose();
     };
+  }
+
+  @Override
+  public @Nullable ResponseEvaluation resultOnError() {
+    return stage == Stage.LEAVING ? resultOnClose() : null;
   }
 
   @Override

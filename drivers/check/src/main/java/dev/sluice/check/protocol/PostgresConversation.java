@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  * with pg_isready, because the server still serves others. An error about the server itself always
  * fails, such as 57P03 (starting up) or 53300 (too many connections).
  */
-public final class PostgresConversation extends BufferedConversation {
+public final class PostgresConversation extends DatabaseConversation {
+  private static final int SSL_REQUEST = 80877103;
   private static final int PROTOCOL_3 = 3 << 16;
 
   /** Matches the messages of a PgBouncer that is full, is stopping, or cannot reach its server. */
@@ -32,6 +33,7 @@ public final class PostgresConversation extends BufferedConversation {
   private final @Nullable String database;
   private final boolean guest;
   private boolean leaving;
+  private boolean requestsTls;
 
   /**
    * Creates a client.
@@ -45,8 +47,22 @@ public final class PostgresConversation extends BufferedConversation {
     this.guest = user == null;
   }
 
+  /** Makes the client ask for TLS first. If the server has none, the login goes on without. */
+  public PostgresConversation preferringTls() {
+    requestsTls = true;
+    return this;
+  }
+
   @Override
   public void begin() {
+    if (requestsTls) {
+      send(ByteBuffer.allocate(8).putInt(8).putInt(SSL_REQUEST).array());
+    } else {
+      sendStartup();
+    }
+  }
+
+  private void sendStartup() {
     var parameters = new ByteArrayOutputStream();
     writeString(parameters, "user");
     writeString(parameters, user);
@@ -67,6 +83,10 @@ public final class PostgresConversation extends BufferedConversation {
 
   @Override
   protected void parse(ByteBuffer all) {
+    if (requestsTls && all.get(all.position()) != 'E') {
+      onTlsResponse(all);
+      return;
+    }
     if (all.remaining() < 5) {
       return;
     }
@@ -96,6 +116,18 @@ public final class PostgresConversation extends BufferedConversation {
     }
   }
 
+  private void onTlsResponse(ByteBuffer all) {
+    requestsTls = false;
+    byte response = all.get();
+    if (response == 'N') {
+      sendStartup();
+    } else if (response == 'S' && !all.hasRemaining()) {
+      switchToTls(new PostgresConversation(guest ? null : user, database));
+    } else {
+      fail("not a PostgreSQL answer");
+    }
+  }
+
   private void onErrorResponse(ByteBuffer fields) {
     String code = "";
     String message = "";
@@ -109,6 +141,9 @@ public final class PostgresConversation extends BufferedConversation {
     String text = abbreviate(code + " " + message);
     if (guest && !isServerUnavailable(code, message)) {
       pass("is up, but refuses the user " + user + ": " + text);
+    } else if (code.equals("28000") || message.contains("SSL required")) {
+      // pg_hba.conf has no line for this connection, or PgBouncer requires TLS.
+      failUnlessTlsHelps("PostgreSQL says " + text);
     } else {
       fail("PostgreSQL says " + text);
     }
@@ -135,6 +170,11 @@ public final class PostgresConversation extends BufferedConversation {
   @Override
   protected ResponseEvaluation resultOnClose() {
     return leaving ? new ResponseEvaluation(true, "lets " + user + " in") : super.resultOnClose();
+  }
+
+  @Override
+  public @Nullable ResponseEvaluation resultOnError() {
+    return leaving ? resultOnClose() : null;
   }
 
   @Override

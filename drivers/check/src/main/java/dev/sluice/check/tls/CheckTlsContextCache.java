@@ -2,8 +2,10 @@ package dev.sluice.check.tls;
 
 import dev.sluice.config.model.check.ClientCertificate;
 import dev.sluice.config.pem.PemException;
+import dev.sluice.config.pem.PemFileVersions;
 import dev.sluice.config.pem.SystemTrustStore;
 import dev.sluice.config.pem.TlsIdentity;
+import dev.sluice.linux.thread.ThreadSupervisor;
 import java.io.IOException;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
@@ -13,10 +15,13 @@ import java.security.PrivateKey;
 import java.security.SecureRandom;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
@@ -28,29 +33,50 @@ import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates and caches the {@link SSLContext}s of health checks. Confined to the check thread.
+ * Creates and caches the {@link SSLContext}s of health checks. Its methods are called on the check
+ * thread. A thread of its own follows renewed files, because reading them may block.
  *
  * <p>A server's certificate is verified only if the configuration requires it. A check tests
  * whether the service responds, and the director often knows the server only by an address that no
  * certificate names. A configured client certificate is presented to every server that requests
  * one.
  */
-public final class CheckTlsContextCache {
+public final class CheckTlsContextCache implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger(CheckTlsContextCache.class.getName());
   private static final String ALIAS = "client";
 
   private static final int RESUMED_SECONDS =
       (int) TimeUnit.NANOSECONDS.toSeconds(TlsResumptionState.FULL_HANDSHAKE_INTERVAL_NANOS);
 
-  private final Map<CacheKey, SSLContext> contexts = new HashMap<>();
+  private static final long POLL_INTERVAL_NANOS = 1_000_000_000L;
+
+  private final Map<CacheKey, Loaded> contexts = new ConcurrentHashMap<>();
 
   /**
    * The contexts from before the last reload. They stay in use if a file cannot be read again, for
    * example because it is half written.
    */
-  private final Map<CacheKey, SSLContext> before = new HashMap<>();
+  private final Map<CacheKey, Loaded> before = new HashMap<>();
 
-  private record CacheKey(@Nullable ClientCertificate certificate, boolean verify) {}
+  private @Nullable Thread poller;
+  private volatile boolean closed;
+
+  private record CacheKey(@Nullable ClientCertificate certificate, boolean verify) {
+    PemFileVersions files() {
+      String named = certificate == null ? null : certificate.authority();
+      String authorities = !verify ? null : named != null ? named : SystemTrustStore.file();
+      return certificate == null || certificate.certificate() == null
+          ? PemFileVersions.of(authorities)
+          : PemFileVersions.of(authorities, certificate.certificate(), certificate.key());
+    }
+  }
+
+  /**
+   * A context, and the versions of its files when they were last read.
+   *
+   * @param complete whether all of the files were usable when the context was created
+   */
+  private record Loaded(SSLContext context, PemFileVersions files, boolean complete) {}
 
   /** Returns the context that presents no client certificate and accepts any server certificate. */
   public static SSLContext plain() {
@@ -64,9 +90,19 @@ public final class CheckTlsContextCache {
    * @param verify whether the server's certificate must be valid
    */
   public SSLContext of(@Nullable ClientCertificate certificate, boolean verify) {
-    return certificate == null && !verify
-        ? plain()
-        : contexts.computeIfAbsent(new CacheKey(certificate, verify), this::buildContext);
+    if (certificate == null && !verify) {
+      return plain();
+    }
+    if (poller == null) {
+      poller = ThreadSupervisor.start("check-certificates", () -> closed, this::followFiles);
+    }
+    var key = new CacheKey(certificate, verify);
+    Loaded loaded = contexts.get(key);
+    if (loaded == null) {
+      loaded = load(key, before.remove(key));
+      contexts.put(key, loaded);
+    }
+    return loaded.context;
   }
 
   /** Invalidates the cache, so that the certificate files are read again on next use. */
@@ -75,41 +111,67 @@ public final class CheckTlsContextCache {
     contexts.clear();
   }
 
-  private SSLContext buildContext(CacheKey wanted) {
+  @Override
+  public void close() {
+    closed = true;
+    if (poller != null) {
+      LockSupport.unpark(poller);
+    }
+  }
+
+  /** Reads changed files once they have stayed the same between two polls. */
+  private void followFiles() {
+    Map<CacheKey, PemFileVersions> previous = new HashMap<>();
+    while (!closed) {
+      LockSupport.parkNanos(POLL_INTERVAL_NANOS);
+      previous.keySet().retainAll(contexts.keySet());
+      contexts.forEach((key, loaded) -> {
+        PemFileVersions files = key.files();
+        if (files.equals(previous.put(key, files)) && !files.equals(loaded.files)) {
+          contexts.replace(key, loaded, load(key, loaded));
+        }
+      });
+    }
+  }
+
+  /** Reads the files. If one of them is unusable, a complete earlier context stays in use. */
+  private static Loaded load(CacheKey wanted, @Nullable Loaded last) {
     LegacyTlsAlgorithms.allow();
+    PemFileVersions files = wanted.files();
+    boolean replaces = last != null && last.complete;
+    List<String> faults = new ArrayList<>();
     ClientCertificate from = wanted.certificate;
-    SSLContext last = before.remove(wanted);
-    String authorities = from == null ? null : from.authority();
     TrustManager trust = new TrustEveryone();
     if (wanted.verify) {
       try {
-        trust = new TrustForName(authorities(authorities));
+        trust = new TrustForName(authorities(from == null ? null : from.authority()));
       } catch (PemException | GeneralSecurityException | IOException e) {
-        logLoadFailure(e, last, "no server certificate is trusted");
-        if (last != null) {
-          return last;
-        }
+        faults.add(e.getMessage() + (replaces ? "" : ": no server certificate is trusted"));
         // Trust nobody: a certificate that is to be verified must not pass unverified.
         trust = new TrustNobody();
       }
     }
-    if (from == null || from.certificate() == null) {
-      return create(null, trust);
-    }
+    KeyManager identity = null;
     try {
-      return create(new ClientKeyManager(TlsIdentity.read(from)), trust);
+      if (from != null && from.certificate() != null) {
+        identity = new ClientKeyManager(TlsIdentity.read(from));
+      }
+      if (replaces && faults.isEmpty()) {
+        files.requireComplete();
+      }
     } catch (PemException e) {
-      logLoadFailure(e, last, "SSL_GET sends no client certificate");
-      return last == null ? create(null, trust) : last;
+      faults.add(e.getMessage() + (replaces ? "" : ": checks send no client certificate"));
     }
-  }
-
-  private static void logLoadFailure(Exception why, @Nullable SSLContext last, String otherwise) {
-    LOG.log(
-        System.Logger.Level.ERROR,
-        "{0}: {1}; fix the file or the SSL block, and reload",
-        why.getMessage(),
-        last == null ? otherwise : "the previous contents stay in use");
+    if (!faults.isEmpty()) {
+      LOG.log(
+          System.Logger.Level.ERROR,
+          "{0}{1}; fix the file or the SSL block",
+          String.join("; ", faults),
+          replaces ? ": the previous contents stay in use" : "");
+    }
+    return last != null && replaces && !faults.isEmpty()
+        ? new Loaded(last.context, files, true)
+        : new Loaded(create(identity, trust), files, faults.isEmpty());
   }
 
   /**

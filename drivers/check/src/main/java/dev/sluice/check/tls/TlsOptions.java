@@ -9,8 +9,7 @@ import org.jspecify.annotations.Nullable;
  * @param context supplies the client certificate, and decides which server certificates are valid
  * @param serverName the name for SNI, which the certificate must match if the context verifies it;
  *     null sends no name
- * @param compliant whether a close without close_notify is a failure, because an attacker might
- *     have truncated the data
+ * @param compliant whether the client sends a close_notify before it closes the connection
  * @param protocol the protocol that the server must select by ALPN (RFC 7301), or empty to offer
  *     none
  * @param session the session to resume, or null

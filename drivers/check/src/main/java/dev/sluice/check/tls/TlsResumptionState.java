@@ -24,6 +24,7 @@ public final class TlsResumptionState {
 
   private long sinceNanos;
   private @Nullable SSLSession last;
+  private boolean required;
 
   /**
    * Returns the number to pass to the {@code SSLEngine} as the peer's port. The JDK caches sessions
@@ -55,6 +56,15 @@ public final class TlsResumptionState {
   /** Forces a full handshake after a failure, which the resumed session may have caused. */
   public void forceFullHandshake() {
     cacheKey = 0;
+  }
+
+  /** Returns whether the last login passed, at a database that had refused it without TLS. */
+  public boolean isRequired() {
+    return required;
+  }
+
+  public void setRequired(boolean required) {
+    this.required = required;
   }
 
   /** Releases the session when the check has ended. */

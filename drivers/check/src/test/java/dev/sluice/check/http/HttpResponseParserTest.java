@@ -59,6 +59,8 @@ class HttpResponseParserTest {
           HTTP/1.1 503 Service Unavailable~Content-Length: 2~~no    | 503 | no
           HTTP/1.1 200 OK~CONTENT-LENGTH:  5 ~X: y~~helloMORE       | 200 | hello
           HTTP/1.1 200 OK~Content-Length: 9~~hello                  | 200 | hello
+          HTTP/1.1 200 OK~Content-Length: many~~hello               | 200 | hello
+          HTTP/1.1 200 OK~Content-Length: 5, 5~~hello               | 200 | hello
           HTTP/1.1 204 No Content~~                                 | 204 | ''
           HTTP/1.1 304 Not Modified~Content-Length: 9~~             | 304 | ''
           HTTP/1.1 200 OK~Transfer-Encoding: chunked~~5~hello~0~~   | 200 | hello
@@ -90,9 +92,6 @@ class HttpResponseParserTest {
           HTTP/1.1 2000 OK~                                 | no status code in the answer
           HTTP/1.1~                                         | no status code in the answer
           HTTP/1.1 099 OK~                                  | no status code in the answer
-          HTTP/1.1 200 OK~Content-Length: many~~            | content-length is not a number
-          HTTP/1.1 200 OK~Content-Length: -1~~              | content-length is not a number
-          HTTP/1.1 200 OK~Content-Length: 99999999999999999999~~ | content-length is not a number
           HTTP/1.1 200 OK~Transfer-Encoding: chunked~~xyz~  | bad chunk size
           HTTP/1.1 200 OK~Transfer-Encoding: chunked~~ffffffffffffffffff~ | bad chunk size
           HTTP/1.1 200 OK~Transfer-Encoding: chunked~~2~hello~ | a chunk is longer than its size

@@ -478,6 +478,14 @@ public final class ServicePool {
     if (!quorum.up()) {
       return QuorumState.aliveWeight(members) > 0 ? ServiceState.BELOW_QUORUM : ServiceState.DOWN;
     }
+    Integer expected = config.expectedServers();
+    if (expected != null) {
+      // A server that is unchecked or is retrying a failure counts for "enough", but not for "too
+      // many", so that neither a start nor a planned change of the primary raises a problem.
+      long alive = members.stream().filter(PoolMember::isAlive).count();
+      long passing = members.stream().filter(m -> m.state() == RealServerHealthState.UP).count();
+      return alive < expected || passing > expected ? ServiceState.DEGRADED : ServiceState.UP;
+    }
     for (PoolMember m : members) {
       if ((!m.isAlive() && m.nodeSelection() != KubernetesNodeRule.Selection.AVOIDED)
           || m.isKubeProxyDown()) {

@@ -5,9 +5,12 @@ package dev.sluice.lvs.pool;
  * derives it from the quorum, which is the total weight of alive servers that the service needs.
  */
 public enum ServiceState {
-  /** The service has its quorum, and every configured server is alive. */
+  /**
+   * The service has its quorum, and every server is alive, or as many as {@code expected_servers}
+   * says.
+   */
   UP("up"),
-  /** The service has its quorum, but some server is not alive. */
+  /** The service has its quorum, but too few servers are alive, or more than expected. */
   DEGRADED("degraded"),
   /** Some servers are alive, but their total weight is below the quorum. */
   BELOW_QUORUM("below_quorum"),

@@ -205,4 +205,19 @@ class PoolPolicyTest extends PoolFixture {
     assertThat(down(3)).isEqualTo("down3 open0<2");
     assertThat(table()).isEqualTo("1:1 2:1 3:1");
   }
+
+  @Test
+  void aServiceIsUpWithExactlyTheExpectedNumberOfServers() {
+    setup.policy = new PoolPolicy(Duration.ZERO, null, 0, List.of(), null, null, 2);
+    start();
+    assertThat(pool.state()).as("unchecked servers are not too many").isEqualTo(ServiceState.UP);
+    up(1);
+    up(2);
+    up(3);
+    assertThat(pool.state()).isEqualTo(ServiceState.DEGRADED);
+    down(3);
+    assertThat(pool.state()).isEqualTo(ServiceState.UP);
+    down(2);
+    assertThat(pool.state()).isEqualTo(ServiceState.DEGRADED);
+  }
 }

@@ -13,6 +13,7 @@ import dev.sluice.linux.netlink.XfrmPolicyReader;
 import dev.sluice.linux.socket.TcpAckProbe;
 import dev.sluice.lvs.ConnectionAttempts;
 import dev.sluice.lvs.DataPlane;
+import dev.sluice.lvs.EbpfServiceRules;
 import dev.sluice.lvs.LoggedConnection;
 import dev.sluice.lvs.PacketTraceBatch;
 import dev.sluice.lvs.PlaneEvent;
@@ -621,9 +622,7 @@ public final class XdpPlane implements DataPlane {
     List<ServiceTable.Service> supported =
         unsupportedServices.check(desired).isEmpty()
             ? desired.services()
-            : desired.services().stream()
-                .filter(s -> ServiceSupportChecker.check(s).isEmpty())
-                .toList();
+            : desired.services().stream().filter(s -> EbpfServiceRules.check(s).isEmpty()).toList();
     supported = synProxies.resolve(supported);
     redispatchMonitor.prepare(supported);
     connectionLog.prepare(supported);
@@ -684,6 +683,16 @@ public final class XdpPlane implements DataPlane {
   @Override
   public java.net.@Nullable InetAddress waitingClient(VirtualServer.Key service) {
     return sweep.activity().waitingClient(service);
+  }
+
+  @Override
+  public List<Handshake> incompleteHandshakes(Set<VirtualServer.Key> services) {
+    return sweep.incompleteHandshakes(services);
+  }
+
+  @Override
+  public @Nullable ExpiredConnections expiredConnections(VirtualServer.Key service) {
+    return sweep.expiredConnections(service);
   }
 
   @Override

@@ -1,10 +1,13 @@
 package dev.sluice.plane.xdp;
 
+import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.forwarding.ConnectionLimits.SynProxy;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.lvs.DataPlane;
+import dev.sluice.lvs.EbpfServiceRules;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Access;
 import dev.sluice.lvs.ServiceTable.Activation;
@@ -18,11 +21,15 @@ import dev.sluice.lvs.ServiceTable.Timeouts;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import dev.sluice.plane.xdp.connection.ConnectionTable;
+import dev.sluice.plane.xdp.connection.ExpiredConnectionTracker;
 import dev.sluice.plane.xdp.connection.IdleClientProber;
+import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.maps.PlaneMaps;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -264,5 +271,38 @@ class LostServerTest {
           .as("%s", why)
           .isEmpty();
     }
+  }
+
+  @Test
+  void anExpiredConnectionIsCountedAndItsClientProbedOnlyWithNat() {
+    try (Rig rig = Rig.open()) {
+      rig.apply(table(Rig.WEB, "rr", Persistence.NONE, LostServer.PLANE, FIRST));
+      PlaneMaps maps = rig.plane.maps();
+      var table = new ConnectionTable(maps.connections, maps.clients6, maps);
+      var expired = new ExpiredConnectionTracker(table, maps.reals, _ -> Rig.WEB, () -> false);
+      for (int method : List.of(Layout.METHOD_DR, Layout.METHOD_NAT)) {
+        connect(rig, Hook.TC, 4000 + method);
+        List<ConnectionTable.Entry> entries = new ArrayList<>();
+        table.walk(entries::add);
+        ConnectionTable.Entry entry = entries.getFirst();
+        maps.reals.set(
+            JAVA_BYTE, (long) entry.real() * Layout.Real.SIZE + Layout.Real.METHOD, (byte) method);
+        int[] timeouts = new int[32];
+        Arrays.fill(timeouts, 1000);
+        table.sweep(
+            table.bytesInUse(),
+            new ConnectionTable.SweepTimes(entry.lastSeen() + 1001, timeouts, 100, 0),
+            (_, _) -> {});
+        assertThat(IntStream.range(0, 8).map(_ -> expired.tick().size()).sum())
+            .isEqualTo(method == Layout.METHOD_NAT ? 3 : 0);
+      }
+      assertThat(expired.of(Rig.WEB)).isEqualTo(new DataPlane.ExpiredConnections(2, 10));
+      assertThat(expired.hasProbes()).isFalse();
+    }
+  }
+
+  @Test
+  void theRulesAllowAsManyServersAsThePrograms() {
+    assertThat(EbpfServiceRules.MAX_SERVERS).isEqualTo(Layout.MAX_POOL_LINES * Layout.POOL_LINE);
   }
 }

@@ -45,6 +45,20 @@ final class AddressClaimProbe {
       ProbeSourceSelector.@Nullable Solicitor solicitor,
       Collection<InetAddress> addresses,
       Set<MacAddress> localMacs) {
+    return probe(link, solicitor, addresses, localMacs, null);
+  }
+
+  /**
+   * Probes the addresses.
+   *
+   * @param only the MAC address to which the requests are sent, or null to ask all hosts
+   */
+  static Map<InetAddress, Set<MacAddress>> probe(
+      Link link,
+      ProbeSourceSelector.@Nullable Solicitor solicitor,
+      Collection<InetAddress> addresses,
+      Set<MacAddress> localMacs,
+      @Nullable MacAddress only) {
     Map<InetAddress, Set<MacAddress>> claims = new HashMap<>();
     MacAddress from = link.mac();
     if (from == null || !link.running() || link.arpType() != Link.ETHERNET) {
@@ -65,7 +79,16 @@ final class AddressClaimProbe {
       MemorySegment frame = arena.allocate(2048, 8);
       for (InetAddress address : addresses) {
         if (address instanceof Inet4Address ipv4) {
-          int _ = arp.send(link.index(), frame, AddressProbeCodec.writeArp(from, ipv4, frame));
+          int length = AddressProbeCodec.writeArp(from, ipv4, frame);
+          if (only != null) {
+            ForwardingLoopProbe.put(frame, 0, only.bytes());
+          }
+          int _ = arp.send(link.index(), frame, length);
+        } else if (only != null && solicitor != null && soliciting != null) {
+          int length =
+              AddressProbeCodec.writeUnicastSolicitation(
+                  soliciting, solicitor.address(), only, address, frame);
+          int _ = arp.send(solicitor.link().index(), frame, length);
         } else if (ndp != null && soliciting != null) {
           int length = AddressProbeCodec.writeSolicitation(soliciting, address, frame);
           int _ = ndp.send(frame, length, AddressProbeCodec.solicitedNodes(address));

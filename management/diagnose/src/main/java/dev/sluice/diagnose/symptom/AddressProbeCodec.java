@@ -55,6 +55,21 @@ final class AddressProbeCodec {
     return NDP_BYTES;
   }
 
+  /** Writes the whole frame of a solicitation for one MAC address; returns its length in bytes. */
+  static int writeUnicastSolicitation(
+      MacAddress from, InetAddress source, MacAddress to, InetAddress about, MemorySegment out) {
+    int icmp = 14 + 40;
+    int length = writeSolicitation(from, about, out.asSlice(icmp));
+    put(out, 0, to.bytes());
+    put(out, 6, from.bytes());
+    // EtherType IPv6, version 6, the payload's length, ICMPv6, hop limit 255.
+    put(out, 12, new byte[] {(byte) 0x86, (byte) 0xdd, 0x60, 0, 0, 0, 0, NDP_BYTES, 58, -1});
+    put(out, 22, source.getAddress());
+    put(out, 38, about.getAddress());
+    ForwardingLoopProbe.checksum(out, icmp + 2, 22, 32 + length, length + 58);
+    return icmp + length;
+  }
+
   /** The solicited-node multicast group of an IPv6 address, ff02::1:ffXX:XXXX. */
   static InetAddress solicitedNodes(InetAddress about) {
     byte[] group = InetAddress.ofLiteral("ff02::1:ff00:0").getAddress();

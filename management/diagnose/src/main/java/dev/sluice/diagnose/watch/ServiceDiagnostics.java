@@ -53,6 +53,10 @@ public final class ServiceDiagnostics {
   private final PacketDropWatch drops;
   private final MissingReplyWatch replies;
   private final ConnectionOutcomeMeter traffic = new ConnectionOutcomeMeter();
+  private final LiveClientNetwork clientNetwork = new LiveClientNetwork();
+  private final FailedShareWatch failedShares;
+  private final VirtualMacWatch virtualMacs;
+  private final StrictModeWatch strictMode = new StrictModeWatch(StrictModeWatch::liveListeners);
   private final LinkProbeScheduler links;
   private final ReserveTunnelWatch tunnels;
   private ServiceTable tunnelsTable = ServiceTable.empty();
@@ -100,6 +104,8 @@ public final class ServiceDiagnostics {
             view::names);
     this.clients = new ClientProblemTracker(view, traffic, journal);
     this.replies = new MissingReplyWatch(view, traffic);
+    this.failedShares = new FailedShareWatch(view, traffic, clientNetwork);
+    this.virtualMacs = new VirtualMacWatch(VirtualMacWatch.liveProber(core));
     this.links = new LinkProbeScheduler(core, view::ownedAddresses, this::onLinkProbe, freed);
     this.tunnels = new ReserveTunnelWatch(ReserveTunnelWatch.liveProber(view, core));
     this.table = new ConnectionTableWatch(journal);
@@ -131,6 +137,10 @@ public final class ServiceDiagnostics {
     symptoms.restarted().forEach(clients::onRestarted);
     clients.update(symptoms.activeSymptoms(), plane, now);
     replies.update(plane);
+    failedShares.update(plane, now / 1_000_000);
+    clientNetwork.flush();
+    virtualMacs.tick(VirtualMacWatch.targets(view.configuration(), view.instances()), now);
+    strictMode.tick(view, () -> plane != null && plane.attachmentStatus().kind().equals("ipvs"));
     drops.log(() -> problems(plane));
   }
 
@@ -269,6 +279,8 @@ public final class ServiceDiagnostics {
    */
   public List<Problem> problems(@Nullable DataPlane plane) {
     List<Problem> all = new ArrayList<>(clients.problems());
+    all.addAll(virtualMacs.problems());
+    all.addAll(strictMode.problems());
     if (plane != null) {
       ServiceNameLookup names = view.names();
       all.addAll(replies.problems(all));
@@ -277,6 +289,7 @@ public final class ServiceDiagnostics {
       all.addAll(table.problems(view::hasClients));
       all.addAll(localPorts.problems(names));
       all.addAll(drops.problems(all));
+      all.addAll(failedShares.problems(all));
       plane.warnings().forEach(warning -> all.add(problem(warning, names)));
     }
     return all;

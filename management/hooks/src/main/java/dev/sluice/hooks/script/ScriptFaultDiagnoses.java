@@ -35,7 +35,13 @@ public final class ScriptFaultDiagnoses {
       String text = d.message() + "; " + d.consequence();
       if (known.add(text)) {
         String location = d.position() == null ? "" : d.position() + ": ";
-        faults.put(text, new Diagnosis(location + text, d.remedy() + ", then reload"));
+        boolean pickedUp =
+            loaded.configuration().cluster() != null && LoadResult.missingProgram(d).isPresent();
+        String then =
+            pickedUp
+                ? "; sluice enables the script once it is there, unless the configuration file was edited"
+                : ", then reload";
+        faults.put(text, new Diagnosis(location + text, d.remedy() + then));
       }
     }
     return faults;

@@ -46,7 +46,8 @@ record PoolSnapshot(
     @Nullable ReadinessHold hold,
     List<String> seen,
     boolean synProxy,
-    @Nullable ClientRates clients) {
+    @Nullable ClientRates clients,
+    DataPlane.@Nullable ExpiredConnections expired) {
 
   /**
    * One server: the address and port at which the service's packets reach it, and the reasons why
@@ -120,7 +121,9 @@ record PoolSnapshot(
         hold,
         pool.desiredService().persistence(),
         config.name(),
-        clients);
+        clients,
+        config.expectedServers(),
+        expired);
   }
 
   /**

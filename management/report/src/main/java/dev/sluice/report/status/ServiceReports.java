@@ -32,6 +32,7 @@ final class ServiceReports {
     for (ServiceSnapshot.Real real : s.reals()) {
       reals.add(real(real));
     }
+    DataPlane.ExpiredConnections expired = s.expired();
     return new StatusReport.Service(
         s.vip(),
         s.key().port(),
@@ -59,7 +60,11 @@ final class ServiceReports {
         s.unforwarded(),
         s.configuredName(),
         s.hold() == null ? null : s.hold().name().toLowerCase(Locale.ROOT),
-        s.clients());
+        s.clients(),
+        s.expectedServers(),
+        expired == null
+            ? null
+            : new StatusReport.IdleExpiry(expired.count(), expired.timeoutSeconds()));
   }
 
   private StatusReport.Real real(ServiceSnapshot.Real r) {

@@ -37,6 +37,8 @@ import org.jspecify.annotations.Nullable;
  * @param configuredName the service's name, or null if it has none
  * @param clients the client rates on all directors together, or null if there was no attempt in the
  *     last minute
+ * @param expectedServers how many servers should pass their checks, or null if all should
+ * @param expired the established connections that have expired, or null if there are none
  */
 public record ServiceSnapshot(
     VirtualServer.Key key,
@@ -59,7 +61,9 @@ public record ServiceSnapshot(
     @Nullable ReadinessHold hold,
     Persistence persistence,
     @Nullable String configuredName,
-    @Nullable ClientRates clients) {
+    @Nullable ClientRates clients,
+    @Nullable Integer expectedServers,
+    DataPlane.@Nullable ExpiredConnections expired) {
 
   /**
    * One real server of the service, whether it is up or down.

@@ -416,7 +416,8 @@ public final class ServiceSnapshotPager {
             services.view().healthHold(service),
             services.watch().localPorts().addresses(service),
             plane != null && plane.isProxying(service),
-            traffic.of(service));
+            traffic.of(service),
+            expiredConnections(service));
     return () -> reading.of(services.checks(pool.key()));
   }
 
@@ -471,6 +472,13 @@ public final class ServiceSnapshotPager {
         up ? services.view().healthHold(s.key()) : ReadinessHold.QUORUM,
         s.persistence(),
         /* configuredName= */ null,
-        traffic.of(s.key()));
+        traffic.of(s.key()),
+        /* expectedServers= */ null,
+        expiredConnections(s.key()));
+  }
+
+  private DataPlane.@Nullable ExpiredConnections expiredConnections(VirtualServer.Key service) {
+    DataPlane plane = services.plane();
+    return plane == null ? null : plane.expiredConnections(service);
   }
 }

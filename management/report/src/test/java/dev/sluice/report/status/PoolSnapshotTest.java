@@ -91,6 +91,7 @@ class PoolSnapshotTest {
             null,
             List.of(),
             false,
+            null,
             null)
         .of(checks);
   }

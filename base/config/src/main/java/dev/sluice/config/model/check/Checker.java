@@ -80,7 +80,8 @@ public sealed interface Checker {
               c.user(),
               c.password(),
               c.name(),
-              c.pace());
+              c.pace(),
+              c.certificate());
       case Smtp c -> new Smtp(c.hosts().stream().map(change).toList(), c.heloName(), c.pace());
       case Dns c -> new Dns(change.apply(c.connection()), c.type(), c.name(), c.pace());
       case Udp c ->
@@ -357,7 +358,7 @@ public sealed interface Checker {
    * @param digest the expected MD5 of the body as 32 lowercase hex digits, or null for any body
    * @param statusCodes the status codes that pass
    * @param virtualHost the Host header, or null for that of the check
-   * @param tlsCompliant whether the server must shut TLS down properly
+   * @param tlsCompliant whether the check sends a close_notify before it closes the connection
    * @param ask additional request and response options, or null for a plain GET as in keepalived
    */
   record Url(
@@ -431,6 +432,11 @@ public sealed interface Checker {
     SSH,
     GRPC;
 
+    /** Returns whether the protocol starts unencrypted, and can then switch to TLS. */
+    public boolean negotiatesTls() {
+      return this == MYSQL || this == POSTGRESQL;
+    }
+
     /** The block's keyword: {@code MYSQL_CHECK}. */
     public String keyword() {
       return name() + "_CHECK";
@@ -444,6 +450,7 @@ public sealed interface Checker {
    * @param tls whether the connection uses TLS from the first byte
    * @param serverName the name for SNI and for gRPC's authority, or null for none
    * @param name the database or gRPC service to request, or null for none
+   * @param certificate the {@code SSL} block, or null if there is none or the check never uses TLS
    */
   record Greeting(
       Application application,
@@ -453,7 +460,8 @@ public sealed interface Checker {
       @Nullable String user,
       @Nullable String password,
       @Nullable String name,
-      Pace pace)
+      Pace pace,
+      @SetBy("SSL") @Nullable ClientCertificate certificate)
       implements Checker {}
 
   /**

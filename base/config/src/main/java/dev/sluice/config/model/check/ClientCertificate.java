@@ -4,8 +4,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The {@code SSL} block: the files of the client certificate, its key and the certificate authority
- * that {@code SSL_GET} checks use, and the key's password. A component is null if it is not
- * configured.
+ * that checks with TLS use, and the key's password. A component is null if it is not configured.
  */
 public record ClientCertificate(
     @Nullable String password,

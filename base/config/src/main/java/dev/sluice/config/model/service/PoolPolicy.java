@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param sources the DNS names and files from which further servers are discovered
  * @param tiers the rules of the director's site, or null if it has no site
  * @param nodes the state of the Kubernetes nodes, or null if the servers are not such nodes
+ * @param expectedServers how many servers should pass their checks, or null if all should
  */
 public record PoolPolicy(
     Duration slowStart,
@@ -26,9 +27,21 @@ public record PoolPolicy(
     @SetBy("passive_check") int passive,
     @SetBy("real_server") List<ServerSource> sources,
     @Nullable Tiers tiers,
-    @SetBy("kubernetes") @Nullable Nodes nodes) {
+    @SetBy("kubernetes") @Nullable Nodes nodes,
+    @Nullable Integer expectedServers) {
   public PoolPolicy {
     sources = List.copyOf(sources);
+  }
+
+  /** Creates a policy for a service in which all servers should pass their checks. */
+  public PoolPolicy(
+      Duration slowStart,
+      @Nullable FailOpen failOpen,
+      int passive,
+      List<ServerSource> sources,
+      @Nullable Tiers tiers,
+      @Nullable Nodes nodes) {
+    this(slowStart, failOpen, passive, sources, tiers, nodes, null);
   }
 
   /** Creates a policy for a service that does not come from Kubernetes. */

@@ -301,4 +301,9 @@ public record VirtualServer(
   public boolean keepsFlowsInDrain() {
     return limits.drain().udp() && (protocol() == Protocol.UDP || mark() != 0);
   }
+
+  /** Returns how many servers should pass their checks, or null if all should. */
+  public @Nullable Integer expectedServers() {
+    return pool.policy() == null ? null : pool.policy().expectedServers();
+  }
 }

@@ -193,7 +193,7 @@ public final class CheckerResolver {
           "MariaDB writes each refusal into its error log",
           "on the servers: CREATE USER sluice; it needs no password and no privileges");
     }
-    return HandshakeCheckKeywords.buildHandshakeCheck(c, connection(c, target), pace);
+    return HandshakeCheckKeywords.buildHandshakeCheck(c, connection(c, target), pace, certificate);
   }
 
   private @Nullable Checker file(CheckerBuilder c, Checker.Pace pace) {

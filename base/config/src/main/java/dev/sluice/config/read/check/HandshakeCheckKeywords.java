@@ -1,6 +1,7 @@
 package dev.sluice.config.read.check;
 
 import dev.sluice.config.model.check.Checker;
+import dev.sluice.config.model.check.ClientCertificate;
 import dev.sluice.config.model.script.Secrecy;
 import dev.sluice.config.table.KeywordTable;
 import dev.sluice.config.table.ParsedValues;
@@ -8,6 +9,7 @@ import dev.sluice.config.table.Setting;
 import dev.sluice.config.table.ValueTypes;
 import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Declares the keywords of the health checks that perform an application's handshake, and builds
@@ -46,7 +48,8 @@ final class HandshakeCheckKeywords {
           .value("tls", ValueTypes.optionalBool())
           .byDefault(false)
           .allowUntrusted()
-          .meaning("Use TLS from the first byte; the server's certificate is not verified.");
+          .meaning(
+              "Use TLS from the first byte, with the client certificate of the SSL block; the server's certificate is not verified.");
 
   private static final Setting<String> TLS_NAME =
       KEYWORDS
@@ -130,15 +133,20 @@ final class HandshakeCheckKeywords {
   }
 
   static Checker buildHandshakeCheck(
-      CheckerBuilder c, Checker.Connection connection, Checker.Pace pace) {
+      CheckerBuilder c,
+      Checker.Connection connection,
+      Checker.Pace pace,
+      @Nullable ClientCertificate certificate) {
+    Checker.Application application = Objects.requireNonNull(c.kind.application);
     return new Checker.Greeting(
-        Objects.requireNonNull(c.kind.application),
+        application,
         connection,
         c.get(TLS),
         c.find(TLS_NAME),
         c.find(LOGIN),
         c.find(PASSWORD),
         c.find(c.kind == CheckKind.GRPC ? GRPC_SERVICE : DATABASE),
-        pace);
+        pace,
+        c.get(TLS) || application.negotiatesTls() ? certificate : null);
   }
 }

@@ -92,7 +92,7 @@ final class HttpCheckKeywords {
           .byDefault(false)
           .since("2.3")
           .allowUntrusted()
-          .meaning("Require a clean TLS shutdown.");
+          .meaning("Send a TLS close_notify before closing the connection.");
 
   private static final Setting<Boolean> VERIFY =
       SSL_ONLY

@@ -97,7 +97,7 @@ final class HttpCheckUrlKeywords {
           .defaultText("the checker's")
           .since("2.3")
           .allowUntrusted()
-          .meaning("Require a clean TLS shutdown.");
+          .meaning("Send a TLS close_notify before closing the connection.");
 
   private static final Setting<String> METHOD =
       TABLE

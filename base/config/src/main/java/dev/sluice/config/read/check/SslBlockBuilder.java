@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Declares the keywords of the top-level {@code SSL} block, collects their values, and builds the
- * {@link ClientCertificate} that SSL_GET checks use. Building also reports problems with the
+ * {@link ClientCertificate} that checks with TLS use. Building also reports problems with the
  * certificate and key files.
  */
 public final class SslBlockBuilder extends BlockValues {

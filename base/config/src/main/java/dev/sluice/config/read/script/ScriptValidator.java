@@ -214,14 +214,14 @@ public final class ScriptValidator {
           diagnostics.lint(
               command.token().at(),
               "script-absent",
-              "there is no script " + command.shownProgram(),
+              LoadResult.NO_SCRIPT + command.shownProgram(),
               consequence,
               "create it, or fix the path");
       case NOT_EXECUTABLE ->
           diagnostics.lint(
               command.token().at(),
               "script-not-executable",
-              command.command().get(0) + " is not executable",
+              command.command().get(0) + LoadResult.NOT_EXECUTABLE,
               consequence,
               "chmod +x " + command.command().get(0));
       case UNSAFE, NO_USER, RUNS, OPENS_FILE -> {}
@@ -253,14 +253,14 @@ public final class ScriptValidator {
           diagnostics.error(
               command.token().at(),
               "script-absent",
-              "there is no script " + command.shownProgram(),
+              LoadResult.NO_SCRIPT + command.shownProgram(),
               consequence,
               "create it, or fix the path");
       case NOT_EXECUTABLE ->
           diagnostics.lint(
               command.token().at(),
               "script-not-executable",
-              command.command().get(0) + " is not executable",
+              command.command().get(0) + LoadResult.NOT_EXECUTABLE,
               consequence,
               "chmod +x " + command.command().get(0));
       case UNSAFE, NO_USER, RUNS, OPENS_FILE -> {}

@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Declares and validates the keywords of {@code virtual_server} for what happens when real servers
- * fail or recover: {@code slow_start}, {@code fail_open}, {@code redispatch} and {@code
- * passive_check}.
+ * fail or recover: {@code slow_start}, {@code fail_open}, {@code redispatch}, {@code passive_check}
+ * and {@code expected_servers}.
  */
 final class ServerFailureKeywords {
   /** Schedulers that treat all weights above 0 alike. */
@@ -70,11 +70,20 @@ final class ServerFailureKeywords {
           .meaning(
               "Pause a server, whatever its checks say, if none of its new connections succeeds during a time in which this many should have, judging by the other servers; 0: never. Not with lb_algo fo.");
 
+  private static final Setting<Integer> EXPECTED_SERVERS =
+      KEYWORDS
+          .value("expected_servers", ValueTypes.integer(1, 1_000_000))
+          .defaultText("all")
+          .since("sluice")
+          .allowUntrusted()
+          .meaning(
+              "How many servers should pass their checks, such as 1 for a primary with replicas. Fewer or more are a problem. It does not change which servers get clients.");
+
   private ServerFailureKeywords() {}
 
   /**
    * Builds the pool policy. Returns null if the service has no slow start, fail-open, passive
-   * check, server discovery or site.
+   * check, expected number of servers, server discovery or site.
    */
   static @Nullable PoolPolicy build(
       VirtualServerBuilder b,
@@ -108,8 +117,16 @@ final class ServerFailureKeywords {
             && passive == 0
             && sources.isEmpty()
             && tiers == null
+            && !b.has(EXPECTED_SERVERS)
         ? null
-        : new PoolPolicy(b.get(SLOW_START), b.find(FAIL_OPEN), passive, sources, tiers);
+        : new PoolPolicy(
+            b.get(SLOW_START),
+            b.find(FAIL_OPEN),
+            passive,
+            sources,
+            tiers,
+            null,
+            b.find(EXPECTED_SERVERS));
   }
 
   static boolean redispatches(VirtualServerBuilder b, DiagnosticCollector diagnostics) {

@@ -233,7 +233,9 @@ public final class ServiceLint {
     if (drained && anyWeighted) {
       warnIfHashRefusesClients(b);
     }
-    if (b.get(OPS) && b.get(LB_KIND).method() == ForwardingMethod.NAT) {
+    // SIP persistence translates the replies even with ops.
+    boolean sip = b.server != null && b.server.scheduling().persistenceEngine() != null;
+    if (b.get(OPS) && b.get(LB_KIND).method() == ForwardingMethod.NAT && !sip) {
       diagnostics.lint(
           b.at,
           "ops-nat",

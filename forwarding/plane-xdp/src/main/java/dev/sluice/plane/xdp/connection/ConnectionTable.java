@@ -19,6 +19,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.ObjIntConsumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -67,6 +68,7 @@ public final class ConnectionTable {
 
   private volatile long entries;
   private int quietJiffies;
+  private ObjIntConsumer<Entry> onEstablishedExpired = (_, _) -> {};
 
   /**
    * Wraps the mapped memory of a table.
@@ -83,6 +85,14 @@ public final class ConnectionTable {
     this.services = maps.services;
     this.counts = new PerServerConnectionCounts(maps.realLimit());
     this.halfOpen = table.equals(maps.halfOpenConnections);
+  }
+
+  /**
+   * Sets the receiver of each established TCP connection that a sweep deletes, and of its timeout
+   * in seconds.
+   */
+  void onEstablishedExpired(ObjIntConsumer<Entry> receiver) {
+    onEstablishedExpired = receiver;
   }
 
   /**
@@ -369,9 +379,18 @@ public final class ConnectionTable {
       if (age > timeout - times.marginJiffies) {
         expiringTemplates.set((int) (offset / Layout.Conn.SIZE));
       }
-    } else if (age > timeout && deleteUnlessRenewed(offset, key, lastSeen)) {
-      counter.onExpired(state);
-      return true;
+    } else if (age > timeout) {
+      boolean established =
+          state == ConnectionState.ESTABLISHED || state == ConnectionState.ESTABLISHED_NEW;
+      // Read the entry first, because a new connection may take its way once it is deleted.
+      Entry idle = established && !halfOpen ? readEntry(offset, key, meta, lastSeen) : null;
+      if (deleteUnlessRenewed(offset, key, lastSeen)) {
+        counter.onExpired(state);
+        if (idle != null) {
+          onEstablishedExpired.accept(idle, timeout / times.jiffiesPerSecond);
+        }
+        return true;
+      }
     }
     counter.add(state, 1);
     // An embryonic connection is one whose handshake has not completed.

@@ -559,6 +559,16 @@ final class GrowingPlane implements DataPlane {
   }
 
   @Override
+  public List<Handshake> incompleteHandshakes(Set<VirtualServer.Key> services) {
+    return plane.incompleteHandshakes(services);
+  }
+
+  @Override
+  public @Nullable ExpiredConnections expiredConnections(VirtualServer.Key service) {
+    return plane.expiredConnections(service);
+  }
+
+  @Override
   public List<Connection> connections(int limit) {
     return plane.connections(limit);
   }

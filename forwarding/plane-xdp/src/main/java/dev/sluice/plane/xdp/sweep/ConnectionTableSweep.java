@@ -1,9 +1,12 @@
 package dev.sluice.plane.xdp.sweep;
 
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.socket.TcpAckProbe;
+import dev.sluice.lvs.DataPlane;
 import dev.sluice.plane.xdp.connection.ConnectionBloomFilter;
 import dev.sluice.plane.xdp.connection.ConnectionTable;
 import dev.sluice.plane.xdp.connection.DrainDeadlineEnforcer;
+import dev.sluice.plane.xdp.connection.ExpiredConnectionTracker;
 import dev.sluice.plane.xdp.connection.ExpiryIndex;
 import dev.sluice.plane.xdp.connection.FtpTemplateCleaner;
 import dev.sluice.plane.xdp.connection.IdleClientProber;
@@ -19,7 +22,10 @@ import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The garbage collector of the connection tables. Once a second, {@link #run} deletes expired
@@ -68,6 +74,7 @@ public final class ConnectionTableSweep implements AutoCloseable {
   private final DrainDeadlineEnforcer endedServers;
   private final FtpTemplateCleaner ftpSessions;
   private final IdleClientProber idleClients;
+  private final ExpiredConnectionTracker expired;
   private final ServerLoadScanner loadScanner;
   private final ServiceActivity activity;
   private final SweepThrottle throttle = new SweepThrottle();
@@ -101,6 +108,12 @@ public final class ConnectionTableSweep implements AutoCloseable {
     endedServers = new DrainDeadlineEnforcer(mainTable, trafficCounters, maps.reals);
     ftpSessions = new FtpTemplateCleaner(maps, mainTable, halfOpenTable);
     idleClients = new IdleClientProber(mainTable, maps);
+    expired =
+        new ExpiredConnectionTracker(
+            mainTable,
+            maps.reals,
+            index -> tableReader.keyLookup().service(index),
+            backupExpiry::holdsOnlyPeerConnections);
     loadScanner = new ServerLoadScanner(maps);
     activity =
         new ServiceActivity(
@@ -115,6 +128,7 @@ public final class ConnectionTableSweep implements AutoCloseable {
     trafficCounters.tick();
     if (activity.pollServices()) {
       loadScanner.onRecordsChanged();
+      expired.retain(service -> tableReader.keyLookup().snapshot(service) != null);
     }
     loadScanner.scan();
     resizer.poll();
@@ -163,7 +177,7 @@ public final class ConnectionTableSweep implements AutoCloseable {
       collisions.tick();
     }
     sweptBytes = bytes;
-    return inUse;
+    return inUse || expired.hasProbes();
   }
 
   /**
@@ -248,12 +262,13 @@ public final class ConnectionTableSweep implements AutoCloseable {
   }
 
   /**
-   * Returns the TCP probes to send to idle clients whose server has failed or has passed its drain
-   * deadline. A probe makes the client send a segment, which is answered with a reset. Call it
-   * after {@link #run}.
+   * Returns the TCP probes to send to idle clients whose entry has expired, or whose server has
+   * failed or has passed its drain deadline. A probe makes the client send a segment, which is
+   * answered with a reset. Call it after {@link #run}.
    */
   public List<TcpAckProbe> probeClients() {
     var probes = new ArrayList<>(endConnections());
+    probes.addAll(expired.tick());
     probes.addAll(
         idleClients.tick(
             loadScanner.loadedServers(),
@@ -293,6 +308,22 @@ public final class ConnectionTableSweep implements AutoCloseable {
   public void publish() {
     activity.publish();
     flooded = loadScanner.flooded();
+  }
+
+  /** Implements {@link DataPlane#expiredConnections}. */
+  public DataPlane.@Nullable ExpiredConnections expiredConnections(VirtualServer.Key service) {
+    return expired.of(service);
+  }
+
+  /** Implements {@link DataPlane#incompleteHandshakes}. */
+  public List<DataPlane.Handshake> incompleteHandshakes(Set<VirtualServer.Key> services) {
+    return HandshakeSampler.sample(
+        halfOpenTable,
+        services.stream()
+            .map(service -> tableReader.keyLookup().snapshot(service))
+            .filter(Objects::nonNull)
+            .toList(),
+        clock);
   }
 
   /** Returns the statistics, whose public methods give the published results. */
