@@ -185,6 +185,10 @@ public final class BpfFs implements AutoCloseable {
       Sys.CallState state = Sys.CallState.in(arena);
       int result =
           STATFS.call(state, address(arena.allocateFrom(path.toString())), address(statfs));
+      if (result < 0 && Errno.isTransient(state.errno())) {
+        // A second mount would hide the pins of every plane on this host.
+        throw new SyscallException("statfs", state.errno(), "look for a bpffs on " + path);
+      }
       return result == 0 && statfs.get(JAVA_LONG, 0) == BPF_FS_MAGIC;
     }
   }

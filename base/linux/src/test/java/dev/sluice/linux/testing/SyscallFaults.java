@@ -38,6 +38,7 @@ final class SyscallFaults {
           Map.entry("getsockopt", Errno.ENOBUFS),
           Map.entry("ioctl", Errno.EINVAL),
           Map.entry("mmap", Errno.ENOMEM),
+          Map.entry("mount", Errno.ENOMEM),
           Map.entry("open", Errno.EMFILE),
           Map.entry("recvfrom", Errno.ENOMEM),
           Map.entry("recvmmsg", Errno.ENOMEM),

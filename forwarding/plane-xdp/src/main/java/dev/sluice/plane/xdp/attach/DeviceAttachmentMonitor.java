@@ -235,9 +235,13 @@ public final class DeviceAttachmentMonitor implements AutoCloseable {
       boolean hasNatServices = maps.config.get(JAVA_INT, Layout.Config.NAT_SERVERS) != 0;
       localTraffic.reconcile(attachments::links, hasNatServices, hasLocalServers);
       if (repositionPending) {
-        repositionPending = false;
-        attachments.repositionLinks();
-        localTraffic.repositionLinks();
+        try {
+          attachments.repositionLinks();
+          localTraffic.repositionLinks();
+          repositionPending = false;
+        } catch (SyscallException e) {
+          LOG.log(System.Logger.Level.DEBUG, "the next tick moves the plane: {0}", e.getMessage());
+        }
       }
     }
   }

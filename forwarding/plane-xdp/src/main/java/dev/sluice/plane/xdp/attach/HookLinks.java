@@ -157,6 +157,9 @@ final class HookLinks {
         }
       }
     } catch (SyscallException | BpfException e) {
+      if (result.equals(hookLink) && e instanceof SyscallException call && call.isTransient()) {
+        throw call; // Nothing has moved, so the caller can try again.
+      }
       LOG.log(
           System.Logger.Level.WARNING,
           "cannot move the plane among other tcx programs: {0}",
