@@ -195,4 +195,9 @@ public interface ConfigEnvironment {
   static ConfigEnvironment ofThisHost(@Nullable String configId) {
     return new HostEnvironment(configId);
   }
+
+  /** Returns whether this host routes IPv6 packets. */
+  default boolean forwardsIpv6() {
+    return false;
+  }
 }

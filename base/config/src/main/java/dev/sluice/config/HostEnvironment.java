@@ -3,6 +3,7 @@ package dev.sluice.config;
 import dev.sluice.config.model.check.ClientCertificate;
 import dev.sluice.config.pem.SslFileProblem;
 import dev.sluice.config.pem.TlsIdentity;
+import dev.sluice.linux.Sysctl;
 import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.linux.netlink.RtnetlinkClient;
 import dev.sluice.linux.process.ScriptDefect;
@@ -349,5 +350,10 @@ final class HostEnvironment implements ConfigEnvironment {
     }
     int dot = name.indexOf('.');
     return dot > 0 ? name.substring(0, dot) : name;
+  }
+
+  @Override
+  public boolean forwardsIpv6() {
+    return !Sysctl.read("net.ipv6.conf.all.forwarding").orElse("0").equals("0");
   }
 }

@@ -25,6 +25,11 @@ record StandInEnvironment(
   }
 
   @Override
+  public boolean forwardsIpv6() {
+    return here.forwardsIpv6();
+  }
+
+  @Override
   public boolean userExists(String user) {
     return isRemote || here.userExists(user);
   }

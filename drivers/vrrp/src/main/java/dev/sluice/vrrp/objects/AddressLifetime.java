@@ -34,7 +34,7 @@ public record AddressLifetime(long preferredSeconds, long validSeconds) {
     boolean isIpv6HostAddress =
         address.address() instanceof Inet6Address && address.prefixLength() == 128;
     long preferred = configured != null ? configured.toSeconds() : isIpv6HostAddress ? 0 : FOREVER;
-    long valid = leaseSeconds == 0 ? FOREVER : leaseSeconds;
+    long valid = leaseSeconds == 0 || address.flags().permanent() ? FOREVER : leaseSeconds;
     return new AddressLifetime(Math.min(Math.min(preferred, FOREVER), valid), valid);
   }
 }

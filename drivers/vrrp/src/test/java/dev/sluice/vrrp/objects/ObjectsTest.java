@@ -166,6 +166,7 @@ class ObjectsTest {
     assertThat(AddressLifetime.of(v4, 0))
         .isEqualTo(new AddressLifetime(AddressLifetime.FOREVER, AddressLifetime.FOREVER));
     assertThat(AddressLifetime.of(v4, 10)).isEqualTo(new AddressLifetime(10, 10));
+    assertThat(AddressLifetime.of(v4.withoutLease(), 10)).isEqualTo(AddressLifetime.of(v4, 0));
     assertThat(AddressLifetime.of(host, 0))
         .isEqualTo(new AddressLifetime(0, AddressLifetime.FOREVER));
     assertThat(AddressLifetime.of(host, 10)).isEqualTo(new AddressLifetime(0, 10));

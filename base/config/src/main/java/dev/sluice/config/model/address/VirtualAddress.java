@@ -65,15 +65,25 @@ public record VirtualAddress(
             /* autoJoin= */ false,
             /* tracked= */ false,
             /* useVmac= */ false,
-            /* lowPriority= */ false);
+            /* lowPriority= */ false,
+            /* permanent= */ false);
     return new VirtualAddress(
         address, prefixLength, Peer.none(), null, null, null, 0, flags, null, null);
   }
 
   /** This address with {@link Flags#lowPriority}. */
   public VirtualAddress withLowPriority() {
+    return withFlags(true, flags.permanent);
+  }
+
+  /** This address with {@link Flags#permanent}. */
+  public VirtualAddress withoutLease() {
+    return withFlags(flags.lowPriority, true);
+  }
+
+  private VirtualAddress withFlags(boolean lowPriority, boolean permanent) {
     Flags f = flags;
-    var low =
+    var changed =
         new Flags(
             f.noPrefixRoute,
             f.home,
@@ -82,7 +92,8 @@ public record VirtualAddress(
             f.autoJoin,
             f.tracked,
             f.useVmac,
-            true);
+            lowPriority,
+            permanent);
     return new VirtualAddress(
         address,
         prefixLength,
@@ -91,7 +102,7 @@ public record VirtualAddress(
         label,
         broadcast,
         scope,
-        low,
+        changed,
         preferredLifetime,
         trackGroup);
   }
@@ -118,6 +129,7 @@ public record VirtualAddress(
    * @param useVmac whether the address is put on a macvlan of its device
    * @param lowPriority whether the address gets a metric, so that FRR prefers the same address on
    *     another device
+   * @param permanent whether the address is exempt from {@code vip_lease}
    */
   public record Flags(
       boolean noPrefixRoute,
@@ -127,9 +139,10 @@ public record VirtualAddress(
       boolean autoJoin,
       boolean tracked,
       boolean useVmac,
-      boolean lowPriority) {
+      boolean lowPriority,
+      boolean permanent) {
     private static final Flags DEFAULTS =
-        new Flags(false, false, false, false, false, true, false, false);
+        new Flags(false, false, false, false, false, true, false, false, false);
 
     /** Returns the default flags, in which only {@code tracked} is set. */
     public static Flags defaults() {

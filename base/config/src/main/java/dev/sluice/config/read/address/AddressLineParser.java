@@ -187,7 +187,15 @@ public final class AddressLineParser {
     }
     VirtualAddress.Flags flags =
         new VirtualAddress.Flags(
-            noPrefixRoute, home, noDad, manageTemporary, autoJoin, tracked, useVmac, false);
+            noPrefixRoute,
+            home,
+            noDad,
+            manageTemporary,
+            autoJoin,
+            tracked,
+            useVmac,
+            false,
+            /* permanent= */ false);
     return new Parsed(
         new VirtualAddress(
             address,

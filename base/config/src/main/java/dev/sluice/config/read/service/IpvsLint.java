@@ -255,7 +255,7 @@ public final class IpvsLint {
           config.connectionSync.at,
           "the kernel's IPVS cannot share its connections by connection_sync",
           (config.cluster == null ? "the block is ignored" : "a failover resets connections")
-              + ", and 'sluice switchover' needs --force",
+              + (built.hasSyncDaemon() ? "" : ", and 'sluice switchover' needs --force"),
           "add lvs_sync_daemon to global_defs on all directors" + OR_USE_EBPF);
     }
   }

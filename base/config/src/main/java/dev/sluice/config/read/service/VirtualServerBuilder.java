@@ -97,4 +97,9 @@ public final class VirtualServerBuilder extends BlockValues {
       case Head.Group(String name) -> "group " + name;
     };
   }
+
+  /** Returns whether the block's first line names this address. */
+  public boolean hasAddress(InetAddress address) {
+    return head instanceof Head.Address named && named.address().equals(address);
+  }
 }

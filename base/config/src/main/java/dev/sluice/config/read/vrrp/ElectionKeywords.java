@@ -81,7 +81,8 @@ final class ElectionKeywords {
   static final Setting<Boolean> FAST_RELEASE =
       KEYWORDS
           .value("fast_release", ValueTypes.optionalBool())
-          .defaultText("on with exactly one unicast_peer")
+          .defaultText(
+              "on with exactly one unicast_peer; without a cluster block, off with notify, notify_stop or notify_fault")
           .since("sluice")
           .meaning(
               "Take over immediately, without skew time, when the MASTER resigns; for pairs."

@@ -70,6 +70,7 @@ final class VrrpInstanceResolver {
   private final TrackerWeightResolver trackers;
   private final VrrpInstanceRequirements requirements;
   private final InstanceAuthenticationResolver authentications;
+  private final KeepalivedInstanceDefaults keepalivedDefaults;
 
   /** Maps each macvlan or ipvlan name that is already in use to the instance that uses it. */
   private final Map<String, String> devices = new HashMap<>();
@@ -86,6 +87,7 @@ final class VrrpInstanceResolver {
     this.scripts = scripts;
     this.trackers = trackers;
     this.requirements = new VrrpInstanceRequirements(context);
+    this.keepalivedDefaults = new KeepalivedInstanceDefaults(config, context);
     this.authentications = new InstanceAuthenticationResolver(diagnostics);
   }
 
@@ -130,6 +132,9 @@ final class VrrpInstanceResolver {
     List<VirtualAddress> addresses = new ArrayList<>(b.addresses);
     List<VirtualAddress> excluded = new ArrayList<>(b.excluded);
     excludeExcessAddresses(b, addresses, excluded, ipv6, version, authentication);
+    keepalivedDefaults.keepSkewForScripts(b, trackers.groupOf(b.name), peers.size());
+    addresses.replaceAll(address -> keepalivedDefaults.keepGatewayAddress(b, address));
+    excluded.replaceAll(address -> keepalivedDefaults.keepGatewayAddress(b, address));
     boolean nopreempt = nopreempt(b, master, priority);
     Duration delay = preemptDelay(b, master, nopreempt, strict);
     int adverts = b.get(DOWN_TIMER_ADVERTS);

@@ -140,6 +140,7 @@ final class VipLeaseRenewer {
   /** Returns whether an address's lease has run out without a renewal. */
   static boolean isExpired(ManagedObjectTable.ManagedObject managed, long nowNanos) {
     return managed.leaseSeconds > 0
+        && !(managed.object instanceof KernelObject.Address a && a.config().flags().permanent())
         && nowNanos - managed.renewedNanos >= managed.leaseSeconds * NANOS_PER_SECOND;
   }
 }
