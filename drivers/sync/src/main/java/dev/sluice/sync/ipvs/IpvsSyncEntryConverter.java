@@ -212,9 +212,14 @@ final class IpvsSyncEntryConverter {
     if (connection.detail() instanceof SyncedConnection.Destination destination) {
       protocol = destination.protocol();
       virtual = new Endpoint(destination.address(), destination.port());
-    } else if (LocalServiceIndex.hasWildcardDestination(key)) {
+    } else if (key.mark() != 0 && connection.server().method().translates()) {
       onDrop.accept(SyncDropReason.DESTINATION);
       return null;
+    } else if (key.mark() != 0) {
+      // The eBPF plane neither knows nor needs the destination. IPVS does need it, so it is filled
+      // in as far as the match lines determine it.
+      protocol = protocolOf(connection.state());
+      virtual = localServices.destinationOf(key);
     }
     int port = connection.server().real().port();
     // With persistence, IPVS keeps the packet's destination port, unless it is the service's own
@@ -228,6 +233,20 @@ final class IpvsSyncEntryConverter {
         state,
         virtual,
         usesPacketPort ? virtual.port() : port);
+  }
+
+  private static Protocol protocolOf(ConnectionState state) {
+    return switch (state) {
+      case UDP, UDP_NEW -> Protocol.UDP;
+      case SCTP_ESTABLISHED,
+          SCTP_ESTABLISHED_NEW,
+          SCTP_SHUTDOWN_SENT,
+          SCTP_SHUTDOWN_RECEIVED,
+          SCTP_SHUTDOWN_ACK_SENT,
+          SCTP_CLOSED ->
+          Protocol.SCTP;
+      default -> Protocol.TCP;
+    };
   }
 
   private @Nullable SyncEntry convertTemplate(

@@ -2,6 +2,7 @@ package dev.sluice.sync.ipvs;
 
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
@@ -12,7 +13,9 @@ import dev.sluice.sync.ipvs.SyncEntry.Endpoint;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +38,7 @@ final class LocalServiceIndex {
   private final Timeouts timeouts;
   private final Map<VirtualServer.Key, Service> services = new HashMap<>();
   private final Map<VirtualServer.Key, Map<RealKey, Real>> reals = new HashMap<>();
+  private final Map<VirtualServer.Key, Endpoint> destinations = new HashMap<>();
 
   /**
    * Indexes a service table.
@@ -128,10 +132,35 @@ final class LocalServiceIndex {
   }
 
   /**
+   * Returns the address and the port on which all {@code match} lines of a firewall-mark service
+   * agree. Where they allow several, the address is unspecified, or the port is 0.
+   */
+  Endpoint destinationOf(VirtualServer.Key service) {
+    return destinations.computeIfAbsent(service, this::findDestination);
+  }
+
+  private Endpoint findDestination(VirtualServer.Key service) {
+    InetAddress any = service.ipv6() ? Addresses.ofHalves(0, 0) : Addresses.ofBits(0);
+    Set<InetAddress> addresses = new HashSet<>();
+    Set<Integer> ports = new HashSet<>();
+    for (ServiceTable.MarkRule rule : table.rules()) {
+      if (rule.mark() == service.mark() && (rule.ipVersion() == 6) == service.ipv6()) {
+        ServiceTable.Prefix to = rule.destination();
+        addresses.add(to != null && to.bits() == Addresses.width(any) ? to.address() : any);
+        ServiceTable.Ports range = rule.destinationPorts();
+        ports.add(range.first() == range.last() ? range.first() : 0);
+      }
+    }
+    return new Endpoint(
+        addresses.size() == 1 ? addresses.iterator().next() : any,
+        ports.size() == 1 ? ports.iterator().next() : 0);
+  }
+
+  /**
    * Returns whether a client may have connected to another port or address than the one in the
    * service's key, as with a firewall mark or port 0.
    */
-  static boolean hasWildcardDestination(VirtualServer.Key service) {
+  private static boolean hasWildcardDestination(VirtualServer.Key service) {
     return service.mark() != 0 || service.port() == 0;
   }
 

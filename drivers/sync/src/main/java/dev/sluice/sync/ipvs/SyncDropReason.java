@@ -37,8 +37,8 @@ public enum SyncDropReason {
   /** Not sent: the Call-ID of a SIP template is no longer known. */
   CALL("not told: their SIP calls are no longer known"),
   /**
-   * Not sent: the service has several addresses or ports, and the connection does not record to
-   * which of them the client connected.
+   * Not sent: the connection belongs to a firewall-mark service with NAT, and the address to which
+   * its client connected is no longer known.
    */
   DESTINATION("not told: its service has several addresses or ports"),
   /**

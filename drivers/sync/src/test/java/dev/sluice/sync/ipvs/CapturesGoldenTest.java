@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
@@ -56,21 +57,15 @@ class CapturesGoldenTest {
     assertThat(connections).hasSameSizeAs(entries);
     assertThat(refusals).isEmpty();
     // With direct routing and tunnels a connection by firewall mark does not know its destination.
-    List<SyncEntry> tellable =
-        entries.stream()
-            .filter(e -> e.mark() == 0 || e.isTemplate())
-            .map(CapturesGoldenTest::untracked)
-            .toList();
-    List<SyncEntry> sent =
-        connections.stream().map(conversion::toEntry).filter(Objects::nonNull).toList();
-    assertThat(written(sent, 1472)).isEqualTo(written(tellable, 1472));
-    assertThat(refusals).hasSize(entries.size() - sent.size()).containsOnly(destinations(refusals));
-  }
-
-  private static SyncDropReason[] destinations(List<SyncDropReason> refusals) {
-    return refusals.isEmpty()
-        ? new SyncDropReason[0]
-        : new SyncDropReason[] {SyncDropReason.DESTINATION};
+    List<SyncEntry> sent = connections.stream().map(conversion::toEntry).toList();
+    assertThat(refusals).isEmpty();
+    Predicate<SyncEntry> complete = e -> e.mark() == 0 || e.isTemplate();
+    List<SyncEntry> expected =
+        entries.stream().filter(complete).map(CapturesGoldenTest::untracked).toList();
+    assertThat(written(sent.stream().filter(complete).toList(), 1472))
+        .isEqualTo(written(expected, 1472));
+    assertThat(sent.stream().map(SyncEntry::client))
+        .isEqualTo(entries.stream().map(SyncEntry::client).toList());
   }
 
   private static SyncEntry untracked(SyncEntry e) {

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.Ports;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.ServiceTable.Timeouts;
 import dev.sluice.lvs.connection.ConnectionState;
@@ -13,9 +15,12 @@ import dev.sluice.lvs.connection.SyncedConnection.Destination;
 import dev.sluice.lvs.connection.SyncedConnection.Server;
 import dev.sluice.sync.ipvs.SyncEntry.Endpoint;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -109,6 +114,52 @@ class IpvsSyncEntryConverterTest {
   }
 
   @Test
+  void connectionsWithoutAKnownDestinationReachAnotherSluice() {
+    var marked =
+        new Server(
+            VirtualServer.Key.ofMark(6, 6),
+            new RealKey(InetAddress.ofLiteral("2001:db8::1"), 0),
+            ForwardingMethod.TUN);
+    for (Server server : List.of(marked, server("10.0.0.2", 0, "10.1.0.1", 0))) {
+      var local = new SyncedConnection(server, 1, 7, 5000, ConnectionState.ESTABLISHED, 0, null);
+      SyncedConnection remote = taken(Objects.requireNonNull(conversion.toEntry(local)));
+      assertThat(remote.server()).isEqualTo(server);
+      assertThat(remote.clientLow()).isEqualTo(7);
+      assertThat(remote.clientPort()).isEqualTo(5000);
+    }
+  }
+
+  @Test
+  void theKernelsTableIsMatchedByAddressOrByMatchLine() {
+    var rule =
+        new ServiceTable.MarkRule(
+            5, 4, "", null, null, Protocol.TCP, Ports.ALL, new Ports(443, 443));
+    var kernel =
+        new KernelEntryConverter(
+            new ServiceTable(SyncRecordings.table(SERVICES).services(), List.of(rule)),
+            Timeouts.IPVS_DEFAULTS);
+    BiFunction<Integer, String, Optional<SyncedConnection>> convert =
+        (port, state) ->
+            kernel.convert(
+                new KernelEntryConverter.Entry(
+                    "TCP",
+                    new InetSocketAddress(InetAddress.ofLiteral("192.0.2.1"), 5000),
+                    new InetSocketAddress(InetAddress.ofLiteral("10.0.0.1"), port),
+                    new RealKey(InetAddress.ofLiteral("10.1.0.1"), 8080),
+                    state,
+                    600,
+                    null,
+                    null));
+    SyncedConnection plain = convert.apply(80, "ESTABLISHED").orElseThrow();
+    assertThat(plain.server().method()).isEqualTo(ForwardingMethod.NAT);
+    assertThat(plain.idle()).isEqualTo(300 * 100);
+    assertThat(convert.apply(443, "ESTABLISHED").orElseThrow().server().service().mark())
+        .isEqualTo(5);
+    assertThat(convert.apply(80, "TIME_WAIT")).isEmpty();
+    assertThat(convert.apply(81, "ESTABLISHED")).isEmpty();
+  }
+
+  @Test
   void aMarksTemplateHasItAsAddress() {
     SyncEntry entry =
         new SyncEntry(
@@ -171,7 +222,12 @@ class IpvsSyncEntryConverterTest {
 
   @Test
   void unrepresentableEntriesAreNotSent() {
-    untold(connection(server("10.0.0.2", 0, "10.1.0.1", 0), ConnectionState.ESTABLISHED, null));
+    var marked =
+        new Server(
+            VirtualServer.Key.ofMark(5, 4),
+            new RealKey(InetAddress.ofLiteral("10.1.0.1"), 0),
+            ForwardingMethod.NAT);
+    untold(connection(marked, ConnectionState.ESTABLISHED, null));
     assertThat(refusals).containsExactly(SyncDropReason.DESTINATION);
     refusals.clear();
     untold(
