@@ -178,6 +178,7 @@ public final class Director {
         parts.services().cancelBackoff();
       }
       case DirectorInput.BfdSession session -> parts.services().on(session);
+      case DirectorInput.SyncDaemonSends(boolean sending) -> parts.peers().syncDaemonSends(sending);
       case DirectorInput.Vrrp vrrp -> onVrrpStatus(vrrp.status(), now);
       case DirectorInput.Peers peers -> {
         parts.peers().on(peers, now);
@@ -229,14 +230,13 @@ public final class Director {
       if (parts.peers().isSyncRunning() || environment.predecessor().adoptable()) {
         parts.services().skipAlphaWarmup();
       }
-      // The previous data plane was of the other kind (eBPF or IPVS), so its connections are lost
-      // until the master sends them again over lvs_sync_daemon. Delay preemption for that time.
-      // connection_sync has its own wait for this.
-      if (environment.predecessor().otherKind()
-          && next.hasSyncDaemon()
-          && !parts.peers().isSyncRunning()) {
-        parts.timedHolds().startRelearning(now);
-      }
+    }
+    // A migration brings the first services by a reload. connection_sync has its own wait.
+    if ((configuration == null || !configuration.hasServices())
+        && next.hasSyncDaemon()
+        && environment.predecessor().leavesTableEmpty(next.hasServices())
+        && !parts.peers().isSyncRunning()) {
+      parts.timedHolds().startRelearning(now);
     }
     hostName = environment.hostName();
     directorName = hostName;

@@ -41,6 +41,8 @@ public final class PeerTracker {
    */
   private @Nullable ConnectionSync activeSettings;
 
+  private boolean syncDaemonSends;
+
   private @Nullable Cluster cluster;
   private boolean reconfigured;
   private List<Peer> all = List.of();
@@ -122,6 +124,19 @@ public final class PeerTracker {
   /** Returns whether connection sync runs. */
   public boolean isSyncRunning() {
     return activeSettings != null;
+  }
+
+  /** Records whether {@code lvs_sync_daemon} is sending this director's connections. */
+  public void syncDaemonSends(boolean sending) {
+    syncDaemonSends = sending;
+  }
+
+  /**
+   * Returns whether only {@code lvs_sync_daemon} gives the backups this director's connections. Its
+   * protocol has no replies, so nothing is known about the backups.
+   */
+  public boolean reliesOnSyncDaemon() {
+    return syncDaemonSends && !isSyncRunning();
   }
 
   /** Returns {@code sync_wait}, or zero if connection sync does not run. */

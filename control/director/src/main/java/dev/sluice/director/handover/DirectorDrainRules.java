@@ -119,7 +119,7 @@ final class DirectorDrainRules {
    */
   private HandoverPlan.Preparation preparation() {
     boolean electionPending = successors.isEmpty() && groups.stream().anyMatch(this::lacksMaster);
-    return electionPending
+    return electionPending || context.peers().reliesOnSyncDaemon()
         ? PreparePeers.bestEffort(context.reportingPeers())
         : PreparePeers.requiredUnless(command.force(), List.copyOf(successors));
   }
@@ -133,6 +133,11 @@ final class DirectorDrainRules {
   private SwitchoverAnswer evaluateGroup(VrrpFailoverGroup group) {
     return switch (SuccessorChoice.forCommand(
         group.routers(), context.peers().electionPeers(), command.force())) {
+      // The group goes to whichever router takes it, and stays here if none does.
+      case SuccessorChoice.Refusal _ when context.peers().reliesOnSyncDaemon() -> {
+        successorsInSync = false;
+        yield group.bareResponse(MoveResult.POSSIBLE);
+      }
       case SuccessorChoice.Refusal refusal -> {
         successorsInSync = false;
         refusalMayClear |= refusal.mayClear();

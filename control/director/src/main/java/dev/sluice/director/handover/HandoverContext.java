@@ -133,7 +133,7 @@ public record HandoverContext(
     if (peers.isSyncRunning()) {
       return HandoverConnectionWarning.Protection.CONNECTION_SYNC;
     }
-    if (config.global().lvs().syncDaemon() != null) {
+    if (config.hasSyncDaemon()) {
       return HandoverConnectionWarning.Protection.IPVS_SYNC_DAEMON;
     }
     return config.lvs().settings().contains(new LvsSetting("sloppy_tcp", 1))

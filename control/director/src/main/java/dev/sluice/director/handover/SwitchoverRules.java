@@ -60,10 +60,10 @@ record SwitchoverRules(
     return switch (SuccessorChoice.forCommand(
         group.routers(), context.peers().electionPeers(), command.to(), command.force())) {
       case SuccessorChoice.Refusal(String reason, boolean mayClear) -> {
-        if (!command.force()) {
+        if (!command.force() && (command.to() != null || !context.peers().reliesOnSyncDaemon())) {
           yield refuse(group, reason).deferIf(mayClear);
         }
-        // A forced switchover leaves the addresses to whichever router takes them.
+        // The addresses go to whichever router takes them, and stay here if none does.
         HandoverConnectionWarning connections =
             context.connectionImpact(context.servicesOf(group.addresses()));
         String impact = HandoverMessages.join(connections.warning(), fullNatWarning);

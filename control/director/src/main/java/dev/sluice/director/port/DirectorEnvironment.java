@@ -40,5 +40,12 @@ public record DirectorEnvironment(
   public record Predecessor(boolean forwards, boolean adoptable, boolean otherKind) {
     /** The previous daemon has left no data plane. */
     public static final Predecessor NONE = new Predecessor(false, false, false);
+
+    /**
+     * Returns whether this daemon has services to forward, and inherits none of their connections.
+     */
+    public boolean leavesTableEmpty(boolean hasServices) {
+      return otherKind || (hasServices && !forwards);
+    }
   }
 }

@@ -368,6 +368,9 @@ public sealed interface DirectorInput {
    */
   record BfdSession(String name, @Nullable Boolean up, String evidence) implements DirectorInput {}
 
+  /** Whether {@code lvs_sync_daemon} is sending this director's connections, without a fault. */
+  record SyncDaemonSends(boolean sending) implements DirectorInput {}
+
   /** The states of all VRRP instances. */
   record Vrrp(VrrpStatus status) implements DirectorInput {}
 

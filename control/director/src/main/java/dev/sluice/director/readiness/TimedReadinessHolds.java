@@ -93,8 +93,8 @@ public final class TimedReadinessHolds {
   }
 
   /**
-   * Delays preemption after a switch between eBPF and IPVS. The new data plane knows no connections
-   * until {@code lvs_sync_daemon} has repeated them.
+   * Delays preemption after a start with an empty connection table. The data plane knows no
+   * connections until {@code lvs_sync_daemon} has repeated them.
    */
   public void startRelearning(ClockReading now) {
     // Offer the delay to VRRP for three times its length. VRRP starts counting it only at the
@@ -227,7 +227,17 @@ public final class TimedReadinessHolds {
     active = next;
     planeWasLoading = loader.isFirstLoadPending();
     starting = active.contains(ReadinessHold.SITE_ORDERS);
+    updateRelearning(now);
+  }
+
+  /** Ends the delay once the data plane has listened to a master for {@link #RELEARN_TIME}. */
+  private void updateRelearning(ClockReading now) {
     relearning = now.nanos() < relearnUntilNanos;
+    if (relearning && loader.isFirstLoadPending()) {
+      startRelearning(now);
+    } else if (relearning && vrrpStatus.instances().stream().anyMatch(i -> i.master() != null)) {
+      relearnUntilNanos = Math.min(relearnUntilNanos, now.nanos() + RELEARN_TIME.toNanos());
+    }
   }
 
   private void updateHold(ReadinessHold hold, boolean causePresent, ClockReading now) {

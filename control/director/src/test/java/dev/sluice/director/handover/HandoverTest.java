@@ -22,6 +22,7 @@ import dev.sluice.director.testing.TestPair;
 import dev.sluice.lvs.DataPlane;
 import dev.sluice.sync.DirectorHealthReport;
 import dev.sluice.sync.DirectorSummary;
+import dev.sluice.vrrp.VrrpState;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -231,5 +232,36 @@ class HandoverTest {
   @Test
   void theAddressOwnerStays() {
     assertStays(new TestPair(instance(255) + service(), instance(100) + service()));
+  }
+
+  @Test
+  void aWorkingSyncDaemonReplacesForce() {
+    TestDirector alone = TestDirector.of(instance(150) + service());
+    alone.become(VrrpState.MASTER);
+    for (boolean sending : List.of(false, true)) {
+      alone.give(new DirectorInput.SyncDaemonSends(sending));
+      var switched =
+          alone.order(
+              new HandoverCommand.Switchover(new SwitchoverOrder("web", null, false, false), true));
+      alone.pass(4_000);
+      var drained =
+          alone.order(
+              new HandoverCommand.DrainDirector(new DirectorOrder(false, false, true, true)));
+      alone.pass(4_000);
+      MoveResult expected = sending ? MoveResult.POSSIBLE : MoveResult.REFUSED;
+      assertThat(switched.get())
+          .isInstanceOfSatisfying(
+              HandoverCommand.Switched.class,
+              outcome -> assertThat(outcome.response().result()).isEqualTo(expected));
+      assertThat(drained.get())
+          .isInstanceOfSatisfying(
+              HandoverCommand.Drained.class,
+              outcome -> assertThat(outcome.response().result()).isEqualTo(expected));
+    }
+    var _ =
+        alone.order(
+            new HandoverCommand.DrainDirector(new DirectorOrder(false, false, true, false)));
+    alone.pass(1_000);
+    assertThat(alone.all(DirectorEffect.MoveInstances.class)).hasSize(1);
   }
 }

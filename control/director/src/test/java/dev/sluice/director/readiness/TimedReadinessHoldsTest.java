@@ -119,4 +119,27 @@ class TimedReadinessHoldsTest {
     director.pass(106_000);
     assertThat(beforePreempting()).isZero();
   }
+
+  private static final String SYNC_DAEMON =
+      "global_defs {\n lvs_sync_daemon eth0 inst web\n}\n" + instance(150) + service();
+
+  @Test
+  void theFirstServicesWaitForTheSyncDaemonEvenAfterAReload() {
+    director.configure("");
+    director.pass(200_000);
+    director.configure(SYNC_DAEMON);
+    assertThat(beforePreempting()).isEqualTo(TimedReadinessHolds.RELEARN_TIME);
+    director.pass(106_000);
+    director.configure(SYNC_DAEMON);
+    assertThat(beforePreempting()).isZero();
+  }
+
+  @Test
+  void anInheritedTableNeedsNoWait() {
+    director.environment =
+        new DirectorEnvironment(
+            "lb1", new DirectorEnvironment.Predecessor(true, false, false), true, Map.of());
+    director.configure(SYNC_DAEMON);
+    assertThat(beforePreempting()).isZero();
+  }
 }
