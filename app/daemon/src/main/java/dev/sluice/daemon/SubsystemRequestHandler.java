@@ -358,7 +358,7 @@ final class SubsystemRequestHandler implements CommandTextProvider.DaemonState {
         subsystems.conflictMonitor,
         subsystems.bfd,
         subsystems.sync,
-        subsystems.firewall.problems(subsystems.serviceFacts, core),
+        subsystems.firewall.problems(),
         core,
         history);
   }

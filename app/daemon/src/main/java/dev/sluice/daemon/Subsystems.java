@@ -192,8 +192,7 @@ final class Subsystems {
     lossMonitor =
         new ClientLossMonitor(
             new ConnectionAttemptMeter(serviceMonitor.traffic(), director.view()));
-    syncDaemons =
-        new SyncDaemonManager(director.view(), plane::table, sync.ipvsSyncAccess(), planeChoice);
+    syncDaemons = new SyncDaemonManager(director, plane::table, sync.ipvsSyncAccess(), planeChoice);
     ipvs =
         new IpvsadmService(
             serviceFacts,
@@ -335,7 +334,7 @@ final class Subsystems {
   void pollFirewall() {
     DataPlane opened = plane.get();
     if (opened != null) {
-      firewall.tick();
+      firewall.tick(configuration.get(), director.view(), opened.isBehindFirewall());
       opened.firewall(firewall.translation());
     }
   }

@@ -137,7 +137,7 @@ class DevicesTest {
     Requirements.tool("nft", "nftables");
     LabHost host = lab.segment("near").join(lab.host("director"), "10.95.1.1/24");
     host.exec("nft", "add", "table", "inet", "filter");
-    host.exec("nft", "add", "chain", "inet", "filter", "input");
+    host.exec("nft", "add chain inet filter input { type filter hook input priority 0; }");
     host.exec("nft", "add", "rule", "inet", "filter", "input", "ip", "daddr", VIP, "drop");
     LabDirector director = LabDirector.of(host, Requirements.sluice(), CONFIGURATION).start();
     Await.until(
@@ -147,7 +147,7 @@ class DevicesTest {
             director
                 .runCommand("status")
                 .out()
-                .contains("firewall: " + VIP + " appears in table inet"),
+                .contains("the firewall restricts the clients of " + VIP),
         () -> director.runCommand("status").out() + lab.logs(20));
   }
 

@@ -3,33 +3,22 @@ package dev.sluice.cli.doctor;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.config.EmptyConfiguration;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.forwarding.ForwardingMethod;
-import dev.sluice.config.model.forwarding.FullNat;
-import dev.sluice.diagnose.firewall.FirewallMarkRule;
-import dev.sluice.diagnose.firewall.FirewallRule;
-import dev.sluice.diagnose.firewall.SourceNatRule;
 import dev.sluice.diagnose.host.ForwardingRemedy;
 import dev.sluice.diagnose.host.HostFaultCause;
 import dev.sluice.diagnose.host.HostFaultRules;
-import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Sysctl;
 import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.lvs.PersistentFixCommands;
-import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
-import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The check of {@code sluice doctor} for the host settings that forwarding depends on. It reports
  * the violations that {@link HostFaultRules} finds, such as IP forwarding that is off although NAT
- * needs it. For the eBPF data plane it also reports firewall rules that mark or masquerade packets:
- * they work with IPVS, but the eBPF data plane bypasses them. {@link HostDoctor} calls it.
+ * needs it.
  */
 final class ForwardingCheck {
   private static final String SUBJECT = "ip_forward";
@@ -52,10 +41,6 @@ final class ForwardingCheck {
     var rules = new HostFaultRules(configuration, facts.kernel(), ipvs);
     check.apply(rules, false);
     check.apply(rules, true);
-    if (!ipvs) {
-      check.checkMasquerading();
-      services.stream().filter(s -> !s.reached()).forEach(check::reportUnmatchedMark);
-    }
     return check.findings;
   }
 
@@ -191,105 +176,5 @@ final class ForwardingCheck {
     return String.join(
             ", ", services.stream().limit(MAX_SERVICES_SHOWN).map(ForwardedService::name).toList())
         + (more > 0 ? ", " + more + " more" : "");
-  }
-
-  /**
-   * Warns about masquerading rules. With IPVS they hide the clients' addresses from NAT servers,
-   * but with the eBPF data plane they do not.
-   */
-  private void checkMasquerading() {
-    Set<InetAddress> servers =
-        services.stream()
-            .flatMap(s -> s.serversWith(ForwardingMethod.NAT))
-            .map(server -> server.key().address())
-            .filter(address -> !address.isAnyLocalAddress())
-            .collect(Collectors.toSet());
-    if (servers.isEmpty()) {
-      return;
-    }
-    for (FirewallRule rule : facts.firewall()) {
-      SourceNatRule nat = SourceNatRule.of(rule).orElse(null);
-      if (nat != null && nat.concerns(servers) && leadsTo(nat.device(), servers)) {
-        InetAddress localAddress = localAddressOnLink(nat.device(), servers);
-        findings.add(
-            DoctorFinding.warn(
-                "masquerade",
-                rule.location()
-                    + ": '"
-                    + rule.text()
-                    + "' does not hide clients from NAT servers: forwarded packets bypass netfilter,"
-                    + " so servers reply to the client's address and must route through this machine",
-                "'lb_kind FNAT' instead of NAT: servers see an address of this director, as with"
-                    + " the rule ("
-                    + FullNat.CAVEAT
-                    + "); or on each server: "
-                    + PersistentFixCommands.network(
-                        "ip route replace default via "
-                            + (localAddress == null
-                                ? "THIS MACHINE"
-                                : Addresses.text(localAddress)))));
-      }
-    }
-  }
-
-  private boolean leadsTo(@Nullable String device, Set<InetAddress> servers) {
-    return device == null || localAddressOnLink(device, servers) != null;
-  }
-
-  /** Returns this host's address on a link with one of the servers, or null if there is none. */
-  private @Nullable InetAddress localAddressOnLink(
-      @Nullable String device, Set<InetAddress> servers) {
-    for (InterfaceAddress a : facts.kernel().addresses()) {
-      String holder = facts.kernel().nameOf(a.ifindex());
-      if (device == null || holder.equals(device)) {
-        var network = new FirewallRule.Network(a.address(), a.prefixLength());
-        var link = new FirewallRule("", "", List.of(network));
-        if (!holder.equals("lo") && servers.stream().anyMatch(link::mentions)) {
-          return a.address();
-        }
-      }
-    }
-    return null;
-  }
-
-  /** Reports a firewall-mark service that no {@code match} line selects, and suggests that line. */
-  private void reportUnmatchedMark(ForwardedService service) {
-    String subject = "fwmark " + service.key().mark();
-    String where =
-        service.byHand()
-            ? "in the configuration, with its real_servers: virtual_server " + subject + " { "
-            : "in virtual_server " + subject + ": ";
-    String end = service.byHand() ? " … }" : "";
-    boolean found = false;
-    for (FirewallRule rule : facts.firewall()) {
-      FirewallMarkRule marking = FirewallMarkRule.of(rule).orElse(null);
-      if (marking == null || marking.mark() != service.key().mark()) {
-        continue;
-      }
-      found = true;
-      String fact =
-          rule.location()
-              + ": '"
-              + rule.text()
-              + "' marks packets only after the forwarding plane has seen them, so the service"
-              + " receives none";
-      if (marking.matches().isEmpty()) {
-        findings.add(
-            DoctorFinding.fail(
-                subject,
-                fact,
-                where + "match … (this rule cannot be fully expressed as a match line)" + end));
-      }
-      marking
-          .matches()
-          .forEach(m -> findings.add(DoctorFinding.fail(subject, fact, where + m + end)));
-    }
-    if (!found) {
-      findings.add(
-          DoctorFinding.fail(
-              subject,
-              "no 'match' line sets this mark, so the service receives no packets",
-              where + "match destination VIP protocol tcp port 80" + end));
-    }
   }
 }

@@ -9,8 +9,6 @@ import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.global.Cluster;
 import dev.sluice.config.model.vrrp.VrrpInstance;
-import dev.sluice.diagnose.firewall.FirewallRule;
-import dev.sluice.diagnose.firewall.IneffectiveFirewallRule;
 import dev.sluice.diagnose.otherdaemons.ConflictingDaemonFinder;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.linux.Addresses;
@@ -19,18 +17,13 @@ import dev.sluice.lvs.PersistentFixCommands;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 
 /**
  * The check of {@code sluice doctor} for whether this host fits a configuration file. It reports
  * the file's own diagnostics, missing interfaces and source addresses of VRRP instances, VIPs on
- * lo, {@code ip_nonlocal_bind}, and firewall rules that forwarded packets bypass. {@link
- * HostDoctor} calls it with the {@link HostFacts}.
+ * lo, and {@code ip_nonlocal_bind}. {@link HostDoctor} calls it with the {@link HostFacts}.
  */
 final class HostConfigurationCheck {
   /** The maximum number of the file's diagnostics that are shown. */
@@ -47,8 +40,7 @@ final class HostConfigurationCheck {
     this.configuration = subject.loaded().configuration();
   }
 
-  static List<DoctorFinding> examine(
-      HostFacts facts, CheckedFile subject, List<ForwardedService> services, boolean ipvs) {
+  static List<DoctorFinding> examine(HostFacts facts, CheckedFile subject, boolean ipvs) {
     var check =
         new HostConfigurationCheck(
             facts, ipvs ? new CheckedFile(subject.file(), subject.loaded().forIpvs()) : subject);
@@ -57,9 +49,6 @@ final class HostConfigurationCheck {
     check.configuration.vrrpInstances().forEach(check::checkInstance);
     check.checkVipsOnLoopback();
     check.checkNonlocalBind();
-    if (!ipvs) {
-      check.checkFirewall(services);
-    }
     return check.findings;
   }
 
@@ -227,33 +216,5 @@ final class HostConfigurationCheck {
                 PersistentFixCommands.sysctl(sysctl + "=1"))
             : DoctorFinding.ok(
                 "ip_nonlocal_bind", "a proxy can bind a VIP that this machine does not hold yet"));
-  }
-
-  /**
-   * Warns about firewall rules for a VIP. They have no effect, because the eBPF data plane forwards
-   * packets before netfilter sees them.
-   */
-  private void checkFirewall(List<ForwardedService> services) {
-    Map<InetAddress, Set<Integer>> vips = new LinkedHashMap<>();
-    services.stream()
-        .map(ForwardedService::key)
-        .filter(s -> s.mark() == 0)
-        .forEach(s -> vips.computeIfAbsent(s.address(), _ -> new HashSet<>()).add(s.port()));
-    vips.forEach((vip, ports) -> {
-      for (FirewallRule rule : facts.firewall()) {
-        IneffectiveFirewallRule.of(rule, vip, ports)
-            .or(() ->
-                facts.bpf().conntrack()
-                    ? Optional.empty()
-                    : IneffectiveFirewallRule.ofSourceNat(rule, vip))
-            .ifPresent(r ->
-                findings.add(
-                    DoctorFinding.warn("firewall", r.fact(), r.remedy())
-                        .covering(ProblemCode.FIREWALL_BYPASSED, Addresses.text(vip))));
-      }
-    });
-    if (!vips.isEmpty() && findings.stream().noneMatch(f -> f.subject().equals("firewall"))) {
-      findings.add(DoctorFinding.ok("firewall", "no rule matches packets of a virtual server"));
-    }
   }
 }

@@ -62,9 +62,9 @@ public final class HostDoctor {
     }
     doctor.findings.addAll(FullNatCheck.checkPortRange(facts.kernel(), services));
     if (facts.checkedFile() != null) {
-      doctor.findings.addAll(
-          HostConfigurationCheck.examine(facts, facts.checkedFile(), services, ipvs));
+      doctor.findings.addAll(HostConfigurationCheck.examine(facts, facts.checkedFile(), ipvs));
     }
+    doctor.findings.addAll(NetfilterCheck.examine(facts, services, ipvs));
     doctor.findings.addAll(FullNatCheck.checkFailover(facts.kernel(), configuration));
     doctor.findings.addAll(OtherDaemonsCheck.examine(facts, ipvs));
     if (bpf) {

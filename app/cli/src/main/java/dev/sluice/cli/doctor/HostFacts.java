@@ -2,7 +2,8 @@ package dev.sluice.cli.doctor;
 
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.diagnose.firewall.FirewallRule;
+import dev.sluice.config.model.service.LvsSetting;
+import dev.sluice.diagnose.firewall.Firewall;
 import dev.sluice.diagnose.host.HostNetworkState;
 import dev.sluice.linux.Ipv6DefaultRoutes;
 import java.net.InetAddress;
@@ -22,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * @param defaultRoutes the IPv6 default routes
  * @param keepalivedProcesses the keepalived processes in this network namespace
  * @param ipvs the services in the kernel's own IPVS
- * @param firewall the netfilter rules that name addresses
+ * @param ipvsSettings the settings of the kernel's IPVS that differ from its defaults
+ * @param firewall the netfilter rules
  * @param clockDaemon the name of the time synchronization daemon, or null if none was seen
  * @param group whether the group {@code sluice} exists
  * @param realTime whether a real-time priority is permitted
@@ -38,7 +40,8 @@ public record HostFacts(
     Ipv6DefaultRoutes defaultRoutes,
     List<KeepalivedProcess> keepalivedProcesses,
     List<IpvsService> ipvs,
-    List<FirewallRule> firewall,
+    List<LvsSetting> ipvsSettings,
+    Firewall firewall,
     @Nullable String clockDaemon,
     boolean group,
     boolean realTime,
@@ -49,7 +52,7 @@ public record HostFacts(
     devices = List.copyOf(devices);
     keepalivedProcesses = List.copyOf(keepalivedProcesses);
     ipvs = List.copyOf(ipvs);
-    firewall = List.copyOf(firewall);
+    ipvsSettings = List.copyOf(ipvsSettings);
   }
 
   /** Returns the configuration that the host is checked against, or null if no file was named. */

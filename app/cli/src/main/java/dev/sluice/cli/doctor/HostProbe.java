@@ -7,7 +7,8 @@ import dev.sluice.cli.doctor.HostFacts.KeepalivedProcess;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.LoadResult;
-import dev.sluice.diagnose.firewall.FirewallRuleReader;
+import dev.sluice.daemon.plane.KernelIpvsSettings;
+import dev.sluice.diagnose.firewall.Firewall;
 import dev.sluice.diagnose.host.HostNetworkState;
 import dev.sluice.diagnose.otherdaemons.ConflictingDaemonFinder;
 import dev.sluice.diagnose.otherdaemons.OtherDaemon;
@@ -89,7 +90,8 @@ public final class HostProbe {
         Ipv6DefaultRoutes.read(),
         findKeepalivedProcesses(processes),
         KernelIpvsTable.parse(lines(Path.of("/proc/net/ip_vs"))),
-        FirewallRuleReader.read(),
+        KernelIpvsSettings.changed(),
+        Firewall.read(),
         clockDaemon(processes),
         lines(Path.of("/etc/group")).stream().anyMatch(l -> l.startsWith("sluice:")),
         isRealTimePermitted(),

@@ -9,6 +9,7 @@ import dev.sluice.diagnose.otherdaemons.ConflictingDaemonFinder;
 import dev.sluice.linux.Addresses;
 import java.net.InetAddress;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -31,8 +32,20 @@ final class OtherDaemonsCheck {
     facts
         .keepalivedProcesses()
         .forEach(router -> findings.add(checkKeepalived(router, configuration)));
-    if (!ipvs && !facts.ipvs().isEmpty()) {
-      findings.add(checkKernelIpvs(facts.ipvs(), configuration));
+    // A keepalived removes its own services when it stops, and until then they serve clients.
+    Set<InetAddress> served = new HashSet<>();
+    boolean ownersKnown = true;
+    for (KeepalivedProcess router : facts.keepalivedProcesses()) {
+      LoadResult loaded = router.loaded();
+      ownersKnown &= loaded != null;
+      if (loaded != null) {
+        served.addAll(ConflictingDaemonFinder.vips(loaded.configuration()));
+      }
+    }
+    List<IpvsService> leftOver =
+        facts.ipvs().stream().filter(service -> !served.contains(service.address())).toList();
+    if (!ipvs && !leftOver.isEmpty()) {
+      findings.add(checkKernelIpvs(leftOver, ownersKnown ? configuration : null));
     }
     if (findings.isEmpty()) {
       findings.add(

@@ -91,11 +91,12 @@ class ForwardingCheckTest {
   void eachEntryOfAGroupIsAService() {
     String group = "virtual_server_group g {\n10.50.0.100 80\n10.50.0.101 80\nfwmark 7\n}\n";
     var machine = new HealthyHost().file(group + NAT.replace("10.50.0.100 80", "group g"));
-    machine.firewall = List.of("*filter", "-A INPUT -d 10.50.0.101/32 -p tcp -j DROP");
+    machine.firewall =
+        List.of("*filter", ":INPUT ACCEPT [0:0]", "-A INPUT -d 10.50.0.101/32 -p tcp -j DROP");
     assertThat(machine.complaints())
         .anyMatch(c -> c.startsWith("FAIL ip_forward") && c.contains("10.50.0.101:80/tcp"))
         .anyMatch(c -> c.startsWith("FAIL fwmark 7"))
-        .anyMatch(c -> c.startsWith("WARN firewall: 10.50.0.101 appears in"));
+        .anyMatch(c -> c.startsWith("WARN firewall") && c.contains("10.50.0.101:80/tcp"));
   }
 
   /** The kernel would remove it with the first setting alone, and learn no other. */
@@ -156,15 +157,26 @@ class ForwardingCheckTest {
     var machine = new HealthyHost().file(NAT);
     machine.sysctls.put("net.ipv4.ip_forward", "1");
     machine.address("eth0", "10.50.0.1", 24).address("eth1", "10.60.0.1", 24);
-    machine.firewall = List.of("table ip n {", "chain post {", "oifname \"eth1\" masquerade");
+    machine.firewall =
+        List.of(
+            "table ip n {",
+            "chain post {",
+            "type nat hook postrouting priority 100; policy accept;",
+            "oifname \"eth1\" masquerade");
     assertThat(masquerade(machine))
         .singleElement()
         .asString()
         .startsWith("WARN masquerade: table ip n, chain post: 'oifname \"eth1\" masquerade'")
         .contains("-> 'lb_kind FNAT' instead of NAT")
-        .endsWith(
-            "on each server: ip route replace default via 10.60.0.1 # and in the saved network configuration");
-    machine.firewall = List.of("table ip n {", "chain post {", "oifname \"eth0\" masquerade");
+        .contains("a default route through a VIP");
+    machine.sysctls.put("net.ipv4.vs.conntrack", "1");
+    assertThat(machine.complaints()).anyMatch(c -> c.startsWith("FAIL masquerade"));
+    machine.firewall =
+        List.of(
+            "table ip n {",
+            "chain post {",
+            "type nat hook postrouting priority 100; policy accept;",
+            "oifname \"eth0\" masquerade");
     assertThat(masquerade(machine)).as("the servers' own way out").isEmpty();
   }
 

@@ -9,7 +9,8 @@ import dev.sluice.cli.doctor.HostFacts.KeepalivedProcess;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.LoadResult;
-import dev.sluice.diagnose.firewall.FirewallRuleReader;
+import dev.sluice.config.model.service.LvsSetting;
+import dev.sluice.diagnose.firewall.Firewall;
 import dev.sluice.diagnose.host.HostNetworkState;
 import dev.sluice.linux.Ipv6DefaultRoutes;
 import dev.sluice.linux.netlink.InterfaceAddress;
@@ -61,6 +62,7 @@ final class HealthyHost implements HostNetworkState {
   Ipv6DefaultRoutes defaultRoutes = new Ipv6DefaultRoutes(true, List.of());
   List<KeepalivedProcess> routers = List.of();
   List<IpvsService> ipvs = List.of();
+  List<LvsSetting> ipvsSettings = List.of();
   List<String> firewall = List.of();
   @Nullable String clock = "chronyd";
   boolean group = true;
@@ -85,7 +87,8 @@ final class HealthyHost implements HostNetworkState {
             defaultRoutes,
             routers,
             ipvs,
-            FirewallRuleReader.parse(firewall),
+            ipvsSettings,
+            Firewall.parse(firewall),
             clock,
             group,
             realTime,

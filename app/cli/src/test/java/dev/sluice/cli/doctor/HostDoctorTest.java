@@ -35,44 +35,6 @@ class HostDoctorTest {
   }
 
   @Test
-  void firewallRulesThatThePlaneGoesRound() {
-    var machine = new HealthyHost().file(SERVICE);
-    machine.firewall =
-        """
-        table inet filter {
-        \tset blocked {
-        \t\ttype ipv4_addr
-        \t\telements = { 203.0.113.1, 192.0.2.0/28 }
-        \t}
-        \tchain input {
-        \t\ttype filter hook input priority filter; policy accept;
-        \t\tip daddr 192.0.2.10 tcp dport 80 ip saddr @blocked drop
-        \t\tip daddr 192.0.2.100 drop
-        \t\tip6 daddr 2001:db8::/32 ether saddr 02:00:00:00:00:01 drop
-        \t\tip daddr 0.0.0.0/0 accept
-        \t}
-        }
-        """
-            .lines()
-            .toList();
-    assertThat(machine.complaints().stream().filter(c -> c.contains("firewall")))
-        .containsExactly(
-            "WARN firewall: 192.0.2.10 appears in table inet filter, set blocked:"
-                + " 'elements = { 203.0.113.1, 192.0.2.0/28 }'; packets of a virtual server"
-                + " bypass the firewall -> write 'allow NET' or 'deny NET' into its virtual_server",
-            "WARN firewall: 192.0.2.10 appears in table inet filter, chain input: 'ip"
-                + " daddr 192.0.2.10 tcp dport 80 ip saddr @blocked drop'; packets of a virtual"
-                + " server bypass the firewall -> write 'allow NET' or 'deny NET' into its"
-                + " virtual_server");
-    machine.firewall =
-        List.of("*filter", ":INPUT ACCEPT [0:0]", "-A INPUT -d 192.0.2.10/32 -p tcp -j DROP");
-    assertThat(machine.complaints())
-        .anyMatch(c -> c.contains("iptables table filter, chain INPUT"));
-    machine.firewall = List.of("*filter", "-A INPUT -d 192.0.2.11/32 -j DROP");
-    assertThat(machine.complaints()).noneMatch(c -> c.contains("firewall"));
-  }
-
-  @Test
   void answersToServersCallsNeedConntrack() {
     var machine = new HealthyHost().file(SERVICE);
     machine.firewall =

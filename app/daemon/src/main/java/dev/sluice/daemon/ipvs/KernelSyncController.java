@@ -76,6 +76,13 @@ final class KernelSyncController {
     }
   }
 
+  /** Returns whether the kernel runs the master role. */
+  boolean isSending() {
+    return fault == null
+        && desired != null
+        && desired.stream().anyMatch(d -> d.role() == Role.MASTER);
+  }
+
   /** Retries a request that the kernel has refused. Called once a second. */
   void tick() {
     List<KernelSyncDaemon> current = desired;

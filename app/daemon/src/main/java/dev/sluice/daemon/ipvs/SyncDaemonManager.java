@@ -8,11 +8,13 @@ import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
 import dev.sluice.config.model.Configuration;
+import dev.sluice.daemon.loop.DirectorLoop;
 import dev.sluice.daemon.plane.PlaneSelector;
-import dev.sluice.director.DirectorView;
+import dev.sluice.director.port.DirectorInput;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.netlink.RtnetlinkClient;
+import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Timeouts;
 import dev.sluice.plane.ipvs.KernelSyncDaemon;
@@ -50,7 +52,8 @@ import org.jspecify.annotations.Nullable;
 public final class SyncDaemonManager {
   private static final System.Logger LOG = System.getLogger(SyncDaemonManager.class.getName());
 
-  private final DirectorView view;
+  private final DirectorLoop director;
+  private final ConnectionTableAccess connections;
   private final IpvsSyncDaemon userSpaceDaemons;
   private final Map<Role, IpvsDaemon> manualDaemons = new EnumMap<>(Role.class);
 
@@ -65,6 +68,8 @@ public final class SyncDaemonManager {
   private Map<String, Boolean> isMasterByInstance = Map.of();
 
   private boolean hasConfiguration;
+  private boolean hasServices;
+  private boolean sending;
 
   private volatile Timeouts timeouts = Timeouts.IPVS_DEFAULTS;
 
@@ -77,11 +82,12 @@ public final class SyncDaemonManager {
    * @param table supplies the plane's service table, on any thread
    */
   public SyncDaemonManager(
-      DirectorView view,
+      DirectorLoop director,
       Supplier<ServiceTable> table,
       ConnectionTableAccess connections,
       PlaneSelector selector) {
-    this.view = view;
+    this.director = director;
+    this.connections = connections;
     this.selector = selector;
 
     this.userSpaceDaemons =
@@ -143,9 +149,30 @@ public final class SyncDaemonManager {
     }
   }
 
-  /** Retries a request that the kernel has refused. Called once a second. */
+  /**
+   * Retries a request that the kernel has refused, and reports to the director whether connections
+   * are being sent. Called once a second.
+   */
   void tick() {
     kernelSync.tick();
+    boolean now =
+        kernelSync.isSending()
+            || userSpaceDaemons.running().stream()
+                .anyMatch(r -> r.kind() == Kind.MASTER && r.fault().isEmpty());
+    if (now != sending) {
+      sending = now;
+      director.post(new DirectorInput.SyncDaemonSends(now));
+    }
+  }
+
+  /** Takes over the connections in the kernel's IPVS when a new eBPF plane gets its services. */
+  public void onTableApplied(ServiceTable table, @Nullable DataPlane plane) {
+    if (!hasServices && plane != null && !table.services().isEmpty()) {
+      hasServices = true;
+      if (!plane.isBehindFirewall() && !plane.status().adopted()) {
+        KernelConnectionImport.start(table, plane.timeouts(), connections);
+      }
+    }
   }
 
   /** Handles a VRRP event, which may reveal the address of another director. */
@@ -252,7 +279,7 @@ public final class SyncDaemonManager {
    * address family for all its addresses.
    */
   private @Nullable String findMixedFamilies() {
-    for (ServiceTable.Service service : view.effectiveTable().services()) {
+    for (ServiceTable.Service service : director.view().effectiveTable().services()) {
       for (ServiceTable.Real real : service.reals()) {
         if (real.key().address() instanceof Inet6Address != service.key().ipv6()) {
           return "connections of "

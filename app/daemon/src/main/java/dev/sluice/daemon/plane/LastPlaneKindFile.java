@@ -1,6 +1,7 @@
 package dev.sluice.daemon.plane;
 
 import dev.sluice.api.RuntimeDir;
+import dev.sluice.config.TextSanitizer;
 import dev.sluice.daemon.plane.PlaneKindDecision.Kind;
 import dev.sluice.linux.FileError;
 import dev.sluice.linux.state.AtomicFile;
@@ -11,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads and writes the file that records which kind of data plane, eBPF or IPVS, forwarded last for
@@ -44,8 +46,29 @@ public final class LastPlaneKindFile {
     }
   }
 
-  /** Records the kind. A failed write is only logged. */
-  static void write(RuntimeDir runtime, Kind kind) {
+  /** The reason has a file of its own, because older versions expect only the kind in the other. */
+  private static Path reasonFile(RuntimeDir runtime) {
+    return runtime.state().resolve("plane-reason");
+  }
+
+  /** Returns why {@code auto} has kept the host on IPVS, or null if it has not. */
+  static @Nullable String readReason(RuntimeDir runtime) {
+    if (!Files.exists(reasonFile(runtime))) {
+      return null;
+    }
+    String reason = "";
+    try {
+      FileError.requireRegularFile(reasonFile(runtime));
+      reason = TextSanitizer.line(Files.readString(reasonFile(runtime)).strip());
+    } catch (IOException _) {
+      // The file's existence records the choice, so a damaged file loses only the explanation.
+    }
+    return reason.isEmpty() ? "the services depended on the firewall at an earlier start" : reason;
+  }
+
+  /** Records a decision. A failed write is only logged. */
+  static void write(RuntimeDir runtime, PlaneKindDecision decision) {
+    Kind kind = decision.kind();
     try {
       if (Files.exists(file(runtime)) && read(runtime).isEmpty()) {
         DamagedStateFiles.setAside(
@@ -54,6 +77,12 @@ public final class LastPlaneKindFile {
             "it names no plane");
       }
       AtomicFile.createFolderOf(file(runtime));
+      if (decision.keepsNetfilter()) {
+        byte[] reason = (decision.reason() + "\n").getBytes(StandardCharsets.UTF_8);
+        AtomicFile.writeSynced(reasonFile(runtime), reason, "rw-r--r--");
+      } else if (kind == Kind.XDP) {
+        Files.deleteIfExists(reasonFile(runtime));
+      }
       byte[] text = (kind.wireName() + "\n").getBytes(StandardCharsets.UTF_8);
       AtomicFile.writeSynced(file(runtime), text, "rw-r--r--");
     } catch (IOException e) {

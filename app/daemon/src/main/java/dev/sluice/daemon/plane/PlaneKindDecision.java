@@ -13,15 +13,26 @@ import org.jspecify.annotations.Nullable;
  * The decision which kind of data plane forwards, eBPF or IPVS, and the rules that make this
  * decision. See docs/concepts/ipvs.md#choosing-the-plane.
  *
- * <p>An explicit request is always followed. {@code auto} prefers eBPF, and falls back to IPVS if
- * eBPF is unavailable or the kernel rejects the programs. There is no fallback if this director
- * forwarded with eBPF last, if IPVS is unavailable too, or if the programs were rejected and the
+ * <p>An explicit request is always followed. {@code auto} keeps IPVS where {@link
+ * NetfilterDependence} says so. Otherwise it prefers eBPF, and falls back to IPVS if eBPF is
+ * unavailable or the kernel rejects the programs. There is no fallback if this director forwarded
+ * with eBPF last, if IPVS is unavailable too, or if the programs were rejected and the
  * configuration needs eBPF. {@link PlaneSelector} applies the rules in the daemon, and {@link
  * PlaneKindForecast} applies them for {@code sluice doctor}.
  *
  * @param reason the reason for the decision, as a clause that can follow "because"
+ * @param keepsNetfilter whether {@code auto} has chosen IPVS to keep the host's behavior
  */
-public record PlaneKindDecision(Kind kind, String reason) {
+public record PlaneKindDecision(Kind kind, String reason, boolean keepsNetfilter) {
+  /** Creates a decision that follows from a request, or from what the host supports. */
+  public PlaneKindDecision(Kind kind, String reason) {
+    this(kind, reason, false);
+  }
+
+  static PlaneKindDecision forNetfilter(String reason) {
+    return new PlaneKindDecision(Kind.IPVS, reason, true);
+  }
+
   /**
    * The kinds of data plane. {@code XDP} stands for the eBPF plane, whether it runs at the XDP hook
    * or at the tc hook.

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * process. {@code sluice doctor} shows the prediction.
  *
  * @param failure the reason why the eBPF programs could not be loaded, or null if they were loaded
- *     or the configuration requests IPVS
+ *     or were not needed
  */
 public record PlaneKindForecast(PlaneKindDecision decision, @Nullable String failure) {
   /**
@@ -28,11 +28,17 @@ public record PlaneKindForecast(PlaneKindDecision decision, @Nullable String fai
   public static PlaneKindForecast of(RuntimeDir runtime, @Nullable LoadResult file) {
     PlaneWish requested =
         file == null ? PlaneWish.AUTO : file.configuration().global().lvs().lvsPlane();
+    PlaneKindDecision.Kind lastKind = LastPlaneKindFile.read(runtime).orElse(null);
+    String keepIpvs =
+        file == null || requested != PlaneWish.AUTO
+            ? null
+            : NetfilterDependence.onThisHost(file, lastKind, LastPlaneKindFile.readReason(runtime));
+    if (keepIpvs != null) {
+      return new PlaneKindForecast(PlaneKindDecision.forNetfilter(keepIpvs), null);
+    }
     String failure = requested == PlaneWish.IPVS ? null : tryPrograms(runtime, file);
     boolean rejected = PlaneKindDecision.PROGRAMS_REJECTED.equals(failure);
-    var host =
-        PlaneKindDecision.HostProbe.ofThisHost(
-            LastPlaneKindFile.read(runtime).orElse(null), () -> false, () -> rejected);
+    var host = PlaneKindDecision.HostProbe.ofThisHost(lastKind, () -> false, () -> rejected);
     return new PlaneKindForecast(
         rejected && requested == PlaneWish.AUTO
             ? PlaneKindDecision.afterRejection(file == null ? null : unsupportedByIpvs(file), host)

@@ -49,7 +49,21 @@ public final class PlaneSelector implements PlaneFactory {
   private final @Nullable Kind previousKind;
 
   private final Map<PlaneWish, PlaneKindDecision> decisionCache = new ConcurrentHashMap<>();
-  private volatile Configuration configuration = EmptyConfiguration.get();
+
+  /** Why the previous daemon kept the host on IPVS, or null if it did not. */
+  private final @Nullable String previousReason;
+
+  private volatile Evaluated active;
+
+  /** The last file that was read, so that the core thread need not read the firewall again. */
+  private volatile Evaluated candidate;
+
+  /**
+   * A configuration with its {@link NetfilterDependence}.
+   *
+   * @param keepIpvs why {@code auto} keeps IPVS with this configuration, or null if it does not
+   */
+  private record Evaluated(Configuration configuration, @Nullable String keepIpvs) {}
 
   /**
    * Describes something in the configuration that IPVS cannot serve, or is null if there is
@@ -69,14 +83,18 @@ public final class PlaneSelector implements PlaneFactory {
     xdp = new XdpPlaneFactory(runtime.directory(), options.xdpMode());
     ipvs = new IpvsPlaneFactory(runtime.directory());
     previousKind = LastPlaneKindFile.read(runtime).orElse(null);
+    previousReason = LastPlaneKindFile.readReason(runtime);
+    boolean auto = commandLineKind == null || commandLineKind == RunOptions.PlaneKind.AUTO;
+    active = new Evaluated(EmptyConfiguration.get(), auto && previousKind == Kind.IPVS ? previousReason : null);
+    candidate = active;
   }
 
   /** Returns whether the kernel's IPVS forwards, or would forward if a plane were loaded. */
   public boolean isIpvs() {
-    return isIpvs(configuration);
+    return isIpvs(active);
   }
 
-  private boolean isIpvs(Configuration config) {
+  private boolean isIpvs(Evaluated config) {
     return commandLineKind != RunOptions.PlaneKind.NONE && decision(config).isIpvs();
   }
 
@@ -86,14 +104,30 @@ public final class PlaneSelector implements PlaneFactory {
    * switchover}.
    */
   public boolean forbidsConnectionSync() {
-    Configuration config = configuration;
-    return config.connectionSync() != null && config.hasServices() && isIpvs(config);
+    Evaluated current = active;
+    Configuration config = current.configuration;
+    return config.connectionSync() != null && config.hasServices() && isIpvs(current);
   }
 
   /** Sets the active configuration. */
   public void configure(LoadResult next) {
     unsupportedByIpvs = PlaneKindForecast.unsupportedByIpvs(next);
-    configuration = next.configuration();
+    Evaluated known = candidate;
+    active =
+        known.configuration.equals(next.configuration())
+            ? new Evaluated(next.configuration(), known.keepIpvs)
+            : evaluate(next);
+  }
+
+  private Evaluated evaluate(LoadResult file) {
+    Configuration config = file.configuration();
+    if (commandLineKind == RunOptions.PlaneKind.NONE || requestedKind(config) != PlaneWish.AUTO) {
+      return new Evaluated(config, null);
+    }
+    PlaneKindDecision running = activeDecision;
+    String stored = running != null && running.keepsNetfilter() ? running.reason() : previousReason;
+    String reason = NetfilterDependence.onThisHost(file, lastKind(), stored);
+    return new Evaluated(config, reason == null || xdp.hasOrphanedPlane() ? null : reason);
   }
 
   /**
@@ -108,15 +142,19 @@ public final class PlaneSelector implements PlaneFactory {
    * Returns a loaded configuration with the diagnostics that apply to the plane on which it would
    * run.
    */
+  @SuppressWarnings("ReferenceEquality") // the active configuration has been evaluated already
   public LoadResult withPlaneDiagnostics(LoadResult loaded) {
+    Evaluated current = active;
+    Evaluated file = loaded.configuration() == current.configuration ? current : evaluate(loaded);
+    candidate = file;
     if (commandLineKind != RunOptions.PlaneKind.NONE && lastKind() == Kind.IPVS) {
       // Cache the decision here: it may take seconds, which is too long for the core thread.
-      var _ = decideForStart(loaded.configuration());
+      var _ = decideForStart(file);
     }
-    return !loaded.onIpvs().isEmpty() && isIpvs(loaded.configuration()) ? loaded.forIpvs() : loaded;
+    return !loaded.onIpvs().isEmpty() && isIpvs(file) ? loaded.forIpvs() : loaded;
   }
 
-  private PlaneKindDecision decision(Configuration config) {
+  private PlaneKindDecision decision(Evaluated config) {
     PlaneKindDecision running = activeDecision;
     return running != null ? running : decideForStart(config);
   }
@@ -125,7 +163,11 @@ public final class PlaneSelector implements PlaneFactory {
    * Returns what a start with this configuration would select, and caches the result. Takes no
    * lock, so that no thread waits for another thread's test load.
    */
-  private PlaneKindDecision decideForStart(Configuration config) {
+  private PlaneKindDecision decideForStart(Evaluated file) {
+    if (file.keepIpvs != null) {
+      return PlaneKindDecision.forNetfilter(file.keepIpvs);
+    }
+    Configuration config = file.configuration;
     PlaneWish requested = requestedKind(config);
     PlaneKindDecision cached = decisionCache.get(requested);
     if (cached != null) {
@@ -179,7 +221,7 @@ public final class PlaneSelector implements PlaneFactory {
   public boolean isKindChanging() {
     return previousKind != null
         && commandLineKind != RunOptions.PlaneKind.NONE
-        && previousKind != decision(configuration).kind();
+        && previousKind != decision(active).kind();
   }
 
   /**
@@ -191,13 +233,15 @@ public final class PlaneSelector implements PlaneFactory {
    */
   @Override
   public DataPlane open(PlaneSpec spec, Executor owner) {
-    Configuration config = configuration;
-    PlaneKindDecision decision = decision(config);
+    Evaluated current = active;
+    PlaneKindDecision decision = decision(current);
+    PlaneFactory factory =
+        decision.keepsNetfilter() ? ipvs.keepingHostDefaults() : decision.isIpvs() ? ipvs : xdp;
     try {
-      return commit(config, decision, (decision.isIpvs() ? ipvs : xdp).open(spec, owner));
+      return commit(current.configuration, decision, factory.open(spec, owner));
     } catch (PlaneException e) {
       // The configuration may have been reloaded while the plane was loading.
-      Configuration latestConfig = configuration;
+      Configuration latestConfig = active.configuration;
       if (decision.isIpvs()
           || requestedKind(latestConfig) != PlaneWish.AUTO
           || !XdpPlaneFactory.isProgramRejection(e)) {
@@ -235,9 +279,12 @@ public final class PlaneSelector implements PlaneFactory {
     if (activeDecision == null) {
       // Drop the other cached decisions, because the result of 'auto' depends on the kind that
       // forwarded last.
-      decisionCache.put(requestedKind(config), decision);
+      // A decision for netfilter is not cached, because it depends on the file.
+      if (!decision.keepsNetfilter()) {
+        decisionCache.put(requestedKind(config), decision);
+      }
       activeDecision = decision;
-      decisionCache.keySet().removeIf(other -> other != requestedKind(config));
+      decisionCache.keySet().removeIf(k -> decision.keepsNetfilter() || k != requestedKind(config));
     }
     Kind kind = decision.kind();
     if (decision.isIpvs()) {
@@ -245,15 +292,14 @@ public final class PlaneSelector implements PlaneFactory {
           System.Logger.Level.INFO,
           "forwarding with the kernel's IPVS, because " + decision.reason());
     }
-    if (previousKind != kind) {
-      StateFile.thread("storing the kind of plane")
-          .execute(() -> LastPlaneKindFile.write(runtime, kind));
-      if (previousKind != null) {
-        LOG.log(
-            System.Logger.Level.WARNING,
-            "the plane changes from %s to %s: %s"
-                .formatted(previousKind.wireName(), kind.wireName(), describeImpact(config)));
-      }
+    if (previousKind != kind || (decision.keepsNetfilter() && previousReason == null)) {
+      StateFile.thread("storing the kind of plane").execute(() -> LastPlaneKindFile.write(runtime, decision));
+    }
+    if (previousKind != null && previousKind != kind) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "the plane changes from %s to %s: %s"
+              .formatted(previousKind.wireName(), kind.wireName(), describeImpact(config)));
     }
     return plane;
   }
@@ -278,7 +324,7 @@ public final class PlaneSelector implements PlaneFactory {
    */
   public List<Problem> problems() {
     PlaneKindDecision running = activeDecision;
-    Configuration config = configuration;
+    Evaluated config = active;
     if (running == null || decideForStart(config).kind() == running.kind()) {
       return List.of();
     }
@@ -289,7 +335,7 @@ public final class PlaneSelector implements PlaneFactory {
                 .formatted(
                     running.kind().wireName(),
                     decideForStart(config).kind().wireName(),
-                    describeImpact(config))));
+                    describeImpact(config.configuration))));
   }
 
   /**
@@ -298,10 +344,11 @@ public final class PlaneSelector implements PlaneFactory {
    */
   public List<Problem> fallbackProblems() {
     PlaneKindDecision running = activeDecision;
-    Configuration config = configuration;
+    Evaluated config = active;
     if (running == null
         || !running.isIpvs()
-        || requestedKind(config) != PlaneWish.AUTO
+        || config.keepIpvs != null
+        || requestedKind(config.configuration) != PlaneWish.AUTO
         || !decideForStart(config).isIpvs()) {
       return List.of();
     }

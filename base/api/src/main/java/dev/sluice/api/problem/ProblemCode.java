@@ -343,6 +343,10 @@ public enum ProblemCode {
       WARNING,
       "eBPF cannot be used on this machine, so the kernel's IPVS forwards, which has fewer features.",
       "use a kernel and permissions that allow eBPF and restart the daemon, or accept IPVS with 'lvs_plane ipvs' and 'sluice reload'"),
+  FIREWALL_BYPASSED(
+      WARNING,
+      "The firewall restricts the clients of a service, but eBPF forwards their packets before the firewall sees them. A bypassed redirect to a service is only a notice.",
+      "write the 'allow' or 'deny' lines that 'sluice doctor' shows, or set 'lvs_plane ipvs'"),
   CONFIG_IGNORED(
       WARNING,
       "A line of the active configuration has an error, and is ignored.",
@@ -397,10 +401,6 @@ public enum ProblemCode {
       NOTICE,
       "lvs_sync_daemon accepts connections from any machine on its network.",
       "allow its UDP port only from the other director, in the firewall's saved rules"),
-  FIREWALL_BYPASSED(
-      NOTICE,
-      "A firewall rule names a virtual address, but forwarded packets never reach that rule.",
-      "use the configuration lines that 'sluice doctor' shows instead"),
   PLANE_CHANGE_PENDING(
       NOTICE,
       "The next start of the daemon will use another forwarding plane.",

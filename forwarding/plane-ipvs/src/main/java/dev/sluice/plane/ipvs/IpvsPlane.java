@@ -121,6 +121,11 @@ final class IpvsPlane implements DataPlane {
     this.status = new Status("ipvs", "", forwards(kernel, managed), List.of(), Map.of());
   }
 
+  /** See {@link IpvsPlaneFactory#keepingHostDefaults}. Call it before {@link #configure}. */
+  synchronized void keepHostDefaults() {
+    settings.keepHostDefaults();
+  }
+
   /** Whether the kernel has a service of ours. */
   static boolean forwards(IpvsNetlinkClient kernel, OwnedIpvsEntries managed) {
     return managed.services().stream().anyMatch(key -> kernel.service(key).isPresent());

@@ -17,6 +17,7 @@ import java.util.concurrent.Executor;
  */
 public final class IpvsPlaneFactory implements PlaneFactory {
   private final Path runtimeDir;
+  private final boolean keepsHostDefaults;
 
   /**
    * Creates the factory without accessing the kernel.
@@ -24,7 +25,20 @@ public final class IpvsPlaneFactory implements PlaneFactory {
    * @param runtimeDir the directory in which a data plane records which IPVS entries it has created
    */
   public IpvsPlaneFactory(Path runtimeDir) {
+    this(runtimeDir, false);
+  }
+
+  private IpvsPlaneFactory(Path runtimeDir, boolean keepsHostDefaults) {
     this.runtimeDir = runtimeDir;
+    this.keepsHostDefaults = keepsHostDefaults;
+  }
+
+  /**
+   * Returns a factory whose planes leave {@code expire_nodest_conn} as the host has it. As under
+   * keepalived, connections then survive a check that fails briefly, and a restart of the daemon.
+   */
+  public IpvsPlaneFactory keepingHostDefaults() {
+    return new IpvsPlaneFactory(runtimeDir, true);
   }
 
   /**
@@ -49,12 +63,17 @@ public final class IpvsPlaneFactory implements PlaneFactory {
     return open(OwnedIpvsEntries.load(runtimeDir), owner);
   }
 
-  private static DataPlane open(OwnedIpvsEntries managed, Executor owner) {
+  private DataPlane open(OwnedIpvsEntries managed, Executor owner) {
     IpvsNetlinkClient kernel = null;
     try {
       kernel = IpvsNetlinkClient.open();
-      return new IpvsPlane(
-          kernel, managed, Thread.ofPlatform().name("sluice-ipvs-list").daemon()::start, owner);
+      var plane =
+          new IpvsPlane(
+              kernel, managed, Thread.ofPlatform().name("sluice-ipvs-list").daemon()::start, owner);
+      if (keepsHostDefaults) {
+        plane.keepHostDefaults();
+      }
+      return plane;
     } catch (SyscallException e) {
       if (kernel != null) {
         kernel.close();

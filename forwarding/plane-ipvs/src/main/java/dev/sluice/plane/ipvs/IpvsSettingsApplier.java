@@ -64,6 +64,10 @@ final class IpvsSettingsApplier {
   private boolean expireTemplates;
 
   private boolean hasTable;
+  private boolean keepsHostDefaults;
+
+  /** Whether a drain ends by resetting its connections, which needs {@code expire_nodest_conn}. */
+  private boolean resetsDrained;
 
   /** The values of the sysctls that could not be set, by their full names. */
   private final Map<String, String> failedSysctls = new LinkedHashMap<>();
@@ -73,6 +77,10 @@ final class IpvsSettingsApplier {
   IpvsSettingsApplier(IpvsNetlinkClient kernel, OwnedIpvsEntries managed) {
     this.kernel = kernel;
     this.managed = managed;
+  }
+
+  void keepHostDefaults() {
+    keepsHostDefaults = true;
   }
 
   /** Applies the settings of a configuration. */
@@ -98,10 +106,17 @@ final class IpvsSettingsApplier {
   void onTable(ServiceTable table, boolean newServices) {
     boolean needsExpiry =
         table.services().stream().anyMatch(IpvsSettingsApplier::losesPersistentClients);
+    boolean needsReset =
+        keepsHostDefaults
+            && table.services().stream()
+                .flatMap(s -> s.reals().stream())
+                .anyMatch(r -> r.exclusion() == ServiceTable.Exclusion.DRAIN_EXPIRED);
     if (needsExpiry != expireTemplates
+        || needsReset != resetsDrained
         || !hasTable
         || (newServices && SCHEDULER_SYSCTLS.stream().anyMatch(configured::containsKey))) {
       expireTemplates = needsExpiry;
+      resetsDrained = needsReset;
       hasTable = true;
       applySysctls();
     }
@@ -128,7 +143,9 @@ final class IpvsSettingsApplier {
   private void applySysctls() {
     Map<String, Integer> wanted = new LinkedHashMap<>();
     // As in the eBPF data plane, reset the client of a dead server instead of letting it time out.
-    wanted.put("expire_nodest_conn", 1);
+    if (!keepsHostDefaults || resetsDrained) {
+      wanted.put("expire_nodest_conn", 1);
+    }
     if (expireTemplates) {
       wanted.put(QUIESCENT, 1);
     }

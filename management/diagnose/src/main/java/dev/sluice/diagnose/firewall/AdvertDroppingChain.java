@@ -1,17 +1,10 @@
 package dev.sluice.diagnose.firewall;
 
-import dev.sluice.diagnose.firewall.AdvertRuleEvaluator.Outcome;
-import dev.sluice.linux.process.HostToolRunner;
+import dev.sluice.diagnose.firewall.RuleEvaluator.Outcome;
 import dev.sluice.lvs.PersistentFixCommands;
-import java.io.IOException;
 import java.net.InetAddress;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.EnumSet;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -19,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A chain of this host's firewall that drops, or may drop, VRRP adverts. Dropped adverts cause a
  * split brain. {@link #read} lists the rule set and follows an {@link Advert} through each chain
- * that a hook passes it to, including jumps; {@link AdvertRuleEvaluator} evaluates the single
- * rules. The split-brain diagnosis and {@code sluice doctor} use the result.
+ * that a hook passes it to, including jumps; {@link RuleEvaluator} evaluates the single rules. The
+ * split-brain diagnosis and {@code sluice doctor} use the result.
  *
  * @param location the table and the chain, such as {@code table inet filter, chain input}
  * @param certain whether the chain drops adverts for sure; false if that depends on a rule that is
@@ -78,25 +71,8 @@ public record AdvertDroppingChain(String location, boolean certain, String proof
    * null if the rules cannot be read. The call takes some milliseconds.
    */
   public static @Nullable List<AdvertDroppingChain> read(Advert advert) {
-    List<String> rules = HostToolRunner.lines("nft", "--numeric", "list", "ruleset");
-    String ip = advert.ipv6 ? "ip6" : "ip";
-    // Where both variants are installed, "iptables" is the one whose rules nft(8) shows.
-    String tool = ip + "tables-legacy";
-    List<String> older = null;
-    if (rules == null || hasLegacyRules(ip)) {
-      older = HostToolRunner.lines(tool + "-save");
-      if (older == null) {
-        tool = ip + "tables";
-        older = HostToolRunner.lines(tool + "-save");
-      }
-    }
-    if (rules == null && older == null) {
-      return null;
-    }
-    var found = new ArrayList<AdvertDroppingChain>();
-    found.addAll(rules == null ? List.of() : of(rules, advert, ""));
-    found.addAll(older == null ? List.of() : of(older, advert, tool));
-    return found;
+    Firewall firewall = Firewall.read();
+    return firewall.listings().isEmpty() ? null : of(firewall, advert);
   }
 
   /**
@@ -111,35 +87,22 @@ public record AdvertDroppingChain(String location, boolean certain, String proof
     return certain.isEmpty() && all.size() == 1 ? all : certain;
   }
 
-  /** Returns whether iptables-legacy has tables, whose rules nft(8) does not show. */
-  private static boolean hasLegacyRules(String ip) {
-    try {
-      return !Files.readString(Path.of("/proc/thread-self/net/" + ip + "_tables_names")).isBlank();
-    } catch (IOException e) {
-      return false;
-    }
-  }
-
-  /**
-   * Finds the dropping chains in the output of {@code nft list ruleset} or {@code iptables-save}.
-   *
-   * @param tool the command that changes iptables rules, such as {@code iptables}; unused for
-   *     nftables
-   */
-  static List<AdvertDroppingChain> of(List<String> lines, Advert advert, String tool) {
-    List<NetfilterChain> chains = NetfilterChain.parse(lines);
-    var walk = new Walk(chains, advert);
+  /** Finds the chains of a firewall that may drop these adverts. */
+  static List<AdvertDroppingChain> of(Firewall firewall, Advert advert) {
+    Packet packet = Packet.of(advert);
+    Ranges senders = advert.sender == null ? Ranges.ALL : Ranges.of(advert.sender);
     var found = new ArrayList<AdvertDroppingChain>();
-    for (NetfilterChain chain : chains) {
-      if (!chain.sees(advert)) {
-        continue;
-      }
-      Set<Outcome> outcomes = walk.through(chain);
-      if (outcomes.remove(Outcome.RETURNED)) {
-        outcomes.add(chain.drops() ? Outcome.DROPPED : Outcome.ACCEPTED);
-      }
-      if (outcomes.contains(Outcome.DROPPED)) {
-        found.add(of(chain, outcomes.size() == 1, advert, tool));
+    for (RuleListing listing : firewall.listings()) {
+      var walk = new ChainWalk(listing, packet, _ -> false);
+      for (NetfilterChain chain : listing.baseChains(packet)) {
+        Set<Boolean> drops =
+            walk.fromHook(chain).stream()
+                .filter(ending -> !ending.sources().and(senders).isEmpty())
+                .map(ending -> ending.outcome() == Outcome.DROPPED)
+                .collect(Collectors.toSet());
+        if (drops.contains(true)) {
+          found.add(of(chain, drops.size() == 1, advert, listing.tool()));
+        }
       }
     }
     return found;
@@ -165,61 +128,6 @@ public record AdvertDroppingChain(String location, boolean certain, String proof
         chain.table().equals(FIREWALLD) && advert.incoming
             ? OPEN_FIREWALLD
             : "nft insert rule " + path + " " + protocol + " accept");
-  }
-
-  /** Follows an advert through chains that call each other. */
-  private static final class Walk {
-    private final Advert advert;
-    private final Map<String, NetfilterChain> chains = new HashMap<>();
-
-    /** Caches the possible outcomes of each chain that another chain calls. */
-    private final Map<String, Set<Outcome>> known = new HashMap<>();
-
-    Walk(List<NetfilterChain> all, Advert advert) {
-      this.advert = advert;
-      all.forEach(chain -> chains.put(chain.table() + " " + chain.name(), chain));
-    }
-
-    /**
-     * Returns the possible outcomes for the advert in a chain. {@link Outcome#RETURNED} means that
-     * the advert returns or reaches the end of the chain.
-     */
-    Set<Outcome> through(NetfilterChain chain) {
-      Set<Outcome> possible = EnumSet.noneOf(Outcome.class);
-      for (String text : chain.rules()) {
-        for (AdvertRuleEvaluator.Verdict verdict :
-            AdvertRuleEvaluator.evaluate(text, chain.iptables(), advert)) {
-          Set<Outcome> outcomes = outcomes(chain, verdict);
-          boolean goesOn =
-              outcomes.isEmpty() || (!verdict.leavesChain() && outcomes.remove(Outcome.RETURNED));
-          possible.addAll(outcomes);
-          if (verdict.certain() && !goesOn) {
-            return possible;
-          }
-        }
-      }
-      possible.add(Outcome.RETURNED);
-      return possible;
-    }
-
-    private Set<Outcome> outcomes(NetfilterChain from, AdvertRuleEvaluator.Verdict verdict) {
-      Outcome outcome = verdict.outcome();
-      if (outcome != null) {
-        return EnumSet.of(outcome);
-      }
-      String name = from.table() + " " + verdict.chain();
-      NetfilterChain next = chains.get(name);
-      if (next == null) {
-        return EnumSet.noneOf(Outcome.class); // a target such as LOG, which decides nothing
-      }
-      Set<Outcome> before = known.get(name);
-      if (before == null) {
-        known.put(name, EnumSet.noneOf(Outcome.class)); // the kernel allows no cycles
-        before = through(next);
-        known.put(name, before);
-      }
-      return before.isEmpty() ? EnumSet.noneOf(Outcome.class) : EnumSet.copyOf(before);
-    }
   }
 
   /** Returns the commands that let adverts pass all these chains, also after a reboot. */

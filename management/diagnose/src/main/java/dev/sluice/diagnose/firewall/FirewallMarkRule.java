@@ -1,6 +1,10 @@
 package dev.sluice.diagnose.firewall;
 
 import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.lvs.ServiceTable.MarkRule;
+import dev.sluice.lvs.ServiceTable.Ports;
+import dev.sluice.lvs.ServiceTable.Prefix;
+import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -8,6 +12,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 
 /**
@@ -47,6 +52,39 @@ public record FirewallMarkRule(FirewallRule rule, long mark, List<String> matche
     return Optional.of(
         new FirewallMarkRule(
             rule, parser.mark.getAsLong(), understood ? parser.matches() : List.of()));
+  }
+
+  /**
+   * Returns the destinations that the rule marks, for one IP version. A rule that cannot be
+   * translated may mark any destination.
+   */
+  List<MarkRule> toMarkRules(boolean ipv6) {
+    var all = new ArrayList<MarkRule>();
+    for (String line : matches.isEmpty() ? List.of("match") : matches) {
+      List<String> words = List.of(line.split(" ", -1));
+      Function<String, String> value =
+          keyword -> words.contains(keyword) ? words.get(words.indexOf(keyword) + 1) : "";
+      String[] network = value.apply("destination").split("/", 2);
+      String[] ports = value.apply("port").split("-", 2);
+      String protocol = value.apply("protocol").toUpperCase(Locale.ROOT);
+      if (network[0].isEmpty() || network[0].contains(":") == ipv6) {
+        int bits = network.length == 2 ? Integer.parseInt(network[1]) : ipv6 ? 128 : 32;
+        all.add(
+            new MarkRule(
+                mark,
+                ipv6 ? 6 : 4,
+                "",
+                null,
+                network[0].isEmpty() ? null : new Prefix(InetAddress.ofLiteral(network[0]), bits),
+                protocol.isEmpty() ? null : Protocol.valueOf(protocol),
+                Ports.ALL,
+                ports[0].isEmpty()
+                    ? Ports.ALL
+                    : new Ports(
+                        Integer.parseInt(ports[0]), Integer.parseInt(ports[ports.length - 1]))));
+      }
+    }
+    return all;
   }
 
   /**

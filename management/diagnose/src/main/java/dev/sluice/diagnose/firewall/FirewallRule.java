@@ -10,14 +10,16 @@ import java.util.regex.Pattern;
 /**
  * One netfilter rule, or the elements of a set, as a line of text. The methods use pattern matching
  * to find out whether the rule translates addresses, and which addresses it concerns. {@link
- * FirewallRuleReader} reads the rules from the host.
+ * Firewall} reads the rules from the host.
  *
  * @param location the table and the chain, such as {@code table inet filter, chain input}
  * @param text the rule as nft(8) or iptables-save(8) writes it
  * @param networks the addresses and prefixes that appear in the text
  */
 public record FirewallRule(String location, String text, List<Network> networks) {
-  static final Pattern SOURCE = Pattern.compile("\\bmasquerade\\b|\\bsnat |-j MASQUERADE|-j SNAT ");
+  static final Pattern SOURCE =
+      Pattern.compile(
+          "\\bmasquerade\\b|\\bsnat |-j MASQUERADE|-j SNAT |xt target \"?(MASQUERADE|SNAT)");
   static final Pattern DESTINATION =
       Pattern.compile("\\bredirect\\b|\\bdnat |-j REDIRECT|-j DNAT ");
 
@@ -26,8 +28,15 @@ public record FirewallRule(String location, String text, List<Network> networks)
 
   private static final Pattern PORT = Pattern.compile("[\\d\\]]:(\\d{1,5})$");
 
+  private static final Pattern COUNTERS = Pattern.compile(" ?counter packets \\d+ bytes \\d+");
+
   public FirewallRule {
     networks = List.copyOf(networks);
+  }
+
+  /** Removes the counters from a rule, so that a message that quotes the rule stays the same. */
+  static String withoutCounters(String rule) {
+    return COUNTERS.matcher(rule).replaceAll("").strip();
   }
 
   /** Returns whether the rule changes the source of packets (source NAT or masquerading). */

@@ -1,7 +1,6 @@
 package dev.sluice.diagnose.firewall;
 
 import dev.sluice.diagnose.firewall.FirewallRule.Network;
-import dev.sluice.linux.process.HostToolRunner;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -10,15 +9,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the host's netfilter rules that may interfere with load balancing: those that name an
- * address, set a mark or do NAT. It runs {@code nft list ruleset} or {@code iptables-save} and
- * blocks the calling thread meanwhile. Prefixes shorter than 8 bits are too general and are left
- * out, as are sluice's own tables.
- *
- * <p>The callers are {@code sluice doctor}, the daemon's {@code FirewallRulePoller} and {@code
- * FailingServerProbe}.
+ * Picks from a listing of netfilter rules those that name an address, set a mark or do NAT.
+ * Prefixes shorter than 8 bits are too general and are left out, as are sluice's own tables.
  */
-public final class FirewallRuleReader {
+final class FirewallRuleReader {
   private static final Pattern HEAD = Pattern.compile("^(table|chain|set|map)\\s+(.+?)\\s*\\{.*$");
   private static final Pattern ADDRESS =
       Pattern.compile(
@@ -32,34 +26,12 @@ public final class FirewallRuleReader {
               + "|"
               + FirewallRule.DESTINATION.pattern());
 
-  /** The text that nft(8) prints for an iptables(8) target that it cannot decode. */
-  private static final String UNREAD = "xt target";
-
   private static final int MIN_PREFIX_BITS = 8;
 
   private FirewallRuleReader() {}
 
-  /**
-   * Reads the rules of the calling thread's network namespace. The list is empty if neither nft(8)
-   * nor iptables-save(8) is installed and permitted. The call takes some milliseconds.
-   */
-  public static List<FirewallRule> read() {
-    List<String> lines = HostToolRunner.lines("nft", "--numeric", "list", "ruleset");
-    if (lines == null) {
-      lines = HostToolRunner.lines("iptables-save");
-    } else if (lines.stream().anyMatch(l -> l.contains(UNREAD))) {
-      List<FirewallRule> both = new ArrayList<>(parse(lines));
-      List<String> unread = HostToolRunner.lines("iptables-save");
-      if (unread != null) {
-        parse(unread).stream().filter(r -> CHANGES.matcher(r.text()).find()).forEach(both::add);
-      }
-      return both;
-    }
-    return lines == null ? List.of() : parse(lines);
-  }
-
   /** Parses the rules of a rule set. */
-  public static List<FirewallRule> parse(List<String> lines) {
+  static List<FirewallRule> parse(List<String> lines) {
     List<FirewallRule> rules = new ArrayList<>();
     String table = "";
     String part = "";

@@ -7,8 +7,7 @@ import java.util.regex.Pattern;
 
 /**
  * Splits the text of a firewall rule into tokens, and reads them from left to right. Text in quotes
- * or braces is one token. {@link AdvertRuleEvaluator} and {@link FirewallMarkRule} create one
- * instance for each rule; it is not thread-safe.
+ * or braces is one token. An instance reads one rule, and is not thread-safe.
  */
 final class FirewallRuleTokenizer {
   private static final Pattern TOKEN = Pattern.compile("\"[^\"]*\"|\\{[^}]*\\}|[^\\s{}\"]+");
@@ -36,6 +35,11 @@ final class FirewallRuleTokenizer {
     return token.startsWith("\"") ? token.substring(1, token.length() - 1) : token;
   }
 
+  /** Returns the next token without consuming it, or an empty string at the end of the rule. */
+  String peek() {
+    return hasNext() ? tokens.get(at) : "";
+  }
+
   /** Consumes these tokens if they come next, and returns whether they did. */
   boolean take(String... expected) {
     if (at + expected.length > tokens.size()
@@ -57,12 +61,17 @@ final class FirewallRuleTokenizer {
    * Returns an empty list if a value does not match the pattern.
    */
   List<String> nextValues(Pattern kind) {
-    String token = next();
+    List<String> all = split(next());
+    return all.stream().allMatch(one -> kind.matcher(one).matches()) ? all : List.of();
+  }
+
+  /** Returns the values of a token: the token itself, or the members of its list. */
+  static List<String> split(String token) {
     String inside = token.startsWith("{") ? token.substring(1, token.length() - 1) : token;
     List<String> all = new ArrayList<>();
     for (String one : inside.split(",", -1)) {
-      all.add(one.strip());
+      all.add(one.strip().replace("\"", ""));
     }
-    return all.stream().allMatch(one -> kind.matcher(one).matches()) ? all : List.of();
+    return all;
   }
 }

@@ -8,10 +8,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A firewall rule that does not have the expected effect on a virtual IP address (VIP). The eBPF
- * data plane takes the packets of a service before netfilter sees them, so a rule that filters or
- * redirects these packets never applies. {@code sluice status} and {@code sluice doctor} warn about
- * such rules.
+ * A NAT rule that does not have the expected effect on a virtual IP address (VIP), because the eBPF
+ * data plane takes the packets of a service before netfilter sees them. {@link FirewallAudit}
+ * evaluates the rules that filter packets.
  *
  * @param fact a message that quotes the rule and says what happens to its packets
  * @param remedy what to configure instead of the rule
@@ -19,7 +18,6 @@ import java.util.regex.Pattern;
 public record IneffectiveFirewallRule(String fact, String remedy) {
   private static final Pattern PORTS =
       Pattern.compile("(?:\\bdport |--dports? )(\\{[^}]*\\}|[\\d,:-]+)");
-  private static final Pattern SOURCE_PORTS = Pattern.compile("\\bsports? ");
   private static final Pattern RANGE = Pattern.compile("(\\d+)(?:[-:](\\d+))?");
   private static final Pattern TARGET =
       Pattern.compile(
@@ -53,53 +51,29 @@ public record IneffectiveFirewallRule(String fact, String remedy) {
   }
 
   /**
-   * Evaluates whether a rule is meant for packets that a service at this VIP takes before the
-   * firewall.
+   * Evaluates whether a rule redirects another port of the VIP to the port of a service.
    *
    * @param ports the ports that have a service at this address; 0 stands for all ports
-   * @return empty if the rule is not about this address, or if it works
+   * @return empty if the rule does something else
    */
-  public static Optional<IneffectiveFirewallRule> of(
+  public static Optional<IneffectiveFirewallRule> ofRedirect(
       FirewallRule rule, InetAddress vip, Set<Integer> ports) {
-    // Source NAT works: conntrack recognizes the replies to connections from the address.
-    if (!rule.mentions(vip) || rule.changesSource() || isForReplies(rule)) {
+    if (!rule.mentions(vip) || !rule.changesDestination() || appliesToAnyPort(rule.text(), ports)) {
       return Optional.empty();
     }
-    String named =
-        Addresses.text(vip) + " appears in " + rule.location() + ": '" + rule.text() + "'; ";
     Matcher target = TARGET.matcher(rule.text());
-    boolean served = appliesToAnyPort(rule.text(), ports);
-    if (!served && rule.changesDestination() && target.find()) {
-      int port = Integer.parseInt(target.group(1));
-      return ports.contains(port)
-          ? Optional.of(
-              new IneffectiveFirewallRule(
-                  named
-                      + "services receive their packets before this rule applies: what it redirects to"
-                      + " port "
-                      + port
-                      + " reaches no server",
-                  "replace the rule with a virtual_server for the original port, with 'lb_kind NAT' and the same real_servers"))
-          : Optional.empty();
+    if (!target.find() || !ports.contains(Integer.parseInt(target.group(1)))) {
+      return Optional.empty();
     }
-    return served
-        ? Optional.of(
-            new IneffectiveFirewallRule(
-                named + "packets of a virtual server bypass the firewall",
-                "write 'allow NET' or 'deny NET' into its virtual_server"))
-        : Optional.empty();
-  }
-
-  /**
-   * Whether the rule selects packets by their source port alone, as a server on the director does
-   * to drop its TCP resets. Such a rule is not meant for the requests of clients.
-   */
-  private static boolean isForReplies(FirewallRule rule) {
-    String text = rule.text();
-    return SOURCE_PORTS.matcher(text).find()
-        && !PORTS.matcher(text).find()
-        && !text.contains("daddr ")
-        && !text.contains(" -d ");
+    return Optional.of(
+        new IneffectiveFirewallRule(
+            "%s appears in %s: '%s'; services receive their packets before this rule applies: what it redirects to port %s reaches no server"
+                .formatted(
+                    Addresses.text(vip),
+                    rule.location(),
+                    FirewallRule.withoutCounters(rule.text()),
+                    target.group(1)),
+            "replace the rule with a virtual_server for the original port, with 'lb_kind NAT' and the same real_servers"));
   }
 
   /**

@@ -1,18 +1,15 @@
 package dev.sluice.diagnose.firewall;
 
-import dev.sluice.diagnose.firewall.AdvertDroppingChain.Advert;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
  * A netfilter chain with its rules, parsed from the output of {@code nft list ruleset} or {@code
- * iptables-save}. {@link PortBlockingChain} and {@link AdvertDroppingChain} search these chains for
- * rules that drop packets.
+ * iptables-save}.
  *
  * @param table the table; for nftables with its family, such as {@code inet filter}, and for
  *     iptables without, such as {@code filter}
@@ -35,20 +32,23 @@ record NetfilterChain(
       Pattern.compile("^type \\w+ hook (\\w+)(?: devices? = )?(?: ?device )?(.*?) ?priority .*$");
   private static final Pattern SAVED = Pattern.compile("^:(\\S+) (\\S+) .*$");
 
-  private static final Set<String> IN = Set.of("ingress", "prerouting", "input");
-  private static final Set<String> OUT = Set.of("output", "postrouting", "egress");
-
-  /** Returns whether a hook passes such adverts to this chain. */
-  boolean sees(Advert advert) {
+  /** Returns whether a hook passes this packet to this chain. */
+  boolean sees(Packet packet) {
     boolean family =
         iptables
             || table.startsWith("inet ")
             || table.startsWith("netdev ")
-            || table.startsWith(advert.ipv6() ? "ip6 " : "ip ");
-    String by = advert.device();
+            || table.startsWith(packet.ipv6() ? "ip6 " : "ip ");
+    String by = packet.device();
     return family
-        && (advert.incoming() ? IN : OUT).contains(hook)
-        && (device.isEmpty() || by == null || device.contains("\"" + by + "\""));
+        && packet.path().passes(hook)
+        && (device.isEmpty()
+            || by == null
+            || List.of(device.split("[\\s\"{},]+", -1)).contains(by));
+  }
+
+  boolean belongsToSluice() {
+    return table.contains(" sluice_");
   }
 
   /** Parses all chains of a rule set. */

@@ -69,8 +69,7 @@ public record PortBlockingChain(String command, boolean ofIptables) {
         .forEach(chain -> all.put(chain.table() + " " + chain.name(), chain));
     List<PortBlockingChain> found = new ArrayList<>();
     for (NetfilterChain c : all.values()) {
-      boolean ownedBySluice = c.table().matches("\\S+ sluice_.*");
-      if (!ownedBySluice && c.hook().equals(hook) && drops(c, all, port, new HashSet<>())) {
+      if (!c.belongsToSluice() && c.hook().equals(hook) && drops(c, all, port, new HashSet<>())) {
         String insert = c.iptables() ? "iptables -I " : "nft insert rule " + c.table() + " ";
         found.add(new PortBlockingChain(insert + c.name() + " ", c.iptables()));
       }

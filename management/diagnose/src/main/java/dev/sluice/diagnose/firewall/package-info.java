@@ -4,11 +4,13 @@
  * rule. They run on the caller's thread, for {@code sluice doctor} and for the daemon's diagnosis.
  *
  * <ul>
- *   <li>{@link FirewallRuleReader} lists single rules. {@link IneffectiveFirewallRule} finds those
- *       that the eBPF data plane bypasses, {@link FirewallMarkRule} translates marking rules into
- *       {@code match} lines, and {@link SourceNatRule} recognizes masquerading.
- *   <li>{@link NetfilterChain} parses whole chains. {@link AdvertDroppingChain} finds those that
- *       drop VRRP adverts, and {@link PortBlockingChain} those that drop connections to a TCP port.
+ *   <li>{@link Firewall} lists the rules. {@link ChainWalk} follows a {@link Packet} through them
+ *       for all sources at once, and {@link RuleEvaluator} evaluates each rule.
+ *   <li>{@link FirewallAudit} applies that walk to the clients of each service, and {@link
+ *       AdvertDroppingChain} to VRRP adverts.
+ *   <li>{@link FirewallMarkRule} translates marking rules into {@code match} lines, {@link
+ *       IneffectiveFirewallRule} finds NAT rules that involve a VIP, and {@link PortBlockingChain}
+ *       suggests how to open a TCP port.
  * </ul>
  */
 @org.jspecify.annotations.NullMarked

@@ -1,8 +1,8 @@
 package dev.sluice.diagnose.symptom;
 
 import dev.sluice.config.model.forwarding.Tunnel;
+import dev.sluice.diagnose.firewall.Firewall;
 import dev.sluice.diagnose.firewall.FirewallRule;
-import dev.sluice.diagnose.firewall.FirewallRuleReader;
 import dev.sluice.diagnose.firewall.PortBlockingChain;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.netlink.Link;
@@ -192,7 +192,7 @@ public final class FailingServerProbe {
 
   private static ServerProbeResult inspectLocalServer(Target a) {
     FirewallRule diverted =
-        FirewallRuleReader.read().stream()
+        Firewall.read().rules().stream()
             .filter(rule -> rule.diverts(a.server, a.port))
             .findFirst()
             .orElse(null);

@@ -45,7 +45,7 @@ class AdvertDroppingChainTest {
         }
         """
             .formatted(policy, rules.indent(8));
-    return AdvertDroppingChain.of(text.lines().toList(), advert, "");
+    return AdvertDroppingChain.of(Firewall.parse(text.lines().toList()), advert);
   }
 
   @Test
@@ -66,6 +66,7 @@ class AdvertDroppingChainTest {
     for (String rule :
         List.of(
             "ip protocol 112 accept",
+            "ip saddr @peers accept",
             "meta l4proto { 50, 112 } accept",
             "ip daddr 224.0.0.0/24 accept",
             "ip saddr 192.0.2.0/24 counter packets 0 bytes 0 accept",
@@ -84,7 +85,7 @@ class AdvertDroppingChainTest {
   @Test
   void whatIsNotUnderstoodIsNotClaimed() {
     for (String rule :
-        List.of("ip saddr @peers accept", "meta mark 0x00000001 accept", "queue to 0")) {
+        List.of("ip saddr @empty accept", "meta mark 0x00000001 accept", "queue to 0")) {
       assertThat(nft(IN, "drop", rule))
           .as(rule)
           .extracting(AdvertDroppingChain::certain)
@@ -122,17 +123,17 @@ class AdvertDroppingChainTest {
 
   @Test
   void iptablesHasItsOwnCommand() {
-    assertThat(AdvertDroppingChain.of(UFW, IN, "iptables"))
+    assertThat(AdvertDroppingChain.of(Firewall.parse(UFW), IN))
         .containsExactly(
             new AdvertDroppingChain(
                 "iptables table filter, chain INPUT",
                 true,
                 "iptables -S INPUT",
                 "iptables -I INPUT -p 112 -j ACCEPT"));
-    assertThat(AdvertDroppingChain.of(UFW, OUT, "iptables")).isEmpty();
+    assertThat(AdvertDroppingChain.of(Firewall.parse(UFW), OUT)).isEmpty();
     List<String> opened = new ArrayList<>(UFW);
     opened.add(opened.indexOf("-A INPUT -j ufw-before-input"), "-A INPUT -p vrrp -j ACCEPT");
-    assertThat(AdvertDroppingChain.of(opened, IN, "iptables")).isEmpty();
+    assertThat(AdvertDroppingChain.of(Firewall.parse(opened), IN)).isEmpty();
   }
 
   @Test
@@ -141,7 +142,7 @@ class AdvertDroppingChainTest {
     assertThat(nft(first, "drop", ""))
         .extracting(AdvertDroppingChain::certain)
         .containsExactly(true);
-    assertThat(AdvertDroppingChain.of(UFW, first, "iptables"))
+    assertThat(AdvertDroppingChain.of(Firewall.parse(UFW), first))
         .extracting(AdvertDroppingChain::certain)
         .containsExactly(true);
     assertThat(nft(first, "drop", "ct state 0x8 ip protocol 112 accept")).isEmpty();

@@ -2,7 +2,6 @@ package dev.sluice.diagnose.firewall;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.net.InetAddress;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -56,29 +55,5 @@ class FirewallRuleReaderTest {
     }
     assertThat(FirewallRuleReader.parse(List.of("meta mark set meta mark | 0x00000010")))
         .allMatch(r -> FirewallMarkRule.of(r).isEmpty());
-  }
-
-  @Test
-  void anotherSenderForPacketsToServers() {
-    List<InetAddress> servers = List.of(InetAddress.ofLiteral("10.60.0.11"));
-    List<SourceNatRule> found =
-        FirewallRuleReader.parse(
-                List.of(
-                    "table ip nat {",
-                    "chain post {",
-                    "oifname \"eth1\" masquerade",
-                    "ip daddr 10.60.0.0/24 snat to 10.60.0.1",
-                    "ip saddr 10.60.0.0/24 oifname \"eth0\" masquerade",
-                    "}",
-                    "}",
-                    "*nat",
-                    "-A POSTROUTING -s 172.17.0.0/16 ! -o docker0 -j MASQUERADE",
-                    "-A POSTROUTING -o eth1 -j MASQUERADE",
-                    "-A POSTROUTING -d 10.61.0.1/32 -j SNAT --to-source 10.60.0.1"))
-            .stream()
-            .flatMap(r -> SourceNatRule.of(r).stream())
-            .toList();
-    assertThat(found).extracting(SourceNatRule::device).containsExactly("eth1", null, "eth1", null);
-    assertThat(found).extracting(n -> n.concerns(servers)).containsExactly(true, true, true, false);
   }
 }

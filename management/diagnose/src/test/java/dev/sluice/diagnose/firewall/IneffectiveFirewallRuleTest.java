@@ -13,7 +13,7 @@ class IneffectiveFirewallRuleTest {
   private static final InetAddress VIP = InetAddress.ofLiteral("198.51.100.100");
 
   private static Optional<IneffectiveFirewallRule> judged(String rule, Integer... ports) {
-    return IneffectiveFirewallRule.of(
+    return IneffectiveFirewallRule.ofRedirect(
         FirewallRuleReader.parse(List.of(rule)).getFirst(), VIP, Set.of(ports));
   }
 
@@ -32,23 +32,6 @@ class IneffectiveFirewallRuleTest {
           });
       assertThat(judged(rule, 80)).as("to a program: " + rule).isEmpty();
     }
-  }
-
-  @Test
-  void aFilterIsInVainForPortsWithAService() {
-    String rule = "ip daddr 198.51.100.100 tcp dport { 22, 8000-8010 } drop";
-    assertThat(judged(rule, 8005))
-        .hasValueSatisfying(vain -> assertThat(vain.remedy()).contains("'deny NET'"));
-    assertThat(judged(rule, 80)).isEmpty();
-    assertThat(judged(rule, 0)).as("a service of all ports").isPresent();
-    assertThat(judged("ip daddr 198.51.100.100 drop", 80)).isPresent();
-  }
-
-  @Test
-  void aRuleForTheRepliesOfAServerOnTheDirectorIsNotReported() {
-    assertThat(judged("ip saddr 198.51.100.100 tcp sport 80 tcp flags & 0x4 == 0x4 drop", 80))
-        .isEmpty();
-    assertThat(judged("ip daddr 198.51.100.100 udp sport 123 drop", 80)).isPresent();
   }
 
   @Test

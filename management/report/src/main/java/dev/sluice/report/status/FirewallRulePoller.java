@@ -1,58 +1,80 @@
 package dev.sluice.report.status;
 
 import dev.sluice.api.problem.Problem;
+import dev.sluice.config.model.Configuration;
+import dev.sluice.diagnose.firewall.AuditedService;
+import dev.sluice.diagnose.firewall.Firewall;
+import dev.sluice.diagnose.firewall.FirewallAudit;
 import dev.sluice.diagnose.firewall.FirewallRule;
-import dev.sluice.diagnose.firewall.FirewallRuleReader;
+import dev.sluice.diagnose.host.LiveHostNetworkState;
 import dev.sluice.director.DirectorView;
 import dev.sluice.director.plan.ServicePlan;
+import dev.sluice.linux.SyscallException;
 import dev.sluice.lvs.DataPlane.FirewallNat;
 import dev.sluice.lvs.ServiceTable;
-import dev.sluice.report.source.CoreExecutor;
-import dev.sluice.report.source.ServiceStateSources;
+import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Caches the host's firewall rules, so that {@code sluice status} can report the rules that
- * services bypass, and the data plane can learn whether the firewall does NAT. Other programs
- * change the rules without notice, so the rules are polled once a minute.
- *
- * <p>The daemon calls {@link #tick} and {@link #problems} on the core thread. Each poll runs on a
- * thread of its own.
+ * Reads the host's firewall, so that {@code sluice status} can report the rules that services
+ * bypass, and the data plane can learn whether the firewall does NAT. Other programs change the
+ * rules without notice, so the rules are polled once a minute, each time on a new thread.
  */
 public final class FirewallRulePoller {
   private static final long MINUTE_NANOS = 60_000_000_000L;
 
-  private volatile List<FirewallRule> rules = List.of();
+  private final AtomicBoolean polling = new AtomicBoolean();
+  private volatile List<Problem> problems = List.of();
   private volatile FirewallNat translation = FirewallNat.NONE;
   private long lastPollNanos = System.nanoTime() - MINUTE_NANOS;
-
-  private @Nullable Found found;
-
-  private record Found(
-      List<FirewallRule> rules, ServicePlan plan, ServiceTable table, List<Problem> problems) {}
 
   public FirewallRulePoller() {}
 
   /**
-   * Starts a poll if a minute has passed since the last one, and returns at once. Only one thread
-   * may call it.
+   * Starts a poll if a minute has passed since the last one, and returns at once. Call it on the
+   * core thread.
+   *
+   * @param behindFirewall whether the data plane obeys the firewall, so that nothing is bypassed
    */
-  public void tick() {
+  public void tick(Configuration configuration, DirectorView view, boolean behindFirewall) {
     long now = System.nanoTime();
-    if (now - lastPollNanos >= MINUTE_NANOS) {
+    if (!behindFirewall && now - lastPollNanos >= MINUTE_NANOS && !polling.getAndSet(true)) {
       lastPollNanos = now;
-      var _ = Thread.ofPlatform().name("sluice-firewall").daemon().start(this::readRules);
+      ServicePlan plan = view.plan();
+      List<ServiceTable.Service> byHand = List.copyOf(view.manualServices());
+      var _ =
+          Thread.ofPlatform()
+              .name("sluice-firewall")
+              .daemon()
+              .start(() -> poll(configuration, plan, byHand));
     }
   }
 
-  private void readRules() {
-    List<FirewallRule> found = FirewallRuleReader.read();
-    translation =
-        new FirewallNat(
-            found.stream().anyMatch(FirewallRule::changesSource),
-            found.stream().anyMatch(FirewallRule::changesDestination));
-    rules = found;
+  private void poll(
+      Configuration configuration, ServicePlan plan, List<ServiceTable.Service> byHand) {
+    try {
+      Firewall firewall = Firewall.read();
+      List<FirewallRule> rules = firewall.rules();
+      translation =
+          new FirewallNat(
+              rules.stream().anyMatch(FirewallRule::changesSource),
+              rules.stream().anyMatch(FirewallRule::changesDestination));
+      if (firewall.isEmpty()) {
+        problems = List.of();
+        return;
+      }
+      var services = new ArrayList<>(AuditedService.of(plan));
+      byHand.forEach(s -> services.add(AuditedService.byHand(s.key(), s.reals())));
+      try (var host = new LiveHostNetworkState()) {
+        var audit = new FirewallAudit(firewall, configuration, plan.rules(), host);
+        problems = FirewallProblems.of(audit.bypasses(services), rules, services);
+      }
+    } catch (SyscallException _) {
+      // The interfaces could not be listed, so the last result stays until the next poll.
+    } finally {
+      polling.set(false);
+    }
   }
 
   /** Makes the next {@link #tick} poll the rules. */
@@ -65,30 +87,8 @@ public final class FirewallRulePoller {
     return translation;
   }
 
-  /**
-   * Returns the problems for rules that the services bypass. Call it on the core thread. The list
-   * is computed lazily, and must be read on another thread.
-   */
-  @SuppressWarnings("ReferenceEquality") // unchanged rules, plans and tables are the same objects
-  public List<Problem> problems(ServiceStateSources services, CoreExecutor core) {
-    List<FirewallRule> now = rules;
-    if (now.isEmpty() || services.behindFirewall()) {
-      found = null;
-      return List.of();
-    }
-    DirectorView view = services.view();
-    if (found == null
-        || found.rules != now
-        || found.plan != view.plan()
-        || found.table != view.activeTable()) {
-      var readings = new ServiceSnapshotPager(services, core);
-      found =
-          new Found(
-              now,
-              view.plan(),
-              view.activeTable(),
-              new LazyList<>(() -> FirewallProblems.of(now, readings.ports())));
-    }
-    return found.problems;
+  /** Returns the problems that the last poll found. Any thread may call it. */
+  public List<Problem> problems() {
+    return problems;
   }
 }

@@ -16,13 +16,11 @@ import dev.sluice.lvs.pool.ServicePool;
 import dev.sluice.lvs.pool.ServiceState;
 import dev.sluice.report.source.CoreExecutor;
 import dev.sluice.report.source.ServiceStateSources;
-import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
@@ -324,21 +322,6 @@ public final class ServiceSnapshotPager {
   public StatusReport.@Nullable Service state(VirtualServer.Key key) {
     var formatter = new ServiceReports(NanoTimeFormatter.now());
     return of(Set.of(key), formatter::service).stream().findFirst().orElse(null);
-  }
-
-  /** Returns the VIPs with the ports of their services. Services by firewall mark are left out. */
-  Map<InetAddress, Set<Integer>> ports() {
-    var addresses = new LinkedHashMap<InetAddress, Set<Integer>>();
-    for (List<Subject> page : pages) {
-      for (Subject s : page) {
-        if (s.service().mark() == 0) {
-          addresses
-              .computeIfAbsent(s.service().address(), _ -> new HashSet<>())
-              .add(s.service().port());
-        }
-      }
-    }
-    return addresses;
   }
 
   /**
