@@ -32,6 +32,7 @@ lint       python3-mypy          python3-mypy          /usr/lib*/python3*/*-pack
 lint       shellcheck            ShellCheck            shellcheck
 rest       bind9-dnsutils        bind-utils            dig
 rest       chromium              chromium              chromium
+rest       conntrackd            conntrack-tools       conntrackd
 rest       dbus-daemon           dbus-daemon           dbus-daemon
 rest       dnsmasq-base          dnsmasq               dnsmasq
 rest       frr                   frr                   vtysh
@@ -40,6 +41,7 @@ rest       gdnsd                 -                     gdnsd
 rest       haproxy               haproxy               haproxy
 rest       hcloud-cli            hcloud                hcloud
 rest       iperf3                iperf3                iperf3
+rest       iptables              iptables-legacy       iptables-legacy
 rest       ipvsadm               ipvsadm               ipvsadm
 rest       kmod                  kmod                  modprobe
 rest       libnginx-mod-stream   nginx-mod-stream      /usr/lib*/nginx/modules/ngx_stream_module.so

@@ -85,7 +85,9 @@ public final class PlaneSelector implements PlaneFactory {
     previousKind = LastPlaneKindFile.read(runtime).orElse(null);
     previousReason = LastPlaneKindFile.readReason(runtime);
     boolean auto = commandLineKind == null || commandLineKind == RunOptions.PlaneKind.AUTO;
-    active = new Evaluated(EmptyConfiguration.get(), auto && previousKind == Kind.IPVS ? previousReason : null);
+    active =
+        new Evaluated(
+            EmptyConfiguration.get(), auto && previousKind == Kind.IPVS ? previousReason : null);
     candidate = active;
   }
 
@@ -293,7 +295,8 @@ public final class PlaneSelector implements PlaneFactory {
           "forwarding with the kernel's IPVS, because " + decision.reason());
     }
     if (previousKind != kind || (decision.keepsNetfilter() && previousReason == null)) {
-      StateFile.thread("storing the kind of plane").execute(() -> LastPlaneKindFile.write(runtime, decision));
+      StateFile.thread("storing the kind of plane")
+          .execute(() -> LastPlaneKindFile.write(runtime, decision));
     }
     if (previousKind != null && previousKind != kind) {
       LOG.log(

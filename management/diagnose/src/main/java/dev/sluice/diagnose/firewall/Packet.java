@@ -45,19 +45,17 @@ record Packet(
 
   /** The ways through netfilter, each with its hooks. */
   enum Path {
-    INPUT("ingress", "prerouting", "input"),
-    OUTPUT("output", "postrouting", "egress"),
+    INPUT,
+    OUTPUT,
     /** The hook at which source NAT applies to what IPVS forwards. */
-    POSTROUTING("postrouting");
-
-    private final String[] hooks;
-
-    Path(String... hooks) {
-      this.hooks = hooks;
-    }
+    POSTROUTING;
 
     boolean passes(String hook) {
-      return List.of(hooks).contains(hook);
+      return switch (this) {
+        case INPUT -> List.of("ingress", "prerouting", "input").contains(hook);
+        case OUTPUT -> List.of("output", "postrouting", "egress").contains(hook);
+        case POSTROUTING -> hook.equals("postrouting");
+      };
     }
   }
 
