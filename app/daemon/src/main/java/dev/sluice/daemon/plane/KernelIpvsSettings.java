@@ -47,11 +47,11 @@ public final class KernelIpvsSettings {
     } catch (SyscallException _) {
       // Only root may read the timeouts, and doctor reports the missing capability.
     }
-    for (LvsSetting standard : DEFAULTS) {
-      Sysctl.read("net.ipv4.vs." + standard.name())
+    for (LvsSetting kernelDefault : DEFAULTS) {
+      Sysctl.read("net.ipv4.vs." + kernelDefault.name())
           .filter(value -> value.matches("\\d{1,9}"))
-          .map(value -> new LvsSetting(standard.name(), Integer.parseInt(value)))
-          .filter(setting -> !setting.equals(standard))
+          .map(value -> new LvsSetting(kernelDefault.name(), Integer.parseInt(value)))
+          .filter(setting -> !setting.equals(kernelDefault))
           .ifPresent(all::add);
     }
     return all;
