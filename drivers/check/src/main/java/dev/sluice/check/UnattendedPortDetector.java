@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  * never held a connection on any port. A full program holds connections, and an idle one has no
  * waiting client.
  *
+ * <p>The result stands until the program accepts again. The waiting connections are reset when the
+ * VIP leaves, but they stay in the accept queue, and their end says nothing about the program.
+ *
  * <p>Each half-open check of a tracked program has one detector, which {@link
  * HalfOpenProgramAttempt} calls on a worker thread. Thread-safe.
  */
@@ -27,6 +30,7 @@ final class UnattendedPortDetector {
 
   private long sinceNanos;
   private boolean unattended;
+  private long lastQueued;
 
   /**
    * Takes a sample, and returns why the port is unattended, or null. It blocks on /proc.
@@ -39,13 +43,17 @@ final class UnattendedPortDetector {
       List<Listener> listeners,
       List<SocketOwner> owners,
       long nowNanos) {
-    if (listeners.stream().allMatch(listener -> listener.waiting() == 0)
+    long queued = listeners.stream().mapToLong(Listener::waiting).sum();
+    boolean accepted = queued < lastQueued;
+    lastQueued = queued;
+    if (queued == 0
+        || accepted
         || !SocketOwner.holdNoConnection(
             owners,
             table.listenersOn(0).stream().map(Listener::inode).collect(Collectors.toSet()))) {
       waiting = Set.of();
       unattended = false;
-    } else if (waiting.isEmpty() || nowNanos - sinceNanos >= WAIT_NANOS) {
+    } else if (!unattended && (waiting.isEmpty() || nowNanos - sinceNanos >= WAIT_NANOS)) {
       // A program with very short connections may hold none at any sample, but its queue moves on.
       Set<Connection> now = new HashSet<>(table.connectionsOn(port));
       unattended = !Collections.disjoint(waiting, now);

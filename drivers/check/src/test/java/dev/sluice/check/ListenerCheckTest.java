@@ -162,10 +162,12 @@ class ListenerCheckTest {
                       table, port, table.listenersOn(port), owners, second * 1_000_000_000L)
                   != null;
       assertThat(LongStream.of(0, 5, 10).mapToObj(failsAt)).as("idle").containsOnly(false);
-      try (var _ = new Socket(VIP, port)) {
+      try (var client = new Socket(VIP, port)) {
+        client.setSoLinger(true, 0);
         assertThat(LongStream.of(11, 13, 14, 15, 20).mapToObj(failsAt))
             .containsExactly(false, false, true, true, true);
       }
+      assertThat(LongStream.of(25, 30).mapToObj(failsAt)).as("after the reset").containsOnly(true);
     }
   }
 }

@@ -16,6 +16,7 @@ import dev.sluice.api.status.Serving;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.testing.Samples;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -246,5 +247,52 @@ class TrialHealthGateTest {
         health("up", 1, FAULT, ProblemCode.PEER_DOWN.of(Subject.DIRECTOR, "down"));
     assertThat(gate(false, FAULT.criticalIf(false)).poll(health, at(4)).result())
         .isEqualTo(Result.PASSED);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"up,4,PASSED", "down,4,WAITING", "down,26,FAILED"})
+  void aFailingReplicaPassesOnlyBesideTheExpectedPrimary(String primary, int now, Result expected) {
+    List<StatusReport.Real> reals =
+        List.of(
+            health("down", 1).services().getFirst().reals().getFirst(),
+            health("192.0.2.22", 80, primary, 1).services().getFirst().reals().getFirst());
+    Object[] fields =
+        Arrays.copyOf(
+            new Object[] {
+              "192.0.2.10",
+              80,
+              "tcp",
+              "fo",
+              "FNAT",
+              ServiceCondition.UP,
+              1,
+              null,
+              false,
+              0,
+              0,
+              0,
+              reals,
+              false,
+              Serving.STANDBY,
+              0,
+              32,
+              0,
+              0,
+              null,
+              null,
+              false,
+              false
+            },
+            28);
+    fields[27] = 1;
+    var health =
+        new DirectorHealth(
+            false,
+            List.of(),
+            List.of(Samples.of(StatusReport.Service.class, fields)),
+            List.of(),
+            false,
+            List.of());
+    assertThat(gate(false).poll(health, at(now)).result()).isEqualTo(expected);
   }
 }
