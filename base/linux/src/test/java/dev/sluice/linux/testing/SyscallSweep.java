@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -41,6 +42,10 @@ public final class SyscallSweep {
 
   private final Consumer<Run> lifeCycle;
   private final int parallelRuns;
+
+  /** Holds the first parallel runs before their stop, so that all have their resources at once. */
+  private volatile CountDownLatch warmUp = new CountDownLatch(0);
+
   private final Map<String, String> undisturbed = new ConcurrentHashMap<>();
 
   /** Creates a sweep. Each run of the life cycle has its own thread and its own namespaces. */
@@ -72,6 +77,7 @@ public final class SyscallSweep {
     execute(new SyscallFaults(null), true);
     if (parallelRuns > 1) {
       // Parallel runs may each need resources that outlast them, and that would look like a leak.
+      warmUp = new CountDownLatch(parallelRuns);
       try (var runners = Executors.newFixedThreadPool(parallelRuns)) {
         for (int i = 0; i < parallelRuns; i++) {
           runners.execute(() -> execute(new SyscallFaults(null), true));
@@ -172,6 +178,10 @@ public final class SyscallSweep {
     /** Begins a step of the life cycle. No fault begins in a step without a name. */
     public void step(@Nullable String name) {
       faults.step = name;
+      if ("stop".equals(name)) {
+        warmUp.countDown();
+        TestNet.await("the other first runs", () -> warmUp.getCount() == 0, () -> warmUp);
+      }
     }
 
     /** Sets the task that the daemon would run once a second, and that each wait now runs. */
