@@ -6,6 +6,7 @@ import dev.sluice.api.problem.Subject;
 import dev.sluice.api.status.TrackerKind;
 import dev.sluice.check.OverdueCheck;
 import dev.sluice.director.plan.ServiceNameLookup;
+import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.director.port.DirectorInput;
 import dev.sluice.linux.Addresses;
 import java.util.ArrayList;
@@ -21,6 +22,8 @@ import java.util.stream.Collectors;
  * of those that a peer could do better. Runs on the core thread.
  */
 final class OverdueCheckMonitor {
+  private static final System.Logger LOG = System.getLogger(OverdueCheckMonitor.class.getName());
+
   private final LongFunction<List<OverdueCheck>> serverChecks;
   private final LongFunction<Map<String, OverdueCheck>> programChecks;
   private final Consumer<DirectorInput> director;
@@ -38,10 +41,19 @@ final class OverdueCheckMonitor {
   }
 
   void tick(long nowNanos) {
+    boolean wereCurrent = areAllCurrent();
     servers = serverChecks.apply(nowNanos);
     programs = programChecks.apply(nowNanos);
+    if (wereCurrent && !areAllCurrent()) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "{0}",
+          problems(new ServiceNameLookup(ServicePlan.empty())).getFirst().summary());
+    } else if (!wereCurrent && areAllCurrent()) {
+      LOG.log(System.Logger.Level.INFO, "all checks have current results again");
+    }
     var next =
-        servers.isEmpty() && programs.isEmpty()
+        areAllCurrent()
             ? DirectorInput.ChecksNotRunning.NONE
             : new DirectorInput.ChecksNotRunning(
                 servers.stream()
@@ -56,6 +68,10 @@ final class OverdueCheckMonitor {
       posted = next;
       director.accept(next);
     }
+  }
+
+  private boolean areAllCurrent() {
+    return servers.isEmpty() && programs.isEmpty();
   }
 
   private static boolean isNotRunning(OverdueCheck check) {
