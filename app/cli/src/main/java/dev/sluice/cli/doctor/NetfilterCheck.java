@@ -125,7 +125,7 @@ final class NetfilterCheck {
             findings.add(
                 DoctorFinding.warn(
                     FIREWALL, bypass.fact(), "accept the service's port in the saved rules"));
-        case RESTRICTED, BY_INTERFACE, UNKNOWN ->
+        case RESTRICTED, BY_INTERFACE, BY_PORT, UNKNOWN ->
             steps.add(DoctorFinding.warn(FIREWALL, bypass.fact(), bypass.replacement()));
         case REDIRECTED, SSH_BANS -> {}
       }

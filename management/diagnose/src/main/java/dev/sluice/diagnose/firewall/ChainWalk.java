@@ -74,6 +74,7 @@ final class ChainWalk {
   private List<Ending> walk(NetfilterChain chain) {
     var endings = new ArrayList<Ending>();
     Ranges remaining = Ranges.ALL;
+    Ranges mayHaveReturned = Ranges.NONE;
     for (String rule : chain.rules()) {
       steps++;
       if (remaining.isEmpty() || skipped.test(rule)) {
@@ -82,7 +83,12 @@ final class ChainWalk {
       for (Verdict verdict : RuleEvaluator.evaluate(rule, chain, listing, packet)) {
         Match match = verdict.match();
         Ranges hit = remaining.and(match.possible());
-        boolean certain = match.certain().equals(match.possible());
+        boolean understood = match.certain().equals(match.possible());
+        // kube-proxy, for example, returns for unmarked packets and masquerades all others.
+        boolean certain = understood && hit.and(mayHaveReturned).isEmpty();
+        if (!understood && verdict.outcome() == Outcome.RETURNED) {
+          mayHaveReturned = mayHaveReturned.or(hit);
+        }
         // ufw sends some ports straight to its policy, only to keep them out of its log.
         boolean targeted = verdict.targeted() && !verdict.chain().contains("skip-to-policy");
         Ranges continuing = Ranges.NONE;

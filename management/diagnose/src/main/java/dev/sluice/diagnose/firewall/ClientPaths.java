@@ -3,6 +3,7 @@ package dev.sluice.diagnose.firewall;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.address.VirtualAddress;
 import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.global.ApiSettings;
 import dev.sluice.config.model.global.Cluster;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.config.model.vrrp.VrrpInstance;
@@ -15,6 +16,7 @@ import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -32,21 +34,23 @@ final class ClientPaths {
   private static final List<String> MARTIANS =
       List.of("0.0.0.0/8", "127.0.0.0/8", "224.0.0.0/3", "::/8", "fe80::/10", "ff00::/8");
 
-  /** The ports of SSH, BFD and connection sync, whose rules are not meant for a service. */
-  private static final Set<Integer> DIRECTOR_PORTS = Set.of(22, 3784, 4784, 8848, 8849);
+  /** The ports of SSH, BGP, BFD and connection sync, whose rules are not meant for a service. */
+  private static final Set<Integer> DIRECTOR_PORTS = Set.of(22, 179, 3784, 4784, 8848, 8849);
 
   private static final Pattern CONTAINER_DEVICE =
       Pattern.compile("(docker|br-|virbr|cni|podman|cali|lxc|sluice-).*");
   private static final Pattern PORT_LIST =
-      Pattern.compile("(?:dport (?:!= )?|--dports? )(\\{[^}]*\\}|[\\d,:-]+)");
+      Pattern.compile("(?:dport (?:!= |vmap |\\. [^{@]*)?|--dports? )(\\{[^}]*\\}|[\\d,:-]+)");
   private static final Pattern PORT = Pattern.compile("\\d{1,5}");
-  private static final int MAX_PORTS = 32;
+  private static final Pattern PORT_IN_ELEMENT = Pattern.compile("(?:^| \\. )(\\d{1,5})(?=$|[ -])");
+  private static final int MAX_PORTS = 256;
 
   private final Firewall firewall;
   private final List<MarkRule> markRules;
   private final Map<InetAddress, @Nullable String> vipDevices = new LinkedHashMap<>();
   private final Map<InterfaceAddress, String> links = new LinkedHashMap<>();
   private final List<InetAddress> peers = new ArrayList<>();
+  private final Set<Integer> directorPorts = new HashSet<>(DIRECTOR_PORTS);
   private final Map<Boolean, Ranges> clients = new HashMap<>();
   private @Nullable Set<Integer> namedPorts;
 
@@ -76,6 +80,10 @@ final class ClientPaths {
     }
     if (configuration.connectionSync() != null) {
       peers.addAll(configuration.connectionSync().peers());
+    }
+    ApiSettings api = configuration.api();
+    if (api != null) {
+      api.listeners().forEach(listener -> directorPorts.add(listener.port()));
     }
     Map<Integer, String> names = new HashMap<>();
     host.links().forEach(link -> names.put(link.index(), link.name()));
@@ -198,7 +206,7 @@ final class ClientPaths {
       return List.of(first);
     }
     Stream<Integer> named =
-        namedPorts().stream().filter(p -> first <= p && p <= last && !DIRECTOR_PORTS.contains(p));
+        namedPorts().stream().filter(p -> first <= p && p <= last && !directorPorts.contains(p));
     return Stream.concat(named.limit(MAX_PORTS), Stream.of(last)).distinct().toList();
   }
 
@@ -210,6 +218,10 @@ final class ClientPaths {
           PORT.matcher(list.group(1)).results().forEach(p -> found.add(Integer.valueOf(p.group())));
         }
       }
+      firewall.listings().stream()
+          .flatMap(RuleListing::setElements)
+          .flatMap(element -> PORT_IN_ELEMENT.matcher(element).results())
+          .forEach(port -> found.add(Integer.valueOf(port.group(1))));
       namedPorts = found;
     }
     return namedPorts;

@@ -114,7 +114,7 @@ public final class FirewallAudit {
     return bypasses.stream()
         .filter(b ->
             switch (b.kind()) {
-              case RESTRICTED, BY_INTERFACE, UNKNOWN -> true;
+              case RESTRICTED, BY_INTERFACE, BY_PORT, UNKNOWN -> true;
               case CLOSED -> !allClosed;
               case REDIRECTED, SSH_BANS -> false;
             })
@@ -143,9 +143,14 @@ public final class FirewallAudit {
     var found = new ArrayList<FirewallBypass>();
     for (AuditedService service : services) {
       if (!service.filtersClients()) {
-        paths.targets(service.key()).stream()
-            .flatMap(target -> evaluate(service, target).stream())
+        List<Target> targets = paths.targets(service.key());
+        List<FirewallBypass> all =
+            targets.stream().flatMap(target -> evaluate(service, target).stream()).toList();
+        boolean partlyOpen =
+            all.stream().filter(b -> b.kind() == Kind.CLOSED).count() < targets.size();
+        all.stream()
             .min(Comparator.comparing(FirewallBypass::kind))
+            .map(b -> partlyOpen && b.kind() == Kind.CLOSED ? withKind(b, Kind.BY_PORT) : b)
             .ifPresent(found::add);
       }
     }

@@ -22,6 +22,8 @@ public record FirewallBypass(
     RESTRICTED("the firewall restricts the clients of %s"),
     /** It admits clients on some interfaces and not on others. */
     BY_INTERFACE("the firewall admits the clients of %s only on some interfaces"),
+    /** It opens only a part of the ports or addresses that the service covers. */
+    BY_PORT("the firewall admits the clients of %s only on some ports or addresses"),
     /** It may drop clients, by a rule that cannot be evaluated. */
     UNKNOWN("sluice cannot tell whether the firewall admits all clients of %s"),
     /** It sends clients to another address or port. */
@@ -52,6 +54,9 @@ public record FirewallBypass(
 
   /** Says which lines of the configuration replace the rules. */
   public String replacement() {
+    if (kind == Kind.BY_PORT) {
+      return "limit the service to the open ports with 'virtual_server fwmark' and 'match' lines";
+    }
     String quoted = lines.stream().map(line -> "'" + line + "'").collect(Collectors.joining(", "));
     return "write "
         + (lines.isEmpty() ? "'allow NET' or 'deny NET'" : quoted)
@@ -61,7 +66,8 @@ public record FirewallBypass(
   /** Says how to make the firewall and the eBPF data plane agree. */
   public String remedy() {
     return switch (kind) {
-      case RESTRICTED, BY_INTERFACE, UNKNOWN -> replacement() + ", or set 'lvs_plane ipvs'";
+      case RESTRICTED, BY_INTERFACE, BY_PORT, UNKNOWN ->
+          replacement() + ", or set 'lvs_plane ipvs'";
       case REDIRECTED -> "remove the rule, or set 'lvs_plane ipvs'";
       case CLOSED ->
           "if the service is meant for everybody, accept its port in the firewall too; otherwise "

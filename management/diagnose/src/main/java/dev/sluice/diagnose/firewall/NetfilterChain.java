@@ -1,5 +1,6 @@
 package dev.sluice.diagnose.firewall;
 
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -62,12 +63,20 @@ record NetfilterChain(
     var chains = new ArrayList<NetfilterChain>();
     String table = "";
     NetfilterChain open = null;
+    var enclosing = new ArrayDeque<NetfilterChain>();
     for (String raw : lines) {
       String line = raw.strip();
       Matcher head = HEAD.matcher(line);
       Matcher base = BASE.matcher(line);
-      if (line.equals("}")) {
-        open = null;
+      if (line.startsWith("}")) {
+        open = enclosing.poll();
+      } else if (open != null && line.endsWith(" {")) {
+        // "jump {" and "goto {" begin an anonymous chain, which is named after its rule's position.
+        String name = open.name + "/" + (open.rules.size() + 1);
+        open.rules.add(line.substring(0, line.length() - 1) + name);
+        enclosing.push(open);
+        open = new NetfilterChain(false, table, name, "", "", false, new ArrayList<>());
+        chains.add(open);
       } else if (open != null && base.matches()) {
         chains.remove(open);
         open =

@@ -158,7 +158,7 @@ record Packet(
     return switch (token.toLowerCase(Locale.ROOT)) {
       case "new", "0x8", "0x00000008", "8" -> mayBeReply ? Match.PERHAPS : Match.YES;
       case "established", "0x2", "0x00000002", "2" -> mayBeReply ? Match.PERHAPS : Match.NO;
-      default -> Match.NO;
+      default -> token.contains("/") ? Match.PERHAPS : Match.NO; // A mask is not evaluated.
     };
   }
 

@@ -249,6 +249,11 @@ final class RuleEvaluator {
             default -> Field.UNKNOWN;
           };
       case "fib" -> fib();
+      case "rt" -> {
+        // "rt type" tests a routing header of IPv6, which ordinary packets do not have.
+        require(Match.of(!tokens.take("type")), false);
+        yield null;
+      }
       default -> {
         require(Match.of(!OTHER_PROTOCOLS.contains(token)), false);
         yield null;
@@ -286,7 +291,7 @@ final class RuleEvaluator {
       return;
     }
     String mask = tokens.take("&") ? "/" + tokens.next() : "";
-    boolean not = tokens.take("!=");
+    boolean not = tokens.take("!=") || tokens.take("!");
     boolean _ = tokens.take("==");
     String value = tokens.next();
     if (!mask.isEmpty()) {
@@ -374,6 +379,7 @@ final class RuleEvaluator {
           return verdict("goto", tokens.next(), match);
         }
         case "-f" -> require(Match.NO, not);
+        case "--rt-type" -> require(Match.NO, false); // Ordinary packets have no routing header.
         case "--ipvs" -> require(Match.of(packet.service() != null), not);
         case "--tcp-flags" -> require(Packet.hasTcpFlags(tokens.next(), tokens.next()), not);
         case "--match-set" -> matchIpset(tokens.next(), tokens.next().split(",", -1), not);

@@ -11,6 +11,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -114,6 +115,11 @@ final class RuleListing {
   /** Returns the elements of a set or a map of nftables, or null if they are unknown. */
   @Nullable List<String> set(String table, String name) {
     return sets.get(table + " " + name);
+  }
+
+  /** Returns the elements of all sets and maps of nftables. */
+  Stream<String> setElements() {
+    return sets.values().stream().flatMap(List::stream);
   }
 
   /** Returns an ipset, or null if its elements are unknown. */

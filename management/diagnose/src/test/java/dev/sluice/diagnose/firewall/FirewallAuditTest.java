@@ -197,6 +197,7 @@ class FirewallAuditTest {
         "ACCEPT # -A INPUT -p tcp -m multiport --dports 22 -j f2b-sshd; -A f2b-sshd -s 203.0.113.2/32 -j REJECT # open",
         "ACCEPT # -A INPUT -p tcp -j f2b-sshd; -A f2b-sshd -s 203.0.113.2/32 -j REJECT # SSH_BANS",
         "ACCEPT # -A INPUT -p tcp -m connlimit --connlimit-above 9 -j DROP # UNKNOWN",
+        "ACCEPT # -A INPUT -m rt --rt-type 0 -j DROP # open",
         "ACCEPT # -A INPUT -m set --match-set absent src -j DROP # UNKNOWN",
       })
   void iptablesRules(String policy, String rules, String expected) {
@@ -219,6 +220,11 @@ class FirewallAuditTest {
         "accept # tcp flags != 0x2 / 0x1,0x2,0x4,0x10 ct state 0x8 drop; tcp flags & (0x1 | 0x2) == 0x1 | 0x2 drop # open",
         "accept # tcp dport 22 ip saddr @addr-set-sshd reject # open",
         "accept # tcp flags 0x2 limit rate over 10/second drop # UNKNOWN",
+        "accept # rt type 0 counter packets 0 bytes 0 drop # open",
+        "accept # tcp dport 22 jump {; accept; }; ip saddr 203.0.113.2 drop # RESTRICTED deny 203.0.113.2",
+        "accept # tcp dport 5432 jump {; ip saddr @office accept; drop; } # RESTRICTED allow 203.0.113.0/24",
+        "accept # ct state ! 0x2,0x4 ip saddr 203.0.113.2 drop # RESTRICTED deny 203.0.113.2",
+        "accept # ct state & 0x8 == 0x8 drop # UNKNOWN",
         "accept # ip saddr @empty drop # UNKNOWN",
         "accept # tcp dport 5432 redirect to :6432 # REDIRECTED",
       })
@@ -289,6 +295,52 @@ class FirewallAuditTest {
     assertThat(result()).isEqualTo("open");
   }
 
+  private void serveAllPorts() {
+    file =
+        INSTANCE
+            + SERVICE
+                .replace("192.0.2.10 5432", "fwmark 7")
+                .replace("protocol TCP", "match destination 192.0.2.10");
+  }
+
+  @Test
+  void aServiceOnAllPortsDependsOnAFirewallThatOpensOnlySome() {
+    serveAllPorts();
+    nft("drop", "tcp dport { 80, 443 } accept");
+    assertThat(result()).isEqualTo("BY_PORT");
+    assertThat(dependence()).hasValueSatisfying(why -> assertThat(why).contains("some ports"));
+  }
+
+  @Test
+  void portsInSetsAndMapsAreExamined() {
+    serveAllPorts();
+    nft("accept", "ip saddr 203.0.113.2 tcp dport vmap { 5432 : drop }");
+    assertThat(result()).isEqualTo("RESTRICTED deny 203.0.113.2");
+    outputs.put(
+        NFT,
+        """
+        table inet filter {
+        set databases {
+        type inet_service
+        elements = { 3306, 5432 }
+        }
+        chain input {
+        type filter hook input priority 0; policy accept;
+        tcp dport @databases ip saddr 203.0.113.2 drop
+        }
+        }
+        """);
+    assertThat(result()).isEqualTo("RESTRICTED deny 203.0.113.2");
+  }
+
+  @Test
+  void rulesForBgpAndTheApiRestrictNoService() {
+    serveAllPorts();
+    file += "api {\n listen 192.0.2.11:9180\n plain\n}\n";
+    nft("drop", "ip saddr 203.0.113.1 tcp dport { 179, 9180 } accept");
+    assertThat(result()).isEqualTo("CLOSED");
+  }
+
   @Test
   void anIpv6ServiceHasItsOwnRules() {
     file = SERVICE.replace("192.0.2.10", "2001:db8::10").replace("10.0.0.1", "2001:db8::21");
@@ -314,6 +366,7 @@ class FirewallAuditTest {
         "-s 10.0.0.0/24 -m ipvs --vaddr 192.0.2.10 --vport 5432 -j MASQUERADE # true",
         "-m ipvs --vaddr 192.0.2.10 --vport 80 -j MASQUERADE # false",
         "-o eth0 -j MASQUERADE # false",
+        "-m mark ! --mark 0x4000/0x4000 -j RETURN; -A POSTROUTING -j MARK --set-xmark 0x4000/0x0; -A POSTROUTING -j MASQUERADE # false",
         "-s 172.17.0.0/16 ! -o docker0 -j MASQUERADE # false",
         "-s 10.0.0.1/32 -d 10.0.0.1/32 -p tcp --dport 5432 -j MASQUERADE # false",
       })
