@@ -160,6 +160,11 @@ public final class Firewall {
     return hasTools;
   }
 
+  /** Returns whether the installed tools have failed, so that nothing is known about the rules. */
+  public boolean isUnknown() {
+    return unreadable != null && hasTools && isEmpty();
+  }
+
   /** Returns whether there are no chains, apart from those of sluice. */
   public boolean isEmpty() {
     return listings.stream().allMatch(RuleListing::isEmpty);

@@ -274,6 +274,13 @@ class FirewallAuditTest {
   }
 
   @Test
+  void aFailedListingIsNotAnEmptyFirewall() {
+    assertThat(Firewall.read(_ -> null, _ -> true, _ -> false).isUnknown()).isTrue();
+    assertThat(Firewall.read(_ -> List.of(), _ -> true, _ -> false).isUnknown()).isFalse();
+    assertThat(Firewall.read(_ -> null, _ -> false, _ -> false).isUnknown()).isFalse();
+  }
+
+  @Test
   void aFirewallThatCannotBeReadMayApply() {
     outputs.remove(NFT);
     assertThat(dependence())

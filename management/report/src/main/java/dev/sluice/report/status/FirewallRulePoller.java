@@ -55,6 +55,9 @@ public final class FirewallRulePoller {
       Configuration configuration, ServicePlan plan, List<ServiceTable.Service> byHand) {
     try {
       Firewall firewall = Firewall.read();
+      if (firewall.isUnknown()) {
+        return; // The last result stays until a poll succeeds.
+      }
       List<FirewallRule> rules = firewall.rules();
       translation =
           new FirewallNat(
