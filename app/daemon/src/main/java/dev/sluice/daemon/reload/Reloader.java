@@ -109,7 +109,10 @@ public final class Reloader {
     /** Called when the active configuration has just replaced a different one. */
     default void onChanged(ClientLossMonitor.Change change) {}
 
-    /** Returns the file with the diagnostics added that depend on the kind of data plane. */
+    /**
+     * Returns the file with the diagnostics added that depend on the kind of data plane. Call it
+     * before every {@link #apply}, which would otherwise list the firewall on the core thread.
+     */
     default LoadResult withPlaneDiagnostics(LoadResult file) {
       return file;
     }
@@ -296,6 +299,7 @@ public final class Reloader {
         runGuarded(
             file,
             () -> {
+              var _ = target.withPlaneDiagnostics(before);
               KeyFileSnapshot keyFiles = KeyFileSnapshot.of(before.configuration());
               return activate(
                   file,
@@ -468,6 +472,7 @@ public final class Reloader {
 
   /** Applies the previous configuration again, after a driver has failed to apply a new one. */
   private ReloadResult restore(ConfigSnapshot previous, String name, String failure) {
+    var _ = target.withPlaneDiagnostics(previous.loaded);
     try {
       target.apply(
           String.valueOf(options.configFile()),

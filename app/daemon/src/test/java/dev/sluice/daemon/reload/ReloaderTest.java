@@ -51,6 +51,13 @@ class ReloaderTest {
     private boolean forgets;
     private boolean breaks;
     private boolean refusesAll;
+    private @Nullable LoadResult lastEvaluated;
+
+    @Override
+    public LoadResult withPlaneDiagnostics(LoadResult candidate) {
+      lastEvaluated = candidate;
+      return candidate;
+    }
 
     @Override
     public Reloader.ConfigSnapshot running() {
@@ -163,6 +170,16 @@ class ReloaderTest {
             ReloadResult.Refused.class,
             refused -> assertThat(refused.reason().sentence()).isEqualTo("the driver has thrown"));
     assertThat(engine.weight()).isEqualTo(1);
+  }
+
+  @Test
+  void thePlaneIsEvaluatedForAConfigurationThatReturns() {
+    LoadResult first = engine.running.loaded();
+    assertThat(apply(14)).isInstanceOf(ReloadResult.Refused.class);
+    assertThat(engine.lastEvaluated).isSameAs(first);
+    assertThat(apply(2)).isInstanceOf(ReloadResult.Applied.class);
+    assertThat(reloader.rollback(null, "on request")).isInstanceOf(ReloadResult.Applied.class);
+    assertThat(engine.lastEvaluated).isSameAs(first);
   }
 
   private static String signed(Path spareKey) {
