@@ -139,7 +139,10 @@ class DevicesTest {
     host.exec("nft", "add", "table", "inet", "filter");
     host.exec("nft", "add chain inet filter input { type filter hook input priority 0; }");
     host.exec("nft", "add", "rule", "inet", "filter", "input", "ip", "daddr", VIP, "drop");
-    LabDirector director = LabDirector.of(host, Requirements.sluice(), CONFIGURATION).start();
+    LabDirector director =
+        LabDirector.of(host, Requirements.sluice(), CONFIGURATION)
+            .options("--plane", "xdp")
+            .start();
     Await.until(
         "the warning",
         Lab.AWAIT_TIMEOUT,

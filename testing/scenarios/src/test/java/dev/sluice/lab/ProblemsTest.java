@@ -213,7 +213,7 @@ class ProblemsTest {
             "add table ip f; add chain ip f in { type filter hook input priority 0; }; add rule ip f in ip daddr "
                 + VIP
                 + " tcp dport 80 drop");
-    var problems = new LiveProblems(a.start());
+    var problems = new LiveProblems(a.options("--plane", "xdp").start());
     List<Problem> raised =
         new ArrayList<>(
             List.of(
