@@ -98,14 +98,9 @@ final class HookLinks {
         };
     if (created != null && fs != null) {
       try {
-        try {
-          fs.pin(created.fd(), pinPath(ifindex, hook));
-        } catch (RuntimeException e) {
-          // The link would keep the hook occupied, and nothing could detach it.
-          created.close();
-          throw e;
-        }
+        fs.pin(created.fd(), pinPath(ifindex, hook));
       } catch (RuntimeException e) {
+        // The link would keep the hook occupied, and nothing could detach it.
         created.close();
         throw e;
       }

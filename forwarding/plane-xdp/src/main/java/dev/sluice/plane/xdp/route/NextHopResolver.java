@@ -2,7 +2,6 @@ package dev.sluice.plane.xdp.route;
 
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
-import dev.sluice.linux.Errno;
 import dev.sluice.linux.MacAddress;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.netlink.InterfaceAddress;
@@ -524,11 +523,6 @@ public final class NextHopResolver implements AutoCloseable {
       route = netlink.routeTo(address, vrfMapping().ofAddress(target.vip)).orElse(null);
     } catch (SyscallException e) {
       LOG.log(System.Logger.Level.DEBUG, "no route to {0}: {1}", address, e.getMessage());
-      if (e.isTransient() || e.is(Errno.ETIMEDOUT)) {
-        // This says nothing about the route, so packets keep their way until the next refresh.
-        routesDirty = true;
-        return target.hop;
-      }
       if (e.isTransient()) {
         // The route is unknown, and has probably not changed.
         routesDirty = true;
