@@ -46,9 +46,8 @@ public record VrrpStatus(
    * another program keeps removing. The driver goes on trying to restore it.
    *
    * @param object the description of the object, for operators
-   * @param sinceNanos the {@link System#nanoTime} of the first failed attempt
    */
-  public record Unrepaired(String object, long sinceNanos) {}
+  public record Unrepaired(String object) {}
 
   /**
    * The status of one instance. A receiver may skip statuses, and so miss a short period as MASTER

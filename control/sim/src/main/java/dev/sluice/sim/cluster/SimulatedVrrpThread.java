@@ -197,8 +197,7 @@ final class SimulatedVrrpThread implements InstanceHost<SimulatedVrrpInstance>, 
   }
 
   void refuseRoute(boolean refuses) {
-    thread.post(() ->
-        refusedRoute = refuses ? new VrrpStatus.Unrepaired("a route", host.clock.nanos()) : null);
+    thread.post(() -> refusedRoute = refuses ? new VrrpStatus.Unrepaired("a route") : null);
   }
 
   private void afterIteration() {

@@ -17,9 +17,11 @@ import dev.sluice.vrrp.objects.KernelObject;
 import dev.sluice.vrrp.objects.KernelObjectDiff;
 import dev.sluice.vrrp.objects.KernelObjectOwners;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,6 +49,9 @@ final class KernelObjectWriter {
   private final HostAddressGuard hostAddresses;
   private final UnrepairedObjects unrepaired;
   private final KernelObjectEventReporter events;
+
+  /** The routes and rules that the kernel has accepted, also in an earlier term as MASTER. */
+  private final Set<KernelObject.Key> everAccepted = new HashSet<>();
 
   /** A request in the current batch, which is matched with its response by position. */
   private record SentRequest(KernelObject object, Kind kind, int ifindex) {
@@ -350,7 +355,7 @@ final class KernelObjectWriter {
     if (!response.isOk()) {
       // A route or rule that the kernel has never accepted is a mistake in the configuration, which
       // would fail on the other routers too.
-      if (object instanceof KernelObject.Address || believedInstalled) {
+      if (object instanceof KernelObject.Address || everAccepted.contains(object.key())) {
         unrepaired.onMissing(object.key(), nowNanos);
       }
       managed.installed = false;
@@ -359,6 +364,9 @@ final class KernelObjectWriter {
       return;
     }
     unrepaired.onPresent(object.key());
+    if (!(object instanceof KernelObject.Address)) {
+      everAccepted.add(object.key());
+    }
     boolean reloaded = reason.equals(RELOAD);
     // A repair is either known in advance, or shows itself here: the kernel has accepted an object
     // that was believed to be installed, so another program must have removed it.

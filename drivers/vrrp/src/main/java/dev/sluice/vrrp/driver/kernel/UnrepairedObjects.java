@@ -9,9 +9,9 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * Records since when an address, route or rule of a MASTER has been missing from the kernel
- * although the driver tries to restore it. Objects with {@code no_track} and static objects are
- * left out, because they must not move a VIP. Used only on the VRRP thread.
+ * Records which addresses, routes and rules of a MASTER are missing from the kernel although the
+ * driver tries to restore them. Objects with {@code no_track} and static objects are left out,
+ * because they must not move a VIP. Used only on the VRRP thread.
  */
 final class UnrepairedObjects {
   /**
@@ -21,12 +21,10 @@ final class UnrepairedObjects {
   private static final long CONTEST_TIMEOUT_NANOS = 3_000_000_000L;
 
   private static final class Fault {
-    final long sinceNanos;
     boolean missing;
     long contestedUntilNanos;
 
     Fault(long nowNanos) {
-      sinceNanos = nowNanos;
       contestedUntilNanos = nowNanos;
     }
   }
@@ -68,8 +66,7 @@ final class UnrepairedObjects {
       KernelObject object = Objects.requireNonNull(desired.wanted(key));
       String owner = desired.owner(key);
       if (object.tracked() && !owner.equals(KernelObjectManager.DAEMON_OWNER)) {
-        result.putIfAbsent(
-            owner, new VrrpStatus.Unrepaired(object.description(), fault.sinceNanos));
+        result.putIfAbsent(owner, new VrrpStatus.Unrepaired(object.description()));
       }
     });
     return result;
