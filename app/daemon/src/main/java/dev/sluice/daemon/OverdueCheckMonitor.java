@@ -29,6 +29,13 @@ final class OverdueCheckMonitor {
   private final Consumer<DirectorInput> director;
   private List<OverdueCheck> servers = List.of();
   private Map<String, OverdueCheck> programs = Map.of();
+
+  /**
+   * Whether the last tick has found overdue checks. They count only from the second tick on,
+   * because all checks are late for a moment when a paused process continues.
+   */
+  private boolean suspected;
+
   private DirectorInput.ChecksNotRunning posted = DirectorInput.ChecksNotRunning.NONE;
 
   OverdueCheckMonitor(
@@ -42,8 +49,11 @@ final class OverdueCheckMonitor {
 
   void tick(long nowNanos) {
     boolean wereCurrent = areAllCurrent();
-    servers = serverChecks.apply(nowNanos);
-    programs = programChecks.apply(nowNanos);
+    List<OverdueCheck> foundServers = serverChecks.apply(nowNanos);
+    Map<String, OverdueCheck> foundPrograms = programChecks.apply(nowNanos);
+    servers = suspected ? foundServers : List.of();
+    programs = suspected ? foundPrograms : Map.of();
+    suspected = !foundServers.isEmpty() || !foundPrograms.isEmpty();
     if (wereCurrent && !areAllCurrent()) {
       LOG.log(
           System.Logger.Level.WARNING,
@@ -105,7 +115,7 @@ final class OverdueCheckMonitor {
     return switch (check.cause()) {
       case NOT_RUNNING -> "does not run";
       case QUEUED -> "waits for other checks";
-      case DISK -> "does not end";
+      case DISK -> "has not finished";
     };
   }
 }

@@ -33,6 +33,7 @@ class OverdueCheckMonitorTest {
   void aProgramWhoseCheckDoesNotRunIsAProblemAndGoesToTheDirector() {
     programs.put("nginx", new OverdueCheck(ID, "TCP_CHECK", OverdueCheck.Cause.NOT_RUNNING));
     monitor.tick(0);
+    assertThat(monitor.problems(names)).as("after a pause of the process").isEmpty();
     monitor.tick(1);
     var problem = raised(ProblemCode.CHECK_OVERDUE, () -> monitor.problems(names));
 
@@ -50,6 +51,7 @@ class OverdueCheckMonitorTest {
     servers.add(new OverdueCheck(ID, "FILE_CHECK", OverdueCheck.Cause.DISK));
     servers.add(new OverdueCheck(ID, "TCP_CHECK", OverdueCheck.Cause.QUEUED));
     monitor.tick(0);
+    monitor.tick(1);
     assertThat(monitor.problems(names))
         .singleElement()
         .asString()

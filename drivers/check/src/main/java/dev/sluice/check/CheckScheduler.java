@@ -37,6 +37,11 @@ public final class CheckScheduler {
    */
   private static final long GRID_NANOS = 1_000_000;
 
+  /**
+   * One lack of local resources must not make the result overdue, however long the retry delay is.
+   */
+  private static final long MAX_INCONCLUSIVE_DELAY_NANOS = 1_000_000_000;
+
   /** Limits the warmup of a check that is reconfigured while its server is down. */
   private static final long MAX_URGENT_WARMUP_NANOS = 100_000_000;
 
@@ -407,7 +412,7 @@ public final class CheckScheduler {
 
   /**
    * Handles an attempt that failed for lack of local resources. It says nothing about the server,
-   * so it is repeated after the retry delay.
+   * so it is repeated soon.
    */
   void onInconclusive() {
     impeded = true;
@@ -415,7 +420,11 @@ public final class CheckScheduler {
       return;
     }
     scheduleAttempt(
-        driver.nowNanos() + Math.max(GRID_NANOS, checker.pace().delayBeforeRetry().toNanos()));
+        driver.nowNanos()
+            + Math.clamp(
+                checker.pace().delayBeforeRetry().toNanos(),
+                GRID_NANOS,
+                MAX_INCONCLUSIVE_DELAY_NANOS));
     endAttempt();
   }
 

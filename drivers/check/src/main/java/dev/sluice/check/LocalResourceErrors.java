@@ -8,14 +8,12 @@ import dev.sluice.linux.Errno;
  * count as failures.
  */
 final class LocalResourceErrors {
-  private static final int ENFILE = 23;
-  private static final int EMFILE = 24;
 
   private LocalResourceErrors() {}
 
   /** Returns whether the errno means that no file descriptor is left. */
   static boolean isOutOfDescriptors(int errno) {
-    return errno == EMFILE || errno == ENFILE;
+    return errno == Errno.EMFILE || errno == Errno.ENFILE;
   }
 
   /**
@@ -24,7 +22,7 @@ final class LocalResourceErrors {
    */
   static boolean isLocalFault(int errno, boolean connecting) {
     return switch (errno) {
-      case ENFILE, EMFILE, Errno.ENOMEM, Errno.ENOBUFS -> true;
+      case Errno.ENFILE, Errno.EMFILE, Errno.ENOMEM, Errno.ENOBUFS -> true;
       case Errno.EADDRNOTAVAIL -> connecting;
       default -> false;
     };

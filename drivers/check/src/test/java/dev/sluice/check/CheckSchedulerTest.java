@@ -333,7 +333,11 @@ class CheckSchedulerTest implements CheckScheduler.Driver, CheckListener {
   void attemptsThatCannotRunLeaveTheResultOverdueAndTheServerUp() {
     long overdueAt = cycle.overdueNanos();
     assertThat(overdueAt).isGreaterThan(due + cycle.checker().timeout().toNanos());
-    for (int i = 0; i < 3; i++) {
+    begin();
+    trying = false;
+    cycle.onInconclusive();
+    assertThat(due).as("one such attempt is repeated in time").isLessThan(cycle.overdueNanos());
+    while (now < cycle.overdueNanos() && now < 10 * HOUR.toNanos()) {
       begin();
       trying = false;
       cycle.onInconclusive();

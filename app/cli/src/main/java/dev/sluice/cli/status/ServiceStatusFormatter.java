@@ -32,7 +32,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,6 +48,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ServiceStatusFormatter {
   private final StatusReport report;
+  private @Nullable Set<String> overdueSubjects;
   private final Instant now;
   private final boolean wide;
 
@@ -315,8 +318,14 @@ public final class ServiceStatusFormatter {
   }
 
   private boolean hasOverdueCheck(Service s) {
-    return report.problems().stream()
-        .anyMatch(p -> p.is(ProblemCode.CHECK_OVERDUE) && p.subject().id().equals(serviceName(s)));
+    if (overdueSubjects == null) {
+      overdueSubjects =
+          report.problems().stream()
+              .filter(p -> p.is(ProblemCode.CHECK_OVERDUE))
+              .map(p -> p.subject().id())
+              .collect(Collectors.toSet());
+    }
+    return overdueSubjects.contains(serviceName(s));
   }
 
   private static String endpoint(String address, int port) {

@@ -72,7 +72,7 @@ public final class StallReporter {
           case LOOP ->
               "restart the daemon unless systemd does so within a minute, and report this as a bug";
           case IO ->
-              "check the disk or the program that it waits for; it continues as soon as that answers";
+              "check the disk or the other program; the work continues when the disk or program responds";
         });
   }
 }

@@ -38,6 +38,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -88,8 +89,8 @@ public final class VrrpService implements VrrpStateSource, BfdService.NeighborLo
   private volatile VrrpStatus status = VrrpStatus.NONE;
   private volatile boolean closed;
 
-  /** Whether the driver seems to hang, so that a second long wait would be in vain. */
-  private volatile boolean lastApplyTimedOut;
+  /** The last request that has timed out. While it is open, the thread is known to be stuck. */
+  private Future<?> overdueApply = CompletableFuture.completedFuture(null);
 
   private VrrpTakeoverHolds holds = VrrpTakeoverHolds.NONE;
   private HmacKeyStore hmacKeys = HmacKeyStore.none();
@@ -327,12 +328,11 @@ public final class VrrpService implements VrrpStateSource, BfdService.NeighborLo
    */
   public @Nullable String awaitApplied() {
     try {
-      applied.get(lastApplyTimedOut ? 1 : APPLY_TIMEOUT_SECONDS, TimeUnit.SECONDS);
-      lastApplyTimedOut = false;
+      applied.get(overdueApply.isDone() ? APPLY_TIMEOUT_SECONDS : 1, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (TimeoutException _) {
-      lastApplyTimedOut = true;
+      overdueApply = applied;
       return "VRRP's thread has not applied the configuration within "
           + APPLY_TIMEOUT_SECONDS
           + " s; if that lasts, restart sluice";

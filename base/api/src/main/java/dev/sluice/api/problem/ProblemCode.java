@@ -366,7 +366,7 @@ public enum ProblemCode {
   WORK_STUCK(
       WARNING,
       "A loop of the daemon, a poll or an access to a disk has made no progress for 10 s. Under systemd, a stuck loop ends in a restart of the daemon, but a wait for a disk or another program does not.",
-      "check the disk or the program that it waits for; if a loop is stuck, restart the daemon and report this as a bug"),
+      "check the disk or the other program that the work waits for; if a loop is stuck, restart the daemon and report this as a bug"),
   THREAD_FAILING(
       WARNING,
       "A thread of the daemon has died or keeps failing, and its work is retried. The problem ends"

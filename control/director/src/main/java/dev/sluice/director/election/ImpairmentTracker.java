@@ -132,7 +132,7 @@ public final class ImpairmentTracker {
       state.missingObject = missing.object();
       return;
     }
-    boolean leftWithFault = !isMaster && state.missingSince != ClockReading.NEVER;
+    boolean leftWithFault = !isMaster && state.lasting && state.missingSince != ClockReading.NEVER;
     state.missingSince = ClockReading.NEVER;
     if (leftWithFault) {
       state.memoryNanos = Math.clamp(2 * state.memoryNanos, MIN_MEMORY_NANOS, MAX_MEMORY_NANOS);

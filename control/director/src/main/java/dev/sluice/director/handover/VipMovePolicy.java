@@ -134,7 +134,8 @@ enum VipMovePolicy {
    * fault.
    */
   MISSING_OBJECT(
-      stops(FORWARDING, SERVICE, QUORUM, PROGRAM, FLOATING, NO_REPORT), needsGainOf(IMPAIRED)),
+      stops(FORWARDING, SERVICE, QUORUM, PROGRAM, FLOATING, DRAINED, NO_REPORT),
+      needsGainOf(IMPAIRED)),
 
   /**
    * A master steps down because the provider refuses to move a floating address to it, although

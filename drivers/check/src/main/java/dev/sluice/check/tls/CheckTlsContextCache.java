@@ -52,10 +52,7 @@ public final class CheckTlsContextCache implements AutoCloseable {
 
   private final Map<CacheKey, Loaded> contexts = new ConcurrentHashMap<>();
 
-  /**
-   * The contexts from before the last reload. They stay in use if a file cannot be read again, for
-   * example because it is half written.
-   */
+  /** The contexts that have not been used since the last reload. Their files are not followed. */
   private final Map<CacheKey, Loaded> before = new HashMap<>();
 
   private @Nullable Thread poller;
@@ -99,13 +96,15 @@ public final class CheckTlsContextCache implements AutoCloseable {
     var key = new CacheKey(certificate, verify);
     Loaded loaded = contexts.get(key);
     if (loaded == null) {
-      loaded = load(key, before.remove(key));
+      Loaded last = before.remove(key);
+      // Reading could block the check thread, and followFiles notices changed files anyway.
+      loaded = last != null && last.complete ? last : load(key, last);
       contexts.put(key, loaded);
     }
     return loaded.context;
   }
 
-  /** Invalidates the cache, so that the certificate files are read again on next use. */
+  /** Stops following files until their next use, when those that were unusable are read again. */
   public void invalidate() {
     before.putAll(contexts);
     contexts.clear();

@@ -67,7 +67,7 @@ final class IpvsSyncMaster implements SyncDaemonRole {
 
   /**
    * The fault that was reported last, or empty if a message has been sent since. Unlike {@code
-   * fault}, it outlasts a new socket, which opens without an error on an interface that is down.
+   * fault}, it survives a new socket, which opens without an error on an interface that is down.
    */
   private String reportedFault = "";
 

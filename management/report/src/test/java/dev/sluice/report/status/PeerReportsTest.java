@@ -94,6 +94,19 @@ class PeerReportsTest {
   }
 
   @Test
+  void aClockThatDiffersIsAWarning() {
+    hear();
+    SyncSnapshot.Peer p = pair.a.peers.getFirst();
+    pair.a.hear(
+        new SyncSnapshot.Peer(
+            p.address(), true, p.inbound(), p.outbound(), 0, 0, 0, p.summary(), null, -3_600_000));
+    var life = raised(ProblemCode.CLOCKS_DIFFER, this::problems);
+    assertThat(life.problem().summary()).contains("lb2", "3600 s behind");
+    hear();
+    life.assertEnded();
+  }
+
+  @Test
   void aPeerWhoseAdvertsArriveIsNotDown() {
     pair.a.become(VrrpState.BACKUP);
     pair.a.hear(TestDirector.peer(SyncSnapshot.Stage.APART, null));
