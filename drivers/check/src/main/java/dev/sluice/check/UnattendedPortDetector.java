@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * Detects a local program that keeps its port open but serves nobody, such as an nginx whose
  * workers cannot start. A client must have waited for 3 s, during which the program's processes
  * never held a connection on any port. A full program holds connections, and an idle one has no
- * waiting client.
+ * waiting client. A runnable program is not reported, because it may be reloading or short of CPU.
+ * Neither is a container runtime, which may reserve a port without ever accepting on it.
  *
  * <p>The result stands until the program accepts again. The waiting connections are reset when the
  * VIP leaves, but they stay in the accept queue, and their end says nothing about the program.
@@ -48,12 +49,15 @@ final class UnattendedPortDetector {
     lastQueued = queued;
     if (queued == 0
         || accepted
+        || owners.stream().anyMatch(SocketOwner::isContainerRuntime)
         || !SocketOwner.holdNoConnection(
             owners,
             table.listenersOn(0).stream().map(Listener::inode).collect(Collectors.toSet()))) {
       waiting = Set.of();
       unattended = false;
-    } else if (!unattended && (waiting.isEmpty() || nowNanos - sinceNanos >= WAIT_NANOS)) {
+    } else if (!unattended
+        && (waiting.isEmpty() || nowNanos - sinceNanos >= WAIT_NANOS)
+        && owners.stream().noneMatch(SocketOwner::isRunnable)) {
       // A program with very short connections may hold none at any sample, but its queue moves on.
       Set<Connection> now = new HashSet<>(table.connectionsOn(port));
       unattended = !Collections.disjoint(waiting, now);

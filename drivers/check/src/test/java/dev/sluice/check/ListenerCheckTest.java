@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongFunction;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
@@ -47,7 +48,12 @@ class ListenerCheckTest {
               listener.close()
               signal.pause()
           del held
+      if sys.argv[1] == "container runtime":
+          with open("/proc/self/comm", "w") as name:
+              name.write("conmon")
       print(listener.getsockname()[1], flush=True)
+      while sys.argv[1] == "reloading":
+          pass
       if sys.argv[1] == "stopped" or (sys.argv[1] == "worker stopped" and os.fork() == 0):
           os.kill(os.getpid(), signal.SIGSTOP)
       signal.pause()
@@ -150,12 +156,30 @@ class ListenerCheckTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"reloading", "container runtime"})
+  void aProgramThatMayBeHealthyPassesWithoutAnyConnection(String state) throws IOException {
+    int port = startProgram(state);
+    var detector = new UnattendedPortDetector();
+    try (var _ = new Socket(VIP, port);
+        var table = new ListeningSocketLookup()) {
+      List<SocketOwner> owners = SocketOwner.of(Set.of(table.listenersOn(port).getFirst().inode()));
+      for (int sample = 0; sample < 5; sample++) {
+        long now = sample * UnattendedPortDetector.WAIT_NANOS;
+        assertThat(detector.examine(table, port, table.listenersOn(port), owners, now)).isNull();
+      }
+    }
+  }
+
   @Test
   void aProgramWithoutWorkersFailsOnceAClientHasWaitedForThreeSeconds() throws IOException {
     int port = startProgram("without workers");
     var detector = new UnattendedPortDetector();
     try (var table = new ListeningSocketLookup()) {
       List<SocketOwner> owners = SocketOwner.of(Set.of(table.listenersOn(port).getFirst().inode()));
+      while (owners.getFirst().isRunnable()) {
+        LockSupport.parkNanos(INTERVAL.toNanos());
+      }
       LongFunction<Boolean> failsAt =
           second ->
               detector.examine(

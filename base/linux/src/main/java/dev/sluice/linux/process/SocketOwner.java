@@ -113,6 +113,11 @@ public record SocketOwner(int pid, int parent, Path descriptor, String target) {
         || FREEZER_FUNCTIONS.contains(read(folder().resolve("wchan")).strip());
   }
 
+  /** Returns whether any thread of the process is running or waiting for a CPU. */
+  public boolean isRunnable() {
+    return activity().map(Activity::runnable).orElse(false);
+  }
+
   /** Returns the activity of all threads, or empty if the process has exited. */
   public Optional<Activity> activity() {
     List<Path> threads = numberedEntries(folder().resolve("task"), Integer.MAX_VALUE);
