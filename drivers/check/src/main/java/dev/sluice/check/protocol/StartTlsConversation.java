@@ -57,6 +57,11 @@ public final class StartTlsConversation implements CheckConversation {
   }
 
   @Override
+  public void beforeClose() {
+    current.beforeClose();
+  }
+
+  @Override
   public void onAttemptEnded() {
     current.onAttemptEnded();
   }

@@ -265,6 +265,36 @@ class ProtocolsTest {
   }
 
   @Test
+  void aDatabaseLoginInsideTlsCanSendItsCloseNotify() {
+    var tls =
+        new BufferedConversation() {
+          @Override
+          public void begin() {}
+
+          @Override
+          protected void parse(ByteBuffer all) {}
+
+          @Override
+          public void beforeClose() {
+            send("close_notify");
+          }
+
+          @Override
+          public String describeExpected() {
+            return "TLS handshake";
+          }
+        };
+    var login = new PostgresConversation("probe", null).preferringTls();
+    var talk = new StartTlsConversation(login, _ -> tls);
+    talk.begin();
+    assertThat(sent(login)).hasSize(8);
+    talk.received(ByteBuffer.wrap(text("S")));
+    talk.beforeClose();
+    assertThat(StandardCharsets.ISO_8859_1.decode(talk.toSend()).toString())
+        .isEqualTo("close_notify");
+  }
+
+  @Test
   void memoryIsBounded() {
     var talk = new MemcachedConversation();
     talk.begin();
