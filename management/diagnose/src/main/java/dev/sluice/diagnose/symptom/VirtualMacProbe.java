@@ -6,9 +6,12 @@ import dev.sluice.linux.netlink.Link;
 import dev.sluice.linux.netlink.RtnetlinkClient;
 import java.net.Inet6Address;
 import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tests from a backup whether frames pass to and from the virtual MAC address of the master. It
@@ -17,7 +20,15 @@ import java.util.Set;
  * 800 ms.
  */
 public final class VirtualMacProbe {
+  /** The number of copies of each request for the VIP, so that packet loss is no failure. */
+  private static final int COPIES = 4;
+
   private VirtualMacProbe() {}
+
+  /** Sends requests for addresses, and returns the MAC addresses that answered for each one. */
+  interface Requester {
+    Map<InetAddress, Set<MacAddress>> ask(List<InetAddress> addresses, @Nullable MacAddress only);
+  }
 
   /** The master of an instance, one of its VIPs, and the interface below the instance's macvlan. */
   public record Target(String device, InetAddress master, InetAddress vip) {}
@@ -44,22 +55,28 @@ public final class VirtualMacProbe {
       if (link == null || (solicitor == null && target.vip instanceof Inet6Address)) {
         return Result.UNKNOWN;
       }
-      Map<InetAddress, Set<MacAddress>> claims =
-          AddressClaimProbe.probe(link, solicitor, List.of(target.master, target.vip), Set.of());
-      Set<MacAddress> macs = claims.get(target.vip);
-      if (!claims.containsKey(target.master) || (macs != null && macs.size() > 1)) {
-        return Result.UNKNOWN;
-      }
-      if (macs == null) {
-        return Result.CANNOT_SEND;
-      }
-      return AddressClaimProbe.probe(
-                  link, solicitor, List.of(target.vip), Set.of(), macs.iterator().next())
-              .isEmpty()
-          ? Result.CANNOT_RECEIVE
-          : Result.REACHABLE;
+      return probe(
+          target,
+          (addresses, only) -> AddressClaimProbe.probe(link, solicitor, addresses, Set.of(), only));
     } catch (SyscallException _) {
       return Result.UNKNOWN;
     }
+  }
+
+  static Result probe(Target target, Requester requester) {
+    List<InetAddress> vip = Collections.nCopies(COPIES, target.vip);
+    List<InetAddress> both = new ArrayList<>(vip);
+    both.add(target.master);
+    Map<InetAddress, Set<MacAddress>> claims = requester.ask(both, null);
+    Set<MacAddress> macs = claims.get(target.vip);
+    if (!claims.containsKey(target.master) || (macs != null && macs.size() > 1)) {
+      return Result.UNKNOWN;
+    }
+    if (macs == null) {
+      return Result.CANNOT_SEND;
+    }
+    return requester.ask(vip, macs.iterator().next()).isEmpty()
+        ? Result.CANNOT_RECEIVE
+        : Result.REACHABLE;
   }
 }
