@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * failure in these cases:
  *
  * <ul>
- *   <li>The server has refused it.
+ *   <li>The server has refused it, which is visible only with NAT.
  *   <li>The client has sent its SYN again. A scanner resets at once, or sends nothing more. With
  *       NAT, the SYN-ACKs that a server repeats to a flood look the same, so the client must also
  *       have a private address, or be a neighbor that exists.
@@ -152,7 +152,8 @@ final class FailedHandshakeTracker {
   private Evidence evidence(Handshake handshake, Tracked one, boolean nat) {
     InetAddress client = handshake.client().getAddress();
     if (handshake.refused()) {
-      return Evidence.REFUSED;
+      // Without NAT, only the client can close the entry, as a scan's reset does with secure_tcp.
+      return nat ? Evidence.REFUSED : Evidence.NONE;
     }
     if (!one.retried) {
       return one.probed && !one.answeredProbe && network.exists(client)

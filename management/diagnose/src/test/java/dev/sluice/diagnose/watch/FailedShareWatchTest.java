@@ -42,6 +42,7 @@ class FailedShareWatchTest {
   enum Clients {
     RETRY,
     SILENT,
+    CLOSED,
     ANSWER_PROBES
   }
 
@@ -111,7 +112,7 @@ class FailedShareWatchTest {
             WEB,
             client,
             old.real(),
-            false,
+            clients == Clients.CLOSED,
             old.lastPacket() + (sends ? 1 : 0),
             sends ? 0 : old.idleMillis() + 1000);
       });
@@ -160,6 +161,8 @@ class FailedShareWatchTest {
     "DR,  ANSWER_PROBES, 192.0.2.30,  true,",
     "DR,  SILENT,        192.0.2.30,  false,",
     "DR,  SILENT,        203.0.113.1, true,",
+    "DR,  CLOSED,        203.0.113.1, true,",
+    "NAT, CLOSED,        203.0.113.1, true,  are refused",
     "NAT, RETRY,         203.0.113.1, true,",
     "NAT, RETRY,         192.0.2.30,  false,",
     "NAT, RETRY,         192.0.2.30,  true,  through this director",
