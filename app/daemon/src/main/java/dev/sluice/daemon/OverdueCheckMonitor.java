@@ -96,19 +96,29 @@ final class OverdueCheckMonitor {
             ProblemCode.CHECK_OVERDUE.of(
                 Subject.tracker(TrackerKind.PROGRAM.wireName(), name),
                 "it is unknown whether " + name + " works, because its check " + explain(check))));
-    Map<String, OverdueCheck> byService = new LinkedHashMap<>();
-    servers.forEach(check -> byService.putIfAbsent(check.id().service().toString(), check));
-    byService.forEach((service, check) ->
+    Map<String, List<OverdueCheck>> byService =
+        servers.stream()
+            .collect(
+                Collectors.groupingBy(
+                    check -> check.id().service().toString(),
+                    LinkedHashMap::new,
+                    Collectors.toList()));
+    byService.forEach((service, checks) ->
         all.add(
             ProblemCode.CHECK_OVERDUE.of(
                 new Subject(Subject.Kind.SERVICE, service, names.ofIds(service, null).service()),
-                "%s: the state of %s is unknown, because its %s %s"
-                    .formatted(
-                        service,
-                        Addresses.endpoint(check.id().address(), check.id().port()),
-                        check.keyword(),
-                        explain(check)))));
+                service + ": " + describe(checks))));
     return all;
+  }
+
+  private static String describe(List<OverdueCheck> checks) {
+    OverdueCheck first = checks.getFirst();
+    return "the state of %s is unknown, because its %s %s%s"
+        .formatted(
+            Addresses.endpoint(first.id().address(), first.id().port()),
+            first.keyword(),
+            explain(first),
+            checks.size() == 1 ? "" : "; " + checks.size() + " checks are overdue in all");
   }
 
   private static String explain(OverdueCheck check) {

@@ -133,7 +133,7 @@ public final class CheckScheduler {
   private long dueNanos;
   private long attemptStartNanos;
 
-  /** The time by which the next attempt must have ended. It never moves back. */
+  /** The time by which the next attempt must have ended. */
   private volatile long resultDueNanos;
 
   /**
@@ -141,6 +141,9 @@ public final class CheckScheduler {
    * do not move {@link #resultDueNanos}, because they may be lost in the same way.
    */
   private boolean impeded;
+
+  /** The value of {@link #resultDueNanos} before the running attempt has extended it. */
+  private long dueBeforeAttemptNanos;
 
   /** When the current round over all URLs began, which is the start of the first URL's attempt. */
   private long roundStartNanos;
@@ -382,6 +385,7 @@ public final class CheckScheduler {
 
   /** Records that an attempt has started. */
   public void onAttemptStarted() {
+    dueBeforeAttemptNanos = resultDueNanos;
     expectResultBy(driver.nowNanos() + maxAttemptNanos());
     if (probe != null) {
       probe.onAttemptStarted(driver.nowNanos());
@@ -401,7 +405,7 @@ public final class CheckScheduler {
    * URL.
    */
   int onRequeued() {
-    impeded = true;
+    onAttemptImpeded();
     if (probe != null && probe.isExtra()) {
       probe.onRequeued();
     } else {
@@ -415,7 +419,7 @@ public final class CheckScheduler {
    * so it is repeated soon.
    */
   void onInconclusive() {
-    impeded = true;
+    onAttemptImpeded();
     if (endProbe(null)) {
       return;
     }
@@ -585,6 +589,11 @@ public final class CheckScheduler {
     dueNanos = nanos;
     expectResultBy(nanos + checker.timeout().toNanos());
     driver.setAttemptTimer(nanos);
+  }
+
+  private void onAttemptImpeded() {
+    impeded = true;
+    resultDueNanos = dueBeforeAttemptNanos;
   }
 
   private void expectResultBy(long nanos) {

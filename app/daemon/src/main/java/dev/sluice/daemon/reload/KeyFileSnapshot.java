@@ -14,6 +14,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -76,15 +77,7 @@ public record KeyFileSnapshot(
   private static KeyFileSnapshot read(Configuration configuration) {
     Map<String, String> digests = new LinkedHashMap<>();
     ClientCertificate ssl = configuration.lvs().clientCertificate();
-    if (ssl != null) {
-      addDigest(digests, ssl.certificate());
-      addDigest(digests, ssl.key());
-      addDigest(digests, ssl.authority());
-    }
-    ConnectionSync sync = configuration.connectionSync();
-    if (sync != null) {
-      addDigest(digests, sync.key().toString());
-    }
+    credentialFiles(configuration).forEach(file -> addDigest(digests, file));
     for (VrrpInstance instance : configuration.vrrpInstances()) {
       HmacAuthentication hmac = instance.adverts().hmac();
       if (hmac != null) {
@@ -113,6 +106,43 @@ public record KeyFileSnapshot(
         ? null
         : new Diagnosis(
             error, "correct the key's file or its path, or remove the key from auth_hmac");
+  }
+
+  /**
+   * Returns the three files of the {@code SSL} block and the sync key, each at a fixed position.
+   */
+  private static List<@Nullable String> credentialFiles(Configuration configuration) {
+    ClientCertificate ssl = configuration.lvs().clientCertificate();
+    ConnectionSync sync = configuration.connectionSync();
+    return Arrays.asList(
+        ssl == null ? null : ssl.certificate(),
+        ssl == null ? null : ssl.key(),
+        ssl == null ? null : ssl.authority(),
+        sync == null ? null : sync.key().toString());
+  }
+
+  /**
+   * Returns a refusal if a configuration replaces a working key or certificate by a path that
+   * cannot be read, which is most likely a typing error. Returns null otherwise.
+   */
+  @Nullable Diagnosis refusalOfNewPath(
+      Configuration running, KeyFileSnapshot runningFiles, Configuration next) {
+    List<@Nullable String> before = credentialFiles(running);
+    List<@Nullable String> after = credentialFiles(next);
+    for (int i = 0; i < after.size(); i++) {
+      String old = before.get(i);
+      String path = after.get(i);
+      if (old != null
+          && path != null
+          && !path.equals(old)
+          && runningFiles.digests.containsKey(old)
+          && !digests.containsKey(path)) {
+        return new Diagnosis(
+            path + " cannot be read, and would replace " + old,
+            "correct the path or create the file, or add --force");
+      }
+    }
+    return null;
   }
 
   private static void addDigest(Map<String, String> digests, @Nullable String file) {

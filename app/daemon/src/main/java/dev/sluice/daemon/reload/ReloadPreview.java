@@ -191,6 +191,12 @@ final class ReloadPreview {
     if (badKey != null || force) {
       return badKey;
     }
+    Diagnosis badPath =
+        keyFiles.refusalOfNewPath(
+            running.loaded().configuration(), running.keys(), next.configuration());
+    if (badPath != null) {
+      return badPath;
+    }
     String subcommand = candidate != null ? "apply" : "reload";
     Diagnosis loss =
         BrokenConfigReloadGuard.checkAccidentalRemoval(

@@ -217,6 +217,19 @@ class ReloaderTest {
   }
 
   @Test
+  void aMistypedPathOfTheSyncKeyIsRefused() throws IOException {
+    Path key = Files.writeString(folder.resolve("sync.key"), "a key");
+    String sync = "connection_sync {\n key %s\n peer 192.0.2.2\n}\n";
+    Path _ = Files.writeString(file, service(1) + sync.formatted(key));
+    assertThat(reloader.reload(true, null)).isInstanceOf(ReloadResult.Applied.class);
+
+    Path _ = Files.writeString(file, service(2) + sync.formatted(key + "x"));
+    assertThat(reloader.dryRun(null, false, null).reason()).contains(key + "x cannot be read");
+    assertThat(reloader.reload(false, null)).isInstanceOf(ReloadResult.Refused.class);
+    assertThat(reloader.reload(true, null)).isInstanceOf(ReloadResult.Applied.class);
+  }
+
+  @Test
   void aRollbackKeepsTheVrrpKeysWhoseFileHasGone() throws IOException {
     Path key = Files.writeString(folder.resolve("spare.key"), "k".repeat(32));
     Path _ = Files.writeString(file, service(2) + signed(key));

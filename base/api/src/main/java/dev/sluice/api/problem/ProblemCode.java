@@ -160,7 +160,7 @@ public enum ProblemCode {
   ROUTE_MISSING(
       WARNING,
       "A configured route, rule or static address is not in the kernel.",
-      "fix the cause, then run 'sluice reload'"),
+      "fix the cause; sluice keeps trying, but an object with no_track returns only with 'sluice reload'"),
   SERVER_BEHIND_ROUTER(
       WARNING,
       "A server with direct routing is not on a network of this director.",
@@ -354,7 +354,7 @@ public enum ProblemCode {
   STATE_NOT_STORED(
       WARNING,
       "A state file cannot be written, so its contents would be lost in a restart.",
-      "free space on that file system, or make the directory writable for the daemon"),
+      "remove the cause that the message names: free space on that file system, make the directory writable, or raise the limit of open files"),
   CLOCKS_DIFFER(
       WARNING,
       "The wall clock of a peer differs from this director's by 3 s or more. Deadlines of drains and blocks are converted, but auth_hmac drops adverts from a difference of time_window on, SYN cookies of the peer are refused from a minute on, and the logs do not line up.",

@@ -158,14 +158,16 @@ public final class ImpairmentTracker {
     if (missing || now < state.rememberedUntil) {
       state.impairment = Impairment.MISSING_OBJECT;
       state.lasting = missing && now - state.missingSince >= MISSING_OBJECT_DELAY_NANOS;
-      state.hold = "as master, it could not restore " + state.missingObject;
+      state.hold = "this director could not restore " + state.missingObject + " as master";
     } else {
       state.impairment = stale ? Impairment.STALE_CHECKS : Impairment.NONE;
       state.lasting = stale && now - state.staleSince >= STALE_CHECKS_DELAY_NANOS;
       state.hold =
           stale
-              ? "its checks do not run"
-              : now < state.recoveredAt ? "its checks have only just begun to run again" : null;
+              ? "the checks of this director do not run"
+              : now < state.recoveredAt
+                  ? "the checks of this director have only just begun to run again"
+                  : null;
     }
   }
 

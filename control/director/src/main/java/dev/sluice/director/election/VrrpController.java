@@ -271,7 +271,7 @@ public final class VrrpController {
                     .map(reason ->
                         new Diagnosis(
                             reason,
-                            "remove the cause that the log names; the instance then preempts by itself")));
+                            "remove the cause that the log names; after a waiting time, the instance preempts by itself")));
   }
 
   private static Stream<InetAddress> addressesOf(Instance instance) {
