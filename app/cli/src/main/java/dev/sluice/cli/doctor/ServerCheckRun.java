@@ -78,7 +78,8 @@ final class ServerCheckRun {
     findings.add(
         DoctorFinding.ok(
             SUBJECT,
-            "%d of %d health checks pass".formatted(runs.size() - findings.size(), runs.size())));
+            (findings.isEmpty() ? "health checks that pass: " : "other health checks that pass: ")
+                + (runs.size() - findings.size())));
     if (runs.size() < all.size()) {
       findings.add(
           DoctorFinding.warn(

@@ -124,7 +124,9 @@ final class TrialHealthGate {
   private boolean failsTrial(Problem problem) {
     Severity worst =
         ProblemCode.named(problem.code()).map(ProblemCode::severity).orElse(problem.severity());
-    return (worst == Severity.CRITICAL || problem.is(ProblemCode.TRACKER_FAILED))
+    return (worst == Severity.CRITICAL
+            || problem.is(ProblemCode.TRACKER_FAILED)
+            || problem.is(ProblemCode.TOO_MANY_SERVERS_UP))
         && !before.hadProblem(problem);
   }
 

@@ -50,11 +50,11 @@ class ServerCheckRunTest {
           .contains(
               closed.getLocalPort()
                   + " of 192.0.2.10:80/tcp fails its TCP_CHECK: connection refused",
-              "1 of 2 health checks pass",
+              "other health checks that pass: 1",
               "--run-scripts");
       assertThat(ran).doesNotExist();
       assertThat(DoctorCommand.text(ServerCheckRun.examine(configuration, true)))
-          .contains("2 of 3 health checks pass");
+          .contains("other health checks that pass: 2");
       assertThat(ran).exists();
     }
   }

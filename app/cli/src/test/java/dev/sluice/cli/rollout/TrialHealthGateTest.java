@@ -177,6 +177,14 @@ class TrialHealthGateTest {
   }
 
   @Test
+  void aCheckThatLetsAReplicaPassFailsTheTrial() {
+    Problem both = ProblemCode.TOO_MANY_SERVERS_UP.of(Subject.DIRECTOR, "two primaries");
+    assertThat(gate(false).poll(health("up", 1, both), at(30)).result()).isEqualTo(Result.FAILED);
+    assertThat(gate(false, both).poll(health("up", 1, both), at(4)).result())
+        .isEqualTo(Result.PASSED);
+  }
+
+  @Test
   void aTrackerWithAWeightFailsTheTrialUnlessItHadFailedBefore() {
     Problem nginx = ProblemCode.TRACKER_FAILED.of(Subject.tracker("process", "nginx"), "down");
     Problem other = ProblemCode.TRACKER_FAILED.of(Subject.tracker("process", "other"), "down");
