@@ -80,7 +80,7 @@ final class NetfilterCheck {
       findings.add(
           DoctorFinding.warn(
               FIREWALL,
-              "and " + (bypasses.size() - MAX_SERVICES_SHOWN) + " more services",
+              "further services with such rules: " + (bypasses.size() - MAX_SERVICES_SHOWN),
               "fix the services above, and run 'sluice doctor' again"));
     }
     checkNatRules();
@@ -149,8 +149,11 @@ final class NetfilterCheck {
             DoctorFinding.warn(
                 FIREWALL,
                 "the firewall marks the packets of " + service.name(),
-                "write '%s' into its virtual_server"
-                    .formatted(lines.isEmpty() ? "match …" : String.join("', '", lines))));
+                "write %s into its virtual_server"
+                    .formatted(
+                        lines.isEmpty()
+                            ? "a match line"
+                            : "'" + String.join("', '", lines) + "'")));
       }
     }
     kernelSettings().ifPresent(steps::add);
@@ -263,7 +266,7 @@ final class NetfilterCheck {
         : Optional.of(
             DoctorFinding.warn(
                 "ip_vs settings",
-                "the kernel's IPVS has settings from 'ipvsadm --set' or net.ipv4.vs, which eBPF does not read",
+                "the kernel's IPVS has timeouts or settings in net.ipv4.vs that eBPF does not read",
                 "write " + lines + " into lvs_settings"));
   }
 }

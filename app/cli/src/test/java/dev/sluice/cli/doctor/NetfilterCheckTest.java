@@ -29,7 +29,7 @@ class NetfilterCheckTest {
             "WARN firewall: the firewall restricts the clients of 192.0.2.10:80/tcp (iptables table"
                 + " filter, chain INPUT: policy drop), but packets of a virtual server bypass the"
                 + " firewall -> write 'allow 203.0.113.0/24' into its virtual_server, or set"
-                + " 'lvs_plane ipvs'");
+                + " 'lvs_plane ipvs'; if the service is meant for everybody, accept its port in the firewall instead");
     host.file(SERVICE.replace("protocol TCP", "protocol TCP\n allow 203.0.113.0/24"));
     assertThat(host.complaints()).isEmpty();
   }

@@ -357,7 +357,7 @@ public enum ProblemCode {
       "remove the cause that the message names: free space on that file system, make the directory writable, or raise the limit of open files"),
   CLOCKS_DIFFER(
       WARNING,
-      "The wall clock of a peer differs from this director's by 3 s or more. Deadlines of drains and blocks are converted, but auth_hmac drops adverts from a difference of time_window on, SYN cookies of the peer are refused from a minute on, and the logs do not line up.",
+      "The wall clock of a peer differs from this director's by 3 s or more. Deadlines of drains and blocks are converted, but auth_hmac drops adverts if the difference exceeds its time window, SYN cookies of the peer are refused if it exceeds a minute, and the logs do not line up.",
       "synchronize the clocks of all directors, for example with NTP"),
   STATE_DAMAGED(
       WARNING,

@@ -55,7 +55,7 @@ public record FirewallBypass(
   /** Says which lines of the configuration replace the rules. */
   public String replacement() {
     if (kind == Kind.BY_PORT) {
-      return "limit the service to the open ports with 'virtual_server fwmark' and 'match' lines";
+      return "limit the service to the open ports with a fwmark service and its match lines";
     }
     String quoted = lines.stream().map(line -> "'" + line + "'").collect(Collectors.joining(", "));
     return "write "
@@ -66,8 +66,13 @@ public record FirewallBypass(
   /** Says how to make the firewall and the eBPF data plane agree. */
   public String remedy() {
     return switch (kind) {
-      case RESTRICTED, BY_INTERFACE, BY_PORT, UNKNOWN ->
-          replacement() + ", or set 'lvs_plane ipvs'";
+      case RESTRICTED ->
+          replacement()
+              + ", or set 'lvs_plane ipvs'; if the service is meant for everybody, accept its port in the firewall instead";
+      case BY_INTERFACE, BY_PORT -> replacement() + ", or set 'lvs_plane ipvs'";
+      case UNKNOWN ->
+          replacement()
+              + ", or set 'lvs_plane ipvs'; for a rate limit, use max_new_connections_per_client";
       case REDIRECTED -> "remove the rule, or set 'lvs_plane ipvs'";
       case CLOSED ->
           "if the service is meant for everybody, accept its port in the firewall too; otherwise "

@@ -34,7 +34,7 @@ public final class GlobalLvsKeywords {
           .since("sluice")
           .meaning(
               "The forwarding plane: sluice's eBPF programs or the kernel's IPVS; auto uses"
-                  + " IPVS if BPF is missing, too old or forbidden. A change takes effect at the"
+                  + " IPVS if BPF is missing, too old or forbidden, or if the services depend on the host's firewall. A change takes effect at the"
                   + " next start; --plane overrides it.");
 
   private static final Setting<GlobalDefs.Timeouts> LVS_TIMEOUTS =
