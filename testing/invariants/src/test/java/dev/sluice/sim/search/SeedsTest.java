@@ -38,8 +38,8 @@ class SeedsTest {
   }
 
   @Test
-  void eightHundredMoreHoldAndReachTheStatesThatMatter() {
-    RunCoverage coverage = assertHold(201, 800);
+  void aThousandMoreHoldAndReachTheStatesThatMatter() {
+    RunCoverage coverage = assertHold(201, 1000);
 
     for (RunCoverage.CoveragePoint landmark : RunCoverage.CoveragePoint.values()) {
       assertThat(coverage.count(landmark)).as("%s", landmark).isGreaterThan(5);
