@@ -244,11 +244,16 @@ public final class EventLoop implements AutoCloseable {
 
   /**
    * Returns the time on CLOCK_MONOTONIC, the scale of {@link System#nanoTime}. On the loop's thread
-   * this is the time at which the current iteration began, and on other threads the time of the
-   * call.
+   * this is the time at which the current iteration began or {@link #updateTime} was called, and on
+   * other threads the time of the call.
    */
   public long nowNanos() {
     return Thread.currentThread() == owner ? now : System.nanoTime();
+  }
+
+  /** Sets {@link #nowNanos} to the present. Only the loop's thread may call this method. */
+  public void updateTime() {
+    now = System.nanoTime();
   }
 
   /** Whether the calling thread runs this loop. */

@@ -168,6 +168,9 @@ final class AdvertTransport {
     instance.socket = socket;
     resizeReceiveBuffer(socket);
     resetDropBaseline(instance);
+    // A start on a slow host takes seconds, during which the instance could not hear its master.
+    // Its Master_Down_Timer must not count that time.
+    engine.loop.updateTime();
     return null;
   }
 

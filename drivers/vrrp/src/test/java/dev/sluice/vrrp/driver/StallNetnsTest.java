@@ -14,6 +14,7 @@ import java.net.InetAddress;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Tag;
@@ -85,6 +86,42 @@ class StallNetnsTest {
 
   private static Conf held() {
     return Conf.of(90).name("HELD").vrid(99).vips("10.77.0.199");
+  }
+
+  @Test
+  void aSlowStartDoesNotShortenTheTimeInWhichAnInstanceListens() {
+    try (TestNet net = new TestNet();
+        TestRouter other = new TestRouter(net.host(1));
+        TestRouter slow = new TestRouter(net.host(2))) {
+      other.apply(held()).await(VrrpState.MASTER);
+      var desired =
+          new DesiredVrrpConfig(List.of(Conf.of(100).build()), List.of(), List.of(), Duration.ZERO);
+      var takeoverNanos = new CompletableFuture<Long>();
+      slow.onEvent =
+          event -> {
+            if (event instanceof VrrpEvent.StateChanged changed
+                && changed.to() == VrrpState.MASTER) {
+              takeoverNanos.complete(System.nanoTime());
+            }
+          };
+      // Both tasks are queued before either runs, so that they share an iteration of the loop.
+      var startNanos = new CompletableFuture<Long>();
+      var _ =
+          slow.onVrrpThread(() -> {
+            slow.driver.requestSnapshot(_ -> {
+              long sent = other.counter(VrrpCounter.ADVERT_SENT);
+              TestNet.await(
+                  "a down interval",
+                  () -> other.counter(VrrpCounter.ADVERT_SENT) >= sent + 4,
+                  other::instance);
+              startNanos.complete(System.nanoTime());
+            });
+            return TestRouter.submit(slow.driver, desired);
+          });
+      slow.await(VrrpState.MASTER);
+      assertThat(Duration.ofNanos(takeoverNanos.join() - startNanos.join()))
+          .isGreaterThan(desired.instances().getFirst().timing().advertInterval().multipliedBy(3));
+    }
   }
 
   @Test
