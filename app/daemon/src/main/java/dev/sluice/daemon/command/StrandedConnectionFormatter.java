@@ -27,14 +27,15 @@ final class StrandedConnectionFormatter {
           + destination
           + " break; this kernel can neither count nor reset them";
     }
-    if (!Collections.disjoint(vips, count.hidden())) {
+    long open = vips.stream().mapToLong(vip -> count.byAddress().getOrDefault(vip, 0L)).sum();
+    boolean hidden = !Collections.disjoint(vips, count.hidden());
+    if (hidden && open == 0) {
       return "all connections"
           + destination
           + (happened ? " broke" : " will break")
           + "; the program does not listen in this network namespace, as with a container, so sluice"
           + " can neither count nor reset its connections, and downloads may hang";
     }
-    long open = vips.stream().mapToLong(vip -> count.byAddress().getOrDefault(vip, 0L)).sum();
     String summary =
         "%,d connection%s%s %s"
             .formatted(open, open == 1 ? "" : "s", destination, happened ? "broke" : "will break");
@@ -46,7 +47,10 @@ final class StrandedConnectionFormatter {
         + (count.resettable()
             ? "the clients " + (happened ? "got" : "get") + " a reset, and can retry at once"
             : "this kernel cannot reset them (CONFIG_INET_DIAG_DESTROY), so downloads hang until"
-                + " the clients give up");
+                + " the clients give up")
+        + (hidden
+            ? "; the connections of a program in a container are neither counted nor reset"
+            : "");
   }
 
   /**

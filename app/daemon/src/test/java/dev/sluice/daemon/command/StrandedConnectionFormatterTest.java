@@ -40,4 +40,12 @@ class StrandedConnectionFormatterTest {
         .startsWith("all connections to 192.0.2.10 will break")
         .contains("container", "neither count nor reset");
   }
+
+  @Test
+  void aProgramBesideAContainerStillHasItsCount() {
+    var count = new Count(Map.of(VIP, 4L), true, Set.of(VIP));
+    assertThat(StrandedConnectionFormatter.describeLeaving(Set.of(VIP), count, false))
+        .startsWith("4 connections to 192.0.2.10 will break")
+        .endsWith("in a container are neither counted nor reset");
+  }
 }
