@@ -266,7 +266,8 @@ public final class ServiceReconciler {
   public void tick(ClockReading now) {
     addresses.requestRead();
     catalog.pools().tick(now.nanos());
-    tableDirty |= plane.hasFaults();
+    // Without the backoff, a refusal that takes a second would make the next retry due at once.
+    tableDirty |= plane.hasFaults() && now.nanos() >= backoffUntilNanos;
     shouldReadHandshakes = true;
     shouldReadPlacement = true;
   }

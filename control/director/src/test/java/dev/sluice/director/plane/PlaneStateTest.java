@@ -17,6 +17,7 @@ import dev.sluice.director.port.DirectorOptions;
 import dev.sluice.director.testing.TestDirector;
 import dev.sluice.vrrp.VrrpTakeoverHolds;
 import dev.sluice.vrrp.machine.TrackerReading;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -56,6 +57,16 @@ class PlaneStateTest {
     assertThat(holds().plane()).isInstanceOf(TrackerReading.Up.class);
     assertThat(holds().unforwardedAddresses()).isEmpty();
     assertThat(director.view().notForwardingReason()).isNull();
+  }
+
+  @Test
+  void aSlowRefusalOfTheTableLeavesTheDirectorTimeForCommands() {
+    director.tableRefusal = "the verifier refused a program";
+    director.tableTime = Duration.ofSeconds(2);
+    director.configure(instance(100) + service());
+    director.forget();
+    director.pass(80_000);
+    assertThat(director.all(DirectorEffect.ApplyTable.class)).hasSizeBetween(8, 10);
   }
 
   /** 'status' would complain of it for ever. */

@@ -56,6 +56,10 @@ public final class TestDirector {
   public DirectorEnvironment environment;
   public boolean opensPlane = true;
   public String tableRefusal = "";
+
+  /** How long the data plane takes to apply or refuse a table. */
+  public Duration tableTime = Duration.ZERO;
+
   public List<DataPlane.Unsupported> unsupported = List.of();
   public List<Peer> peers = List.of();
 
@@ -137,7 +141,7 @@ public final class TestDirector {
       nanos = Math.max(nanos, director.nextDeadline());
       give();
     }
-    nanos = end;
+    nanos = Math.max(nanos, end);
   }
 
   private ClockReading now() {
@@ -148,6 +152,7 @@ public final class TestDirector {
   private void perform(DirectorEffect effect) {
     effects.add(effect);
     latest.put(effect.getClass(), effect);
+    nanos += effect instanceof DirectorEffect.ApplyTable ? tableTime.toNanos() : 0;
     switch (effect) {
       case DirectorEffect.Immediate question -> director.on(answer(question), now());
       case DirectorEffect.OpenPlane _ when opensPlane ->
