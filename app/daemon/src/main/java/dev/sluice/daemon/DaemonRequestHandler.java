@@ -21,6 +21,7 @@ import dev.sluice.daemon.loop.CoreThreadBusyException;
 import dev.sluice.daemon.process.RunOptions;
 import dev.sluice.daemon.reload.ClusterAddressWaiter;
 import dev.sluice.daemon.reload.ConfigGenerationGuard;
+import dev.sluice.daemon.reload.RecentClients;
 import dev.sluice.daemon.reload.Reloader;
 import dev.sluice.daemon.reload.RollbackHandler;
 import dev.sluice.diagnose.symptom.VipAcceptanceProber;
@@ -165,7 +166,11 @@ final class DaemonRequestHandler implements DaemonApi {
       case Request.Preview(Candidate candidate, boolean force) ->
           queryReloader(r ->
               r.rolloutPreview()
-                  .previewChange(candidate, force, force ? null : options.conflictingDaemon()));
+                  .previewChange(
+                      candidate,
+                      force,
+                      force ? null : options.conflictingDaemon(),
+                      recentClients()));
       case Request.Stop _ ->
           Answer.of(new StopAnswer(ProcessHandle.current().pid()))
               .followedBy(() -> commands.add(new LifecycleCommand.Stop()));
@@ -226,6 +231,11 @@ final class DaemonRequestHandler implements DaemonApi {
       case Request.Events(EventQuestion query) ->
           withEngine(clientNetns, e -> Answer.of(e.events(query)));
     };
+  }
+
+  private RecentClients recentClients() {
+    SubsystemRequestHandler handler = engine;
+    return new RecentClients(handler == null ? List.of() : handler.subsystems.ipvs.tableEntries());
   }
 
   /** Returns the response that a command would get, without changing anything. */

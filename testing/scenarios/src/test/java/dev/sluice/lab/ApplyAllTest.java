@@ -121,13 +121,16 @@ class ApplyAllTest {
   /** Returns the option for logging in. The machine's accounts and login scripts stay out of it. */
   static String startSshd(Lab lab, LabDirector director) throws IOException {
     Path folder = lab.folder("ssh");
-    director.host().exec("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", folder + "/id");
+    if (!Files.exists(folder.resolve("id"))) {
+      director.host().exec("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", folder + "/id");
+    }
+    String config = "config-" + director.host().name();
     Files.writeString(folder.resolve("known"), "* " + Files.readString(folder.resolve("id.pub")));
     Files.writeString(
         folder.resolve("passwd"),
         "root:*:0:0::%s:/bin/sh\nsshd:*:99:99::/:/bin/false\n".formatted(folder));
     Files.writeString(
-        folder.resolve("config"),
+        folder.resolve(config),
         """
         HostKey %1$s/id
         AuthorizedKeysFile %1$s/id.pub
@@ -147,11 +150,12 @@ class ApplyAllTest {
         mkdir -m 755 /run/sshd
         mount --bind "$0/passwd" /etc/passwd
         mount --bind "$0/shadow" /etc/shadow
-        exec /usr/sbin/sshd -D -e -f "$0/config"
+        exec /usr/sbin/sshd -D -e -f "$0/$1"
         """;
     director
         .host()
-        .start("sshd", List.of("unshare", "--mount", "sh", "-ec", script, folder.toString()))
+        .start(
+            "sshd", List.of("unshare", "--mount", "sh", "-ec", script, folder.toString(), config))
         .awaitLog("Server listening", Lab.AWAIT_TIMEOUT);
     return "--ssh=ssh -F none -o BatchMode=yes -o IdentityAgent=none -i %1$s/id -o UserKnownHostsFile=%1$s/known"
         .formatted(folder);

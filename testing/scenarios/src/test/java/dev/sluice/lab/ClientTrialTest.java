@@ -55,8 +55,12 @@ class ClientTrialTest {
 
     String denying = good.replace("lb_kind DR", WRONG_ALLOW);
     ExternalCommand.Result denied = apply(denying);
-    assertThat(denied.status()).as(denied.err()).isEqualTo(3);
-    assertThat(denied.err()).contains("were denied by allow", "--allow-loss web");
+    assertThat(denied.status()).as(denied.err()).isEqualTo(1);
+    assertThat(denied.err()).contains("would turn away", "10.78.1.9", "--allow-loss web");
+    ExternalCommand.Result limited =
+        apply(good.replace("lb_kind DR", "lb_kind DR\n  max_new_connections 1"));
+    assertThat(limited.status()).as(limited.err()).isEqualTo(3);
+    assertThat(limited.err()).contains("dropped by a connection limit", "--allow-loss web");
     probe.awaitResponses(60, Lab.AWAIT_TIMEOUT);
     assertThat(hasWarning()).isFalse();
 

@@ -4,8 +4,10 @@ import static dev.sluice.api.status.TrafficReport.MAX_HISTORY_SECONDS;
 
 import dev.sluice.api.loss.ClientTrafficBaseline;
 import dev.sluice.api.loss.ServiceImpact;
+import dev.sluice.api.rollout.ChangePreview;
 import dev.sluice.api.rollout.RolloutAnswer.RemovedService;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -19,10 +21,11 @@ import java.util.stream.Stream;
  * Decides whether a loss of clients stops a rollout (a configuration change on all directors).
  *
  * <p>The new files first run on <em>trial</em>: they serve clients, but are reverted unless they
- * are confirmed. Before the trial, {@link #check} refuses a change that moves a busy service to
- * another address, port or protocol, which is often a typing error. During the trial, {@link
- * #requireNoLoss} fails the rollout for the losses that {@link SiteClientMonitor} has measured.
- * {@code --allow-loss} and {@code --force} override both, and a rollback is exempt.
+ * are confirmed. Before the trial, {@link #check} refuses a change that would turn away most of a
+ * service's recent clients, or that moves a service with clients to another address, port or
+ * protocol, which is often a typing error. During the trial, {@link #requireNoLoss} fails the
+ * rollout for the losses that {@link SiteClientMonitor} has measured. {@code --allow-loss} and
+ * {@code --force} override both, and a rollback is exempt.
  *
  * <p>{@link RolloutCoordinator} creates one instance and uses it on the command's main thread.
  */
@@ -38,6 +41,9 @@ final class ClientLossRules {
    * reported only once.
    */
   private final Set<String> reported = new HashSet<>();
+
+  /** What was down before the change, as {@link HealthBaseline#outages}, by director's name. */
+  private final Map<String, List<String>> outages = new HashMap<>();
 
   ClientLossRules(
       RolloutGoal goal,
@@ -79,10 +85,17 @@ final class ClientLossRules {
    */
   void check(List<RolloutParticipant> all, Consumer<String> notes) {
     Map<ServiceImpact, Set<String>> removals = new LinkedHashMap<>();
+    Map<String, String> connections = new HashMap<>();
     for (RolloutParticipant director : all) {
-      impacts(director)
-          .filter(ClientLossRules::isRemoval)
-          .forEach(i -> removals.computeIfAbsent(i, _ -> new HashSet<>()).add(director.name()));
+      for (ServiceImpact i : impacts(director).filter(ClientLossRules::isRemoval).toList()) {
+        var same =
+            new ServiceImpact(
+                i.service(), i.name(), i.kind(), i.detail(), null, List.of(), true, null);
+        removals.computeIfAbsent(same, _ -> new HashSet<>()).add(director.name());
+        if (i.forecast() != null && director.state().serves()) {
+          connections.put(i.service(), i.forecast());
+        }
+      }
     }
     ClientTrafficSample sample =
         removals.isEmpty() && options.allowedLosses().isEmpty()
@@ -106,13 +119,19 @@ final class ClientLossRules {
           new RemovedService(
               impact.service(), impact.name(), older.isEmpty() ? clients.perSecond() : null));
       String fact = "the change removes " + impact.label() + ", which has " + clients.describe();
+      if (connections.containsKey(impact.service())) {
+        fact += " and " + connections.get(impact.service());
+      }
       if (!older.isEmpty()) {
         fact +=
             " on the directors that count clients; the older sluice on %s does not count them"
                 .formatted(String.join(", ", older));
       }
       lines.add(fact);
-      boolean busy = clients.hadClients() || hasUncountedConnections(impact, all);
+      boolean busy =
+          clients.hadClients()
+              || connections.containsKey(impact.service())
+              || hasOpenConnections(impact, all);
       if (impact.kind() == ServiceImpact.Kind.MOVED && busy) {
         moves.add(new SiteClientMonitor.Loss(impact, fact + "; " + impact.detail()));
       }
@@ -126,17 +145,72 @@ final class ClientLossRules {
               refused.stream().map(SiteClientMonitor.Loss::evidence).toList()),
           "check its address, port and protocol; " + remedy(refused));
       moves.forEach(move -> reported.add(move.service().service()));
+      checkForecasts(all, notes);
     }
   }
 
+  /** Refuses the losses that the directors with clients foresee, unless an option allows them. */
+  private void checkForecasts(List<RolloutParticipant> all, Consumer<String> notes) {
+    List<SiteClientMonitor.Loss> refused = new ArrayList<>();
+    for (RolloutParticipant director : all) {
+      impacts(director)
+          .filter(impact ->
+              director.state().serves() && impact.forecast() != null && !isRemoval(impact))
+          .forEach(impact -> {
+            String fact =
+                "%s: %s would lose its clients: %s"
+                    .formatted(director.name(), impact.label(), impact.forecast());
+            if (isLossAllowed(impact)) {
+              notes.accept(fact + " (accepted by --allow-loss)");
+            } else {
+              refused.add(new SiteClientMonitor.Loss(impact, fact));
+            }
+          });
+    }
+    blockers.refuseUnlessForced(
+        RolloutTrialRunner.truncate(
+            refused.stream().map(SiteClientMonitor.Loss::evidence).toList()),
+        "correct the file; " + remedy(refused));
+  }
+
+  void recordOutages(RolloutParticipant director, List<String> keys) {
+    outages.put(director.name(), keys);
+  }
+
+  /** Returns the services that had no working server on a director with clients. */
+  Set<String> servicesWithoutServers(List<RolloutParticipant> site) {
+    return site.stream()
+        .filter(director -> director.state().serves())
+        .flatMap(director -> outages.getOrDefault(director.name(), List.of()).stream())
+        .filter(key -> key.startsWith(HealthBaseline.NO_SERVER))
+        .map(key -> key.substring(HealthBaseline.NO_SERVER.length()))
+        .collect(Collectors.toSet());
+  }
+
   /**
-   * Returns whether a director with an older version has connections to the service. Such a
-   * director reports no client rates, only the connections that a change would break.
+   * Returns the faults that a director's trial must tolerate because {@code --allow-loss} names a
+   * new service, whose servers need not run yet.
    */
-  private static boolean hasUncountedConnections(
-      ServiceImpact service, List<RolloutParticipant> all) {
+  List<String> allowedOutages(RolloutParticipant director) {
+    return serversOfNewServices(director)
+        .filter(server -> isLossAllowed(ServiceImpact.kept(server.service(), null)))
+        .flatMap(server -> HealthBaseline.outageKeys(server).stream())
+        .distinct()
+        .toList();
+  }
+
+  private static Stream<ChangePreview.Server> serversOfNewServices(RolloutParticipant director) {
+    Set<String> running = impacts(director).map(ServiceImpact::service).collect(Collectors.toSet());
+    return director.preview().servers().stream()
+        .filter(
+            server -> director.preview().impacts() != null && !running.contains(server.service()));
+  }
+
+  /**
+   * Returns whether the service has connections. Unlike a forecast, older daemons report these too.
+   */
+  private static boolean hasOpenConnections(ServiceImpact service, List<RolloutParticipant> all) {
     return all.stream()
-        .filter(director -> director.preview().impacts() == null)
         .flatMap(director -> Stream.ofNullable(director.offered().effects()))
         .flatMap(effects -> Stream.ofNullable(effects.broken()).flatMap(List::stream))
         .anyMatch(broken -> broken.service().equals(service.label()));
@@ -153,7 +227,10 @@ final class ClientLossRules {
                 sample.services().stream().map(s -> ServiceImpact.kept(s.service(), s.name())))
             .toList();
     for (String word : options.allowedLosses()) {
-      if (running.stream().noneMatch(service -> matches(word, service))) {
+      if (running.stream().noneMatch(service -> matches(word, service))
+          && all.stream()
+              .flatMap(ClientLossRules::serversOfNewServices)
+              .noneMatch(server -> matches(word, ServiceImpact.kept(server.service(), null)))) {
         List<String> labels = running.stream().map(ServiceImpact::label).distinct().toList();
         blockers.refuseIfAny(
             List.of(

@@ -5,6 +5,7 @@ import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.ProblemListSorter;
 import dev.sluice.api.problem.Subject;
 import dev.sluice.api.status.InstanceState;
+import dev.sluice.api.status.PlaneType;
 import dev.sluice.api.status.Serving;
 import dev.sluice.api.status.SiteReport;
 import dev.sluice.api.status.SiteRole;
@@ -25,6 +26,7 @@ import java.util.stream.Stream;
  * @param overridden whether an operator may have removed servers at runtime
  * @param site what the director's site reports to DNS and routers about each address; empty if it
  *     has no site, or the site is drained
+ * @param usesIpvs whether the kernel's IPVS forwards, whose packets pass through the firewall
  */
 record DirectorHealth(
     boolean serves,
@@ -32,7 +34,8 @@ record DirectorHealth(
     List<StatusReport.Service> services,
     List<Problem> problems,
     boolean overridden,
-    List<SiteReport.Address> site) {
+    List<SiteReport.Address> site,
+    boolean usesIpvs) {
   static DirectorHealth of(StatusReport status) {
     return new DirectorHealth(
         status.vrrp().stream().anyMatch(instance -> instance.state() == InstanceState.MASTER)
@@ -52,7 +55,8 @@ record DirectorHealth(
         !status.overrides().isEmpty(),
         status.site() == null || status.site().state() == SiteRole.DRAINED
             ? List.of()
-            : status.site().addresses());
+            : status.site().addresses(),
+        status.plane() != null && status.plane().kind() == PlaneType.IPVS);
   }
 
   /**

@@ -2,7 +2,9 @@ package dev.sluice.cli.rollout;
 
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.rollout.ChangePreview;
 import dev.sluice.api.rollout.Inspection.VipUse;
+import dev.sluice.api.status.ServerCondition;
 import dev.sluice.api.status.SiteReport;
 import dev.sluice.api.status.StatusReport.Real;
 import dev.sluice.api.status.StatusReport.Service;
@@ -34,12 +36,18 @@ final class HealthBaseline {
   private static final List<ProblemCode> SERVER_PROBLEMS =
       List.of(ProblemCode.SERVICE_DOWN, ProblemCode.SERVICE_BELOW_QUORUM);
 
+  /** The start of an entry of {@link #outages} that names a service without a working server. */
+  static final String NO_SERVER = "no_server ";
+
   private static final int MAX_SHARED_ENTRIES = 10_000;
 
   private final DirectorHealth before;
   private final Set<Problem.Key> knownProblems;
   private final Set<String> remoteFaults;
   private final Set<String> emptyServices = new HashSet<>();
+
+  /** The services whose servers all failed, even if the daemon has not reported that yet. */
+  private final Set<String> deadServices = new HashSet<>();
 
   /**
    * For each key from {@link #serverKeys}, whether all servers with that key failed their checks.
@@ -58,6 +66,11 @@ final class HealthBaseline {
     for (Service service : before.services()) {
       if (service.reals().isEmpty()) {
         emptyServices.add(DirectorHealth.nameOf(service));
+      } else if (service.sorryServer() == null
+          && !service.failOpenActive()
+          && service.reals().stream()
+              .allMatch(r -> isFailing(r) && r.state() != ServerCondition.UP)) {
+        deadServices.add(DirectorHealth.nameOf(service));
       }
       for (Real real : service.reals()) {
         if (real.checks().stream().anyMatch(check -> check.at() != null && !check.ofAgent())) {
@@ -117,6 +130,13 @@ final class HealthBaseline {
         .toList();
   }
 
+  /** Returns the entries of {@code remoteFaults} that let a new service's server be down. */
+  static List<String> outageKeys(ChangePreview.Server server) {
+    return List.of(
+        server.endpoint() + " in " + server.service(),
+        ProblemCode.SERVICE_DOWN.wireName() + " " + server.service());
+  }
+
   /** Returns whether the service had no server before the trial. */
   boolean wasEmpty(String service) {
     return emptyServices.contains(service);
@@ -137,6 +157,11 @@ final class HealthBaseline {
    * its quorum counts as the same problem.
    */
   boolean hadProblem(Problem problem) {
+    if (deadServices.contains(problem.subject().id())
+        && (SERVER_PROBLEMS.stream().anyMatch(problem::is)
+            || problem.is(ProblemCode.CLIENTS_UNANSWERED))) {
+      return true;
+    }
     Problem same =
         problem.is(ProblemCode.SERVICE_BELOW_QUORUM)
             ? ProblemCode.SERVICE_DOWN.of(problem.subject(), "")
@@ -151,7 +176,7 @@ final class HealthBaseline {
    */
   List<String> outages() {
     return Stream.concat(
-            problems(SERVER_PROBLEMS),
+            Stream.concat(problems(SERVER_PROBLEMS), deadServices.stream().map(NO_SERVER::concat)),
             failing.entrySet().stream().filter(Map.Entry::getValue).map(Map.Entry::getKey))
         .limit(MAX_SHARED_ENTRIES)
         .toList();

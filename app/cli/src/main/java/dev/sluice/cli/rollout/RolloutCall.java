@@ -103,7 +103,7 @@ public record RolloutCall(ParseResult line, Subcommand.Context context) {
             .auxiliaryTypes(String.class)
             .description(
                 "with --all: accept that this service, such as web or 192.0.2.10:80, loses its"
-                    + " clients, and keep every other safeguard; may be repeated")
+                    + " clients or, if it is new, has no working server yet, and keep every other safeguard; may be repeated")
             .build());
     spec.addOption(
         OptionSpec.builder("--watch")
@@ -250,7 +250,7 @@ public record RolloutCall(ParseResult line, Subcommand.Context context) {
             out::println,
             terminal.err()::println);
     RolloutAnswer outcome = runReportingSignals(rollout, terminal, complete);
-    String summary = complete.apply(summary(goal, outcome));
+    String summary = complete.apply(summary(goal, outcome, rollout.stepBeforeRepeating()));
     if (json) {
       terminal.out().println(ApiJson.toJson(outcome));
     } else if (outcome.result() == RolloutResult.DONE
@@ -319,7 +319,7 @@ public record RolloutCall(ParseResult line, Subcommand.Context context) {
     }
   }
 
-  private String summary(RolloutGoal goal, RolloutAnswer outcome) {
+  private String summary(RolloutGoal goal, RolloutAnswer outcome, String firstStep) {
     String active =
         goal.name()
             + " is active on "
@@ -330,7 +330,13 @@ public record RolloutCall(ParseResult line, Subcommand.Context context) {
           active
               + (left.isEmpty()
                   ? ""
-                  : "\nleft to do: " + left + "; repeat '" + goal.command() + "' when possible");
+                  : "\nleft to do: "
+                      + left
+                      + "; "
+                      + firstStep
+                      + "repeat '"
+                      + goal.command()
+                      + "' when possible");
       case POSSIBLE ->
           "dry run: no reason was found to refuse "
               + goal.name()

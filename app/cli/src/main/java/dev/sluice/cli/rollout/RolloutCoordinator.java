@@ -68,6 +68,7 @@ final class RolloutCoordinator {
 
   private final Set<String> tried = new HashSet<>();
   private final Set<String> passedSites = new HashSet<>();
+  private String keyAdvice = "";
   private volatile String interruptionMessage = "interrupted; no director was changed";
 
   RolloutCoordinator(
@@ -103,6 +104,9 @@ final class RolloutCoordinator {
       RolloutChangeFormatter.print(differences, options.dryRun(), changeOutput);
       var rules = new RolloutSafetyRules(all, members, sites);
       check(rules);
+      keyAdvice =
+          keys.warnAboutDroppedKey(
+              members.stream().filter(m -> leftOutNames.contains(m.name())).toList(), changeOutput);
       List<RolloutParticipant> order =
           RolloutOrderPlanner.choose(
               all,
@@ -142,12 +146,20 @@ final class RolloutCoordinator {
   }
 
   /**
+   * Returns what the operator must do before repeating the command for the directors that were left
+   * out, as a clause that ends with "then ". The text is empty if nothing is needed.
+   */
+  String stepBeforeRepeating() {
+    return keyAdvice;
+  }
+
+  /**
    * Collects the blockers of the change. No director is changed, because a dry run performs these
    * checks too.
    */
   private void check(RolloutSafetyRules rules) {
     clients.check(all, changeOutput);
-    new RolloutInspectionCheck(goal, all, sites).check(directors, blockers, changeOutput);
+    new RolloutInspectionCheck(goal, all, sites).check(directors, blockers, clients, changeOutput);
     blockers.refuseIfAny(rules.splitBrain(goal.command()));
     new AddressChangeCheck(all, members, directors).check(blockers, changeOutput);
     if (goal instanceof RolloutGoal.Apply) {

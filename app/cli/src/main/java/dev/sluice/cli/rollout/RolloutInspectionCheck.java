@@ -48,7 +48,11 @@ final class RolloutInspectionCheck {
     }
   }
 
-  void check(RolloutSessionPool directors, RolloutBlockers blockers, Consumer<String> notes) {
+  void check(
+      RolloutSessionPool directors,
+      RolloutBlockers blockers,
+      ClientLossRules clients,
+      Consumer<String> notes) {
     if (goal instanceof RolloutGoal.Apply) {
       blockers.refuseUnlessForced(newFaults(fault -> !fault.missing()), "fix or remove that line");
     }
@@ -75,7 +79,9 @@ final class RolloutInspectionCheck {
               + ": errors in the file, the scripts and other files that it names, and the servers' VIP are not verified: an older sluice runs there");
     }
     for (RolloutParticipant director : inspections.keySet()) {
-      List<String> broken = tolerated(director, responses.values());
+      clients.recordOutages(director, Objects.requireNonNull(responses.get(director)).outages());
+      List<String> broken = new ArrayList<>(tolerated(director, responses.values()));
+      broken.addAll(clients.allowedOutages(director));
       if (!broken.isEmpty()) {
         var _ = directors.request(director.member(), new Step.Tolerate(broken), Step.Done.class);
       }

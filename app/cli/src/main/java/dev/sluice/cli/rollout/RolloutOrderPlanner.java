@@ -126,9 +126,9 @@ final class RolloutOrderPlanner {
         ? "a master cannot keep its VIPs at a new address: first run 'sluice drain director' on "
             + fault.on.name()
             + ", and change one director at a time"
-        : "unless the instances track a program, add 'nopreempt' to them in a change before this"
-            + " one, and remove it afterwards; otherwise accept the move with "
-            + RolloutPreflight.FORCE_HINT;
+        : "first bring all VIPs to one director with 'sluice drain director' on the others, and"
+            + " undrain them afterwards; or, unless the instances track a program, add 'nopreempt'"
+            + " to them in a change before this one, and remove it afterwards";
   }
 
   private static String describe(Fault fault) {

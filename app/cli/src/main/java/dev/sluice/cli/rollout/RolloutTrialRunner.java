@@ -6,9 +6,12 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -48,7 +51,7 @@ final class RolloutTrialRunner {
   private final Consumer<String> progress;
   private final List<RolloutParticipant> passed = new ArrayList<>();
   private final List<SiteClientMonitor> sites = new ArrayList<>();
-  private final List<String> warnings = new ArrayList<>();
+  private final Set<String> warnings = new LinkedHashSet<>();
   private final List<String> unverified = new ArrayList<>();
 
   RolloutTrialRunner(
@@ -85,7 +88,11 @@ final class RolloutTrialRunner {
   void beginSite(String name, List<RolloutParticipant> members) {
     sites.add(
         new SiteClientMonitor(
-            name, rules.checksClientLoss() ? members : List.of(), directors, ticker));
+            name,
+            rules.checksClientLoss() ? members : List.of(),
+            rules.servicesWithoutServers(members),
+            directors,
+            ticker));
   }
 
   /** Activates the files on one director of the current site, and waits for its result. */
@@ -169,7 +176,12 @@ final class RolloutTrialRunner {
     while (true) {
       Step.Verdict verdict =
           directors.request(director.member(), Step.Plain.VERIFY, Step.Verdict.class);
-      List<String> reasons = truncate(verdict.reasons()).stream().map(prefix::concat).toList();
+      Map<Boolean, List<String>> byKind =
+          verdict.reasons().stream()
+              .collect(Collectors.partitioningBy(r -> r.startsWith(TrialHealthGate.WARNING)));
+      warnings.addAll(byKind.getOrDefault(true, List.of()));
+      List<String> reasons =
+          truncate(byKind.getOrDefault(false, List.of())).stream().map(prefix::concat).toList();
       switch (verdict.result()) {
         case WAITING -> {
           reasons.stream()

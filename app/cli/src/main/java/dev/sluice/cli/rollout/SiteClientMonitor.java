@@ -15,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +38,7 @@ final class SiteClientMonitor {
 
   private final String site;
   private final List<RolloutParticipant> members;
+  private final Set<String> withoutServers;
   private final RolloutSessionPool directors;
   private final RolloutClock ticker;
   private final Map<String, Service> services = new LinkedHashMap<>();
@@ -54,6 +56,7 @@ final class SiteClientMonitor {
   private static final class Service {
     private final ServiceImpact impact;
     private ClientTrafficBaseline baseline = ClientTrafficBaseline.IDLE;
+    private boolean failedBefore;
     private Finding finding = new Finding(Result.TOO_FEW, "");
 
     /**
@@ -76,12 +79,14 @@ final class SiteClientMonitor {
   SiteClientMonitor(
       String site,
       List<RolloutParticipant> members,
+      Set<String> withoutServers,
       RolloutSessionPool directors,
       RolloutClock ticker) {
     this.ticker = ticker;
     this.startedAt = ticker.now();
     this.site = site;
     this.members = members;
+    this.withoutServers = withoutServers;
     this.directors = directors;
     this.countingDirectors = members;
     members.stream()
@@ -90,13 +95,17 @@ final class SiteClientMonitor {
             services.merge(
                 impact.service(),
                 new Service(impact),
-                (one, other) -> isUnaffected(one.impact) ? other : one));
+                (one, other) -> rank(other.impact) > rank(one.impact) ? other : one));
   }
 
-  private static boolean isUnaffected(ServiceImpact impact) {
-    return impact.kind() == ServiceImpact.Kind.KEPT
-        && impact.blindSpot() == null
-        && impact.risks().isEmpty();
+  /** Ranks the directors' reports on one service by how much they say about the change. */
+  private static int rank(ServiceImpact impact) {
+    if (impact.kind() != ServiceImpact.Kind.KEPT
+        || impact.blindSpot() != null
+        || !impact.risks().isEmpty()) {
+      return 3;
+    }
+    return impact.edited() == null ? 0 : impact.edited() ? 2 : 1;
   }
 
   /** Returns the prefix of messages about this site, which is empty in a cluster without sites. */
@@ -122,7 +131,8 @@ final class SiteClientMonitor {
     services.forEach((id, service) -> {
       noteBlindSpot(service, sample);
       var baseline = new ClientTrafficBaseline(sample.history(id, MAX_HISTORY_SECONDS, _ -> true));
-      if (baseline.perSecond() > 2 * service.baseline.perSecond()) {
+      service.failedBefore |= baseline.isOutage() || withoutServers.contains(id);
+      if (!withoutServers.contains(id) && baseline.perSecond() > 2 * service.baseline.perSecond()) {
         service.baseline = baseline;
       }
     });
@@ -236,7 +246,10 @@ final class SiteClientMonitor {
         && !service.finding.evidence().isEmpty();
   }
 
-  /** Returns a message for each director and service whose clients could not be evaluated. */
+  /**
+   * Returns a message for each director and each affected service whose clients could not be
+   * evaluated.
+   */
   List<String> unverified() {
     List<String> all = new ArrayList<>();
     members.stream()
@@ -247,6 +260,7 @@ final class SiteClientMonitor {
                     .formatted(director.name())));
     if (!countingDirectors.isEmpty()) {
       remainingServices()
+          .filter(service -> service.impact.affectsService() || service.impact.edited() == null)
           .forEach(service -> {
             String reason = unverifiedReason(service);
             if (reason != null) {
@@ -274,6 +288,9 @@ final class SiteClientMonitor {
               ? "too few clients came during the trial; --watch DURATION waits longer"
               : "too few clients were counted during the trial, so send a request yourself. "
                   + service.blindSpot;
+        }
+        if (service.failedBefore) {
+          yield "it served no clients before the change, either";
         }
         yield countingDirectors.size() < members.size()
             ? "it has too little traffic on the directors that count clients"

@@ -1,6 +1,7 @@
 package dev.sluice.cli.rollout;
 
 import dev.sluice.api.rollout.FileText;
+import dev.sluice.api.rollout.Member;
 import dev.sluice.api.rollout.Step;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.sync.key.KeyFileVersion;
@@ -13,6 +14,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -137,6 +140,44 @@ final class SyncKeyDistribution {
         blockers.refuseIfAny(reason, "remove it there, and it will be copied");
       }
     }
+  }
+
+  /**
+   * Warns if the change drops the old key while directors are left out. Such a director may have
+   * only the old key, and {@link #check} then refuses to replace it.
+   *
+   * @return the step that lets these directors return, ending with "then ", or an empty text
+   */
+  String warnAboutDroppedKey(List<Member> leftOut, Consumer<String> notes) {
+    RolloutParticipant changing =
+        holders.stream()
+            .filter(p ->
+                outdated.contains(p.name())
+                    || p.preview().changes().contains(p.preview().keyFile() + " has new contents"))
+            .findFirst()
+            .orElse(null);
+    if (leftOut.isEmpty()
+        || changing == null
+        || version(key == null ? file(changing) : key).ids().size() != 1) {
+      return "";
+    }
+    String path = changing.preview().keyFile();
+    String names = leftOut.stream().map(Member::name).collect(Collectors.joining(", "));
+    String copy =
+        "copy the key there, if possible before sluice starts: on %s, run %s"
+            .formatted(
+                changing.name(),
+                leftOut.stream()
+                    .map(m -> m.address().contains(":") ? "[" + m.address() + "]" : m.address())
+                    .map(host -> "'scp -p %s %s:%s'".formatted(path, host, path))
+                    .collect(Collectors.joining(" and ")));
+    notes.accept(
+        "warning: the change drops the old sync key, and leaves out "
+            + names
+            + ". A director that returns with only the old key cannot connect to the others, and"
+            + " breaks the connections if it takes a VIP; "
+            + copy);
+    return copy + "; then ";
   }
 
   /** Returns the step that gives a director the key, or empty if the director has it. */

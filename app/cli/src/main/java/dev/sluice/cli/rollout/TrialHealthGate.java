@@ -7,7 +7,9 @@ import dev.sluice.api.rollout.ChangePreview;
 import dev.sluice.api.rollout.Step.Verdict;
 import dev.sluice.api.status.CheckState;
 import dev.sluice.api.status.ServerCondition;
+import dev.sluice.api.status.ServiceCondition;
 import dev.sluice.api.status.StatusReport;
+import dev.sluice.config.diff.ConfigurationChanges;
 import dev.sluice.linux.Addresses;
 import java.time.Duration;
 import java.time.Instant;
@@ -27,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * {@link VipAcceptanceGate}, and no new problem has appeared for three seconds. It fails when such
  * a server is down, when a new critical problem lasts three seconds, or when results are still
  * missing after the checks' own time plus a grace period. Faults that are in the {@link
- * HealthBaseline} are ignored.
+ * HealthBaseline} are ignored, and so is a broken server that a new check has found ({@link
+ * NewCheckComparison}).
  */
 final class TrialHealthGate {
   /** How long to wait for problems to appear, and how long a critical problem may last. */
@@ -38,6 +41,9 @@ final class TrialHealthGate {
    * tracker's first result.
    */
   static final int GRACE_SECONDS = 20;
+
+  /** The start of a reason that the command reports among its warnings. */
+  static final String WARNING = "warning: ";
 
   private final ChangePreview change;
   private final HealthBaseline before;
@@ -127,7 +133,17 @@ final class TrialHealthGate {
     return (worst == Severity.CRITICAL
             || problem.is(ProblemCode.TRACKER_FAILED)
             || problem.is(ProblemCode.TOO_MANY_SERVERS_UP))
-        && !before.hadProblem(problem);
+        && !before.hadProblem(problem)
+        && !awaitsKubernetesRemoval(problem);
+  }
+
+  /** Returns whether a backup only misses the Services that the master is about to remove too. */
+  private boolean awaitsKubernetesRemoval(Problem problem) {
+    return problem.is(ProblemCode.CANNOT_FORWARD)
+        && problem.severity() != Severity.CRITICAL
+        && problem.sentence().contains("serves Kubernetes Services")
+        && change.changes().stream()
+            .anyMatch(c -> c.startsWith("kubernetes") && c.contains(ConfigurationChanges.REMOVED));
   }
 
   private static List<String> reasons(List<Verdict> all, Verdict.Result result) {
@@ -152,11 +168,12 @@ final class TrialHealthGate {
         }
       }
     }
+    var newChecks = new NewCheckComparison(change, before, begun);
     List<Verdict> all = new ArrayList<>();
     for (ChangePreview.Server server : change.servers()) {
       List<RunningServer> found = index.get(new ServerKey(server.service(), server.endpoint()));
       if (found != null) {
-        found.forEach(one -> all.add(evaluateServer(server, one.service, one.real)));
+        found.forEach(one -> all.add(evaluateServer(server, one.service, one.real, newChecks)));
       } else if (server.endpoint() == null) {
         all.add(
             before.wasEmpty(server.service())
@@ -176,7 +193,10 @@ final class TrialHealthGate {
   }
 
   private Verdict evaluateServer(
-      ChangePreview.Server server, StatusReport.Service service, StatusReport.Real real) {
+      ChangePreview.Server server,
+      StatusReport.Service service,
+      StatusReport.Real real,
+      NewCheckComparison newChecks) {
     String name = real.label() + " in " + service.label();
     if (real.displayState().endsWith("maintenance")
         || (server.suspends() && service.clientsStayAway())) {
@@ -189,6 +209,7 @@ final class TrialHealthGate {
       return of(Verdict.Result.PASSED, name + " is not verified: it has no check");
     }
     String waitReason = null;
+    Verdict excused = null;
     for (StatusReport.CheckDetail check : real.checks()) {
       if (check.ofAgent()) {
         continue;
@@ -211,11 +232,21 @@ final class TrialHealthGate {
         }
         waitReason = check.evidence();
       } else if (!check.passed() && check.phase() == CheckState.DOWN) {
-        return of(
-            Verdict.Result.FAILED, name + " fails its " + check.type() + ": " + check.evidence());
+        Verdict verdict =
+            evaluateFailure(
+                name + " fails its " + check.type() + ": " + check.evidence(),
+                service,
+                server.inherits() ? newChecks.of(service, real, check.type()) : null);
+        if (verdict.result() == Verdict.Result.FAILED) {
+          return verdict;
+        }
+        excused = verdict;
       } else if (!check.passed()) {
         waitReason = check.evidence();
       }
+    }
+    if (waitReason == null && excused != null) {
+      return excused;
     }
     if (waitReason == null && (decisive == null || !decisive.up())) {
       waitReason = decisive == null ? "no result yet" : decisive.evidence();
@@ -223,6 +254,23 @@ final class TrialHealthGate {
     return waitReason == null
         ? new Verdict(Verdict.Result.PASSED, List.of())
         : of(Verdict.Result.WAITING, name + " has not passed a check: " + waitReason);
+  }
+
+  /** Decides on a failed check. {@code tally} is null unless the check is new on an old server. */
+  private static Verdict evaluateFailure(
+      String failure, StatusReport.Service service, NewCheckComparison.@Nullable Tally tally) {
+    boolean hasQuorum =
+        service.state() == ServiceCondition.UP || service.state() == ServiceCondition.DEGRADED;
+    if (tally != null && tally.provesCheck() && hasQuorum) {
+      return of(
+          Verdict.Result.PASSED,
+          WARNING
+              + "%s; the same check passes on %d of %d servers, so this server counts as broken"
+                  .formatted(failure, tally.passing(), tally.servers()));
+    }
+    return of(
+        tally != null && tally.mayProveCheck() ? Verdict.Result.WAITING : Verdict.Result.FAILED,
+        failure);
   }
 
   private static boolean hasExpectedServers(StatusReport.Service service) {

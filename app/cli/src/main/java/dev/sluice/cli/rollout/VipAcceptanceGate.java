@@ -13,13 +13,16 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Verifies during a rollout that new direct-routing servers accept packets for the VIP. Health
- * checks cannot show that, because they go to the servers' own addresses.
+ * Verifies during a rollout that servers which are new, or are reached in a new way, answer the
+ * packets of their service. Health checks cannot show that, because they go from the director's own
+ * address to the servers' own addresses.
  *
  * <p>{@link TrialHealthGate} polls this class in the agent's {@code VERIFY} step. Each poll lets
  * the daemon probe the undecided servers, and a server fails after three unsuccessful probes. A
@@ -60,22 +63,28 @@ final class VipAcceptanceGate {
         use ->
             Stream.ofNullable(services.get(use.pool())).flatMap(s -> s.reals().stream()).toList();
     if (attempts++ == 0) {
-      uses.forEach(use -> begin(use, reals.apply(use)));
+      uses.stream()
+          .filter(use -> !isNat(use) || getsNatReplies(services.get(use.pool()), health))
+          .forEach(use -> begin(use, reals.apply(use)));
     }
     List<VipProbe> probes = List.copyOf(undecided.keySet());
     List<Result> results = probes.isEmpty() ? List.of() : send.apply(probes);
     Map<VipUse, List<Result>> existingServerResults = new HashMap<>();
     for (int i = 0; i < probes.size(); i++) {
       Result result = results.get(i);
-      VipUse use =
-          result == Result.ACCEPTED || attempts >= MAX_ATTEMPTS
-              ? undecided.remove(probes.get(i))
-              : null;
-      if (use != null && result != Result.ACCEPTED) {
+      VipUse use = Objects.requireNonNull(undecided.get(probes.get(i)));
+      if (result == Result.ACCEPTED) {
+        undecided.remove(probes.get(i));
+      } else if (attempts >= MAX_ATTEMPTS || use.way() != null) {
         List<Result> others =
             existingServerResults.computeIfAbsent(
                 use, u -> probeExistingServers(u, reals.apply(u)));
-        decided.add(evaluate(use, probes.get(i).server(), result, others));
+        Verdict verdict = evaluate(use, probes.get(i).server(), result, others);
+        // Tunnels and NAT often prove nothing, and that should not delay the trial.
+        if (attempts >= MAX_ATTEMPTS || verdict.result() == Verdict.Result.PASSED) {
+          undecided.remove(probes.get(i));
+          decided.add(verdict);
+        }
       }
     }
     List<Verdict> all = new ArrayList<>(decided);
@@ -84,12 +93,28 @@ final class VipAcceptanceGate {
     return all;
   }
 
+  private static boolean isNat(VipUse use) {
+    return use.way() != null && use.way().method() == VipProbe.Method.NAT;
+  }
+
+  /**
+   * Returns whether the replies to a NAT probe must arrive here. A backup is not the servers'
+   * gateway, and with IPVS the firewall may replace the clients' addresses.
+   */
+  private static boolean getsNatReplies(@Nullable Service service, DirectorHealth health) {
+    return service != null && !service.clientsStayAway() && !health.usesIpvs();
+  }
+
   private void begin(VipUse use, List<Real> reals) {
     Set<String> servers = new LinkedHashSet<>(use.servers());
     if (use.discovers()) {
       reals.forEach(real -> servers.add(real.address()));
     }
     Set<String> out = outOfService(reals);
+    if (use.way() != null) {
+      // The daemon watches the tunnels to other sites itself, and these get no clients yet.
+      reals.stream().filter(Real::reserve).map(Real::address).forEach(servers::remove);
+    }
     for (String server : servers) {
       if (use.obstacle() != null) {
         decided.add(notVerified(use, server, use.obstacle()));
@@ -99,7 +124,7 @@ final class VipAcceptanceGate {
         decided.add(
             notVerified(use, server, "only " + VipProbe.MAX_PROBES + " servers are probed"));
       } else {
-        undecided.put(new VipProbe(server, use.vip(), use.port()), use);
+        undecided.put(new VipProbe(server, use.vip(), use.port(), use.way()), use);
       }
     }
   }
@@ -119,7 +144,7 @@ final class VipAcceptanceGate {
     List<VipProbe> probes =
         use.witnesses().stream()
             .filter(s -> !out.contains(s) && reals.stream().anyMatch(r -> r.address().equals(s)))
-            .map(server -> new VipProbe(server, use.vip(), use.port()))
+            .map(server -> new VipProbe(server, use.vip(), use.port(), use.witnessWay()))
             .toList();
     return probes.isEmpty() ? List.of() : send.apply(probes);
   }
@@ -130,10 +155,36 @@ final class VipAcceptanceGate {
     if (result == Result.SILENT && Set.copyOf(witnesses).equals(Set.of(result))) {
       return notVerified(use, server, "the service's other servers ignore the probe, too");
     }
-    if (result != Result.ROUTED && before.runsElsewhere(use)) {
+    if ((result != Result.ROUTED || use.way() != null) && before.runsElsewhere(use)) {
       return notVerified(use, server, "it fails the probe, but other directors use it already");
     }
     String lacks = server + " does not accept " + use.service();
+    if (isNat(use)) {
+      return result == Result.SILENT
+          ? of(
+              Verdict.Result.FAILED,
+              server
+                  + " does not reply to the clients of "
+                  + use.service()
+                  + " through this director, as NAT requires; remedy: make the director its gateway"
+                  + " to the clients, or use lb_kind FNAT")
+          : notVerified(use, server, "it is not on this director's link, or ignores the probe");
+    }
+    if (use.way() != null && (result == Result.SILENT || result == Result.ROUTED)) {
+      boolean othersAnswer = use.witnessWay() != null && witnesses.contains(Result.ACCEPTED);
+      return result == Result.SILENT || othersAnswer
+          ? of(
+              Verdict.Result.FAILED,
+              lacks
+                  + " through the tunnel: it lacks the tunnel or the VIP, or a firewall drops the"
+                  + " packets; remedy: on "
+                  + server
+                  + ", run 'sluice realserver add "
+                  + use.vip()
+                  + " --tunnel --persist'")
+          : notVerified(
+              use, server, "it ignores the probe, which a firewall on the way may have dropped");
+    }
     return switch (result) {
       case ACCEPTED -> new Verdict(Verdict.Result.PASSED, List.of());
       case NOT_SENT ->

@@ -14,14 +14,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.rollout.RolloutAnswer;
 import dev.sluice.api.rollout.RolloutResult;
+import dev.sluice.api.rollout.VipProbe;
 import dev.sluice.cli.rollout.FakeClients.Group;
 import dev.sluice.cli.rollout.FakeClients.Outcome;
 import dev.sluice.cli.rollout.FakeClients.Rate;
 import dev.sluice.cli.rollout.FakeClients.Workers;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -388,6 +394,139 @@ class ChangeTableTest extends ClientRig {
       assertThat(took.minus(withoutClients))
           .as(description)
           .isLessThanOrEqualTo(Duration.ofSeconds(2 * 5));
+    }
+  }
+
+  /** The clients with which each change is played alone. */
+  enum Traffic {
+    /** The first row of the change, as it is. */
+    BUSY,
+    /** One client in five seconds. */
+    QUIET,
+    /** Ten open connections, and no new one. */
+    LONG_LIVED,
+    /** One client a second, but no server has answered for the last fifteen seconds. */
+    OUTAGE
+  }
+
+  /**
+   * The harmful changes that pass with some traffic. These directors have no health checks and
+   * report no problems, so the list includes what only those would reveal. The limits in the list
+   * are above what the quiet and long-lived clients need.
+   */
+  private static final String STILL_PASSING =
+      """
+      a low limit of the service: [QUIET, LONG_LIVED, OUTAGE]
+      a limit at a third of the load: [QUIET, LONG_LIVED, OUTAGE]
+      a low limit per client, with an office behind one address: [QUIET, LONG_LIVED, OUTAGE]
+      a limit per server that only a few clients fit into: [QUIET, LONG_LIVED, OUTAGE]
+      NAT without a way back: [OUTAGE]
+      a tunnel that the servers lack: [OUTAGE]
+      the wrong port of a server: [QUIET, LONG_LIVED, OUTAGE]
+      a local address that the servers cannot reach: [QUIET, LONG_LIVED, OUTAGE]
+      a VIP that leaves its instance: [QUIET, LONG_LIVED, OUTAGE]
+      a VIP on the wrong interface: [QUIET, LONG_LIVED, OUTAGE]
+      UDP to the wrong port: [QUIET, LONG_LIVED, OUTAGE]
+      UDP whose replies bypass NAT: [QUIET, LONG_LIVED, OUTAGE]
+      IPv6: a mistyped VIP in the instance: [QUIET, LONG_LIVED, OUTAGE]
+      a mark service with the wrong port: [QUIET, LONG_LIVED, OUTAGE]
+      a mark service that loses its VIP: [QUIET, LONG_LIVED, OUTAGE]
+      a match line that takes another service's clients: [QUIET, LONG_LIVED, OUTAGE]
+      a low limit, with four workers: [QUIET, LONG_LIVED, OUTAGE]
+      a limit per server that four workers soon fill: [QUIET, LONG_LIVED, OUTAGE]
+      """;
+
+  /** Returns the first row of each change, without the rows that need special clients. */
+  private static Stream<Row> changes(Stream<Row> rows) {
+    Set<String> seen = new HashSet<>();
+    return rows.filter(row -> !row.clients().isEmpty() && row.allowedLosses().isEmpty())
+        .filter(row -> seen.add(row.file()));
+  }
+
+  static Stream<Row> harmlessChanges() {
+    return changes(harmless());
+  }
+
+  private RolloutAnswer play(Row row, Traffic traffic, int seed) {
+    // The last service of a row is the changed one, and its first group has the usual clients.
+    String service = row.clients().getLast().service();
+    Group usual =
+        row.clients().stream().filter(g -> g.service().equals(service)).findFirst().orElseThrow();
+    // No limit of the table is reached by one client in five seconds.
+    Outcome after = usual.after().reason() == LIMIT ? SERVED : usual.after();
+    long outageBegins = new FakeTicker().now().getEpochSecond() + 50 + seed % 20 / 2;
+    start(
+        seed,
+        switch (traffic) {
+          case BUSY -> List.of(usual);
+          case QUIET -> List.of(new Group(service, (_, _) -> 0.2, usual.before(), after));
+          case LONG_LIVED -> List.of();
+          case OUTAGE ->
+              List.of(
+                  new Group(service, (now, _) -> now < outageBegins ? 1 : 0, usual.before(), after),
+                  new Group(
+                      service,
+                      (now, _) -> now < outageBegins ? 0 : 1,
+                      failing(UNANSWERED),
+                      failing(UNANSWERED)));
+        });
+    // Ended connections stay in the table for two minutes. A fifth are those of one busy client.
+    table =
+        entries(
+            service,
+            switch (traffic) {
+              case BUSY -> 1200;
+              case QUIET -> 24;
+              case LONG_LIVED -> 10;
+              case OUTAGE -> 105;
+            },
+            service.equals(DNS)
+                ? "UDP"
+                : traffic == Traffic.LONG_LIVED ? "ESTABLISHED" : "FIN_WAIT",
+            i ->
+                service.equals(WEB6)
+                    ? "2001:db8::" + (100 + i % 50)
+                    : i % 5 == 0 ? "203.0.113.66" : "192.0.2." + (100 + i % 50));
+    for (FakeMachine machine : machines) {
+      machine.services = List.of(TrialHealthGateTest.service(machine.master, List.of()));
+      if (traffic == Traffic.OUTAGE) {
+        machine.probedOtherWay = VipProbe.Result.NOT_SENT;
+      } else if (after.reason() == UNANSWERED) {
+        machine.probedOtherWay = VipProbe.Result.SILENT;
+      }
+    }
+    return apply(row.file());
+  }
+
+  @Test
+  @Tag("rest")
+  void onlyTheListedHarmfulChangesPassWithSomeTraffic() {
+    var passing = new StringBuilder();
+    for (Row row : changes(harmful()).toList()) {
+      List<Traffic> missed =
+          Stream.of(Traffic.values())
+              .filter(traffic ->
+                  IntStream.range(0, SEEDS)
+                      .anyMatch(seed -> play(row, traffic, seed).result() == RolloutResult.DONE))
+              .toList();
+      if (!missed.isEmpty()) {
+        passing.append(row.name()).append(": ").append(missed).append('\n');
+      }
+    }
+    assertThat(passing.toString()).isEqualTo(STILL_PASSING);
+  }
+
+  @ParameterizedTest
+  @MethodSource("harmlessChanges")
+  @Tag("rest")
+  void aHarmlessChangePassesWithAnyTraffic(Row row) {
+    for (Traffic traffic : Traffic.values()) {
+      for (int seed = 0; seed < SEEDS; seed++) {
+        RolloutAnswer outcome = play(row, traffic, seed);
+        assertThat(outcome.result())
+            .as("%s, seed %d: %s", traffic, seed, outcome.reasons())
+            .isEqualTo(RolloutResult.DONE);
+      }
     }
   }
 }

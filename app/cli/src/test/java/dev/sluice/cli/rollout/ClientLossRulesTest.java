@@ -10,6 +10,7 @@ import static dev.sluice.cli.rollout.FakeClients.Outcome.failing;
 import static dev.sluice.cli.rollout.FakeClients.Outcome.partly;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.api.rollout.ChangePreview;
 import dev.sluice.api.rollout.RolloutAnswer;
 import dev.sluice.api.rollout.RolloutResult;
 import dev.sluice.cli.rollout.FakeClients.Group;
@@ -136,10 +137,13 @@ class ClientLossRulesTest extends ClientRig {
             steady(WEB, SERVED),
             steady(API, SERVED),
             new Group(DNS, STEADY, FORWARDED, FORWARDED)));
-    assertThat(apply(adding("api", "proxy_protocol v2")).unverified())
-        .contains(
-            "site idle: web (192.0.2.10:80/tcp) is not verified: it has too little traffic",
-            "site busy: fwmark 7 is not verified: it has too little traffic")
+    String file =
+        adding("api", "proxy_protocol v2")
+            .replace("lb_algo wlc", "lb_algo rr")
+            .replace("lb_algo wrr\n  lb_kind NAT", "lb_algo rr\n  lb_kind NAT");
+    assertThat(apply(file).unverified())
+        .contains("site idle: web (192.0.2.10:80/tcp) is not verified: it has too little traffic")
+        .noneMatch(line -> line.contains("fwmark 7") || line.contains("web6"))
         .anyMatch(line -> line.matches("site busy: dns .* cannot see .*"))
         .anyMatch(line -> line.matches("site busy: api .* proxy_protocol has changed.*"))
         .noneMatch(line -> line.startsWith("site busy: web ("));
@@ -335,5 +339,78 @@ class ClientLossRulesTest extends ClientRig {
     var _ = apply(SCHEDULER);
     assertThat(messages).isNotEmpty().allMatch(text -> text.contains("the trial is rolled back"));
     assertThat(rollout.interruptionMessage()).contains("being installed; repeat");
+  }
+
+  @Test
+  void aCommentNeedsNoVerification() {
+    start(1, List.of());
+    assertThat(apply("# a comment\n" + FILE).unverified()).isEmpty();
+  }
+
+  @Test
+  void denyingTheOpenConnectionsIsRefusedBeforeAnyTrial() {
+    start(1, List.of());
+    table = entries(WEB, 2, "ESTABLISHED", _ -> "192.0.2.99");
+    assertRefused(
+        Map.of("", DENY),
+        "lb3: web (" + WEB + ") would lose its clients",
+        "2 of its 2",
+        "192.0.2.99",
+        "--allow-loss web");
+    allowedLosses = List.of("web");
+    assertThat(apply(DENY).result()).isEqualTo(RolloutResult.DONE);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "deny 192.0.2.0/25, 20, FIN_WAIT, REFUSED",
+    "deny 192.0.2.0/25, 4, FIN_WAIT, POSSIBLE",
+    "deny 192.0.2.0/25, 20, SYN_RECV, POSSIBLE",
+    "deny 192.0.2.1/32, 20, ESTABLISHED, POSSIBLE",
+    "deny 192.0.0.0/8;allow 192.0.2.0/24, 20, ESTABLISHED, POSSIBLE",
+    "allow 192.0.2.0/24;deny 192.0.2.0/24, 20, ESTABLISHED, REFUSED"
+  })
+  void theForecastNeedsMostOfTheRealClients(
+      String lines, int count, String state, RolloutResult result) {
+    start(1, List.of());
+    dryRun = true;
+    // The first client has most of the connections.
+    table = entries(WEB, count, state, i -> "192.0.2." + (i < 5 ? i + 2 : 1));
+    assertThat(apply(adding("web", lines.replace(';', '\n'))).result()).isEqualTo(result);
+  }
+
+  @Test
+  void aServiceThatFailedBeforeTheChangeIsNotBlamedOnIt() {
+    long failsAt = new FakeTicker().now().getEpochSecond() + 55;
+    skipped = List.of("idle");
+    start(
+        1,
+        List.of(
+            new Group(API, (now, _) -> now < failsAt ? 1 : 0, SERVED, SERVED),
+            new Group(
+                API, (now, _) -> now < failsAt ? 0 : 6, failing(NO_SERVER), failing(NO_SERVER))));
+    watch = Duration.ofSeconds(30);
+    assertThat(apply(SCHEDULER).result()).isEqualTo(RolloutResult.DONE);
+  }
+
+  @Test
+  void allowLossLetsANewServiceBeginWithoutAServer() {
+    for (List<String> allowed : List.of(List.<String>of(), List.of("192.0.2.10:80"))) {
+      start(1, List.of());
+      allowedLosses = allowed;
+      for (FakeMachine machine : machines) {
+        machine.impacts = _ -> List.of();
+        machine.changedServers =
+            List.of(new ChangePreview.Server(WEB, "192.0.2.21:80", 1, false, false));
+      }
+      atStep =
+          () ->
+              machines.stream()
+                  .filter(machine -> !machine.active.get("").equals(FILE))
+                  .forEach(machine ->
+                      machine.services = TrialHealthGateTest.health("down", 1).services());
+      assertThat(apply(SCHEDULER).result())
+          .isEqualTo(allowed.isEmpty() ? RolloutResult.ROLLED_BACK : RolloutResult.DONE);
+    }
   }
 }

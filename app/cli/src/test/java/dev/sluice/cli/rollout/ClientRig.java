@@ -3,6 +3,7 @@ package dev.sluice.cli.rollout;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.loss.ServiceImpact;
+import dev.sluice.api.rollout.Inspection;
 import dev.sluice.api.rollout.Member;
 import dev.sluice.api.rollout.RolloutAnswer;
 import dev.sluice.cli.rollout.FakeClients.Group;
@@ -12,12 +13,21 @@ import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.Diagnostic;
 import dev.sluice.config.LoadResult;
+import dev.sluice.config.model.service.RealServer;
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.daemon.reload.CandidateConfigInspector;
+import dev.sluice.daemon.reload.ClientLossForecast;
+import dev.sluice.daemon.reload.RecentClients;
 import dev.sluice.daemon.reload.ServiceImpactAnalyzer;
 import dev.sluice.director.plan.ServicePlan;
+import dev.sluice.lvs.DataPlane.Connection;
+import dev.sluice.lvs.ServiceTable.RealKey;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /**
@@ -105,6 +115,9 @@ abstract class ClientRig extends RolloutRig {
   /** The seconds since each site's master has got the new file. */
   private final int[] onTrial = new int[3];
 
+  /** The connection table of the sites with clients. While it is empty, only the trial decides. */
+  List<Connection> table = List.of();
+
   /** The director that gets the clients of the site "busy". */
   int busyDirector = 3;
 
@@ -133,11 +146,52 @@ abstract class ClientRig extends RolloutRig {
     return new Group(service, STEADY, Outcome.SERVED, after);
   }
 
-  private static List<ServiceImpact> impacts(LoadResult before, LoadResult next) {
-    return ServiceImpactAnalyzer.between(
-        ServicePlan.of(before.configuration(), true, true),
-        ServicePlan.of(next.configuration(), true, true),
-        next.duplicatedSince(before));
+  static ServicePlan plan(String text) {
+    return plan(load(Map.of("", text)));
+  }
+
+  private static ServicePlan plan(LoadResult file) {
+    return ServicePlan.of(file.configuration(), true, true);
+  }
+
+  private static List<ServiceImpact> impacts(
+      LoadResult before, LoadResult next, List<Connection> table) {
+    return ClientLossForecast.addTo(
+        ServiceImpactAnalyzer.between(plan(before), plan(next), next.duplicatedSince(before)),
+        plan(before),
+        plan(next),
+        new RecentClients(table));
+  }
+
+  static Inspection inspection(String before, String next, List<Connection> table) {
+    return CandidateConfigInspector.inspect(
+        load(Map.of("", before)),
+        load(Map.of("", next)),
+        plan(before),
+        plan(next),
+        new RecentClients(table));
+  }
+
+  /** Entries of a service of {@link #FILE}. The function gives the client of each entry. */
+  static List<Connection> entries(
+      String service, int count, String state, IntFunction<String> client) {
+    VirtualServer pool =
+        plan(FILE).pools().values().stream()
+            .filter(each -> each.key().toString().equals(service))
+            .findFirst()
+            .orElseThrow();
+    RealServer real = pool.realServers().getFirst();
+    return IntStream.range(0, count)
+        .mapToObj(i ->
+            new Connection(
+                pool.key(),
+                InetAddress.ofLiteral(client.apply(i)),
+                1024 + i,
+                new RealKey(real.address(), real.port()),
+                state,
+                60,
+                null))
+        .toList();
   }
 
   private static LoadResult load(Map<String, String> files) {
@@ -169,7 +223,11 @@ abstract class ClientRig extends RolloutRig {
       machine.members = SIX;
       machine.sites = sites;
       machine.traffic = clients.get(i)::report;
-      machine.impacts = next -> impacts(load(machine.active), load(next));
+      boolean hasClients = i >= 2;
+      machine.impacts =
+          next -> impacts(load(machine.active), load(next), hasClients ? table : List.of());
+      machine.inspections =
+          next -> inspection(machine.active.get(""), next.get(""), hasClients ? table : List.of());
     }
     onTrial[1] = 0;
     onTrial[2] = 0;

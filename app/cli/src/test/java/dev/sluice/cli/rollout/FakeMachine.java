@@ -17,6 +17,7 @@ import dev.sluice.api.rollout.RunningFiles;
 import dev.sluice.api.rollout.Step;
 import dev.sluice.api.rollout.VipProbe;
 import dev.sluice.api.status.SiteReport;
+import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.TrafficReport;
 import dev.sluice.cli.command.CommandException;
 import java.nio.charset.StandardCharsets;
@@ -54,7 +55,7 @@ final class FakeMachine implements RolloutAgentHost {
   List<String> livePeers = List.of();
   List<String> dropped = List.of();
   Links links;
-  Inspection inspection = new Inspection(List.of(), List.of(), List.of());
+  Inspection inspection = new Inspection(List.of(), List.of(), List.of(), List.of());
   VipProbe.Result probed = VipProbe.Result.ACCEPTED;
   boolean master;
   boolean reachable = true;
@@ -70,6 +71,16 @@ final class FakeMachine implements RolloutAgentHost {
 
   /** What offered files do to the services of the active ones. */
   Function<Map<String, String>, List<ServiceImpact>> impacts = _ -> List.of();
+
+  /** What offered files require of the servers. */
+  Function<Map<String, String>, Inspection> inspections = _ -> inspection;
+
+  /** The results of probes through a tunnel or by NAT. */
+  VipProbe.Result probedOtherWay = VipProbe.Result.ACCEPTED;
+
+  List<StatusReport.Service> services = List.of();
+  List<ChangePreview.Server> changedServers = List.of();
+  List<String> moreChanges = List.of();
 
   /** The files that only their owner may read. */
   final Set<String> secret = new HashSet<>();
@@ -156,10 +167,11 @@ final class FakeMachine implements RolloutAgentHost {
     return new DirectorHealth(
         master,
         has(active, "isolates " + member.name()) ? List.of() : livePeers,
-        List.of(),
+        services,
         dead ? List.of(down) : List.of(),
         false,
-        List.of(new SiteReport.Address("192.0.2.10", !has(active, "quorum"), "below its quorum")));
+        List.of(new SiteReport.Address("192.0.2.10", !has(active, "quorum"), "below its quorum")),
+        false);
   }
 
   @Override
@@ -168,7 +180,7 @@ final class FakeMachine implements RolloutAgentHost {
     return new ChangePreview(
         refusal(next, offer.force()),
         member.name(),
-        next.equals(active) ? List.of() : List.of("web changed", "mail removed"),
+        next.equals(active) ? moreChanges : List.of("web changed", "mail removed"),
         List.of(),
         has(next, "vrid") == has(active, "vrid") ? List.of() : List.of("virtual_router_id"),
         dropped,
@@ -177,10 +189,10 @@ final class FakeMachine implements RolloutAgentHost {
         List.copyOf(next.keySet()),
         files().keySet().stream().filter(name -> !next.containsKey(name)).toList(),
         List.of(),
-        List.of(),
+        changedServers,
         0,
         links,
-        inspection,
+        inspections.apply(next),
         impacts.apply(next),
         null);
   }
@@ -192,7 +204,7 @@ final class FakeMachine implements RolloutAgentHost {
 
   @Override
   public List<VipProbe.Result> probe(List<VipProbe> probes) {
-    return probes.stream().map(_ -> probed).toList();
+    return probes.stream().map(probe -> probe.way() == null ? probed : probedOtherWay).toList();
   }
 
   private String refusal(Map<String, String> next, boolean force) {

@@ -15,12 +15,14 @@ class RolloutInspectionCheckTest extends RolloutRig {
 
   private static Inspection fault(boolean known, boolean missing) {
     return new Inspection(
-        List.of(new Fault("id", "a fault", known, missing)), List.of(), List.of());
+        List.of(new Fault("id", "a fault", known, missing)), List.of(), List.of(), List.of());
   }
 
   private static Inspection newServer() {
-    var use = new VipUse(WEB, WEB, "192.0.2.10", 80, List.of("192.0.2.23"), false, List.of(), null);
-    return new Inspection(List.of(), List.of(), List.of(use));
+    var use =
+        new VipUse(
+            WEB, WEB, "192.0.2.10", 80, List.of("192.0.2.23"), false, List.of(), null, null, null);
+    return new Inspection(List.of(), List.of(), List.of(use), List.of());
   }
 
   @Test
@@ -55,7 +57,8 @@ class RolloutInspectionCheckTest extends RolloutRig {
   @Test
   void aScriptThatDiffersIsNamedEvenIfNothingChanges() {
     for (FakeMachine machine : machines) {
-      machine.inspection = new Inspection(List.of(), List.of(FakeMachine.SCRIPT), List.of());
+      machine.inspection =
+          new Inspection(List.of(), List.of(FakeMachine.SCRIPT), List.of(), List.of());
       machine.disk.put(FakeMachine.SCRIPT, "old");
     }
     assertThat(apply(A).result()).isEqualTo(RolloutResult.DONE);

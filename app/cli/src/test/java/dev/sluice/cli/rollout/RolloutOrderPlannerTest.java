@@ -194,4 +194,11 @@ class RolloutOrderPlannerTest extends RolloutRig {
     lb(1).links.after().replaceAll(r -> with(r, r.role(), r.source(), r.peers().subList(0, 1)));
     assertRefused(B, "would leave lb3 without the adverts", "unicast_peer");
   }
+
+  @Test
+  void aDrainedDirectorMakesAnOrderPossible() {
+    instance(1, "150* 140n 100", "170 160n 120");
+    instance(2, "140* 150n 100", "160 170n 120");
+    assertThat(apply(B).result()).isEqualTo(RolloutResult.DONE);
+  }
 }

@@ -162,4 +162,33 @@ class StayInSyncTest extends RolloutRig {
     lb(3).links = new Links(List.of(), List.of(), List.of(), 9000, lb(3).livePeers);
     assertRefused(B, "lb1 would no longer get the connections of lb3: their ports differ");
   }
+
+  @Test
+  void droppingTheOldKeyWithoutADirectorSaysHowItReturns() {
+    skipped = List.of("lb3");
+    keys(bothKeys);
+    assertThat(apply(A).result()).isEqualTo(RolloutResult.DONE);
+    assertThat(rollout.stepBeforeRepeating()).isEmpty();
+
+    keys(newKey);
+    assertThat(apply(A).result()).isEqualTo(RolloutResult.DONE);
+    assertThat(printed)
+        .anyMatch(line ->
+            line.startsWith("warning: the change drops the old sync key, and leaves out lb3"));
+    assertThat(rollout.stepBeforeRepeating()).contains("scp -p /key 192.0.2.3:/key");
+
+    skipped = List.of();
+    lb(3).disk.put(FakeMachine.KEY, newKey);
+    assertThat(apply(A).result()).isEqualTo(RolloutResult.DONE);
+  }
+
+  @Test
+  void theOnlyRemainingDirectorWarnsAboutItsOwnDroppedKey() {
+    skipped = List.of("lb2", "lb3");
+    dryRun = true;
+    keys(newKey);
+    lb(1).moreChanges = List.of("/key has new contents");
+    apply(A);
+    assertThat(printed).anyMatch(line -> line.contains("drops the old sync key"));
+  }
 }

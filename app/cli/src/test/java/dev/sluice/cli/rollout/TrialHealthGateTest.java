@@ -8,6 +8,7 @@ import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
 import dev.sluice.api.rollout.ChangePreview;
+import dev.sluice.api.rollout.Inspection;
 import dev.sluice.api.rollout.Step.Verdict.Result;
 import dev.sluice.api.status.CheckState;
 import dev.sluice.api.status.ServerCondition;
@@ -16,6 +17,7 @@ import dev.sluice.api.status.Serving;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.testing.Samples;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -35,26 +37,33 @@ class TrialHealthGateTest {
   }
 
   private static TrialHealthGate gate(boolean inherits, HealthBaseline before) {
+    return gate(preview(inherits, List.of(), null), before);
+  }
+
+  private static ChangePreview preview(
+      boolean inherits, List<String> changes, Inspection inspection) {
     var server = new ChangePreview.Server("192.0.2.10:80/tcp", "192.0.2.21:80", 1, inherits, false);
-    var change =
-        new ChangePreview(
-            null,
-            "lb1",
-            List.of(),
-            List.of(),
-            List.of(),
-            List.of(),
-            true,
-            null,
-            List.of(),
-            List.of(),
-            List.of(),
-            List.of(server),
-            5,
-            null,
-            null,
-            null,
-            null);
+    return new ChangePreview(
+        null,
+        "lb1",
+        changes,
+        List.of(),
+        List.of(),
+        List.of(),
+        true,
+        null,
+        List.of(),
+        List.of(),
+        List.of(),
+        List.of(server),
+        5,
+        null,
+        inspection,
+        null,
+        null);
+  }
+
+  private static TrialHealthGate gate(ChangePreview change, HealthBaseline before) {
     return new TrialHealthGate(
         change, before, new VipAcceptanceGate(List.of(), before, _ -> List.of()), at(0));
   }
@@ -116,7 +125,7 @@ class TrialHealthGateTest {
             false,
             Serving.STANDBY);
     return new DirectorHealth(
-        false, List.of(), List.of(service), List.of(problems), false, List.of());
+        false, List.of(), List.of(service), List.of(problems), false, List.of(), false);
   }
 
   @ParameterizedTest
@@ -300,7 +309,125 @@ class TrialHealthGateTest {
             List.of(Samples.of(StatusReport.Service.class, fields)),
             List.of(),
             false,
-            List.of());
+            List.of(),
+            false);
     assertThat(gate(false).poll(health, at(now)).result()).isEqualTo(expected);
+  }
+
+  /** The service 192.0.2.10:80/tcp, with a quorum of one server. */
+  static StatusReport.Service service(boolean master, List<StatusReport.Real> reals) {
+    return service(master, reals, ServiceCondition.UP);
+  }
+
+  private static StatusReport.Service service(
+      boolean master, List<StatusReport.Real> reals, ServiceCondition state) {
+    return Samples.of(
+        StatusReport.Service.class,
+        "192.0.2.10",
+        80,
+        "tcp",
+        "wlc",
+        "DR",
+        state,
+        1,
+        null,
+        false,
+        0,
+        0,
+        0,
+        reals,
+        false,
+        master ? Serving.MASTER : Serving.STANDBY);
+  }
+
+  /** Servers from 192.0.2.21 on, in these phases. The phase "stale" has passed the old check. */
+  private static DirectorHealth servers(String phases, int tried, ServiceCondition state) {
+    List<StatusReport.Real> reals = new ArrayList<>();
+    for (String phase : phases.split(" ", -1)) {
+      boolean stale = phase.equals("stale");
+      reals.add(
+          health("192.0.2." + (21 + reals.size()), 80, stale ? "up" : phase, stale ? -1 : tried)
+              .services()
+              .getFirst()
+              .reals()
+              .getFirst());
+    }
+    return new DirectorHealth(
+        false,
+        List.of(),
+        List.of(service(false, reals, state)),
+        List.of(),
+        false,
+        List.of(),
+        false);
+  }
+
+  private static String withChecks(String timeouts) {
+    var text =
+        new StringBuilder("virtual_server 192.0.2.10 80 {\nlb_algo rr\nlb_kind DR\nprotocol TCP\n");
+    int host = 21;
+    for (String timeout : timeouts.split(" ", -1)) {
+      text.append(
+          "real_server 192.0.2.%d 80 {\nTCP_CHECK {\nconnect_timeout %s\n}\n}\n"
+              .formatted(host++, timeout));
+    }
+    return text + "}\n";
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          one of two is broken       | 5 5   | 2 2   | up up      | down up      | DEGRADED     | PASSED
+          the other had the check    | 5 2   | 2 2   | up up      | down up      | DEGRADED     | PASSED
+          the other is not checked   | 5 5   | 2 2   | up up      | down stale   | DEGRADED     | WAITING
+          the check is mistyped      | 5 5   | 2 2   | up up      | down down    | DOWN         | FAILED
+          it is mistyped for one     | 5 5   | 1 2   | up up      | down up      | DEGRADED     | FAILED
+          most fail                  | 5 5 5 | 2 2 2 | up up up   | down down up | DEGRADED     | FAILED
+          one of them was down       | 5 5 5 | 2 2 2 | up down up | down down up | DEGRADED     | PASSED
+          the quorum is lost         | 5 5   | 2 2   | up up      | down up      | BELOW_QUORUM | FAILED
+          the check is not new       | 2 2   | 2 2   | up up      | down up      | DEGRADED     | FAILED
+          """)
+  void aNewCheckMayFindABrokenServer(
+      String what,
+      String oldTimeouts,
+      String newTimeouts,
+      String before,
+      String after,
+      ServiceCondition state,
+      Result expected) {
+    var change =
+        preview(
+            true,
+            List.of(),
+            ClientRig.inspection(withChecks(oldTimeouts), withChecks(newTimeouts), List.of()));
+    var baseline = new HealthBaseline(servers(before, -1, ServiceCondition.UP), List.of());
+    var verdict = gate(change, baseline).poll(servers(after, 1, state), at(4));
+    assertThat(verdict.result()).as(what).isEqualTo(expected);
+    assertThat(verdict.reasons().getFirst().startsWith("warning: 192.0.2.21:80"))
+        .isEqualTo(expected == Result.PASSED);
+  }
+
+  @Test
+  void aServiceWhoseServersWereAlreadyFailingMayGoDown() {
+    Problem down =
+        ProblemCode.SERVICE_DOWN.of(Subject.of(Subject.Kind.SERVICE, ClientRig.WEB), "down");
+    var before = new HealthBaseline(health("going_down", -1), List.of());
+    assertThat(gate(false, before).poll(health("down", 1, down), at(4)).result())
+        .isEqualTo(Result.PASSED);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"kubernetes removed, PASSED", "vrrp_instance web changed, FAILED"})
+  void aBackupMayLackTheKubernetesServicesThatTheChangeRemoves(String change, Result expected) {
+    Problem lacks =
+        ProblemCode.CANNOT_FORWARD
+            .of(Subject.DIRECTOR, "lb1 serves Kubernetes Services in this instance")
+            .criticalIf(false);
+    var gate =
+        gate(
+            preview(false, List.of(change), null), new HealthBaseline(health("up", -1), List.of()));
+    assertThat(gate.poll(health("up", 1, lacks), at(30)).result()).isEqualTo(expected);
   }
 }

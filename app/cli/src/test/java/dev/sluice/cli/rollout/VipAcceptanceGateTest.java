@@ -22,7 +22,8 @@ class VipAcceptanceGateTest {
   private DirectorHealth health = TrialHealthGateTest.health("up", 1);
 
   private static VipUse use(List<String> servers, boolean discovers, String obstacle) {
-    return new VipUse(WEB, WEB, "192.0.2.10", 80, servers, discovers, List.of(OLD), obstacle);
+    return new VipUse(
+        WEB, WEB, "192.0.2.10", 80, servers, discovers, List.of(OLD), obstacle, null, null);
   }
 
   private List<Verdict> run(VipUse use, Function<String, Result> network) {
@@ -89,5 +90,53 @@ class VipAcceptanceGateTest {
     assertThat(run(use(List.of(OLD), false, null), _ -> Result.SILENT).getFirst().result())
         .isEqualTo(Verdict.Result.PASSED);
     assertThat(probed).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "SILENT, false, ACCEPTED, FAILED",
+    "SILENT, false, SILENT, PASSED",
+    "REFUSED, true, ACCEPTED, FAILED",
+    "ROUTED, true, ACCEPTED, FAILED",
+    "ROUTED, true, ROUTED, PASSED",
+    "ROUTED, false, ACCEPTED, PASSED"
+  })
+  void silenceInATunnelFailsUnlessAFirewallMayExplainIt(
+      Result added, boolean oldHasTunnel, Result old, Verdict.Result expected) {
+    var ipip = new VipProbe.Way(VipProbe.Method.IPIP, 0, false, List.of());
+    var use =
+        new VipUse(
+            WEB,
+            WEB,
+            "192.0.2.10",
+            80,
+            List.of(NEW),
+            false,
+            List.of(OLD),
+            null,
+            ipip,
+            oldHasTunnel ? ipip : null);
+    assertThat(run(use, s -> s.equals(NEW) ? added : old).getFirst().result()).isEqualTo(expected);
+    assertThat(probed.stream().filter(NEW::equals))
+        .hasSize(expected == Verdict.Result.PASSED ? 1 : 3);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, false, true", "false, false, false", "true, true, false"})
+  void natIsProbedOnlyWhereTheRepliesMustArrive(boolean master, boolean ipvs, boolean fails) {
+    health =
+        new DirectorHealth(
+            master,
+            List.of(),
+            List.of(TrialHealthGateTest.service(master, List.of())),
+            List.of(),
+            false,
+            List.of(),
+            ipvs);
+    var nat = VipProbe.Way.nat(List.of("198.51.100.7"));
+    var use =
+        new VipUse(WEB, WEB, "192.0.2.10", 80, List.of(NEW), false, List.of(), null, nat, nat);
+    assertThat(run(use, _ -> Result.SILENT).stream().map(Verdict::result))
+        .isEqualTo(fails ? List.of(Verdict.Result.FAILED) : List.of());
   }
 }

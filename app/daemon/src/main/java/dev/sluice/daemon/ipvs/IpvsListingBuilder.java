@@ -229,7 +229,7 @@ final class IpvsListingBuilder {
         names.real());
   }
 
-  private List<DataPlane.Connection> entries(boolean templates) {
+  List<DataPlane.Connection> entries(boolean templates) {
     return new PagedList<>(
         () -> new ConnectionPageIterator(templates), DataPlane.Page::connections);
   }

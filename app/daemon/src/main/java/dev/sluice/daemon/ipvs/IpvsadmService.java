@@ -442,6 +442,11 @@ public final class IpvsadmService implements IpvsStatisticsSource {
             listings.connections()));
   }
 
+  /** Returns the entries of the data plane's connection table, which are read during iteration. */
+  public Iterable<DataPlane.Connection> tableEntries() {
+    return listings.entries(false);
+  }
+
   /**
    * Stops the sync daemons and deletes the stored rules, when the daemon stops normally.
    *

@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  * directors, and the servers that must newly accept a VIP. {@link RolloutPreview} sends the result
  * to the command.
  */
-final class CandidateConfigInspector {
+public final class CandidateConfigInspector {
   private CandidateConfigInspector() {}
 
   /**
@@ -29,8 +29,12 @@ final class CandidateConfigInspector {
    * @param before the services of the running configuration
    * @param after the services of the candidate
    */
-  static Inspection inspect(
-      LoadResult running, LoadResult next, ServicePlan before, ServicePlan after) {
+  public static Inspection inspect(
+      LoadResult running,
+      LoadResult next,
+      ServicePlan before,
+      ServicePlan after,
+      RecentClients clients) {
     List<ReferencedFile> absent = new ArrayList<>();
     List<String> compared = new ArrayList<>();
     for (ReferencedFile file : ReferencedFileCollector.collect(next.configuration())) {
@@ -49,6 +53,10 @@ final class CandidateConfigInspector {
     return new Inspection(
         CandidateConfigFaultFinder.find(running, next, absent),
         compared,
-        ServersNeedingVipFinder.between(before, after, directors));
+        Stream.concat(
+                ServersNeedingVipFinder.between(before, after, directors).stream(),
+                NatServerFinder.between(before, after, clients).stream())
+            .toList(),
+        NewCheckFinder.between(before, after));
   }
 }

@@ -119,7 +119,8 @@ public final class RolloutPreview {
    * Returns the {@link ChangePreview} of a candidate: whether the daemon would refuse it, and what
    * it would do to VRRP, the services and the servers.
    */
-  public Answer previewChange(Candidate candidate, boolean force, @Nullable String daemonConflict) {
+  public Answer previewChange(
+      Candidate candidate, boolean force, @Nullable String daemonConflict, RecentClients clients) {
     Path file = options.configFile();
     ConfigFile source = namespace.source();
     if (file == null || source == null) {
@@ -170,9 +171,14 @@ public final class RolloutPreview {
             servers.all(),
             servers.checkSeconds(),
             predictLinks(before, next),
-            CandidateConfigInspector.inspect(running.loaded(), loaded, planBefore, planAfter),
-            ServiceImpactAnalyzer.between(
-                planBefore, planAfter, loaded.duplicatedSince(running.loaded())),
+            CandidateConfigInspector.inspect(
+                running.loaded(), loaded, planBefore, planAfter, clients),
+            ClientLossForecast.addTo(
+                ServiceImpactAnalyzer.between(
+                    planBefore, planAfter, loaded.duplicatedSince(running.loaded())),
+                planBefore,
+                planAfter,
+                clients),
             refusal != null && refusal.contains(ReloadAnswer.forceCommand("apply"))
                 ? Failure.Code.FORCE_REQUIRED
                 : null));

@@ -112,14 +112,17 @@ public final class ServiceImpactAnalyzer {
               .findFirst()
               .orElse(null);
       return other == null
-          ? new ServiceImpact(key.toString(), old.name(), Kind.REMOVED, "", null, List.of())
+          ? new ServiceImpact(
+              key.toString(), old.name(), Kind.REMOVED, "", null, List.of(), true, null)
           : new ServiceImpact(
               key.toString(),
               old.name(),
               Kind.MOVED,
               "its servers reappear in " + other,
               null,
-              List.of());
+              List.of(),
+              true,
+              null);
     }
     String rerouted = key.mark() == 0 ? addressChange(key) : matchChange(key);
     return new ServiceImpact(
@@ -131,7 +134,9 @@ public final class ServiceImpactAnalyzer {
             ? null
             : "proxy_protocol has changed, and sluice cannot see whether the servers expect that;"
                 + " send a request to find out",
-        risks(key, old, service));
+        risks(key, old, service),
+        !old.equals(service),
+        null);
   }
 
   /** Returns the kinds of client failure that the service's changed settings could cause. */

@@ -37,7 +37,8 @@ class CandidateConfigInspectorTest {
         running,
         next,
         ServicePlan.of(running.configuration(), true, true),
-        ServicePlan.of(next.configuration(), true, true));
+        ServicePlan.of(next.configuration(), true, true),
+        new RecentClients(List.of()));
   }
 
   private static String service(String lines) {
@@ -155,7 +156,7 @@ class CandidateConfigInspectorTest {
     "'', real_server 192.0.2.22 80 {;}, 192.0.2.22 null",
     "'', sorry_server 192.0.2.22 80, 192.0.2.22 null",
     "'', real_server 192.0.2.22 80 {;lvs_method NAT;}, ''",
-    "'', real_server 192.0.2.22 80 {;lvs_method TUN;}, 192.0.2.22 no probe is sent through a tunnel",
+    "'', real_server 192.0.2.22 80 {;lvs_method TUN;}, 192.0.2.22 null",
     "real_server 192.0.2.22 80 {;}, real_server 192.0.2.22 80 {;weight 0;}, ''",
     "real_server 192.0.2.22 80 {;weight 0;}, real_server 192.0.2.22 80 {;}, 192.0.2.22 null",
     "real_server 192.0.2.22 80 {;lvs_method NAT;}, real_server 192.0.2.22 80 {;}, 192.0.2.22 null"

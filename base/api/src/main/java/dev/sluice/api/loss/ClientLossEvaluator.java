@@ -37,7 +37,7 @@ public final class ClientLossEvaluator {
   public static final int MAX_DECISION_SECONDS = 20;
 
   /** The minimum number of clients from which a conclusion is drawn. */
-  static final int MIN_CLIENTS = 5;
+  public static final int MIN_CLIENTS = 5;
 
   /**
    * The minimum length of an evaluated period. Unanswered attempts are counted up to two seconds
@@ -45,7 +45,7 @@ public final class ClientLossEvaluator {
    */
   private static final int MIN_SECONDS = 3;
 
-  private static final int MIN_FAILURES = 3;
+  static final int MIN_FAILURES = 3;
 
   /** Clients arrive at random, so a shortfall must exceed this many standard deviations. */
   private static final int DEVIATIONS = 3;

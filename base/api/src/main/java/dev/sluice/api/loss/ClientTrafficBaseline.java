@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * The traffic of one service just before a configuration change: its rate of served clients, its
@@ -35,14 +36,28 @@ public final class ClientTrafficBaseline {
   /** A flood or a scan may grow by this factor without being blamed on the change. */
   private static final double FAILURE_TOLERANCE = 1.5;
 
+  /** Failures that grow by this factor when the last client was served show an outage. */
+  private static final int OUTAGE_FACTOR = 3;
+
+  private final boolean outage;
   private final Map<FailureReason, Double> failuresPerSecond = new EnumMap<>(FailureReason.class);
   private final int periodSeconds;
   private final long clients;
   private final int maxIdleSeconds;
   private final int maxLullSeconds;
 
-  /** Summarizes the counts of each second before the change, oldest first. */
-  public ClientTrafficBaseline(List<ClientCounts> history) {
+  /**
+   * Summarizes the counts of each second before the change, oldest first. If an outage has begun
+   * meanwhile, the clients before it are ignored, because the change did not lose them.
+   */
+  public ClientTrafficBaseline(List<ClientCounts> all) {
+    int served = all.size();
+    while (served > 0 && passed(all.get(served - 1)) == 0) {
+      served--;
+    }
+    List<ClientCounts> unserved = all.subList(served, all.size());
+    outage = served > 0 && hasNewFailures(all.subList(0, served), unserved);
+    List<ClientCounts> history = outage ? unserved : all;
     ClientCounts recent = ClientCounts.NONE;
     int seconds = 0;
     while (seconds < history.size() && (seconds < RATE_SECONDS || passed(recent) < RATE_CLIENTS)) {
@@ -63,6 +78,21 @@ public final class ClientTrafficBaseline {
     }
     maxIdleSeconds = maxRunLength(history, second -> second.attempts() == 0);
     maxLullSeconds = maxRunLength(history, second -> passed(second) < perSecond() / 2);
+  }
+
+  private static boolean hasNewFailures(List<ClientCounts> earlier, List<ClientCounts> later) {
+    ClientCounts before = earlier.stream().reduce(ClientCounts.NONE, ClientCounts::plus);
+    ClientCounts after = later.stream().reduce(ClientCounts.NONE, ClientCounts::plus);
+    return Stream.of(FailureReason.values())
+        .anyMatch(reason ->
+            after.failed(reason) >= ClientLossEvaluator.MIN_FAILURES
+                && after.failed(reason) * earlier.size()
+                    > OUTAGE_FACTOR * before.failed(reason) * later.size());
+  }
+
+  /** Returns whether the service had stopped serving its clients before the change. */
+  public boolean isOutage() {
+    return outage;
   }
 
   /**

@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  * @param blindSpot a harm that this change could do although every handshake succeeds; null if
  *     there is none
  * @param risks the failures that the changed settings of the service can cause
+ * @param edited whether any setting of the service differs; null if the daemon is too old to say
+ * @param forecast a clause that says why the service would lose most of its open connections and
+ *     recent clients; null if nothing suggests that. For {@link Kind#MOVED}, it only counts them
  */
 @Json
 public record ServiceImpact(
@@ -27,7 +30,9 @@ public record ServiceImpact(
     Kind kind,
     String detail,
     @Nullable String blindSpot,
-    List<FailureReason> risks) {
+    List<FailureReason> risks,
+    @Nullable Boolean edited,
+    @Nullable String forecast) {
 
   public ServiceImpact {
     risks = List.copyOf(risks);
@@ -54,7 +59,20 @@ public record ServiceImpact(
 
   /** Returns the impact on a service that clients reach as before. */
   public static ServiceImpact kept(String service, @Nullable String name) {
-    return new ServiceImpact(service, name, Kind.KEPT, "", null, List.of());
+    return new ServiceImpact(service, name, Kind.KEPT, "", null, List.of(), false, null);
+  }
+
+  /** Returns whether the change is known to affect the service, or the clients' way to it. */
+  public boolean affectsService() {
+    return Boolean.TRUE.equals(edited)
+        || kind != Kind.KEPT
+        || blindSpot != null
+        || !risks.isEmpty();
+  }
+
+  /** Returns a copy with this {@link #forecast}. */
+  public ServiceImpact withForecast(@Nullable String loss) {
+    return new ServiceImpact(service, name, kind, detail, blindSpot, risks, edited, loss);
   }
 
   /**
@@ -63,7 +81,7 @@ public record ServiceImpact(
    */
   public ServiceImpact ignoringRoute() {
     return kind == Kind.REROUTED
-        ? new ServiceImpact(service, name, Kind.KEPT, "", blindSpot, risks)
+        ? new ServiceImpact(service, name, Kind.KEPT, "", blindSpot, risks, edited, forecast)
         : this;
   }
 
@@ -72,7 +90,7 @@ public record ServiceImpact(
    * changed settings.
    */
   public ServiceImpact ignoringRisks() {
-    return new ServiceImpact(service, name, kind, detail, blindSpot, List.of());
+    return new ServiceImpact(service, name, kind, detail, blindSpot, List.of(), edited, forecast);
   }
 
   /**

@@ -376,8 +376,24 @@ public sealed interface Request {
       return new ProbeVips(
           probes.stream()
               .map(p ->
-                  new VipProbe(p.text("server"), p.text("vip"), (int) p.unsigned("port", 65_535)))
+                  new VipProbe(
+                      p.text("server"),
+                      p.text("vip"),
+                      (int) p.unsigned("port", 65_535),
+                      p.has("way") ? way(p.object("way")) : null))
               .toList());
+    }
+
+    private static VipProbe.Way way(RequestFields in) {
+      List<String> clients = in.has("clients") ? in.texts("clients") : List.of();
+      if (clients.size() > VipProbe.MAX_CLIENTS) {
+        throw in.error("a probe has at most " + VipProbe.MAX_CLIENTS + " clients");
+      }
+      return new VipProbe.Way(
+          in.choice("method", VipProbe.Method.values(), VipProbe.Method::name),
+          (int) in.unsigned("port", 65_535),
+          in.flag("checksum"),
+          clients);
     }
   }
 

@@ -13,7 +13,23 @@ import org.jspecify.annotations.Nullable;
  *     name and that must be identical on every director
  */
 @Json
-public record Inspection(List<Fault> faults, List<String> compared, List<VipUse> vips) {
+public record Inspection(
+    List<Fault> faults, List<String> compared, List<VipUse> vips, List<NewCheck> newChecks) {
+  public Inspection {
+    // An older daemon or agent does not send this field.
+    newChecks = newChecks == null ? List.of() : newChecks;
+  }
+
+  /**
+   * A health check that is new or changed on an existing server.
+   *
+   * @param service the service as {@link ChangePreview.Server} names it
+   * @param type the check's keyword
+   * @param endpoints the servers that have the identical check; empty if all have it
+   */
+  @Json
+  public record NewCheck(String service, String type, List<String> endpoints) {}
+
   /**
    * An error in the new files, or something that they name and the director lacks.
    *
@@ -25,8 +41,8 @@ public record Inspection(List<Fault> faults, List<String> compared, List<VipUse>
   public record Fault(String id, String text, boolean known, boolean missing) {}
 
   /**
-   * Real servers that would start to get packets that are still addressed to a VIP, as with direct
-   * routing, and that therefore must accept this VIP.
+   * Real servers that would get the packets for a VIP for the first time, or in a new way, and that
+   * therefore are probed.
    *
    * @param pool the service as {@link ChangePreview.Server} names it; a group of services has
    *     several VIPs
@@ -35,6 +51,8 @@ public record Inspection(List<Fault> faults, List<String> compared, List<VipUse>
    * @param discovers whether the servers that discovery finds are new too
    * @param witnesses some servers that already get such packets
    * @param obstacle why the servers cannot be probed; null if they can
+   * @param way how the servers get the packets; null for direct routing
+   * @param witnessWay how the witnesses have got them so far; null for direct routing
    */
   @Json
   public record VipUse(
@@ -45,5 +63,7 @@ public record Inspection(List<Fault> faults, List<String> compared, List<VipUse>
       List<String> servers,
       boolean discovers,
       List<String> witnesses,
-      @Nullable String obstacle) {}
+      @Nullable String obstacle,
+      VipProbe.@Nullable Way way,
+      VipProbe.@Nullable Way witnessWay) {}
 }

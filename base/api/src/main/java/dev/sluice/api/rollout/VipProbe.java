@@ -2,25 +2,65 @@ package dev.sluice.api.rollout;
 
 import io.avaje.jsonb.Json;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A test of whether a real server accepts packets for a virtual IP address. The daemon sends a TCP
- * SYN for the VIP to the server's MAC address, as direct routing would. {@code apply --all}
- * requests such probes before it sends clients to new servers.
+ * A test of whether a real server answers the packets of a service. The daemon sends it a TCP SYN
+ * in the way in which it would forward a client's. {@code apply --all} requests such probes for the
+ * servers that are new, or are reached in a new way.
+ *
+ * @param port the port at which the SYN arrives on the server
+ * @param way how the SYN is sent; null for direct routing
  */
 @Json
-public record VipProbe(String server, String vip, int port) {
+public record VipProbe(String server, String vip, int port, @Nullable Way way) {
   /** The maximum number of probes in one request. */
   public static final int MAX_PROBES = 256;
+
+  /** The maximum length of {@link Way#clients}. */
+  public static final int MAX_CLIENTS = 3;
+
+  /** The forwarding methods, other than direct routing, that can be probed. */
+  public enum Method {
+    IPIP,
+    GUE,
+    GRE,
+    NAT
+  }
+
+  /**
+   * A way to a server other than direct routing.
+   *
+   * @param port the UDP port of GUE, and otherwise 0
+   * @param checksum whether the tunnel's header has a checksum
+   * @param clients for NAT, the source addresses to try; a reply to any of them passes the probe
+   */
+  @Json
+  public record Way(Method method, int port, boolean checksum, List<String> clients) {
+    public Way {
+      clients = clients == null ? List.of() : List.copyOf(clients);
+    }
+
+    /** Returns the way by NAT for these clients. */
+    public static Way nat(List<String> clients) {
+      return new Way(Method.NAT, 0, false, clients);
+    }
+  }
 
   /** The outcome of a probe. */
   public enum Result {
     ACCEPTED,
     SILENT,
     REFUSED,
-    /** The server is behind a router, which would receive the probe instead of the server. */
+    /**
+     * The server is behind a router. With a tunnel, the probe was sent and got no reply. Otherwise
+     * no probe was sent.
+     */
     ROUTED,
-    /** No probe was sent, because the server is this host or its MAC address is not known. */
+    /**
+     * No probe was sent, because the server is this host or its MAC address is not known. With NAT,
+     * this is also the result for a server that does not even answer this host's own address.
+     */
     NOT_SENT
   }
 

@@ -93,7 +93,11 @@ class RequestLineTest {
         new Request.Preview(Candidate.ofRollout("new.conf"), true),
         new Request.Diff(null),
         new Request.DiffPeers(),
-        new Request.ProbeVips(List.of(new VipProbe("192.0.2.21", "192.0.2.10", 80))),
+        new Request.ProbeVips(
+            List.of(
+                new VipProbe(
+                    "192.0.2.21", "192.0.2.10", 80, VipProbe.Way.nat(List.of("192.0.2.99"))))),
+        new Request.ProbeVips(List.of(new VipProbe("192.0.2.21", "192.0.2.10", 80, null))),
         new Request.Apply(new Candidate("candidate-1", "/root/new.conf"), 60, true),
         new Request.Rollback(),
         new Request.Restore(),

@@ -74,12 +74,18 @@ public final class TunnelProbe {
    */
   public static Map<Target, Direct> probe(Collection<Target> targets, Set<InetAddress> vips)
       throws IOException {
+    return probe(targets, vips, ATTEMPTS);
+  }
+
+  /** Like {@link #probe(Collection, Set)}, with this many attempts of one second each. */
+  static Map<Target, Direct> probe(Collection<Target> targets, Set<InetAddress> vips, int attempts)
+      throws IOException {
     Map<Target, Direct> results = new HashMap<>();
     for (boolean ipv4 : new boolean[] {true, false}) {
       Map<InetSocketAddress, Target> pending =
           bySource(targets.stream().filter(target -> target.ipv4() == ipv4).toList(), vips);
       if (!pending.isEmpty()) {
-        probe(pending, ipv4, results);
+        probe(pending, ipv4, attempts, results);
       }
     }
     return results;
@@ -109,12 +115,15 @@ public final class TunnelProbe {
   }
 
   private static void probe(
-      Map<InetSocketAddress, Target> pending, boolean ipv4, Map<Target, Direct> results)
+      Map<InetSocketAddress, Target> pending,
+      boolean ipv4,
+      int attempts,
+      Map<Target, Direct> results)
       throws IOException {
     try (var arena = Arena.ofConfined();
         var socket = PacketSocket.listen(0, ipv4 ? ETHER_TYPE_IPV4 : ETHER_TYPE_IPV6)) {
       MemorySegment buffer = arena.allocate(2048, 8);
-      for (int attempt = 0; attempt < ATTEMPTS && !pending.isEmpty(); attempt++) {
+      for (int attempt = 0; attempt < attempts && !pending.isEmpty(); attempt++) {
         for (var probe : pending.entrySet()) {
           send(
               probe.getValue(),
