@@ -43,6 +43,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -156,6 +157,7 @@ final class SubsystemLifecycle implements ServiceManagerNotifier.SupervisedDaemo
       engine.subsystems.journal.append(
           new JournalEvent.Started(Version.CURRENT, ProcessHandle.current().pid()));
       LoadResult loaded = entered.configuration();
+      Optional.ofNullable(entered.refusal()).ifPresent(engine.reloader::onStartedWithLastAccepted);
       // Add the warnings about settings that the selected kind of data plane does not support.
       engine.applyFirstConfiguration(
           loaded == null ? null : engine.subsystems.planeChoice.withPlaneDiagnostics(loaded));
@@ -261,7 +263,7 @@ final class SubsystemLifecycle implements ServiceManagerNotifier.SupervisedDaemo
         throw new StartException(ExitCode.FAILED, failure);
       }
     }
-    reloader.onStarted(file);
+    reloader.onStarted(file, loaded);
   }
 
   private void restoreAndApply(Configuration first, Runnable apply) throws StartException {

@@ -32,6 +32,11 @@ public final class ConfigText {
     return new ConfigText(new ConfigTranscript(), new FileEditDetector());
   }
 
+  /** Returns one line of a configuration with its passwords and other secrets masked. */
+  public static String withoutSecrets(String line) {
+    return ConfigTranscript.withoutSecrets(line);
+  }
+
   /** The CRC-32C of the file and of each included one when it was read, in hexadecimal digits. */
   public Map<Path, String> checksums() {
     return files.checksums();

@@ -10,6 +10,7 @@ import dev.sluice.cli.command.OptionParsers;
 import dev.sluice.cli.command.OutputFormat;
 import dev.sluice.cli.command.Subcommand;
 import dev.sluice.cli.rollout.RolloutCall;
+import dev.sluice.daemon.reload.AcceptedConfigStore;
 import dev.sluice.daemon.reload.ConfigFileReplacer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -88,7 +89,8 @@ public final class RollbackCommand implements Subcommand {
     var call = new ConfigurationInstaller(context, false);
     String file = call.configFile();
     var fileInstaller = ConfigFileReplacer.of(file);
-    Path before = fileInstaller.rollbackSource(context.runtime());
+    var store = new AcceptedConfigStore(context.runtime());
+    Path before = store.rollbackSource(fileInstaller.file());
     if (!Files.exists(before)) {
       Path replaced = fileInstaller.previousCopy();
       context
@@ -102,7 +104,7 @@ public final class RollbackCommand implements Subcommand {
                       : ""));
       return ExitCode.NO;
     }
-    String damage = ConfigFileReplacer.checkIntegrity(context.runtime(), before);
+    String damage = store.checkIntegrity(before);
     if (damage != null) {
       throw CommandException.failed(
           damage + "; restore the configuration with 'sluice apply FILE'");

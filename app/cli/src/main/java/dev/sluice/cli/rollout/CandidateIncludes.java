@@ -4,6 +4,7 @@ import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.config.Candidate;
 import dev.sluice.api.rollout.FileText;
 import dev.sluice.cli.command.CommandException;
+import dev.sluice.daemon.reload.ConfigTree;
 import dev.sluice.linux.FileError;
 import dev.sluice.linux.state.AtomicFile;
 import java.io.IOException;
@@ -12,7 +13,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 
 /**
  * Temporary copies of the files that a candidate configuration includes, stored in the daemon's
@@ -87,11 +87,9 @@ public record CandidateIncludes(RuntimeDir runtime, Candidate candidate) impleme
   @Override
   public void close() {
     if (Files.exists(root())) {
-      try (Stream<Path> tree = Files.walk(root())) {
+      try {
         boolean _ = Files.deleteIfExists(candidate.file(runtime));
-        for (Path path : tree.toList().reversed()) {
-          Files.delete(path);
-        }
+        new ConfigTree(root(), candidate.file(runtime)).delete();
       } catch (IOException e) {
         throw failure(e);
       }

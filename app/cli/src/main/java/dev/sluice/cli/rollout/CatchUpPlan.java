@@ -107,8 +107,7 @@ record CatchUpPlan(
     List<FileText> files = new ArrayList<>();
     active.forEach((name, checksum) ->
         files.add(
-            host.read(name)
-                .filter(file -> file.checksum().equals(checksum))
+            host.readVersion(name, checksum)
                 .orElseThrow(() ->
                     CommandException.failed(
                         running.path(name)

@@ -1,6 +1,5 @@
 package dev.sluice.cli.rollout;
 
-import dev.sluice.api.ApiJson;
 import dev.sluice.api.ExitCode;
 import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.config.Candidate;
@@ -16,14 +15,15 @@ import dev.sluice.api.rollout.Readers;
 import dev.sluice.api.rollout.Revision;
 import dev.sluice.api.rollout.RunningFiles;
 import dev.sluice.api.rollout.Step;
+import dev.sluice.api.rollout.StoredRevision;
 import dev.sluice.api.rollout.VipProbe;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.TrafficReport;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonClient;
+import dev.sluice.daemon.reload.AcceptedConfigStore;
 import dev.sluice.linux.FileError;
 import dev.sluice.linux.state.AtomicFile;
-import dev.sluice.linux.state.StateFileChecksum;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
  * The real {@link RolloutAgentHost}: gives a rollout's {@link RolloutAgent} access to this
  * director's daemon and disk. It reaches the daemon over the control socket, and writes
  * configuration files through {@link RolloutFileInstaller}. It also manages the lock file {@code
- * rollout.lock} and the record of the last rollout, {@code rollout.json}.
+ * rollout.lock}. Earlier files come from the {@link AcceptedConfigStore}.
  *
  * <p>The class is not thread-safe; {@link RolloutAgentProcess} serializes the calls.
  */
@@ -52,14 +52,14 @@ final class LocalRolloutAgentHost implements RolloutAgentHost {
   private static final String PRIVATE = "rw-------";
 
   private final RuntimeDir runtime;
-  private final Path lastFile;
+  private final AcceptedConfigStore store;
   private @Nullable FileChannel lock;
   private @Nullable Path main;
   private boolean staged;
 
   LocalRolloutAgentHost(RuntimeDir runtime) {
     this.runtime = runtime;
-    this.lastFile = runtime.state().resolve("rollout.json");
+    this.store = new AcceptedConfigStore(runtime);
   }
 
   private interface DiskChange {
@@ -175,8 +175,12 @@ final class LocalRolloutAgentHost implements RolloutAgentHost {
   @Override
   public Optional<FileText> loadedCopy() {
     Readers readers = read(FileText.MAIN).map(FileText::readers).orElse(Readers.OWNER);
-    return readIfPresent(FileText.MAIN, runtime.runningFile())
-        .map(copy -> FileText.of(FileText.MAIN, copy.bytes(), readers));
+    return store.activeMainFile().map(copy -> FileText.of(FileText.MAIN, copy.bytes(), readers));
+  }
+
+  @Override
+  public List<StoredRevision> history() {
+    return store.historyIfCurrent();
   }
 
   private static Optional<FileText> readIfPresent(String name, Path file) {
@@ -208,7 +212,7 @@ final class LocalRolloutAgentHost implements RolloutAgentHost {
 
   @Override
   public void requireFreeSpace(long bytes) {
-    change(lastFile, () -> files().requireFreeSpace(bytes));
+    change(store.rolloutFile(), () -> files().requireFreeSpace(bytes));
   }
 
   @Override
@@ -253,21 +257,13 @@ final class LocalRolloutAgentHost implements RolloutAgentHost {
 
   @Override
   public Optional<LastRollout> last() {
-    try {
-      return Optional.of(
-              ApiJson.from(
-                  LastRollout.class, StateFileChecksum.JSON.verify(Files.readString(lastFile))))
-          .filter(last -> last.number() > 0);
-    } catch (IOException | RuntimeException _) {
-      // Without a valid record, this director relies on the records of the others.
-      return Optional.empty();
-    }
+    return store.lastRollout();
   }
 
   @Override
   public void store(@Nullable LastRollout last) {
-    change(lastFile, files()::startList);
-    writeOrDelete(lastFile, last == null ? "" : StateFileChecksum.JSON.add(ApiJson.toJson(last)));
+    change(store.rolloutFile(), files()::startList);
+    change(store.rolloutFile(), () -> store.storeRollout(last));
   }
 
   @Override

@@ -157,7 +157,8 @@ final class RolloutAgent {
         new SideEffects(
             foreign,
             files.withLoosePermissions().stream().map(FileText::name).toList(),
-            countBrokenConnections(preview.departures()));
+            countBrokenConnections(preview.departures()),
+            List.of());
     return new Step.Offered(
         preview, files.replaced(), files.editedOnDisk(), files.editedAndLoaded(), key, effects);
   }

@@ -7,11 +7,13 @@ import dev.sluice.api.rollout.LastRollout;
 import dev.sluice.api.rollout.Revision;
 import dev.sluice.api.rollout.RunningFiles;
 import dev.sluice.api.rollout.Step;
+import dev.sluice.api.rollout.StoredRevision;
 import dev.sluice.api.rollout.VipProbe;
 import dev.sluice.api.status.TrafficReport;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,6 +61,24 @@ interface RolloutAgentHost {
 
   /** Returns the daemon's copy of the main file that it loaded last. */
   Optional<FileText> loadedCopy();
+
+  /**
+   * Returns the revisions that the daemon has accepted, newest first. An older daemon stores none.
+   */
+  List<StoredRevision> history();
+
+  /** Returns one version of a file, from the disk or else from an accepted revision. */
+  default Optional<FileText> readVersion(String name, @Nullable String checksum) {
+    Predicate<FileText> fits = file -> file.name().equals(name) && file.checksum().equals(checksum);
+    return read(name)
+        .filter(fits)
+        .or(() -> loadedCopy().filter(fits))
+        .or(() ->
+            history().stream()
+                .flatMap(revision -> revision.files().files().stream())
+                .filter(fits)
+                .findFirst());
+  }
 
   void requireWritable(String name);
 

@@ -176,10 +176,16 @@ final class RolloutCoordinator {
    */
   private String remedyForHandEdits() {
     if (goal instanceof RolloutGoal.Apply apply && apply.origin().peer() == null) {
-      return "to keep the edits: first make the same edits in "
+      return "to keep the edits, make the same edits in "
           + goal.name()
-          + " or in the files that it includes; then replace each edited file on its director with"
-          + " your version; then repeat this command\n"
+          + " or in the files that it includes, and repeat this command\n"
+          + (all.stream()
+                  .allMatch(p ->
+                      p.state().last() != null
+                          && p.offered().effects() != null
+                          && p.offered().effects().copied() != null)
+              ? ""
+              : "if they are still refused, also replace each edited file on its director with your version\n")
           + "to drop the edits, undo them on that director, run 'sluice reload' there, and repeat"
           + " this command\n"
           + UNDO_ONE_EDIT;

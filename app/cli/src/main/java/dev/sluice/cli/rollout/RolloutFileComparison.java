@@ -14,7 +14,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -149,11 +148,16 @@ final class RolloutFileComparison {
 
   /**
    * Returns the files that were edited on disk by hand and not reloaded: their content is neither
-   * running nor known to a rollout.
+   * running nor known to a rollout, and the offered files lack some of the edits.
    */
   List<String> editedOnDisk() {
     return namesNotIn(disk, knownVersions).stream()
         .filter(name -> !Objects.equals(disk.get(name), running.get(name)))
+        .filter(name ->
+            !keepsEdits(
+                name,
+                running.containsKey(name) ? runningText(name) : Optional.of(empty(name)),
+                host.read(name)))
         .toList();
   }
 
@@ -165,7 +169,41 @@ final class RolloutFileComparison {
   List<String> editedAndLoaded() {
     return runningUnknownVersions().stream()
         .filter(name -> !Objects.equals(disk.get(name), offered.get(name)))
+        .filter(name -> !keepsEdits(name, rolledOutText(name), runningText(name)))
         .toList();
+  }
+
+  /** Returns whether the offered file has every edit. An unknown version leaves that in doubt. */
+  private boolean keepsEdits(String name, Optional<FileText> original, Optional<FileText> edited) {
+    return original.isPresent()
+        && edited.isPresent()
+        && offered.containsKey(name)
+        && ConfigEdit.missingFrom(
+                files, new FileSet(List.of(original.get())), new FileSet(List.of(edited.get())))
+            .isEmpty();
+  }
+
+  /** Returns the file as the last rollout, or the rollback of that rollout, left it. */
+  private Optional<FileText> rolledOutText(String name) {
+    LastRollout last = state.last();
+    if (last == null) {
+      return Optional.empty();
+    }
+    FileSet installed =
+        host.history().stream()
+            .flatMap(revision ->
+                recordedFileSets.stream()
+                    .filter(set ->
+                        set.checksums()
+                            .entrySet()
+                            .containsAll(revision.files().checksums().entrySet())))
+            .findFirst()
+            .orElse(last.after());
+    return installed.find(name).or(() -> Optional.of(empty(name)));
+  }
+
+  private static FileText empty(String name) {
+    return FileText.of(name, new byte[0], true);
   }
 
   /**
@@ -245,13 +283,12 @@ final class RolloutFileComparison {
   }
 
   private Optional<FileText> runningText(String name) {
-    Predicate<FileText> fits =
-        file -> file.name().equals(name) && file.checksum().equals(running.get(name));
-    return host.read(name)
-        .filter(fits)
+    return host.readVersion(name, running.get(name))
         .or(() ->
-            recordedFileSets.stream().flatMap(set -> set.files().stream()).filter(fits).findFirst())
-        .or(() -> host.loadedCopy().filter(fits));
+            recordedFileSets.stream()
+                .flatMap(set -> set.find(name).stream())
+                .filter(file -> file.checksum().equals(running.get(name)))
+                .findFirst());
   }
 
   /**

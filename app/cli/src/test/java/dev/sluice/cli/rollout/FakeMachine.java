@@ -15,6 +15,7 @@ import dev.sluice.api.rollout.Member;
 import dev.sluice.api.rollout.Revision;
 import dev.sluice.api.rollout.RunningFiles;
 import dev.sluice.api.rollout.Step;
+import dev.sluice.api.rollout.StoredRevision;
 import dev.sluice.api.rollout.VipProbe;
 import dev.sluice.api.status.SiteReport;
 import dev.sluice.api.status.StatusReport;
@@ -22,6 +23,7 @@ import dev.sluice.api.status.TrafficReport;
 import dev.sluice.cli.command.CommandException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -85,6 +87,8 @@ final class FakeMachine implements RolloutAgentHost {
   /** The files that only their owner may read. */
   final Set<String> secret = new HashSet<>();
 
+  final List<StoredRevision> history = new ArrayList<>();
+
   private final Set<String> written = new HashSet<>();
 
   private final Consumer<String> beforeChange;
@@ -102,6 +106,8 @@ final class FakeMachine implements RolloutAgentHost {
 
   private void load() {
     active = files();
+    history.addFirst(
+        new StoredRevision(history.size() + 1, history.size(), 0, "other.conf", set(active)));
     long text = active.toString().hashCode();
     revision = revision.with(new Revision.Text(text, text, WRITES.incrementAndGet()));
   }
@@ -245,6 +251,11 @@ final class FakeMachine implements RolloutAgentHost {
   @Override
   public Optional<FileText> loadedCopy() {
     return Optional.of(text("", active.get("")));
+  }
+
+  @Override
+  public List<StoredRevision> history() {
+    return List.copyOf(history);
   }
 
   @Override

@@ -64,6 +64,8 @@ public final class ClusterAddressWaiter {
     if (source == null || loaded == null) {
       return entered;
     }
+    entered = RefusedFileFallback.choose(options, entered.namespace(), loaded);
+    loaded = Objects.requireNonNull(entered.configuration());
     List<HostAddress> lastAddresses = List.of();
     boolean corrected = false;
     while (updateReason(loaded, options, corrected)) {
@@ -79,14 +81,19 @@ public final class ClusterAddressWaiter {
         LoadResult next = source.read(environment);
         // A file that is being saved is empty or missing for a moment. Keep the previous version
         // then.
-        loaded = next.text().blocksWith("", 1).lines().isEmpty() ? loaded : next;
+        DaemonNamespace.Entered chosen =
+            RefusedFileFallback.choose(options, entered.namespace(), next);
+        if (chosen.refusal() != null || !next.text().blocksWith("", 1).lines().isEmpty()) {
+          entered = chosen;
+          loaded = Objects.requireNonNull(chosen.configuration());
+        }
       }
     }
     String namespaceError = entered.namespace().refusal(loaded.configuration());
     if (namespaceError != null) {
       throw new StartException(ExitCode.FAILED, namespaceError);
     }
-    return new DaemonNamespace.Entered(entered.namespace(), loaded);
+    return entered;
   }
 
   private static Optional<String> missingAddress(LoadResult loaded, RunOptions options) {

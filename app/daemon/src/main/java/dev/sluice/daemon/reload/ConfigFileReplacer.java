@@ -14,13 +14,12 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.UserPrincipal;
 import java.util.Arrays;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Replaces a configuration file on disk safely, and keeps the replaced text as {@code
- * NAME.previous}. It also selects the saved text that a rollback restores. The commands {@code
- * apply}, {@code rollback} and {@code init} use it in their own process, because the daemon may
- * lack the permission to write the file. The daemon uses it for a rollback through the API.
+ * NAME.previous}. The commands {@code apply}, {@code rollback} and {@code init} use it in their own
+ * process, because the daemon may lack the permission to write the file. The daemon uses it for a
+ * rollback through the API.
  *
  * @param file the real path of the file; if the configured path is a symbolic link, its target is
  *     replaced and the link stays
@@ -40,36 +39,6 @@ public record ConfigFileReplacer(Path file) {
   /** Returns the path of the copy that holds the text before the last replacement. */
   public Path previousCopy() {
     return file.resolveSibling(file.getFileName() + ".previous");
-  }
-
-  /**
-   * Returns the saved copy that {@code sluice rollback} restores, which may not exist. Normally
-   * this is the copy of the previous configuration. If the file was edited since it was loaded, for
-   * example for a provisional run (a trial) that failed, it is the copy of the running
-   * configuration, so that the first rollback only undoes the edit.
-   */
-  public Path rollbackSource(RuntimeDir runtime) {
-    Path running = runtime.runningFile();
-    try {
-      return Files.mismatch(file, running) == -1 ? runtime.previousFile() : running;
-    } catch (IOException e) {
-      return Files.exists(running) ? running : runtime.previousFile();
-    }
-  }
-
-  /**
-   * Verifies the checksum of a copy that {@link #rollbackSource} returned. Returns an error message
-   * if the copy is damaged, and otherwise null.
-   */
-  public static @Nullable String checkIntegrity(RuntimeDir runtime, Path savedCopy) {
-    try {
-      return RollbackHistory.texts(runtime).damaged().contains(savedCopy)
-          ? savedCopy
-              + " is cut off or damaged: it does not match its checksum; nothing was changed"
-          : null;
-    } catch (IOException _) {
-      return null; // The caller's own read of the copy will fail too, and reports the cause.
-    }
   }
 
   /**

@@ -7,6 +7,7 @@ import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.daemon.process.RunOptions;
 import dev.sluice.daemon.process.StartException;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.Errno;
 import dev.sluice.linux.NetworkNamespace;
 import dev.sluice.linux.SyscallException;
@@ -31,8 +32,15 @@ public record DaemonNamespace(@Nullable String name, @Nullable ConfigFile source
    * The result of {@link #enter}: the namespace, and the configuration as it was read inside it.
    *
    * @param configuration null if the daemon has no file
+   * @param refusal why the configuration is the last accepted one instead of the daemon's file;
+   *     null if it is the daemon's file
    */
-  public record Entered(DaemonNamespace namespace, @Nullable LoadResult configuration) {}
+  public record Entered(
+      DaemonNamespace namespace, @Nullable LoadResult configuration, @Nullable Diagnosis refusal) {
+    Entered(DaemonNamespace namespace, @Nullable LoadResult configuration) {
+      this(namespace, configuration, null);
+    }
+  }
 
   /**
    * Reads the configuration file, and moves the calling thread into the namespace that the file

@@ -36,8 +36,14 @@ final class ReloadPreview {
   private final RunOptions options;
   private final DaemonNamespace namespace;
   private final Target target;
+  private final AcceptedConfigRecorder recorder;
 
-  ReloadPreview(RunOptions options, DaemonNamespace namespace, Target target) {
+  ReloadPreview(
+      RunOptions options,
+      DaemonNamespace namespace,
+      Target target,
+      AcceptedConfigRecorder recorder) {
+    this.recorder = recorder;
     this.options = options;
     this.namespace = namespace;
     this.target = target;
@@ -191,16 +197,8 @@ final class ReloadPreview {
     if (badKey != null || force) {
       return badKey;
     }
-    Diagnosis badPath =
-        keyFiles.refusalOfNewPath(
-            running.loaded().configuration(), running.keys(), next.configuration());
-    if (badPath != null) {
-      return badPath;
-    }
     String subcommand = candidate != null ? "apply" : "reload";
-    Diagnosis loss =
-        BrokenConfigReloadGuard.checkAccidentalRemoval(
-            running.loaded(), next, options.vrrp(), options.checkers(), subcommand);
+    Diagnosis loss = findLosses(options, running, next, keyFiles, subcommand);
     if (loss != null || !options.vrrp()) {
       return loss;
     }
@@ -225,6 +223,43 @@ final class ReloadPreview {
         address ->
             environment.hostAddresses().stream().anyMatch(local -> local.address().equals(address)),
         subcommand);
+  }
+
+  /** Keeps a cluster's files that were refused for their errors from running after a restart. */
+  void recordRefusal(LoadResult refused, KeyFileSnapshot keyFiles, ConfigSnapshot running) {
+    Path file = options.configFile();
+    if (file != null
+        && running.loaded().configuration().cluster() != null
+        && findErrors(options, running, refused, keyFiles) != null) {
+      recorder.onRefused(file, refused, running.loaded());
+    }
+  }
+
+  /**
+   * Returns the error for which a reload refuses a file, or null if there is none. Valid changes
+   * that need a restart, or that the other directors must make too, are not errors.
+   */
+  static @Nullable Diagnosis findErrors(
+      RunOptions options, ConfigSnapshot running, LoadResult next, KeyFileSnapshot keyFiles) {
+    String broken = BrokenConfigReloadGuard.checkStructure(next);
+    Diagnosis fatal = broken != null ? Diagnosis.of(broken) : keyFiles.refusal(options.vrrp());
+    return fatal != null ? fatal : findLosses(options, running, next, keyFiles, "reload");
+  }
+
+  /** Returns an error that would remove something that works, or null if there is none. */
+  private static @Nullable Diagnosis findLosses(
+      RunOptions options,
+      ConfigSnapshot running,
+      LoadResult next,
+      KeyFileSnapshot keyFiles,
+      String subcommand) {
+    Diagnosis badPath =
+        keyFiles.refusalOfNewPath(
+            running.loaded().configuration(), running.keys(), next.configuration());
+    return badPath != null
+        ? badPath
+        : BrokenConfigReloadGuard.checkAccidentalRemoval(
+            running.loaded(), next, options.vrrp(), options.checkers(), subcommand);
   }
 
   /**

@@ -53,13 +53,15 @@ public final class Reloader {
   private final DaemonNamespace namespace;
   private final Target target;
   private final Consumer<JournalEvent> journal;
-  private final RollbackHistory rollbackHistory;
+  private final AcceptedConfigRecorder recorder;
   private final ReloadPreview preview;
 
   /** Why the newest file is not fully active, or null if it is. */
   private volatile @Nullable Diagnosis refusal;
 
   private volatile @Nullable ConfigTrial trial;
+
+  private boolean startedWithLastAccepted;
 
   /** The running daemon, to which the reloader applies configurations. */
   public interface Target {
@@ -131,8 +133,8 @@ public final class Reloader {
     this.namespace = namespace;
     this.target = target;
     this.journal = journal;
-    this.rollbackHistory = new RollbackHistory(options.runtimeDir(), disk);
-    this.preview = new ReloadPreview(options, namespace, target);
+    this.recorder = new AcceptedConfigRecorder(options.runtimeDir(), disk);
+    this.preview = new ReloadPreview(options, namespace, target, recorder);
   }
 
   /**
@@ -156,14 +158,23 @@ public final class Reloader {
     refusal = Diagnosis.of(fault);
   }
 
-  /** Retries a failed write of the rollback history. Called once a second. */
-  public void tick() {
-    rollbackHistory.tick();
+  /** Records that the daemon starts with the last accepted configuration instead of its file. */
+  public void onStartedWithLastAccepted(Diagnosis reason) {
+    LOG.log(System.Logger.Level.ERROR, "{0}", reason.sentence());
+    refusal = reason;
+    startedWithLastAccepted = true;
   }
 
-  /** Saves the first configuration's file for a later rollback. */
-  public void onStarted(Path file) {
-    rollbackHistory.onApplied(file);
+  /** Retries a failed write of the accepted files. Called once a second. */
+  public void tick() {
+    recorder.tick();
+  }
+
+  /** Stores the files of the first configuration as a revision. */
+  public void onStarted(Path file, LoadResult loaded) {
+    if (!startedWithLastAccepted) {
+      recorder.onAccepted(file, loaded, file.toString());
+    }
   }
 
   /**
@@ -195,9 +206,11 @@ public final class Reloader {
   private void onReloaded(Path file, ReloadResult result) {
     switch (result) {
       case ReloadResult.Applied _ -> {
+        ConfigTrial ended = trial;
         refusal = null;
         trial = null;
-        rollbackHistory.onApplied(file);
+        recorder.onAccepted(
+            file, target.running().loaded(), ended == null ? file.toString() : ended.name());
         target.onInstalled();
       }
       case ReloadResult.Refused r ->
@@ -414,6 +427,9 @@ public final class Reloader {
     KeyFileSnapshot keyFiles = KeyFileSnapshot.of(loaded.configuration());
     Diagnosis refusal =
         preview.validateWithPeers(loaded, keyFiles, running, force, daemonConflict, candidate);
+    if (refusal != null) {
+      preview.recordRefusal(loaded, keyFiles, running);
+    }
     boolean monitorClients = candidate == null || !candidate.rollsOut();
     return refusal == null
         ? activate(name, loaded, keyFiles, "", candidate != null, monitorClients)

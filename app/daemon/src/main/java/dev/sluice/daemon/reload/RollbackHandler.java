@@ -41,8 +41,9 @@ public record RollbackHandler(DaemonApi daemon, RuntimeDir runtime, @Nullable Pa
       return rollbackResponse;
     }
     var installer = ConfigFileReplacer.of(file.toString());
-    Path savedCopy = installer.rollbackSource(runtime);
-    String damage = ConfigFileReplacer.checkIntegrity(runtime, savedCopy);
+    var store = new AcceptedConfigStore(runtime);
+    Path savedCopy = store.rollbackSource(file);
+    String damage = store.checkIntegrity(savedCopy);
     if (damage != null) {
       return refused(rollbackResponse, damage);
     }

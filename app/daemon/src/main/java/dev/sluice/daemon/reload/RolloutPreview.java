@@ -152,6 +152,9 @@ public final class RolloutPreview {
                 daemonConflict,
                 candidate),
             null);
+    if (refusal != null) {
+      preview.recordRefusal(loaded, KeyFileSnapshot.of(next), running);
+    }
     return Answer.of(
         new ChangePreview(
             refusal,
@@ -200,8 +203,10 @@ public final class RolloutPreview {
                 .toList());
   }
 
-  private static String name(Path path, Path mainFile) {
-    return path.equals(mainFile) ? FileText.MAIN : FileText.nameOf(path, mainFile);
+  static String name(Path path, Path mainFile) {
+    return path.equals(mainFile) || path.equals(mainFile.toAbsolutePath())
+        ? FileText.MAIN
+        : FileText.nameOf(path, mainFile);
   }
 
   /**

@@ -5,14 +5,15 @@
  *
  * <ol>
  *   <li>At the start, {@link DaemonNamespace} enters the network namespace and reads the file, and
- *       {@link ClusterAddressWaiter} waits until the host has a director's address.
+ *       {@link ClusterAddressWaiter} waits until the host has a director's address. {@link
+ *       RefusedFileFallback} replaces a file that was refused before.
  *   <li>{@link Reloader} executes each reload, trial and rollback on the main thread. It first has
  *       {@link ReloadPreview} validate the file with {@link BrokenConfigReloadGuard}, {@link
  *       PeerCompatibilityRule}, {@link FilteredVrrpRule} and {@link SplitBrainConfigRule}. A
  *       refused file changes nothing.
  *   <li>An accepted file goes to the {@link Reloader.Target}, which applies it on the core thread.
  *       The command receives a {@link ReloadResult}.
- *   <li>Afterwards, {@link RollbackHistory} saves the daemon's file for a later rollback, and
+ *   <li>Afterwards, the daemon's files become a revision in the {@link AcceptedConfigStore}, and
  *       {@link ClientLossMonitor} warns if a service loses its clients.
  * </ol>
  *

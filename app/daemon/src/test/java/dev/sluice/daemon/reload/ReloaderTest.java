@@ -356,7 +356,7 @@ class ReloaderTest {
   void whatRanBeforeIsKeptAsItWas() throws IOException {
     Path running = folder.resolve("state/running.conf");
     Path previous = folder.resolve("state/previous.conf");
-    reloader.onStarted(file);
+    reloader.onStarted(file, engine.running.loaded());
     assertThat(running).hasContent(service(1));
     assertThat(previous).doesNotExist();
 

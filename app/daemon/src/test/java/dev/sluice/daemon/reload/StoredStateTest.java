@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.token.Token;
 import dev.sluice.api.token.TokenStore;
+import dev.sluice.config.ConfigEnvironment;
+import dev.sluice.config.ConfigFile;
 import dev.sluice.daemon.DamagedFiles;
 import dev.sluice.linux.state.DamagedStateFiles;
 import dev.sluice.linux.state.StateFile;
@@ -35,7 +37,7 @@ class StoredStateTest {
   @BeforeEach
   void directories() {
     runtime = RuntimeDir.of(folder.toString(), Map.of());
-    texts = RollbackHistory.texts(runtime);
+    texts = new AcceptedConfigStore(runtime).mainFiles();
   }
 
   private void add(String text) throws IOException {
@@ -101,7 +103,8 @@ class StoredStateTest {
       for (int length = 0; length < whole.length(); length++) {
         Path _ = Files.writeString(file, whole.substring(0, length));
         assertThat(texts.damaged()).containsExactly(file);
-        assertThat(ConfigFileReplacer.checkIntegrity(runtime, file)).contains("cut off or damaged");
+        assertThat(new AcceptedConfigStore(runtime).checkIntegrity(file))
+            .contains("cut off or damaged");
       }
       Path _ = Files.writeString(file, whole);
     }
@@ -130,8 +133,8 @@ class StoredStateTest {
   void aFailedWriteIsRetriedWhenTheDiskHasSpace() throws IOException {
     Path file = Files.writeString(folder.resolve("sluice.conf"), "one");
     Path obstacle = Files.createFile(runtime.state());
-    var past = new RollbackHistory(runtime, Runnable::run);
-    past.onApplied(file);
+    var past = new AcceptedConfigRecorder(runtime, Runnable::run);
+    past.onAccepted(file, new ConfigFile(file).read(ConfigEnvironment.ofThisHost()), "new.conf");
     past.tick();
     Files.delete(obstacle);
     past.tick();

@@ -3,6 +3,7 @@ package dev.sluice.api.rollout;
 import io.avaje.jsonb.Json;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /**
@@ -16,5 +17,10 @@ public record FileSet(List<FileText> files) {
     Map<String, String> all = new TreeMap<>();
     files.forEach(file -> all.put(file.name(), file.checksum()));
     return all;
+  }
+
+  /** Returns the file with this name, if the set has it. */
+  public Optional<FileText> find(String name) {
+    return files.stream().filter(file -> file.name().equals(name)).findFirst();
   }
 }

@@ -15,10 +15,15 @@ import org.jspecify.annotations.Nullable;
  *     sources are
  * @param broken the connections that would break; null if the daemon is too old to report which
  *     servers are removed
+ * @param copied the names of the scripts and other referenced files that the director gets; null if
+ *     the agent is too old to accept such files
  */
 @Json
 public record SideEffects(
-    List<String> foreign, List<String> restricted, @Nullable List<Broken> broken) {
+    List<String> foreign,
+    List<String> restricted,
+    @Nullable List<Broken> broken,
+    @Nullable List<String> copied) {
   /** The established connections of a server that would no longer be served. */
   @Json
   public record Broken(String server, String service, long connections) {}

@@ -1,0 +1,84 @@
+package dev.sluice.daemon.reload;
+
+import dev.sluice.api.rollout.FileSet;
+import dev.sluice.api.rollout.FileText;
+import dev.sluice.config.LoadResult;
+import dev.sluice.daemon.process.RunOptions;
+import dev.sluice.linux.Diagnosis;
+import dev.sluice.linux.FileError;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.Optional;
+
+/**
+ * Keeps a refused file from becoming active through a restart. A start is less strict than a
+ * reload, so a typing error that {@code reload} has refused would otherwise run after the next
+ * boot.
+ *
+ * <p>The last accepted revision starts instead if the daemon has refused exactly these files for
+ * their errors, and would still refuse them. Refusals are recorded only in a cluster; other files
+ * start as they do in keepalived.
+ */
+final class RefusedFileFallback {
+  private static final System.Logger LOG = System.getLogger(RefusedFileFallback.class.getName());
+
+  private RefusedFileFallback() {}
+
+  /** Returns what the daemon starts with, given the installed files as it has just read them. */
+  static DaemonNamespace.Entered choose(
+      RunOptions options, DaemonNamespace namespace, LoadResult installed) {
+    Path main = Objects.requireNonNull(options.configFile());
+    LoadResult accepted =
+        new AcceptedConfigStore(options.runtimeDir())
+            .activeInsteadOf(AcceptedConfigRecorder.checksums(installed, main))
+            .flatMap(files -> load(options, main, files))
+            .filter(loaded -> canStart(loaded) && namespace.refusal(loaded.configuration()) == null)
+            .orElse(null);
+    Diagnosis errors =
+        accepted == null
+            ? null
+            : ReloadPreview.findErrors(
+                options,
+                new Reloader.ConfigSnapshot(
+                    accepted, KeyFileSnapshot.of(accepted.configuration()), 0),
+                installed,
+                KeyFileSnapshot.of(installed.configuration()));
+    return errors == null
+        ? new DaemonNamespace.Entered(namespace, installed, null)
+        : new DaemonNamespace.Entered(
+            namespace,
+            accepted,
+            errors.prefixed(
+                main
+                    + " was refused before this start, so the last accepted configuration is active instead: "));
+  }
+
+  /** A director's address may still be missing at boot, and the daemon waits for it. */
+  private static boolean canStart(LoadResult loaded) {
+    return loaded.verdict().startable()
+        || loaded.diagnostics().stream().anyMatch(d -> d.code().equals(LoadResult.NO_DIRECTOR));
+  }
+
+  private static Optional<LoadResult> load(RunOptions options, Path main, FileSet files) {
+    var tree =
+        new ConfigTree(options.runtimeDir().directory().resolve("accepted"), main.toAbsolutePath());
+    try {
+      tree.delete();
+      for (FileText file : files.files()) {
+        tree.write(file);
+      }
+      LoadResult loaded = DaemonNamespace.load(options, tree.open(main.toString()));
+      tree.delete();
+      return Optional.of(loaded);
+    } catch (IOException e) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "the refused file {0} is started, because the last accepted one cannot be copied to {1}: {2}",
+          main,
+          tree.root(),
+          FileError.reason(e));
+      return Optional.empty();
+    }
+  }
+}
