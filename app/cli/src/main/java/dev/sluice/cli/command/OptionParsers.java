@@ -90,8 +90,13 @@ public final class OptionParsers {
 
   /** Parses the value of a path option, and returns it as an absolute path. */
   public static Path path(String option, String word) {
+    return pathAsGiven(option, word).toAbsolutePath().normalize();
+  }
+
+  /** Parses a path that may be relative to something else than the working directory. */
+  public static Path pathAsGiven(String option, String word) {
     try {
-      return Path.of(word).toAbsolutePath().normalize();
+      return Path.of(word).normalize();
     } catch (InvalidPathException e) {
       throw CommandException.usage(option + " '" + word + "': not a path");
     }

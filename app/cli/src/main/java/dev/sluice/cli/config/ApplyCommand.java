@@ -84,6 +84,7 @@ public final class ApplyCommand implements Subcommand {
             .build());
     RolloutCall.declare(spec);
     RolloutCall.declareClientOptions(spec);
+    RolloutCall.declareFileOptions(spec);
     spec.addOption(OptionSpec.builder("--agent").type(boolean.class).hidden(true).build());
     OutputFormat.declare(spec);
   }
@@ -127,14 +128,15 @@ public final class ApplyCommand implements Subcommand {
     }
     Path file = file(line);
     var call = new ConfigurationInstaller(context, force);
+    boolean mayUndo = force || line.hasMatchedOption("--allow-undo");
     if (confirm == null) {
-      return ReloadCommand.printResult(call.install(file), output, context);
+      return ReloadCommand.printResult(call.install(file, mayUndo), output, context);
     }
     Duration time = Duration.ofNanos(DurationParser.nanos("apply: --confirm", confirm));
     if (time.toSeconds() < 1) {
       throw CommandException.usage("apply: --confirm '" + confirm + "': expected a second or more");
     }
-    ReloadAnswer answer = call.startTrial(file, time);
+    ReloadAnswer answer = call.startTrial(file, time, mayUndo);
     if (output == OutputFormat.JSON || !answer.isApplied()) {
       return ReloadCommand.printResult(answer, output, context);
     }
@@ -147,7 +149,8 @@ public final class ApplyCommand implements Subcommand {
                 + "\non trial until "
                 + end
                 + ", then the previous configuration returns; to keep it: sluice apply "
-                + file);
+                + file
+                + (line.hasMatchedOption("--allow-undo") ? " --allow-undo" : ""));
     return ExitCode.OK;
   }
 

@@ -6,6 +6,8 @@ import dev.sluice.api.rollout.Readers;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonClient;
 import dev.sluice.cli.command.Subcommand;
+import dev.sluice.cli.rollout.UndoneChangeCheck;
+import dev.sluice.cli.rollout.WorkingCopy;
 import dev.sluice.daemon.reload.ConfigFileReplacer;
 import dev.sluice.linux.FileError;
 import java.io.IOException;
@@ -31,8 +33,9 @@ record ConfigurationInstaller(Subcommand.Context context, boolean force) {
   private static final Duration INSTALL_TIMEOUT = Duration.ofSeconds(60);
 
   /** Activates a file on trial for the given time, without installing it. */
-  ReloadAnswer startTrial(Path file, Duration time) {
+  ReloadAnswer startTrial(Path file, Duration time, boolean mayUndo) {
     try (var candidateFile = CandidateFile.of(file, context.runtime())) {
+      checkUndoneChanges(file, candidateFile, mayUndo);
       return startTrial(candidateFile, time);
     }
   }
@@ -43,9 +46,16 @@ record ConfigurationInstaller(Subcommand.Context context, boolean force) {
   }
 
   /** Activates a file and installs it as the daemon's configuration file. */
-  ReloadAnswer install(Path file) {
-    try {
-      return install(file, Readers.of(file));
+  ReloadAnswer install(Path file, boolean mayUndo) {
+    try (var candidateFile = CandidateFile.of(file, context.runtime())) {
+      checkUndoneChanges(file, candidateFile, mayUndo);
+      ReloadAnswer response = install(file, candidateFile, Readers.of(file));
+      if (response.isApplied()) {
+        WorkingCopy.at(file)
+            .ifPresent(copy ->
+                copy.onMainFileApplied(candidateFile.text(), context.terminal().err()::println));
+      }
+      return response;
     } catch (IOException e) {
       throw CommandException.failed("cannot read " + file + ": " + FileError.reason(e));
     }
@@ -56,38 +66,48 @@ record ConfigurationInstaller(Subcommand.Context context, boolean force) {
    * installed file.
    */
   ReloadAnswer restore(Path copy) {
-    return install(copy, Readers.EVERYBODY);
+    try (var candidateFile = CandidateFile.of(copy, context.runtime())) {
+      return install(copy, candidateFile, Readers.EVERYBODY);
+    }
   }
 
-  private ReloadAnswer install(Path file, Readers readers) {
-    try (var candidateFile = CandidateFile.of(file, context.runtime())) {
-      ReloadAnswer trialResponse = startTrial(candidateFile, INSTALL_TIMEOUT);
-      if (!trialResponse.isApplied()) {
-        return trialResponse;
-      }
-      String configFile = configFile();
-      try {
-        var fileInstaller = ConfigFileReplacer.of(configFile);
-        fileInstaller.restrictReaders(readers, context.runtime());
-        fileInstaller.install(candidateFile.text());
-      } catch (IOException e) {
-        ReloadAnswer _ = send(new Request.Rollback());
-        throw CommandException.failed(
-            "cannot install "
-                + file
-                + " as "
-                + configFile
-                + ": "
-                + FileError.reason(e)
-                + "; the previous configuration stays active");
-      }
-      // The daemon's own file has the new content, so a forced reload makes the change permanent
-      // and ends the trial.
-      ReloadAnswer reloadResponse = send(new Request.Reload(true));
-      return reloadResponse.isApplied()
-          ? reloadResponse.with(trialResponse.changes())
-          : reloadResponse;
+  private void checkUndoneChanges(Path file, CandidateFile candidateFile, boolean mayUndo) {
+    UndoneChangeCheck.checkLocally(
+        file,
+        candidateFile.text(),
+        this::configFile,
+        context.runtime(),
+        mayUndo,
+        context.terminal().err()::println);
+  }
+
+  private ReloadAnswer install(Path file, CandidateFile candidateFile, Readers readers) {
+    ReloadAnswer trialResponse = startTrial(candidateFile, INSTALL_TIMEOUT);
+    if (!trialResponse.isApplied()) {
+      return trialResponse;
     }
+    String configFile = configFile();
+    try {
+      var fileInstaller = ConfigFileReplacer.of(configFile);
+      fileInstaller.restrictReaders(readers, context.runtime());
+      fileInstaller.install(candidateFile.text());
+    } catch (IOException e) {
+      ReloadAnswer _ = send(new Request.Rollback());
+      throw CommandException.failed(
+          "cannot install "
+              + file
+              + " as "
+              + configFile
+              + ": "
+              + FileError.reason(e)
+              + "; the previous configuration stays active");
+    }
+    // The daemon's own file has the new content, so a forced reload makes the change permanent
+    // and ends the trial.
+    ReloadAnswer reloadResponse = send(new Request.Reload(true));
+    return reloadResponse.isApplied()
+        ? reloadResponse.with(trialResponse.changes())
+        : reloadResponse;
   }
 
   /** Returns the path of the daemon's configuration file. */

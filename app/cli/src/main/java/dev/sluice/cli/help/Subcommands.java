@@ -15,6 +15,7 @@ import dev.sluice.cli.config.AnnounceConfigCommand;
 import dev.sluice.cli.config.ApplyCommand;
 import dev.sluice.cli.config.CheckConfigCommand;
 import dev.sluice.cli.config.DiffCommand;
+import dev.sluice.cli.config.EditCommand;
 import dev.sluice.cli.config.FmtCommand;
 import dev.sluice.cli.config.GenhashCommand;
 import dev.sluice.cli.config.KubernetesConfigCommand;
@@ -85,6 +86,7 @@ public final class Subcommands {
           new Group(
               "Change the configuration",
               List.of(
+                  new Entry("edit", "edit the configuration, and apply it to all directors"),
                   new Entry("check", "test a configuration file, as keepalived -t does"),
                   new Entry("diff", "show what a configuration file would change"),
                   new Entry("apply", "activate a file on this director, or on all directors"),
@@ -144,6 +146,7 @@ public final class Subcommands {
       case "run" -> new RunCommand();
       case "reload" -> new ReloadCommand();
       case "diff" -> new DiffCommand();
+      case "edit" -> new EditCommand();
       case "apply" -> new ApplyCommand();
       case "rollback" -> new RollbackCommand();
       case "stop" -> new StopCommand();

@@ -6,6 +6,7 @@ import dev.sluice.cli.command.OptionParsers;
 import dev.sluice.cli.command.Subcommand;
 import dev.sluice.cli.doctor.DoctorCommand;
 import dev.sluice.cli.help.SubcommandRunner;
+import dev.sluice.cli.rollout.WorkingCopy;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.model.forwarding.FullNat;
 import dev.sluice.daemon.reload.ConfigFileReplacer;
@@ -198,6 +199,7 @@ public final class InitCommand implements Subcommand {
       } else {
         AtomicFile.createSynced(file, text, "rw-r--r--");
       }
+      WorkingCopy.onInit(file, text);
       return "wrote " + file;
     } catch (IOException e) {
       throw CommandException.failed("cannot write " + file + ": " + FileError.reason(e));

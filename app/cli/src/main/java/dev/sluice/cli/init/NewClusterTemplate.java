@@ -84,6 +84,7 @@ record NewClusterTemplate(
     sluice apply %s --all
 
     Then connect to the virtual address from a client: health checks cannot test that path.
+    Make later changes with 'sluice edit'.
     """
         .formatted(
             firstStep(),

@@ -16,6 +16,7 @@ import dev.sluice.api.rollout.Revision;
 import dev.sluice.api.rollout.RunningFiles;
 import dev.sluice.api.rollout.Step;
 import dev.sluice.api.rollout.StoredRevision;
+import dev.sluice.api.rollout.SuppliedFile;
 import dev.sluice.api.rollout.VipProbe;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.TrafficReport;
@@ -203,6 +204,30 @@ final class LocalRolloutAgentHost implements RolloutAgentHost {
           FileError.requireRegularFile(file);
           return FileText.of(name, Files.readAllBytes(file), Readers.of(file, top));
         });
+  }
+
+  @Override
+  public SuppliedFile readReferenced(String name) {
+    return onDisk(
+        "read",
+        path(name),
+        () -> {
+          Path _ = files().referencedPath(name);
+          return SuppliedFiles.read(main().toAbsolutePath().resolveSibling(""), name);
+        });
+  }
+
+  @Override
+  public Runnable writeReferenced(SuppliedFile file) {
+    String name = file.text().name();
+    SuppliedFiles.Undo undo =
+        onDisk(
+            "write",
+            path(name),
+            () ->
+                SuppliedFiles.write(
+                    files().referencedPath(name), file, Files.getOwner(runtime.directory())));
+    return () -> change(path(name), undo::run);
   }
 
   @Override

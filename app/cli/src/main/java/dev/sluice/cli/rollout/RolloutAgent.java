@@ -9,8 +9,12 @@ import dev.sluice.api.rollout.LastRollout;
 import dev.sluice.api.rollout.RunningFiles;
 import dev.sluice.api.rollout.SideEffects;
 import dev.sluice.api.rollout.Step;
+import dev.sluice.api.rollout.StoredRevision;
+import dev.sluice.api.rollout.SuppliedFile;
 import dev.sluice.cli.command.CommandException;
 import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -72,6 +76,12 @@ final class RolloutAgent {
    */
   private String previousWarning = "";
 
+  /** The referenced files that are installed for the trial. */
+  private List<SuppliedFile> supplied = List.of();
+
+  /** The actions that take the written referenced files back, until they are confirmed. */
+  private final Deque<Runnable> undoSupplied = new ArrayDeque<>();
+
   private record Change(Step.Offer offer, ChangePreview preview, RolloutFileComparison files) {}
 
   RolloutAgent(RolloutAgentHost host) {
@@ -87,6 +97,9 @@ final class RolloutAgent {
       case Step.Plain.READ_KEY ->
           host.read(keyFile()).orElseThrow(() -> CommandException.failed(keyFile() + " is gone"));
       case Step.Plain.READ_FILES -> CatchUpPlan.read(host, requireEarlierStep(state));
+      case Step.Plain.READ_HISTORY -> new StoredRevision.History(host.history());
+      case Step.ReadReferenced(String name) -> host.readReferenced(name);
+      case Step.Supply(List<SuppliedFile> files) -> supply(files);
       case Step.Revise(var rollout) -> runStep(() -> host.revise(rollout));
       case Step.WriteKey(FileText key) -> runStep(() -> writeKey(key));
       case Step.ReplaceKey(FileText key) ->
@@ -106,8 +119,42 @@ final class RolloutAgent {
 
   /** Ends an unconfirmed trial, whether this command or a killed command started it. */
   void endTrial() {
-    if (ownsTrials && isOnTrial()) {
-      host.endTrial();
+    try {
+      if (ownsTrials && isOnTrial()) {
+        host.endTrial();
+      }
+    } finally {
+      takeBackSupplied();
+    }
+  }
+
+  private void takeBackSupplied() {
+    while (!undoSupplied.isEmpty()) {
+      undoSupplied.pop().run();
+    }
+  }
+
+  /**
+   * Repeats the offer with the referenced files. The daemon can check a file only at its real path,
+   * so the files that nothing uses yet exist there for the duration of this step. The other files
+   * would take effect at once, and wait for the trial.
+   */
+  private Step.Offered supply(List<SuppliedFile> files) {
+    Change offered = requireEarlierStep(change);
+    List<String> unused =
+        requireEarlierStep(requireEarlierStep(offered.preview.inspection()).references()).stream()
+            .filter(file -> !file.present() && !file.inUse())
+            .map(Inspection.Reference::name)
+            .toList();
+    supplied = files;
+    files.forEach(file -> host.requireWritable(file.text().name()));
+    try {
+      files.stream()
+          .filter(file -> unused.contains(file.text().name()))
+          .forEach(file -> undoSupplied.push(host.writeReferenced(file)));
+      return offer(offered.offer);
+    } finally {
+      takeBackSupplied();
     }
   }
 
@@ -158,7 +205,7 @@ final class RolloutAgent {
             foreign,
             files.withLoosePermissions().stream().map(FileText::name).toList(),
             countBrokenConnections(preview.departures()),
-            List.of());
+            supplied.stream().map(file -> file.text().name()).toList());
     return new Step.Offered(
         preview, files.replaced(), files.editedOnDisk(), files.editedAndLoaded(), key, effects);
   }
@@ -224,6 +271,7 @@ final class RolloutAgent {
       throw CommandException.failed(ForeignIncludeCheck.refusal(running, foreign));
     }
     var before = new HealthBaseline(host.health(), faultsOnOtherDirectors);
+    supplied.forEach(file -> undoSupplied.push(host.writeReferenced(file)));
     host.beginTrial(offered.offer, seconds);
     Inspection inspection = offered.preview.inspection();
     var vips =
@@ -254,11 +302,15 @@ final class RolloutAgent {
     Change tried = requireEarlierStep(change);
     List<FileText> outdated = tried.files.outdated();
     storeRecord();
+    List<Runnable> undo = List.copyOf(undoSupplied);
+    // From the first write on, the installed files may need the referenced files.
+    undoSupplied.clear();
     try {
       outdated.forEach(host::write);
     } catch (CommandException e) {
       // If no file was written, the previous rollback record still describes the disk.
       if (tried.files.outdated().size() == outdated.size()) {
+        undoSupplied.addAll(undo);
         restorePreviousRecord();
       }
       throw e;

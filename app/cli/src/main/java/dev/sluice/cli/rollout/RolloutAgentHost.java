@@ -8,6 +8,7 @@ import dev.sluice.api.rollout.Revision;
 import dev.sluice.api.rollout.RunningFiles;
 import dev.sluice.api.rollout.Step;
 import dev.sluice.api.rollout.StoredRevision;
+import dev.sluice.api.rollout.SuppliedFile;
 import dev.sluice.api.rollout.VipProbe;
 import dev.sluice.api.status.TrafficReport;
 import java.time.Instant;
@@ -79,6 +80,12 @@ interface RolloutAgentHost {
                 .filter(fits)
                 .findFirst());
   }
+
+  /** Reads a script, certificate or other file below the configuration's folder. */
+  SuppliedFile readReferenced(String name);
+
+  /** Writes such a file, and returns an action that restores what was there before. */
+  Runnable writeReferenced(SuppliedFile file);
 
   void requireWritable(String name);
 

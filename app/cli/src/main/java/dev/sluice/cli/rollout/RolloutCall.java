@@ -48,7 +48,7 @@ public record RolloutCall(ParseResult line, Subcommand.Context context) {
   private static final Pattern RUNS_SSH = Pattern.compile("(^|[\\s/'\"])ssh['\"]?(\\s|$)");
 
   private static final Pattern ADVISED_COMMAND =
-      Pattern.compile("sluice (apply \\S+ --all|apply --from [\\w.-]+|rollback --all)");
+      Pattern.compile("sluice (apply \\S+ --all|apply --from [\\w.-]+|rollback --all|edit /\\S+)");
 
   /**
    * The agent's arguments, which are all that a remote shell sees. File names and contents travel
@@ -115,6 +115,24 @@ public record RolloutCall(ParseResult line, Subcommand.Context context) {
             .build());
   }
 
+  /** Declares the options for the operator's files, which a rollback does not have. */
+  public static void declareFileOptions(CommandSpec spec) {
+    spec.addOption(
+        OptionSpec.builder("--allow-undo")
+            .type(boolean.class)
+            .description(
+                "accept that the file undoes a later change, and keep every other safeguard")
+            .build());
+    spec.addOption(
+        OptionSpec.builder("--copy")
+            .paramLabel("FILE")
+            .type(List.class)
+            .auxiliaryTypes(String.class)
+            .description(
+                "with --all: copy this script, certificate, key, token or list to every director, even if it differs there; may be repeated")
+            .build());
+  }
+
   /**
    * Returns whether the command line has {@code --all}, or {@code --from}, which implies it. Throws
    * a usage error for options that need {@code --all} but lack it.
@@ -124,7 +142,7 @@ public record RolloutCall(ParseResult line, Subcommand.Context context) {
     if (!all && (line.hasMatchedOption("--ssh") || line.hasMatchedOption("--sudo"))) {
       throw CommandException.usage("--ssh and --sudo need --all");
     }
-    for (String option : List.of("--skip", "--allow-loss", "--watch")) {
+    for (String option : List.of("--skip", "--allow-loss", "--watch", "--copy")) {
       if (!all && line.hasMatchedOption(option)) {
         throw CommandException.usage(option + " needs --all");
       }
@@ -133,21 +151,36 @@ public record RolloutCall(ParseResult line, Subcommand.Context context) {
       throw CommandException.usage(
           "--dry-run needs --all; 'sluice diff FILE' shows what a file would change here");
     }
+    validateOptions();
+    return all;
+  }
+
+  void validateOptions() {
     if (line.matchedOptionValue("--ssh", "ssh").isBlank()) {
       throw CommandException.usage("--ssh needs a command, such as 'ssh -l admin'");
     }
     var _ = watch(); // Validate --watch early, so that a bad value is always a usage error.
-    return all;
   }
 
   /** Applies a file on every director that its cluster block names, and returns the exit status. */
   public int apply(Path file) {
+    return exitStatus(rollOut(file));
+  }
+
+  RolloutAnswer rollOut(Path file) {
     var source = RolloutSourceFile.read(file);
     String local =
         source.members().stream().filter(this::isLocal).map(Member::name).findFirst().orElse(null);
     RolloutGoal goal =
         source.goal().from(RolloutFileOrigin.ofFiles(local, file, source.goal().files()));
-    return run(goal, source.members(), source.sites(), options(), local == null ? file : null);
+    RolloutAnswer outcome =
+        run(goal, source.members(), source.sites(), options(), local == null ? file : null);
+    if (outcome.result() == RolloutResult.DONE) {
+      WorkingCopy.at(file)
+          .ifPresent(
+              copy -> copy.onApplied(source.goal().files(), context.terminal().err()::println));
+    }
+    return outcome;
   }
 
   /**
@@ -167,7 +200,7 @@ public record RolloutCall(ParseResult line, Subcommand.Context context) {
                         + peer
                         + ", with its own file"));
     var plan = CatchUpPlan.from(peer, self, block, this::connect, options());
-    return run(plan.goal(), plan.members(), plan.sites(), plan.options(), null);
+    return exitStatus(run(plan.goal(), plan.members(), plan.sites(), plan.options(), null));
   }
 
   /**
@@ -178,7 +211,8 @@ public record RolloutCall(ParseResult line, Subcommand.Context context) {
   public int rollback(@Nullable Path file) {
     if (file != null) {
       var source = RolloutSourceFile.read(file);
-      return run(new RolloutGoal.Rollback(), source.members(), source.sites(), options(), file);
+      return exitStatus(
+          run(new RolloutGoal.Rollback(), source.members(), source.sites(), options(), file));
     }
     String hint = "; 'sluice rollback --all FILE' takes the directors from a file";
     Step.State state = localState(hint);
@@ -187,12 +221,13 @@ public record RolloutCall(ParseResult line, Subcommand.Context context) {
     if (members.isEmpty()) {
       throw CommandException.failed(state.running().configFile() + " has no cluster block" + hint);
     }
-    return run(
-        new RolloutGoal.Rollback(),
-        members,
-        DirectorSiteMap.of(members, state.running().sites()),
-        options(),
-        null);
+    return exitStatus(
+        run(
+            new RolloutGoal.Rollback(),
+            members,
+            DirectorSiteMap.of(members, state.running().sites()),
+            options(),
+            null));
   }
 
   private RolloutOptions options() {
@@ -201,7 +236,9 @@ public record RolloutCall(ParseResult line, Subcommand.Context context) {
         names("--skip"),
         line.hasMatchedOption("--dry-run"),
         names("--allow-loss"),
-        watch());
+        watch(),
+        line.hasMatchedOption("--allow-undo"),
+        line.matchedOptionValue("--copy", List.of()));
   }
 
   private List<String> names(String option) {
@@ -220,7 +257,7 @@ public record RolloutCall(ParseResult line, Subcommand.Context context) {
   }
 
   private Step.State localState(String hint) {
-    try (var session = new AgentProcessSession(localAgentCommand())) {
+    try (var session = connectLocally()) {
       return session.request(
           options().dryRun() ? Step.Plain.LOOK : Step.Plain.OPEN, Step.State.class);
     } catch (CommandException e) {
@@ -229,7 +266,7 @@ public record RolloutCall(ParseResult line, Subcommand.Context context) {
     }
   }
 
-  private int run(
+  private RolloutAnswer run(
       RolloutGoal goal,
       List<Member> members,
       DirectorSiteMap sites,
@@ -268,6 +305,10 @@ public record RolloutCall(ParseResult line, Subcommand.Context context) {
       terminal.printError(summary);
       outcome.reasons().forEach(reason -> terminal.err().println("  " + complete.apply(reason)));
     }
+    return outcome;
+  }
+
+  static int exitStatus(RolloutAnswer outcome) {
     return switch (outcome.result()) {
       case DONE, POSSIBLE -> ExitCode.OK;
       case REFUSED, INCOMPLETE, UNRECOGNIZED -> ExitCode.FAILED;
@@ -288,7 +329,7 @@ public record RolloutCall(ParseResult line, Subcommand.Context context) {
    * Adds this command's {@code --ssh} and {@code --sudo} to each command that the text recommends,
    * which could not reach the directors otherwise.
    */
-  private String withLoginOptions(String text) {
+  String withLoginOptions(String text) {
     return withLoginOptions(
         text, line.matchedOptionValue("--ssh", (String) null), line.hasMatchedOption("--sudo"));
   }
@@ -320,8 +361,10 @@ public record RolloutCall(ParseResult line, Subcommand.Context context) {
   }
 
   private String summary(RolloutGoal goal, RolloutAnswer outcome, String firstStep) {
+    // The folder of an edit is deleted when the change is active.
+    String name = line.commandSpec().name().endsWith("edit") ? "your edit" : goal.name();
     String active =
-        goal.name()
+        name
             + " is active on "
             + (outcome.active().isEmpty() ? "no director" : String.join(", ", outcome.active()));
     String left = String.join(", ", outcome.left());
@@ -339,7 +382,7 @@ public record RolloutCall(ParseResult line, Subcommand.Context context) {
                       + "' when possible");
       case POSSIBLE ->
           "dry run: no reason was found to refuse "
-              + goal.name()
+              + name
               + (left.isEmpty() ? "" : ", with " + left + " left out")
               + "; no trial was run, and no director was touched";
       case REFUSED ->
@@ -357,13 +400,18 @@ public record RolloutCall(ParseResult line, Subcommand.Context context) {
   }
 
   private boolean isLocal(Member member) {
-    return ConfigEnvironment.ofThisHost().isHostAddress(InetAddress.ofLiteral(member.address()));
+    return RolloutSourceFile.isStandalone(member)
+        || ConfigEnvironment.ofThisHost().isHostAddress(InetAddress.ofLiteral(member.address()));
+  }
+
+  RolloutAgentSession connectLocally() {
+    return new AgentProcessSession(localAgentCommand());
   }
 
   @SuppressWarnings("SystemConsoleNull") // JDK 25 returns null if there is no terminal
   private RolloutAgentSession connect(Member member) {
     if (isLocal(member)) {
-      return new AgentProcessSession(localAgentCommand());
+      return connectLocally();
     }
     String ssh = withTimeLimits(line.matchedOptionValue("--ssh", "ssh -T"));
     if (RUNS_SSH.matcher(ssh).find()) {

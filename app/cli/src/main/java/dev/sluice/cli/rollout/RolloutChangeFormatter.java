@@ -32,12 +32,14 @@ final class RolloutChangeFormatter {
         changes.add(director.path(file) + " differs");
       }
     }
+    director.copiedPaths().forEach(path -> changes.add(path + " is copied"));
     if (director.lacksKey()) {
       changes.add(director.preview().keyFile() + " added");
     } else if (director.getsNewKey()) {
       changes.add(director.preview().keyFile() + " is replaced by a newer one");
     }
     List<String> remarks = new ArrayList<>(director.preview().remarks());
+    remarks.removeIf(director::isFixedByCopy);
     if (director.lacksKey()) {
       // An older daemon warns about the missing key, which this command is about to send.
       remarks.removeIf(remark -> remark.contains("there is no key file "));

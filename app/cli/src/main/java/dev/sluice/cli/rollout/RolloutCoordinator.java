@@ -95,7 +95,8 @@ final class RolloutCoordinator {
   RolloutAnswer run() {
     try (directors) {
       RolloutPreflight.Result checked =
-          new RolloutPreflight(goal, members, sites, directors, blockers, options).run();
+          new RolloutPreflight(goal, members, sites, directors, blockers, options)
+              .run(changeOutput);
       var keys = new SyncKeyDistribution(checked.all(), goal, directors);
       all.addAll(keys.check(blockers));
       leftOutNames.addAll(checked.left());
@@ -165,7 +166,15 @@ final class RolloutCoordinator {
     if (goal instanceof RolloutGoal.Apply) {
       new RolloutSyncCheck(all, members).check(blockers);
     }
-    new RolloutRevisionRules(goal, all).check(blockers);
+    var revisions = new RolloutRevisionRules(goal, all);
+    revisions.check(blockers, options.allowUndo());
+    if (goal instanceof RolloutGoal.Apply apply && apply.origin().peer() == null) {
+      revisions
+          .upToDateDirector()
+          .ifPresent(director ->
+              UndoneChangeCheck.check(
+                  apply, director, directors, options.allowUndo(), blockers, changeOutput));
+    }
     blockers.refuseUnlessForced(rules.handEdits(goal), remedyForHandEdits());
   }
 
@@ -179,13 +188,7 @@ final class RolloutCoordinator {
       return "to keep the edits, make the same edits in "
           + goal.name()
           + " or in the files that it includes, and repeat this command\n"
-          + (all.stream()
-                  .allMatch(p ->
-                      p.state().last() != null
-                          && p.offered().effects() != null
-                          && p.offered().effects().copied() != null)
-              ? ""
-              : "if they are still refused, also replace each edited file on its director with your version\n")
+          + "if you have done that, or change the edited lines again, replace each edited file on its director with your version\n"
           + "to drop the edits, undo them on that director, run 'sluice reload' there, and repeat"
           + " this command\n"
           + UNDO_ONE_EDIT;
@@ -374,7 +377,8 @@ final class RolloutCoordinator {
   }
 
   private void sendRevision(RolloutParticipant director, Step.Revise step, List<String> failures) {
-    if (director.state().revisions() != null) {
+    if (director.state().revisions() != null
+        && !RolloutSourceFile.isStandalone(director.member())) {
       trySend(director.member(), step, failures);
     }
   }

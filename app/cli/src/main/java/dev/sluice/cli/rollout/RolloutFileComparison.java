@@ -52,17 +52,7 @@ final class RolloutFileComparison {
     this.host = host;
     this.state = state;
     this.strays = strays;
-    Path main = Path.of(state.running().configFile());
-    files =
-        new FileSet(
-            sent.files().stream()
-                .map(f ->
-                    new FileText(
-                        FileText.nameOf(Path.of(f.name()), main),
-                        f.base64(),
-                        f.secret(),
-                        f.group()))
-                .toList());
+    files = sent.namedFor(Path.of(state.running().configFile()));
     offered = files.checksums();
     running = state.running().checksums();
     Stream.concat(offered.keySet().stream(), strays.stream())

@@ -156,6 +156,14 @@ record RolloutFileInstaller(Path main, RuntimeDir runtime, Supplier<List<FileTex
     return file.resolveSibling("." + file.getFileName() + ".previous");
   }
 
+  /** Returns the path of a referenced file, which must be below the configuration's folder. */
+  Path referencedPath(String name) throws IOException {
+    if (!isInConfigFolder(path(name))) {
+      throw new IOException("it is not below the configuration's folder");
+    }
+    return path(name).toAbsolutePath();
+  }
+
   boolean mayRemove(String name) throws IOException {
     Path file = path(name);
     return isInConfigFolder(file) || listed().stream().anyMatch(line -> describes(line, file));

@@ -1,5 +1,6 @@
 package dev.sluice.cli.rollout;
 
+import dev.sluice.api.rollout.CopyBase;
 import dev.sluice.api.rollout.FileSet;
 import dev.sluice.api.rollout.FileText;
 import java.io.IOException;
@@ -8,7 +9,7 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the files of a rollout come from. A file does not record the revision on which it is based,
+ * Where the files of a rollout come from. Only a {@link WorkingCopy} records what it is based on,
  * so {@link RolloutRevisionRules} uses these facts to detect a stale copy.
  *
  * @param local the name of the director that runs the command, or null if another host runs it
@@ -16,8 +17,19 @@ import org.jspecify.annotations.Nullable;
  *     operator's
  * @param writtenMillis the latest modification time of the files, or {@code Long.MAX_VALUE} if it
  *     is unknown
+ * @param file the operator's main file, or null if the files were fetched
+ * @param base the base of that file, or null if it is no working copy
  */
-record RolloutFileOrigin(@Nullable String local, @Nullable String peer, long writtenMillis) {
+record RolloutFileOrigin(
+    @Nullable String local,
+    @Nullable String peer,
+    long writtenMillis,
+    @Nullable Path file,
+    @Nullable CopyBase base) {
+  RolloutFileOrigin(@Nullable String local, @Nullable String peer, long writtenMillis) {
+    this(local, peer, writtenMillis, null, null);
+  }
+
   static final RolloutFileOrigin UNKNOWN = new RolloutFileOrigin(null, null, Long.MAX_VALUE);
 
   static RolloutFileOrigin ofFiles(@Nullable String local, Path main, FileSet files) {
@@ -30,7 +42,8 @@ record RolloutFileOrigin(@Nullable String local, @Nullable String peer, long wri
         newest = Long.MAX_VALUE;
       }
     }
-    return new RolloutFileOrigin(local, null, newest);
+    return new RolloutFileOrigin(
+        local, null, newest, main, WorkingCopy.at(main).map(WorkingCopy::base).orElse(null));
   }
 
   /**

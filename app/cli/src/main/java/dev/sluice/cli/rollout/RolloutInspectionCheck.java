@@ -59,7 +59,7 @@ final class RolloutInspectionCheck {
     if (!(goal instanceof RolloutGoal.Rollback)) {
       blockers.refuseUnlessForced(
           newFaults(Fault::missing),
-          "scripts, certificates, keys, tokens and lists are not copied: put a working one on each director first");
+          "keys, tokens, lists and files outside the configuration's folder are not copied unasked: put a working file on each director first, or add --copy FILE for a file below that folder");
     }
     var request = new Step.Inspect(UUID.randomUUID().toString());
     Map<RolloutParticipant, Step.Inspected> responses = new LinkedHashMap<>();
@@ -154,6 +154,7 @@ final class RolloutInspectionCheck {
         .flatMap(e ->
             e.getValue().faults().stream()
                 .filter(f -> f.known() && f.missing() && !isRemarked(f, e.getKey()))
+                .filter(f -> e.getKey().copiedPaths().stream().noneMatch(f.text()::contains))
                 .map(fault -> e.getKey().name() + ": as before, " + fault.text()));
   }
 
@@ -174,6 +175,7 @@ final class RolloutInspectionCheck {
                     .add(director.name())));
     return versions.entrySet().stream()
         .filter(file -> file.getValue().size() > 1)
+        .filter(file -> site.stream().noneMatch(p -> p.copiedPaths().contains(file.getKey())))
         .map(file ->
             "warning: "
                 + file.getKey()

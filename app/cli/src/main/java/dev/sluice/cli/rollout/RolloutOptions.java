@@ -15,13 +15,26 @@ import java.util.stream.Collectors;
  * @param dryRun whether to stop after the checks
  * @param allowedLosses the names or addresses of services that may lose their clients
  * @param watch how much longer the first site stays on trial
+ * @param allowUndo whether the files may undo a change that came from another file
+ * @param copies the referenced files that are copied even if they differ or are secret
  */
 record RolloutOptions(
     boolean force,
     List<String> skipped,
     boolean dryRun,
     List<String> allowedLosses,
-    Duration watch) {
+    Duration watch,
+    boolean allowUndo,
+    List<String> copies) {
+  RolloutOptions(
+      boolean force,
+      List<String> skipped,
+      boolean dryRun,
+      List<String> allowedLosses,
+      Duration watch) {
+    this(force, skipped, dryRun, allowedLosses, watch, false, List.of());
+  }
+
   static final RolloutOptions NONE =
       new RolloutOptions(false, List.of(), false, List.of(), Duration.ZERO);
 
@@ -31,7 +44,7 @@ record RolloutOptions(
   }
 
   RolloutOptions withSkipped(List<String> others) {
-    return new RolloutOptions(force, others, dryRun, allowedLosses, watch);
+    return new RolloutOptions(force, others, dryRun, allowedLosses, watch, allowUndo, copies);
   }
 
   boolean skips(Member director) {

@@ -2,7 +2,10 @@ package dev.sluice.cli.rollout;
 
 import dev.sluice.api.rollout.ChangePreview;
 import dev.sluice.api.rollout.Member;
+import dev.sluice.api.rollout.SideEffects;
 import dev.sluice.api.rollout.Step;
+import dev.sluice.config.LoadResult;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
@@ -38,8 +41,25 @@ record RolloutParticipant(
     return preview().keyFile() != null && offered.key() == null;
   }
 
+  /** Returns the paths of the referenced files that the rollout copies to this director. */
+  List<String> copiedPaths() {
+    return Optional.ofNullable(offered.effects())
+        .map(SideEffects::copied)
+        .orElse(List.of())
+        .stream()
+        .map(this::path)
+        .toList();
+  }
+
+  /** Returns whether a message is about a missing file that the rollout copies to this director. */
+  boolean isFixedByCopy(String message) {
+    return copiedPaths().stream()
+        .anyMatch(path -> message.contains(LoadResult.NO_SCRIPT + path + ";"));
+  }
+
   boolean hasChanges() {
-    return lacksKey()
+    return !copiedPaths().isEmpty()
+        || lacksKey()
         || getsNewKey
         || !offered.replaced().isEmpty()
         || !preview().changes().isEmpty();

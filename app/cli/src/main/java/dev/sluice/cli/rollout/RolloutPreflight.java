@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -75,7 +76,7 @@ final class RolloutPreflight {
     this.options = options.withSitesExpanded(sites);
   }
 
-  Result run() {
+  Result run(Consumer<String> notes) {
     Map<Member, Step.State> states = open();
     List<Member> removed =
         states.values().stream()
@@ -91,7 +92,7 @@ final class RolloutPreflight {
     checkSkippedNames(
         Stream.concat(members.stream(), removed.stream()).toList(),
         DirectorSiteMap.of(removed, running).names());
-    offer(states);
+    offer(states, notes);
     // The directors of a site that is removed as a whole need not be stopped, because they keep
     // their own VRRP election.
     List<String> staying = members.stream().map(Member::name).toList();
@@ -170,7 +171,8 @@ final class RolloutPreflight {
         + RolloutOptions.formatSkipOptions(sites.shorten(reasonsByName.keySet()));
   }
 
-  private void offer(Map<Member, Step.State> states) {
+  private void offer(Map<Member, Step.State> states, Consumer<String> notes) {
+    List<RolloutParticipant> offered = new ArrayList<>();
     Map<String, String> failed = new LinkedHashMap<>();
     Map<String, String> withoutPreviousFiles = new LinkedHashMap<>();
     RollbackScope rollbackScope = RollbackScope.of(states);
@@ -198,7 +200,7 @@ final class RolloutPreflight {
                 || (goal instanceof RolloutGoal.Rollback && rollbackScope.removes(member));
         try {
           var offer = new Step.Offer(files.get(), goal.name(), force);
-          admit(
+          offered.add(
               new RolloutParticipant(
                   member, state, directors.request(member, offer, Step.Offered.class)));
         } catch (CommandException e) {
@@ -206,6 +208,12 @@ final class RolloutPreflight {
         }
       }
     }
+    List<RolloutParticipant> complete =
+        goal instanceof RolloutGoal.Apply apply
+            ? new ReferencedFileDistribution(apply, offered, directors, blockers, notes)
+                .supply(options.copies())
+            : offered;
+    complete.forEach(this::admit);
     blockers.refuseIfAny(
         List.copyOf(failed.values()),
         failed.size() < states.size() ? "fix that, or " + skipAdvice(failed) : "");
@@ -233,7 +241,8 @@ final class RolloutPreflight {
       blockers.refuseIfAny(List.of(prefix + refused));
     } else if (goal instanceof RolloutGoal.Apply
         && refused == null
-        && !director.name().equals(self)) {
+        && !director.name().equals(self)
+        && !RolloutSourceFile.isStandalone(director.member())) {
       blockers.refuseIfAny(
           List.of(
               prefix

@@ -68,8 +68,17 @@ final class RolloutRevisionRules {
     return all.stream().anyMatch(p -> p.name().equals(missed.director().name()));
   }
 
+  /** Returns the director whose files count as the active configuration, if any has some. */
+  Optional<RolloutParticipant> upToDateDirector() {
+    return all.stream()
+        .filter(p ->
+            !p.state().running().members().isEmpty() || RolloutSourceFile.isStandalone(p.member()))
+        .filter(p -> p.state().revisions() == null || !isBehind(p))
+        .min(Comparator.comparing(p -> !p.name().equals(origin.local())));
+  }
+
   /** Adds a blocker if the files would undo an earlier change. */
-  void check(RolloutBlockers blockers) {
+  void check(RolloutBlockers blockers, boolean allowUndo) {
     List<RolloutParticipant> bases = bases();
     Optional<OfDirector> undone =
         known.stream()
@@ -81,7 +90,7 @@ final class RolloutRevisionRules {
       refuse(bases.getFirst(), undone.get(), blockers);
     } else if (goal instanceof RolloutGoal.Apply apply
         && withRevision.stream().noneMatch(this::runsOfferedFiles)) {
-      checkStaleCopy(apply, blockers);
+      checkStaleCopy(apply, blockers, allowUndo);
     }
   }
 
@@ -133,7 +142,7 @@ final class RolloutRevisionRules {
       remedy += ", which drops the change that only " + base.name() + " has";
     }
     if (origin.peer() == null) {
-      remedy += "; then make your change in a new copy of the file";
+      remedy += "; then make your change with 'sluice edit'";
     }
     if (!takesPart(missed)) {
       remedy +=
@@ -157,7 +166,8 @@ final class RolloutRevisionRules {
    * change, or that equals the previous file, is taken as an intended revert, unless it may well
    * come from a director that is behind.
    */
-  private void checkStaleCopy(RolloutGoal.Apply apply, RolloutBlockers blockers) {
+  private void checkStaleCopy(
+      RolloutGoal.Apply apply, RolloutBlockers blockers, boolean allowUndo) {
     boolean mayBeFromOutdatedDirector =
         local().isEmpty()
             && (withRevision.stream().anyMatch(this::isBehind)
@@ -166,7 +176,11 @@ final class RolloutRevisionRules {
     for (RolloutParticipant director : withRevision) {
       LastRollout last = director.state().last();
       FileSet before = last == null ? null : last.before();
-      boolean older = origin.writtenMillis() < revision(director).text().writtenMillis();
+      // The time is a guess, which a working copy does not need.
+      boolean older =
+          !allowUndo
+              && origin.base() == null
+              && origin.writtenMillis() < revision(director).text().writtenMillis();
       if (last == null
           || before == null
           || !(older || mayBeFromOutdatedDirector)
@@ -182,12 +196,12 @@ final class RolloutRevisionRules {
             List.of(
                 "%s lacks the last change (revision %d), and would undo it"
                     .formatted(apply.name(), revision(director).number())),
-            "make your change in a new copy of the file of "
+            "make your change with 'sluice edit' on "
                 + director.name()
                 + "; if you mean to undo it, "
                 + (mayBeFromOutdatedDirector
                     ? "run the command on " + director.name()
-                    : "first mark the file as new with 'touch " + apply.name() + "'"));
+                    : "add --allow-undo"));
         return;
       }
     }

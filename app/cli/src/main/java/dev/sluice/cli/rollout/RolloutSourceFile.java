@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -34,16 +35,29 @@ import org.jspecify.annotations.Nullable;
  * @param members the directors that the file's cluster block names
  */
 record RolloutSourceFile(RolloutGoal.Apply goal, List<Member> members, DirectorSiteMap sites) {
+  private static final String STANDALONE_ADDRESS = "127.0.0.1";
+
+  /** Returns whether the member stands for a director that {@code sluice edit} changes alone. */
+  static boolean isStandalone(Member member) {
+    return member.address().equals(STANDALONE_ADDRESS);
+  }
+
   static RolloutSourceFile read(Path file) {
-    List<FileText> texts =
-        new ArrayList<>(List.of(LocalRolloutAgentHost.readFile(FileText.MAIN, file)));
-    ParsedFile parsed = ParsedFile.of(file);
+    EditFolder edit = EditFolder.of(file).orElse(null);
+    FileText main = LocalRolloutAgentHost.readFile(FileText.MAIN, file);
+    ParsedFile parsed =
+        edit == null
+            ? ParsedFile.of(file)
+            : ParsedFile.of(file, director -> edit.parse(ConfigEnvironment.ofDirector(director)));
     parsed
         .findDiagnostic("include-unreadable")
         .ifPresent(complaint -> {
           throw refusal(complaint);
         });
     Cluster cluster = parsed.cluster;
+    if (cluster == null && edit != null && !edit.checkout().cluster()) {
+      return standalone(edit);
+    }
     if (cluster == null || cluster.directors().isEmpty()) {
       throw parsed
           .diagnostics()
@@ -53,18 +67,33 @@ record RolloutSourceFile(RolloutGoal.Apply goal, List<Member> members, DirectorS
           .orElseGet(() ->
               CommandException.failed(
                   file
-                      + " has no cluster block, which names the directors for --all; 'sluice init' writes an example"));
+                      + " has no cluster block, which names the directors"
+                      + (edit == null
+                          ? " for --all; 'sluice init' writes an example"
+                          : "; restore the block")));
     }
-    texts.addAll(parsed.includedTexts());
+    FileSet files =
+        edit != null
+            ? edit.files(parsed.results.values())
+            : new FileSet(Stream.concat(Stream.of(main), parsed.includedTexts().stream()).toList());
     FileText key =
         Files.isReadable(cluster.key())
             ? LocalRolloutAgentHost.readFile("key", cluster.key())
             : null;
     List<Member> members = RolloutPreview.members(cluster);
     return new RolloutSourceFile(
-        new RolloutGoal.Apply(file.toString(), new FileSet(texts), parsed.fileCounts(), key),
+        new RolloutGoal.Apply(file.toString(), files, parsed.fileCounts(), key),
         members,
         DirectorSiteMap.of(members, RolloutPreview.sites(cluster)));
+  }
+
+  private static RolloutSourceFile standalone(EditFolder edit) {
+    ConfigEnvironment host = ConfigEnvironment.ofThisHost();
+    FileSet files = edit.files(List.of(edit.parse(host)));
+    return new RolloutSourceFile(
+        new RolloutGoal.Apply(edit.copy().file().toString(), files, Map.of(), null),
+        List.of(new Member(host.configId(), STANDALONE_ADDRESS)),
+        new DirectorSiteMap(Map.of()));
   }
 
   /**
@@ -110,7 +139,11 @@ record RolloutSourceFile(RolloutGoal.Apply goal, List<Member> members, DirectorS
   /** The results of parsing the file as each director, by the director's name. */
   private record ParsedFile(Path file, @Nullable Cluster cluster, Map<String, LoadResult> results) {
     static ParsedFile of(Path file) {
-      LoadResult first = load(file, ".", "");
+      return of(file, director -> load(file, ".", director));
+    }
+
+    static ParsedFile of(Path file, Function<String, LoadResult> parseAs) {
+      LoadResult first = parseAs.apply("");
       Cluster cluster = first.configuration().cluster();
       return new ParsedFile(
           file,
@@ -119,7 +152,7 @@ record RolloutSourceFile(RolloutGoal.Apply goal, List<Member> members, DirectorS
               ? Map.of("", first)
               : cluster.names().stream()
                   .distinct()
-                  .collect(Collectors.toMap(name -> name, name -> load(file, ".", name))));
+                  .collect(Collectors.toMap(name -> name, parseAs)));
     }
 
     /**

@@ -10,9 +10,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Computes salted SHA-256 digests of files that a rollout does not copy, such as certificates, so
- * that {@link RolloutInspectionCheck} can warn if they differ between directors. The salt is random
- * for each command, which makes the digests useless afterwards. They are never printed or stored.
+ * Computes salted SHA-256 digests of referenced files, such as certificates, so that {@link
+ * RolloutInspectionCheck} can warn if they differ between directors. The salt is random for each
+ * command, which makes the digests useless afterwards. They are never printed or stored.
  */
 final class SaltedFileDigests {
   private SaltedFileDigests() {}

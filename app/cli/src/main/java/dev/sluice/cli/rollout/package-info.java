@@ -10,8 +10,10 @@
  *
  * <ol>
  *   <li>{@link RolloutCall} reads the options and the {@link RolloutSourceFile}, and starts a
- *       {@link RolloutCoordinator}.
- *   <li>{@link RolloutPreflight} locks the directors, and lets each validate the files.
+ *       {@link RolloutCoordinator}. For {@code sluice edit}, {@link EditCall} first runs the
+ *       editor.
+ *   <li>{@link RolloutPreflight} locks the directors, and lets each validate the files. {@link
+ *       ReferencedFileDistribution} adds the scripts and certificates that a director lacks.
  *   <li>{@link RolloutSafetyRules}, {@link RolloutRevisionRules}, {@link RolloutSyncCheck}, {@link
  *       ClientLossRules} and other checks collect {@link RolloutBlockers}, which refuse the change.
  *   <li>{@link RolloutOrderPlanner} chooses an order that keeps the VIPs in place, and {@link

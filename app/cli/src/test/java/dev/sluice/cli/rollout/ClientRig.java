@@ -23,6 +23,7 @@ import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.lvs.DataPlane.Connection;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import java.net.InetAddress;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -169,7 +170,8 @@ abstract class ClientRig extends RolloutRig {
         load(Map.of("", next)),
         plan(before),
         plan(next),
-        new RecentClients(table));
+        new RecentClients(table),
+        Path.of("/etc/sluice/sluice.conf"));
   }
 
   /** Entries of a service of {@link #FILE}. The function gives the client of each entry. */

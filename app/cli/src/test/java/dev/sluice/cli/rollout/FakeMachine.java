@@ -16,6 +16,7 @@ import dev.sluice.api.rollout.Revision;
 import dev.sluice.api.rollout.RunningFiles;
 import dev.sluice.api.rollout.Step;
 import dev.sluice.api.rollout.StoredRevision;
+import dev.sluice.api.rollout.SuppliedFile;
 import dev.sluice.api.rollout.VipProbe;
 import dev.sluice.api.status.SiteReport;
 import dev.sluice.api.status.StatusReport;
@@ -57,7 +58,7 @@ final class FakeMachine implements RolloutAgentHost {
   List<String> livePeers = List.of();
   List<String> dropped = List.of();
   Links links;
-  Inspection inspection = new Inspection(List.of(), List.of(), List.of(), List.of());
+  Inspection inspection = new Inspection(List.of(), List.of(), List.of(), List.of(), null);
   VipProbe.Result probed = VipProbe.Result.ACCEPTED;
   boolean master;
   boolean reachable = true;
@@ -87,6 +88,7 @@ final class FakeMachine implements RolloutAgentHost {
   /** The files that only their owner may read. */
   final Set<String> secret = new HashSet<>();
 
+  final Map<String, SuppliedFile> referenced = new TreeMap<>();
   final List<StoredRevision> history = new ArrayList<>();
 
   private final Set<String> written = new HashSet<>();
@@ -261,6 +263,19 @@ final class FakeMachine implements RolloutAgentHost {
   @Override
   public String keepRejected(String name) {
     return name + ".rejected";
+  }
+
+  @Override
+  public SuppliedFile readReferenced(String name) {
+    return Optional.ofNullable(referenced.get(name))
+        .orElseThrow(() -> CommandException.failed("no such file"));
+  }
+
+  @Override
+  public Runnable writeReferenced(SuppliedFile file) {
+    String name = file.text().name();
+    SuppliedFile old = referenced.put(name, file);
+    return () -> referenced.compute(name, (_, _) -> old);
   }
 
   @Override

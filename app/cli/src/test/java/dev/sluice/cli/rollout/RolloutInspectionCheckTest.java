@@ -15,14 +15,14 @@ class RolloutInspectionCheckTest extends RolloutRig {
 
   private static Inspection fault(boolean known, boolean missing) {
     return new Inspection(
-        List.of(new Fault("id", "a fault", known, missing)), List.of(), List.of(), List.of());
+        List.of(new Fault("id", "a fault", known, missing)), List.of(), List.of(), List.of(), null);
   }
 
   private static Inspection newServer() {
     var use =
         new VipUse(
             WEB, WEB, "192.0.2.10", 80, List.of("192.0.2.23"), false, List.of(), null, null, null);
-    return new Inspection(List.of(), List.of(), List.of(use), List.of());
+    return new Inspection(List.of(), List.of(), List.of(use), List.of(), null);
   }
 
   @Test
@@ -58,7 +58,7 @@ class RolloutInspectionCheckTest extends RolloutRig {
   void aScriptThatDiffersIsNamedEvenIfNothingChanges() {
     for (FakeMachine machine : machines) {
       machine.inspection =
-          new Inspection(List.of(), List.of(FakeMachine.SCRIPT), List.of(), List.of());
+          new Inspection(List.of(), List.of(FakeMachine.SCRIPT), List.of(), List.of(), null);
       machine.disk.put(FakeMachine.SCRIPT, "old");
     }
     assertThat(apply(A).result()).isEqualTo(RolloutResult.DONE);

@@ -152,7 +152,8 @@ class RolloutRevisionRulesTest extends RolloutRig {
     long copied = lb(2).revisions().own().text().writtenMillis();
     assertDone(catchUp(1, "lb2"));
 
-    assertThat(refusal(on("lb1", FROM_OLD, copied))).contains("lacks the last change", "touch");
+    assertThat(refusal(on("lb1", FROM_OLD, copied)))
+        .contains("lacks the last change", "--allow-undo");
     assertDone(on("lb1", FROM_URGENT, copied));
     assertDone(on("lb1", URGENT, copied));
   }

@@ -68,7 +68,8 @@ final class AcceptedConfigRecorder {
   /** Remembers a refusal for the next start, if the refused files are the installed files. */
   void onRefused(Path main, LoadResult refused, LoadResult active) {
     var refusal = new StoredRevision.Refusal(checksums(refused, main), checksums(active, main));
-    if (!readInstalled(main, refusal.refused().keySet()).checksums().equals(refusal.refused())) {
+    if (refusal.refused().equals(refusal.active())
+        || !readInstalled(main, refusal.refused().keySet()).checksums().equals(refusal.refused())) {
       return;
     }
     disk.execute(() -> {

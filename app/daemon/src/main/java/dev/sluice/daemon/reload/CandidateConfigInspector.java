@@ -1,15 +1,21 @@
 package dev.sluice.daemon.reload;
 
+import dev.sluice.api.rollout.FileText;
 import dev.sluice.api.rollout.Inspection;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.global.Cluster;
 import dev.sluice.director.plan.ServicePlan;
 import java.net.InetAddress;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -28,13 +34,15 @@ public final class CandidateConfigInspector {
    *
    * @param before the services of the running configuration
    * @param after the services of the candidate
+   * @param main the daemon's main file
    */
   public static Inspection inspect(
       LoadResult running,
       LoadResult next,
       ServicePlan before,
       ServicePlan after,
-      RecentClients clients) {
+      RecentClients clients,
+      Path main) {
     List<ReferencedFile> absent = new ArrayList<>();
     List<String> compared = new ArrayList<>();
     for (ReferencedFile file : ReferencedFileCollector.collect(next.configuration())) {
@@ -57,6 +65,51 @@ public final class CandidateConfigInspector {
                 ServersNeedingVipFinder.between(before, after, directors).stream(),
                 NatServerFinder.between(before, after, clients).stream())
             .toList(),
-        NewCheckFinder.between(before, after));
+        NewCheckFinder.between(before, after),
+        references(running, next, main));
+  }
+
+  private static List<Inspection.Reference> references(
+      LoadResult running, LoadResult next, Path main) {
+    Map<String, ReferencedFile> files = belowFolder(next, main);
+    Set<String> inUse = files.isEmpty() ? Set.of() : belowFolder(running, main).keySet();
+    return files.entrySet().stream()
+        .map(file ->
+            new Inspection.Reference(
+                file.getKey(),
+                file.getValue().isCopiedAutomatically(),
+                !Files.notExists(main.resolveSibling(file.getKey()), LinkOption.NOFOLLOW_LINKS),
+                inUse.contains(file.getKey())))
+        .toList();
+  }
+
+  /** Returns the referenced files below the main file's folder, by their relative path. */
+  private static Map<String, ReferencedFile> belowFolder(LoadResult loaded, Path main) {
+    // The parser drops a missing script from the configuration, so only its diagnostic names it.
+    Stream<ReferencedFile> missingScripts =
+        loaded.scriptsNotRun().stream()
+            .flatMap(d -> LoadResult.missingProgram(d).stream())
+            .map(name -> new ReferencedFile(ReferencedFile.Kind.SCRIPT, name));
+    // A main file directly in /etc has no folder of its own.
+    Path folder = main.toAbsolutePath().normalize().resolveSibling("");
+    boolean sharesFolder = folder.getNameCount() == 0 || folder.endsWith("etc");
+    Map<String, ReferencedFile> files = new TreeMap<>();
+    for (ReferencedFile file :
+        Stream.concat(
+                ReferencedFileCollector.collect(loaded.configuration()).stream(), missingScripts)
+            .toList()) {
+      try {
+        String name = FileText.nameOf(Path.of(file.name()), main);
+        if (!sharesFolder
+            && file.name().startsWith("/")
+            && !name.startsWith("/")
+            && !name.isEmpty()) {
+          files.putIfAbsent(name, file);
+        }
+      } catch (InvalidPathException _) {
+        // Such a file is reported as missing.
+      }
+    }
+    return files;
   }
 }

@@ -11,9 +11,9 @@ import java.util.Arrays;
 import java.util.Optional;
 
 /**
- * A script, certificate, key, token or server list that a configuration refers to. {@code apply
- * --all}, which installs a configuration on all directors, does not copy these files. sluice
- * therefore checks that they exist on each director, and compares their contents between directors.
+ * A script, certificate, key, token or server list that a configuration refers to. A rollout copies
+ * only some of these files, so sluice checks that they exist on each director, and compares their
+ * contents between directors.
  *
  * @param name the path or command name as it is written in the configuration
  */
@@ -42,6 +42,11 @@ record ReferencedFile(Kind kind, String name) {
       this.description = description;
       this.perDirector = perDirector;
     }
+  }
+
+  /** Returns whether a rollout copies such a file unasked to a director that lacks it. */
+  boolean isCopiedAutomatically() {
+    return kind == Kind.SCRIPT || kind == Kind.AUTHORITY || kind == Kind.CERTIFICATE;
   }
 
   /**

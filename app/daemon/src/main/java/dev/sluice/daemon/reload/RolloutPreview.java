@@ -175,7 +175,7 @@ public final class RolloutPreview {
             servers.checkSeconds(),
             predictLinks(before, next),
             CandidateConfigInspector.inspect(
-                running.loaded(), loaded, planBefore, planAfter, clients),
+                running.loaded(), loaded, planBefore, planAfter, clients, file),
             ClientLossForecast.addTo(
                 ServiceImpactAnalyzer.between(
                     planBefore, planAfter, loaded.duplicatedSince(running.loaded())),

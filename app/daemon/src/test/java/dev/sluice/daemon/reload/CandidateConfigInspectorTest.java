@@ -30,7 +30,7 @@ class CandidateConfigInspectorTest {
     return ConfigLoader.parse("x.conf", text.replace(';', '\n'), ConfigEnvironment.ofThisHost());
   }
 
-  private static Inspection inspect(String before, String after) {
+  private Inspection inspect(String before, String after) {
     LoadResult running = load(before);
     LoadResult next = load(after);
     return CandidateConfigInspector.inspect(
@@ -38,14 +38,29 @@ class CandidateConfigInspectorTest {
         next,
         ServicePlan.of(running.configuration(), true, true),
         ServicePlan.of(next.configuration(), true, true),
-        new RecentClients(List.of()));
+        new RecentClients(List.of()),
+        folder.resolve("sluice.conf"));
+  }
+
+  @Test
+  void listsTheFilesBelowTheFolderEvenIfTheParserDropsAMissingScript() {
+    String next =
+        "global_defs {;startup_script %1$s/bin/a.sh;shutdown_script /opt/b.sh;};SSL {;ca %1$s/ca.pem;certificate %1$s/own.pem;key %1$s/own.key;};"
+            .formatted(folder);
+    assertThat(inspect("", next).references())
+        .containsExactly(
+            new Inspection.Reference("bin/a.sh", true, false, false),
+            new Inspection.Reference("ca.pem", true, false, false),
+            new Inspection.Reference("own.key", false, false, false),
+            new Inspection.Reference("own.pem", true, false, false));
+    assertThat(inspect(next, next).references()).allMatch(Inspection.Reference::inUse);
   }
 
   private static String service(String lines) {
     return "virtual_server 192.0.2.10 80 {;lb_algo rr;lb_kind DR;protocol TCP;" + lines + ";};";
   }
 
-  private static List<String> newFaults(String before, String after) {
+  private List<String> newFaults(String before, String after) {
     return inspect(before, after).faults().stream()
         .filter(f -> !f.known())
         .map(Fault::text)

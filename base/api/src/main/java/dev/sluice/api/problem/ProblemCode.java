@@ -215,7 +215,7 @@ public enum ProblemCode {
       "run 'sluice diff --peer', and apply the same configuration to both"),
   PEER_FILES_DIFFER(
       WARNING,
-      "A script, certificate, key, token or server list that the configuration names has other contents on a peer, or is missing on one. 'sluice apply --all' does not copy these. Directors of one site with a cluster block compare them by keyed digests, except compiled programs. A differing credential is only a notice.",
+      "A script, certificate, key, token or server list that the configuration names has other contents on a peer, or is missing on one. 'sluice edit' and 'sluice apply --all' replace such a file only with --copy FILE. Directors of one site with a cluster block compare them by keyed digests, except compiled programs. A differing credential is only a notice.",
       "copy the right file to the other directors; if each needs its own, give each another path on an @NAME line"),
   PEER_TABLES_DIFFER(
       WARNING,

@@ -1,6 +1,7 @@
 package dev.sluice.api.rollout;
 
 import io.avaje.jsonb.Json;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -17,6 +18,16 @@ public record FileSet(List<FileText> files) {
     Map<String, String> all = new TreeMap<>();
     files.forEach(file -> all.put(file.name(), file.checksum()));
     return all;
+  }
+
+  /** Returns the set with the names that the files have beside this main file. */
+  public FileSet namedFor(Path main) {
+    return new FileSet(
+        files.stream()
+            .map(f ->
+                new FileText(
+                    FileText.nameOf(Path.of(f.name()), main), f.base64(), f.secret(), f.group()))
+            .toList());
   }
 
   /** Returns the file with this name, if the set has it. */

@@ -11,10 +11,16 @@ import org.jspecify.annotations.Nullable;
  *
  * @param compared the paths of the scripts, certificates, keys, tokens and lists that the files
  *     name and that must be identical on every director
+ * @param references the named files that are below the configuration's folder; null if the daemon
+ *     is too old to list them
  */
 @Json
 public record Inspection(
-    List<Fault> faults, List<String> compared, List<VipUse> vips, List<NewCheck> newChecks) {
+    List<Fault> faults,
+    List<String> compared,
+    List<VipUse> vips,
+    List<NewCheck> newChecks,
+    @Nullable List<Reference> references) {
   public Inspection {
     // An older daemon or agent does not send this field.
     newChecks = newChecks == null ? List.of() : newChecks;
@@ -29,6 +35,18 @@ public record Inspection(
    */
   @Json
   public record NewCheck(String service, String type, List<String> endpoints) {}
+
+  /**
+   * A file that the new configuration names.
+   *
+   * @param name the path relative to the configuration's folder
+   * @param automatic whether the file is a script or a certificate, and so is copied without a
+   *     request
+   * @param present whether the director has a file of this name
+   * @param inUse whether the running configuration names the file too
+   */
+  @Json
+  public record Reference(String name, boolean automatic, boolean present, boolean inUse) {}
 
   /**
    * An error in the new files, or something that they name and the director lacks.

@@ -31,6 +31,8 @@ public sealed interface Step {
     READ_KEY,
     /** Reads the active configuration files. The response is a {@link FileSet}. */
     READ_FILES,
+    /** Reads the accepted revisions. The response is a {@link StoredRevision.History}. */
+    READ_HISTORY,
     /** Waits for the {@link Verdict} on the trial, for a few seconds at most. */
     VERIFY,
     /** Installs the offered files, which ends the trial. */
@@ -45,6 +47,17 @@ public sealed interface Step {
    */
   @Json
   record Offer(FileSet files, String name, boolean force) implements Step {}
+
+  /** Reads one of {@link Inspection#references}. The response is a {@link SuppliedFile}. */
+  @Json
+  record ReadReferenced(String name) implements Step {}
+
+  /**
+   * Adds referenced files to the {@link Offer}. They are installed for the trial, and removed or
+   * restored unless it is confirmed. The response is a new {@link Offered}.
+   */
+  @Json
+  record Supply(List<SuppliedFile> files) implements Step {}
 
   /** Writes the connection sync key on a director that has none. */
   @Json

@@ -1,0 +1,223 @@
+package dev.sluice.cli.rollout;
+
+import dev.sluice.api.rollout.Inspection;
+import dev.sluice.api.rollout.Member;
+import dev.sluice.api.rollout.Step;
+import dev.sluice.api.rollout.SuppliedFile;
+import dev.sluice.cli.command.CommandException;
+import dev.sluice.cli.command.OptionParsers;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which scripts, certificates and other referenced files a rollout copies to which
+ * director. Only files below the configuration's folder are considered.
+ *
+ * <p>A script or certificate goes to the directors that lack it. A file that exists may belong to
+ * its director, and a secret should not travel unasked, so both need {@code --copy}.
+ */
+final class ReferencedFileDistribution {
+  private final RolloutGoal.Apply goal;
+  private final List<RolloutParticipant> all;
+  private final RolloutSessionPool directors;
+  private final RolloutBlockers blockers;
+  private final Consumer<String> notes;
+  private final Map<Member, List<SuppliedFile>> supplies = new HashMap<>();
+
+  ReferencedFileDistribution(
+      RolloutGoal.Apply goal,
+      List<RolloutParticipant> all,
+      RolloutSessionPool directors,
+      RolloutBlockers blockers,
+      Consumer<String> notes) {
+    this.goal = goal;
+    this.all = all;
+    this.directors = directors;
+    this.blockers = blockers;
+    this.notes = notes;
+  }
+
+  /**
+   * Sends the files, and returns the participants with their reports on the completed offer.
+   *
+   * @param requests the values of {@code --copy}
+   */
+  List<RolloutParticipant> supply(List<String> requests) {
+    Set<String> names = new TreeSet<>();
+    all.forEach(director -> references(director).forEach(file -> names.add(file.name())));
+    Set<String> requested = new HashSet<>();
+    for (String request : requests) {
+      Optional<String> name =
+          names.stream().filter(candidate -> matches(request, candidate)).findFirst();
+      name.ifPresentOrElse(
+          requested::add,
+          () ->
+              blockers.refuseIfAny(
+                  List.of(
+                      "--copy "
+                          + request
+                          + ": the configuration names no such file below its folder")));
+    }
+    if (!requests.isEmpty()) {
+      all.stream()
+          .filter(director -> !acceptsFiles(director))
+          .forEach(director ->
+              notes.accept(
+                  "warning: "
+                      + director.name()
+                      + " runs an older sluice, so --copy does not reach it"));
+    }
+    names.forEach(name -> plan(name, requested.contains(name)));
+    return all.stream().map(this::send).toList();
+  }
+
+  private boolean matches(String request, String name) {
+    Path path = OptionParsers.pathAsGiven("--copy", request);
+    Path file = goal.origin().file();
+    return path.toString().equals(name)
+        || (file != null
+            && path.toAbsolutePath()
+                .normalize()
+                .equals(file.toAbsolutePath().resolveSibling(name).normalize()))
+        || all.stream().anyMatch(director -> director.path(name).equals(path.toString()));
+  }
+
+  private void plan(String name, boolean requested) {
+    List<RolloutParticipant> users =
+        all.stream().filter(p -> reference(p, name).isPresent()).toList();
+    List<RolloutParticipant> lacking =
+        users.stream().filter(p -> !reference(p, name).orElseThrow().present()).toList();
+    if (!requested && !users.stream().allMatch(p -> reference(p, name).orElseThrow().automatic())) {
+      return;
+    }
+    Optional<SuppliedFile> operators = readBesideMainFile(name);
+    if (!requested && lacking.isEmpty() && operators.isEmpty()) {
+      return;
+    }
+    Map<RolloutParticipant, SuppliedFile> held = new LinkedHashMap<>();
+    all.stream()
+        .filter(p -> !lacking.contains(p))
+        .forEach(p -> fetch(p, name).ifPresent(file -> held.put(p, file)));
+    // The directors' version comes first, so that a new director does not differ from the others.
+    Optional<SuppliedFile> source =
+        requested || held.isEmpty() ? operators.or(() -> choose(held)) : choose(held);
+    if (requested && source.isEmpty()) {
+      blockers.refuseIfAny(
+          List.of(
+              "--copy "
+                  + name
+                  + ": "
+                  + (held.isEmpty()
+                      ? "no director has a readable file of this name"
+                      : "the directors have different versions")),
+          "put the file that you want beside " + goal.name());
+    }
+    if (!requested
+        && operators.isPresent()
+        && !held.isEmpty()
+        && held.values().stream().noneMatch(file -> sameText(file, operators.get()))) {
+      notes.accept(
+          "warning: your "
+              + name
+              + " differs from the directors' file, and is not copied; to replace theirs, add --copy "
+              + name);
+    }
+    source
+        .filter(file -> requested || mayTravelUnasked(file))
+        .ifPresent(file ->
+            users.stream()
+                .filter(p -> lacking.contains(p) || (requested && !isInstalled(file, held.get(p))))
+                .forEach(
+                    p -> supplies.computeIfAbsent(p.member(), _ -> new ArrayList<>()).add(file)));
+  }
+
+  /** Returns the version of the director that runs the command, or else the only version. */
+  private Optional<SuppliedFile> choose(Map<RolloutParticipant, SuppliedFile> held) {
+    String preferred = goal.origin().peer() != null ? goal.origin().peer() : goal.origin().local();
+    return held.entrySet().stream()
+        .filter(entry -> entry.getKey().name().equals(preferred))
+        .map(Map.Entry::getValue)
+        .findFirst()
+        .or(() ->
+            held.values().stream()
+                .findFirst()
+                .filter(one -> held.values().stream().allMatch(other -> sameText(one, other))));
+  }
+
+  private static boolean sameText(SuppliedFile one, SuppliedFile other) {
+    return one.text().base64().equals(other.text().base64());
+  }
+
+  private static boolean isInstalled(SuppliedFile wanted, @Nullable SuppliedFile current) {
+    return current != null
+        && sameText(wanted, current)
+        && wanted.permissions().equals(current.permissions());
+  }
+
+  /** A certificate's file may hold its key, and a compiled program may not suit another host. */
+  private static boolean mayTravelUnasked(SuppliedFile file) {
+    String text = new String(file.text().bytes(), StandardCharsets.ISO_8859_1);
+    return !text.contains("PRIVATE KEY-----") && !text.startsWith("\177ELF");
+  }
+
+  private Optional<SuppliedFile> readBesideMainFile(String name) {
+    Path main = goal.origin().file();
+    // The installed file is the local director's version, which its agent reads.
+    return main == null
+            || all.stream()
+                .anyMatch(p ->
+                    p.name().equals(goal.origin().local())
+                        && p.path(name)
+                            .equals(
+                                main.toAbsolutePath().resolveSibling(name).normalize().toString()))
+        ? Optional.empty()
+        : SuppliedFiles.readOperators(main, name);
+  }
+
+  private Optional<SuppliedFile> fetch(RolloutParticipant director, String name) {
+    try {
+      return directors.requestIfSupported(
+          director.member(), new Step.ReadReferenced(name), SuppliedFile.class);
+    } catch (CommandException _) {
+      // This director is no source. If no director is, the missing file refuses the change.
+      return Optional.empty();
+    }
+  }
+
+  private RolloutParticipant send(RolloutParticipant director) {
+    List<SuppliedFile> files = supplies.get(director.member());
+    return files == null
+        ? director
+        : new RolloutParticipant(
+            director.member(),
+            director.state(),
+            directors.request(director.member(), new Step.Supply(files), Step.Offered.class));
+  }
+
+  private static boolean acceptsFiles(RolloutParticipant director) {
+    Inspection inspection = director.preview().inspection();
+    return inspection != null && inspection.references() != null;
+  }
+
+  private static List<Inspection.Reference> references(RolloutParticipant director) {
+    return Optional.ofNullable(director.preview().inspection())
+        .map(Inspection::references)
+        .orElse(List.of());
+  }
+
+  private static Optional<Inspection.Reference> reference(
+      RolloutParticipant director, String name) {
+    return references(director).stream().filter(file -> file.name().equals(name)).findFirst();
+  }
+}
