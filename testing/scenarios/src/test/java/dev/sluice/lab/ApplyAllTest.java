@@ -99,9 +99,33 @@ class ApplyAllTest {
 
     assertThat(beside(lb2, "servers/first")).doesNotExist();
     assertThat(lb2.runCommand("status").out()).has(phrases("10.77.1.22:80"));
+    Path edits = lab.folder("edits");
+    ExternalCommand.Result typo = edit(lb1, edits, "s/22 80 {/& wieght 2/", "servers/second", ssh);
+    assertThat(typo.status()).as(typo.err()).isEqualTo(1);
+    String kept = typo.err().lines().findFirst().orElseThrow().replaceFirst("^[^/]*", "");
+    assertThat(edit(lb1, edits, "s/wieght/weight/", kept, ssh).orThrow())
+        .contains("your edit is active on lb1, lb2");
+    assertThat(beside(lb2, "servers/second")).content().has(phrases("weight 2"));
+    assertThat(Path.of(kept)).doesNotExist();
+
     lab.await("both trials to end", () -> !lb2.runCommand("status").orThrow().contains("on trial"));
     probe.awaitResponses(5, Lab.AWAIT_TIMEOUT);
     assertThat(probe.summary(Long.MIN_VALUE).failures()).isEmpty();
+  }
+
+  private static ExternalCommand.Result edit(
+      LabDirector director, Path state, String sedScript, String file, String ssh) {
+    List<String> command =
+        List.of(
+            "env",
+            "VISUAL=sed -i '" + sedScript + "'",
+            "XDG_STATE_HOME=" + state,
+            Requirements.launcher().toString(),
+            "--runtime-dir=" + director.runtimeDirectory(),
+            "edit",
+            file,
+            ssh);
+    return ExternalCommand.run(director.host().inside(command), "", Lab.AWAIT_TIMEOUT);
   }
 
   private static Path beside(LabDirector director, String name) {

@@ -175,7 +175,7 @@ final class RolloutCoordinator {
               UndoneChangeCheck.check(
                   apply, director, directors, options.allowUndo(), blockers, changeOutput));
     }
-    blockers.refuseUnlessForced(rules.handEdits(goal), remedyForHandEdits());
+    blockers.refuseUnlessForced(rules.handEdits(goal, directors), remedyForHandEdits());
   }
 
   /**

@@ -82,7 +82,8 @@ record RolloutSafetyRules(
    * Returns a message for each manual edit that would be lost. An edit that every director runs, as
    * Ansible makes them, blocks only a rollback.
    */
-  List<String> handEdits(RolloutGoal goal) {
+  List<String> handEdits(RolloutGoal goal, RolloutSessionPool directors) {
+    var ancestor = new SharedAncestor(all, directors);
     boolean common = goal instanceof RolloutGoal.Rollback;
     List<RolloutParticipant> managed =
         all.stream().filter(p -> !p.state().running().members().isEmpty()).toList();
@@ -117,6 +118,10 @@ record RolloutSafetyRules(
                   .filter(p -> !managed.contains(director) || director.sharesClusterWith(p))
                   .anyMatch(
                       p -> !Objects.equals(checksum, p.state().running().checksums().get(file)))) {
+            if (goal instanceof RolloutGoal.Apply apply
+                && ancestor.isKept(apply.files(), director, file)) {
+              continue;
+            }
             found.add(
                 prefix
                     + director.path(file)

@@ -2,6 +2,7 @@ package dev.sluice.cli.rollout;
 
 import dev.sluice.api.rollout.Member;
 import dev.sluice.api.rollout.Step;
+import dev.sluice.api.rollout.StoredRevision;
 import dev.sluice.cli.command.CommandException;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -55,6 +56,13 @@ final class RolloutSessionPool implements AutoCloseable {
       }
       throw e;
     }
+  }
+
+  /** Returns a director's accepted revisions, newest first. An older version has none. */
+  List<StoredRevision> readHistory(Member member) {
+    return requestIfSupported(member, Step.Plain.READ_HISTORY, StoredRevision.History.class)
+        .map(StoredRevision.History::revisions)
+        .orElse(List.of());
   }
 
   /** Locks a director that will not be changed, and returns its state. */

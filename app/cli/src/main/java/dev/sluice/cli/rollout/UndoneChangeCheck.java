@@ -89,12 +89,7 @@ public record UndoneChangeCheck(
       RolloutBlockers blockers,
       Consumer<String> warn) {
     Path main = Path.of(director.state().running().configFile());
-    List<StoredRevision> history =
-        directors
-            .requestIfSupported(
-                director.member(), Step.Plain.READ_HISTORY, StoredRevision.History.class)
-            .map(StoredRevision.History::revisions)
-            .orElse(List.of());
+    List<StoredRevision> history = directors.readHistory(director.member());
     CopyBase base = goal.origin().base();
     // The installed file follows every change, even if 'sluice init' has written it.
     base =

@@ -110,4 +110,21 @@ class UndoneChangeCheckTest extends RolloutRig {
     apply(merged);
     assertAllHave(merged);
   }
+
+  @Test
+  void aHandEditIsToldFromWhatAnsibleHasInstalledEverywhere() {
+    for (FakeMachine machine : machines) {
+      machine.store(null);
+      machine.disk.put("", "web1\nweight 2");
+      machine.reload();
+    }
+    lb(2).disk.put("", "web1\nweight 3");
+    lb(2).reload();
+    assertRefused(Map.of("", "web1\nweight 2\nrr"), "lb2: /etc/sluice.conf differs");
+    dryRun = true;
+    assertThat(apply(Map.of("", "web1\nweight 3\nrr")).result()).isEqualTo(RolloutResult.POSSIBLE);
+    lb(2).disk.put("", "web1");
+    lb(2).reload();
+    assertRefused(Map.of("", "web1\nweight 2\nrr"), "lb2: /etc/sluice.conf differs");
+  }
 }
