@@ -67,10 +67,10 @@ final class EffectExecutor {
       // A call to the API of the cloud provider that moves a floating IP between hosts.
       case DirectorEffect.CallProvider e -> subsystems.floating.start(e, subsystems.director::post);
       case DirectorEffect.StoreRevisions e -> subsystems.revisions.store(e.known());
-      case DirectorEffect.StoreDrain e -> subsystems.handovers.storeDrain(e.since());
+      case DirectorEffect.StoreDrain e -> subsystems.handovers.storeDrain(e.drain());
       case DirectorEffect.StoreSiteCommands e ->
           subsystems.handovers.storeSiteCommands(e.commands());
-      case DirectorEffect.StoreSwitchovers e -> subsystems.handovers.storeSwitchovers(e.since());
+      case DirectorEffect.DeleteRestartDrain _ -> subsystems.handovers.deleteRestartDrain();
       case DirectorEffect.WriteHealthFile e -> subsystems.healthFile.publish(e.addresses());
       case DirectorEffect.StoreOverrides e -> subsystems.overrides.store(e);
       case DirectorEffect.ChangeAccepted _ -> {}

@@ -163,14 +163,13 @@ final class Subsystems {
     planeGrowth = new PlaneGrowthWaiter(core, plane::get);
     loopback = new LoopbackVipManager(runtime.loopbackVips());
     connectionLog = new ConnectionLog(plane::get, plane::table, System::nanoTime);
-    handovers = new HandoverCommandHandler(director, runtime, this::append);
+    handovers = new HandoverCommandHandler(director, runtime);
     vrrp =
         new VrrpService(
             scripts,
             timers,
             runtime,
             director,
-            handovers::switchovers,
             plane::onDualMaster,
             plane::setVirtualMacDeadline,
             this::onVrrpEvent);

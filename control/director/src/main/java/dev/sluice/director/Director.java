@@ -132,7 +132,6 @@ public final class Director {
     switch (input) {
       case DirectorInput.Restored restored -> {
         parts.drains().on(restored);
-        parts.instances().on(restored);
         parts.handover().automaticUndrain().on(restored);
       }
       case DirectorInput.Configured configured -> configure(configured, now);
@@ -253,6 +252,7 @@ public final class Director {
     parts.sharedOverrides().configure(next, options.services(), directorName);
     parts.changes().recompute();
     parts.drains().configure(options.services() ? next.site() : null);
+    parts.drains().director().configure(next);
     parts.readiness().configure(next);
     parts.drift().configure(next);
     parts.quorums().configure(next);

@@ -145,6 +145,7 @@ record DirectorComponents(
             readiness,
             quorums,
             new ImpairmentTracker(catalog, readiness),
+            drains.director(),
             out);
     var announcements = new AnnouncementController(readiness, drains, peers, out);
     var reachability =

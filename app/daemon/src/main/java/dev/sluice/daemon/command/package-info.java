@@ -5,9 +5,9 @@
  * <p>{@link HandoverCommandHandler} passes each command to the director, which decides and performs
  * the move, and blocks the client's thread until the outcome arrives. {@link
  * StrandedConnectionReporter} adds to the response how many connections of local programs break.
- * {@link StandbyInstanceFile}, {@link HostDrainStore} and {@link SiteDrainFile} store the result,
- * so that a restart does not undo the move. {@link SiteHealthFileWriter} publishes the health of
- * the site's addresses for DNS servers.
+ * {@link DrainFiles} and {@link SiteDrainFile} store the result, so that a restart does not undo
+ * the move. {@link SiteHealthFileWriter} publishes the health of the site's addresses for DNS
+ * servers.
  */
 @NullMarked
 package dev.sluice.daemon.command;

@@ -233,7 +233,6 @@ public final class DirectorLoop {
           DirectorEffect.StoreOverrides _,
           DirectorEffect.StoreRevisions _,
           DirectorEffect.StoreSiteCommands _,
-          DirectorEffect.StoreSwitchovers _,
           DirectorEffect.WriteHealthFile _ ->
           true;
       default -> false;

@@ -31,7 +31,6 @@ import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -44,7 +43,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -81,7 +79,6 @@ public final class VrrpService implements VrrpStateSource, BfdService.NeighborLo
   private final String firewallTable;
   private final VirtualAddressFile addressFile;
   private final boolean afterKill;
-  private final Supplier<Map<String, Instant>> standbyInstances;
   private final LongConsumer dualMasterListener;
   private final LongConsumer virtualMacDeadlineListener;
   private final Runnable notifyDirector;
@@ -106,8 +103,6 @@ public final class VrrpService implements VrrpStateSource, BfdService.NeighborLo
   /**
    * Creates the service. The driver does not start until {@link #apply} is called.
    *
-   * @param standbyInstances supplies the instances that must not preempt after a switchover, each
-   *     with the time of its switchover
    * @param dualMasterListener see {@link VrrpListener#onDualMaster}
    * @param virtualMacDeadlineListener see {@link VrrpListener#virtualMacOverdueAt}
    */
@@ -116,7 +111,6 @@ public final class VrrpService implements VrrpStateSource, BfdService.NeighborLo
       ScheduledExecutorService timers,
       RuntimeDir runtime,
       DirectorLoop director,
-      Supplier<Map<String, Instant>> standbyInstances,
       LongConsumer dualMasterListener,
       LongConsumer virtualMacDeadlineListener,
       Consumer<JournalEvent> journal) {
@@ -125,7 +119,6 @@ public final class VrrpService implements VrrpStateSource, BfdService.NeighborLo
     this.firewallTable = runtime.firewallTable();
     this.addressFile = new VirtualAddressFile(runtime);
     this.afterKill = Files.exists(lastAdvertsPath);
-    this.standbyInstances = standbyInstances;
     this.dualMasterListener = dualMasterListener;
     this.virtualMacDeadlineListener = virtualMacDeadlineListener;
     this.notifyDirector = director.stateChangeListener(() -> new DirectorInput.Vrrp(status));
@@ -380,7 +373,6 @@ public final class VrrpService implements VrrpStateSource, BfdService.NeighborLo
       current.setAddressPolicy(
           new LeftoverAddressPolicy(addressFile.predecessorFilter(), KeepalivedCompat.hasName()));
       current.setConnectionReset(stranded);
-      current.restoreStandby(standbyInstances.get());
       current.setHolds(holds);
       setDriver(current);
     }
@@ -389,6 +381,7 @@ public final class VrrpService implements VrrpStateSource, BfdService.NeighborLo
     VrrpDriver running = current;
     // Set up the tracked objects first, so that no instance starts without knowing their state.
     trackers.watch(current, configuration);
+    current.startOnStandby(effect.standby());
     applied = current.apply(DesiredVrrpConfig.of(configuration, effect.planeNeeds()), hmacKeys);
     current.setRevision(effect.revision());
     if (reload && configuration.global().fifos().statesOnReload()) {

@@ -12,9 +12,9 @@ import dev.sluice.director.plane.PlaneState;
 import dev.sluice.director.port.ClockReading;
 import dev.sluice.director.port.DirectorEffect;
 import dev.sluice.director.port.DirectorEffect.MoveInstances.Move;
-import dev.sluice.director.port.DirectorInput;
 import dev.sluice.director.port.DirectorOptions;
 import dev.sluice.director.port.EffectOutbox;
+import dev.sluice.director.readiness.DirectorDrain;
 import dev.sluice.director.readiness.ReadinessEvaluator;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Diagnosis;
@@ -27,7 +27,6 @@ import dev.sluice.vrrp.VrrpStatus;
 import dev.sluice.vrrp.VrrpStatus.Instance;
 import dev.sluice.vrrp.VrrpTakeoverHolds;
 import java.net.InetAddress;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -64,6 +63,7 @@ public final class VrrpController {
   private final ReadinessEvaluator readiness;
   private final QuorumTracker quorums;
   private final ImpairmentTracker impairments;
+  private final DirectorDrain drain;
   private final EffectOutbox out;
   private Configuration configuration = EmptyConfiguration.get();
   private Map<String, PlaneDependency> planeNeeds = Map.of();
@@ -107,6 +107,7 @@ public final class VrrpController {
       ReadinessEvaluator readiness,
       QuorumTracker quorums,
       ImpairmentTracker impairments,
+      DirectorDrain drain,
       EffectOutbox out) {
     this.options = options;
     this.addresses = addresses;
@@ -116,16 +117,7 @@ public final class VrrpController {
     this.quorums = quorums;
     this.impairments = impairments;
     this.out = out;
-    out.assumeApplied(new DirectorEffect.StoreSwitchovers(Map.of()));
-  }
-
-  /**
-   * Records the switchovers that the previous daemon stored, so that they are not stored again
-   * unchanged. A switchover is stored because the former master stays on <em>standby</em>, and does
-   * not preempt, even after a restart.
-   */
-  public void on(DirectorInput.Restored restored) {
-    out.assumeApplied(new DirectorEffect.StoreSwitchovers(restored.switchovers()));
+    this.drain = drain;
   }
 
   public void configure(Configuration next) {
@@ -214,7 +206,11 @@ public final class VrrpController {
         configurationRevision = ++revision;
         out.add(
             new DirectorEffect.ConfigureVrrp(
-                configuration, planeNeeds, loader.mayResume(), revision));
+                configuration,
+                planeNeeds,
+                loader.mayResume(),
+                drain.standbyAtStart(configuration),
+                revision));
         out.endRound();
       }
       reconfigured = false;
@@ -353,19 +349,14 @@ public final class VrrpController {
    * {@code lvs_sync_daemon}, and the BFD sessions to multicast masters.
    */
   private void publishRoles() {
-    Map<String, Instant> standbySince = new TreeMap<>();
     Map<String, Boolean> roles = new TreeMap<>();
     for (Instance instance : status.instances()) {
-      boolean master = instance.state() == VrrpState.MASTER;
-      if (instance.standbySince() != null && !master) {
-        standbySince.put(instance.name(), instance.standbySince());
-      }
       if (instance.state() != VrrpState.INIT) {
-        roles.put(instance.name(), master);
+        roles.put(instance.name(), instance.state() == VrrpState.MASTER);
       }
     }
     if (storesSwitchovers) {
-      out.addIfChanged(new DirectorEffect.StoreSwitchovers(standbySince));
+      drain.onInstances(all(), isStatusCurrent());
     }
     out.addIfChanged(new DirectorEffect.PublishVrrpRoles(roles));
     if (BfdSessionPlanner.dependOnMasters(configuration)) {

@@ -29,6 +29,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
@@ -81,6 +82,7 @@ public final class Handover {
   private final PlaneLoader loader;
   private final StepDownPolicy stepDown;
   private final AutomaticUndrain automaticUndrain;
+  private final DrainKeeper drainKeeper;
   private final FloatingIpHandoverRules floating;
 
   /** The rules for handing the VIPs over before the daemon stops. */
@@ -143,6 +145,7 @@ public final class Handover {
     this.loader = loader;
     this.stepDown = new StepDownPolicy(context);
     this.automaticUndrain = new AutomaticUndrain(context);
+    this.drainKeeper = new DrainKeeper(context);
     this.floating = floating;
     this.stop = stop;
     this.lastRequestId = seed;
@@ -225,6 +228,9 @@ public final class Handover {
       if (automaticUndrain.isDue(now)) {
         queue.add(automaticUndrain.startAttempt(now));
       }
+    }
+    if (queue.isEmpty() && !context.isResigning()) {
+      Optional.ofNullable(drainKeeper.takeDueCommand(now)).ifPresent(queue::add);
     }
     stepDown.prepareAttempt(now);
     boolean due = stepDown.isDue() || !queue.isEmpty();
@@ -331,6 +337,9 @@ public final class Handover {
   }
 
   private HandoverStage moveInstances(HandoverPlan plan, ClockReading now) {
+    if (command != null && isFromOperator()) {
+      drainKeeper.onMove(command.command(), plan, now);
+    }
     long interval = plan.maxAdvertIntervalNanos();
     List<String> names = plan.currentInstanceNames(context.instances().all());
     if (!names.isEmpty()) {
@@ -383,7 +392,7 @@ public final class Handover {
     switch (plan.drain()) {
       case HandoverPlan.NoDrain _ -> {}
       case HandoverPlan.DirectorDrain _ ->
-          context.drains().setDirectorDrained(!plan.isReturn(), now);
+          context.drains().director().setRoutesDrained(!plan.isReturn(), now);
       case HandoverPlan.StopDrain _ -> context.drains().drainForStop();
       case HandoverPlan.SiteDrain(String name) ->
           context.drains().setSiteDrained(name, !plan.isReturn(), now);
@@ -470,11 +479,18 @@ public final class Handover {
    * next stage.
    */
   private @Nullable HandoverStage respond(HandoverCommand.Outcome outcome) {
-    if (command != null && !isAutomaticUndrain()) {
+    if (command != null && isFromOperator()) {
+      drainKeeper.onOutcome(command.command(), outcome);
       out.add(new DirectorEffect.RespondToCommand(command.commandId(), outcome));
     }
     command = null;
     return null;
+  }
+
+  private boolean isFromOperator() {
+    return command != null
+        && !isAutomaticUndrain()
+        && command.commandId() != DrainKeeper.COMMAND_NUMBER;
   }
 
   private boolean isAutomaticUndrain() {

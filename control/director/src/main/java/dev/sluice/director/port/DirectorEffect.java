@@ -142,12 +142,14 @@ public sealed interface DirectorEffect {
    * @param planeNeeds how much each instance depends on the data plane, by instance name
    * @param mayResume whether instances that were MASTER under a killed daemon may continue as
    *     MASTER
+   * @param standby the instances that start on standby if this effect creates them
    * @param revision the number that each {@link VrrpStatus} carries once this effect is applied
    */
   record ConfigureVrrp(
       Configuration configuration,
       Map<String, PlaneDependency> planeNeeds,
       boolean mayResume,
+      Map<String, Instant> standby,
       long revision)
       implements DirectorEffect {}
 
@@ -229,10 +231,14 @@ public sealed interface DirectorEffect {
   // --- files and people
   // ---------------------------------------------------------------------------
 
+  /** Stores this director's drain for the next daemon. */
+  record StoreDrain(DrainState drain) implements DirectorEffect {}
+
   /**
-   * Stores the time of {@code drain director} for the next daemon, or null if the drain has ended.
+   * Deletes the request that {@code drain director --until-restart} may have left for the next
+   * daemon. The command writes that file, so the running daemon does not know whether it exists.
    */
-  record StoreDrain(@Nullable Instant since) implements DirectorEffect {}
+  record DeleteRestartDrain() implements DirectorEffect {}
 
   /**
    * Stores the revision of the configuration files, which says which runs of {@code apply --all}
@@ -242,12 +248,6 @@ public sealed interface DirectorEffect {
 
   /** Stores the known commands that drain or undrain sites. */
   record StoreSiteCommands(SiteDrainCommands commands) implements DirectorEffect {}
-
-  /**
-   * Stores the instances that are on standby after an operator's command, each with the time of the
-   * command.
-   */
-  record StoreSwitchovers(Map<String, Instant> since) implements DirectorEffect {}
 
   /** Writes the site's {@code health_file}. */
   record WriteHealthFile(List<SiteReport.Address> addresses) implements DirectorEffect {}

@@ -25,7 +25,6 @@ import dev.sluice.sync.SiteDrainCommands;
 import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.vrrp.VrrpStatus;
 import java.net.InetAddress;
-import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -51,27 +50,9 @@ public sealed interface DirectorInput {
    * The drains and switchovers that the previous daemon stored. This input comes before the first
    * {@link Configured}.
    *
-   * @param drainedSince the time of {@code drain director}, or null if the director was not drained
    * @param siteOrders the known commands that drain or undrain sites
-   * @param switchovers the instances that VRRP starts on standby, so that they do not preempt, each
-   *     with the time of its switchover
-   * @param returning the instances that {@code drain director --until-restart} handed over, or null
-   *     if there was no such command
    */
-  record Restored(
-      @Nullable Instant drainedSince,
-      SiteDrainCommands siteOrders,
-      Map<String, Instant> switchovers,
-      @Nullable Set<String> returning)
-      implements DirectorInput {
-    /** Creates the input for commands that last until an operator ends them. */
-    public Restored(
-        @Nullable Instant drainedSince,
-        SiteDrainCommands siteOrders,
-        Map<String, Instant> switchovers) {
-      this(drainedSince, siteOrders, switchovers, null);
-    }
-  }
+  record Restored(DrainState drain, SiteDrainCommands siteOrders) implements DirectorInput {}
 
   /**
    * A new configuration, at a start or a reload.

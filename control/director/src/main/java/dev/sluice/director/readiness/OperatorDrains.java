@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 public final class OperatorDrains {
   private final long origin;
   private final EffectOutbox out;
+  private final DirectorDrain director;
   private @Nullable Site site;
-  private @Nullable Instant directorDrainedSince;
   private SiteDrainCommands siteCommands = SiteDrainCommands.NONE;
   private boolean stopping;
 
@@ -40,11 +40,12 @@ public final class OperatorDrains {
   public OperatorDrains(long origin, EffectOutbox out) {
     this.origin = origin;
     this.out = out;
+    this.director = new DirectorDrain(out);
   }
 
   /** Restores the drains that the previous daemon stored. */
   public void on(DirectorInput.Restored restored) {
-    directorDrainedSince = restored.drainedSince();
+    director.restore(restored.drain());
     siteCommands = restored.siteOrders();
   }
 
@@ -63,12 +64,9 @@ public final class OperatorDrains {
     }
   }
 
-  /** Starts or ends {@code drain director}, and stores the new state. */
-  public void setDirectorDrained(boolean drained, ClockReading now) {
-    if (drained != (directorDrainedSince != null)) {
-      directorDrainedSince = drained ? now.instant() : null;
-      out.add(new DirectorEffect.StoreDrain(directorDrainedSince));
-    }
+  /** Returns the part that owns this director's own drain. */
+  public DirectorDrain director() {
+    return director;
   }
 
   /**
@@ -136,9 +134,9 @@ public final class OperatorDrains {
     return site != null && siteCommands.isDrained(site.name());
   }
 
-  /** Returns the time at which an operator drained this director, or null if it is not drained. */
+  /** Returns since when an operator has drained this director's routes, or null if nobody has. */
   public @Nullable Instant directorDrainedSince() {
-    return directorDrainedSince;
+    return director.state().routesSince();
   }
 
   /**
@@ -152,7 +150,7 @@ public final class OperatorDrains {
     if (isSiteDrained()) {
       return "the site is drained, until 'undrain site " + siteName() + "'";
     }
-    return directorDrainedSince == null
+    return directorDrainedSince() == null
         ? null
         : "this director is drained, until 'undrain director'";
   }

@@ -83,10 +83,11 @@ class HandoverTest {
   @Test
   void thereAndBackIsStoredForTheNextDaemon() {
     assertThat(switchOver(false, false).result()).isEqualTo(MoveResult.DONE);
-    assertThat(pair.a.last(DirectorEffect.StoreSwitchovers.class).since()).containsOnlyKeys("web");
+    assertThat(pair.a.last(DirectorEffect.StoreDrain.class).drain().instances())
+        .containsOnlyKeys("web");
     assertThat(switchOver(true, false).result()).isEqualTo(MoveResult.DONE);
     assertThat(pair.isAtA()).isTrue();
-    assertThat(pair.a.last(DirectorEffect.StoreSwitchovers.class).since()).isEmpty();
+    assertThat(pair.a.last(DirectorEffect.StoreDrain.class).drain().instances()).isEmpty();
     assertThat(switchOver(true, false).reason()).contains("is not drained here");
   }
 
@@ -162,12 +163,13 @@ class HandoverTest {
     DirectorAnswer answer = drain(announcing, false, false);
     assertThat(answer.result()).isEqualTo(MoveResult.NOBODY);
     assertThat(answer.reason()).startsWith("clients still come here after 15 s");
-    assertThat(announcing.a.last(DirectorEffect.StoreDrain.class).since()).isNotNull();
+    assertThat(announcing.a.last(DirectorEffect.StoreDrain.class).drain().routesSince())
+        .isNotNull();
 
     assertThat(drain(announcing, true, false).announced())
         .extracting(one -> one.state().wireName())
         .containsExactly("up");
-    assertThat(announcing.a.last(DirectorEffect.StoreDrain.class).since()).isNull();
+    assertThat(announcing.a.last(DirectorEffect.StoreDrain.class).drain().routesSince()).isNull();
   }
 
   @Test

@@ -19,6 +19,7 @@ import dev.sluice.announce.RouteClass;
 import dev.sluice.director.DirectorView;
 import dev.sluice.director.port.DirectorEffect;
 import dev.sluice.director.port.DirectorInput;
+import dev.sluice.director.port.DrainState;
 import dev.sluice.director.port.HostFault;
 import dev.sluice.director.testing.TestDirector;
 import dev.sluice.linux.Diagnosis;
@@ -45,7 +46,8 @@ class ReadinessHoldTest {
     director.peers = List.of(peer(hold == ReadinessHold.SITE_ORDERS ? SNAPSHOT : IN_STEP, null));
     if (hold == ReadinessHold.DRAIN) {
       director.give(
-          new DirectorInput.Restored(TestDirector.START, SiteDrainCommands.NONE, Map.of()));
+          new DirectorInput.Restored(
+              DrainState.NONE.withRoutesSince(TestDirector.START), SiteDrainCommands.NONE));
     }
     director.configure(
         hold == ReadinessHold.CHANGES

@@ -1,19 +1,14 @@
 package dev.sluice.sim.cluster;
 
 import dev.sluice.api.maintenance.DirectorOrder;
-import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.maintenance.RestartDrain;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.director.port.DirectorInput;
 import dev.sluice.director.port.HandoverCommand;
 import dev.sluice.vrrp.VrrpState;
 import dev.sluice.vrrp.machine.InstanceState;
-import java.time.Instant;
-import java.util.Collections;
 import java.util.HashSet;
-import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -32,9 +27,6 @@ public final class RestartDrainFile {
 
   private final SimulatedHost host;
   private @Nullable RestartDrain stored;
-
-  /** Whether a daemon has already loaded the file at its start. */
-  private boolean loaded;
 
   RestartDrainFile(SimulatedHost host) {
     this.host = host;
@@ -56,13 +48,13 @@ public final class RestartDrainFile {
     }
     // The real command writes the file even if the daemon never responds.
     stored = drain;
-    loaded = false;
     daemon.director.submitCommand(
         COMMAND,
         outcome -> {
-          if (!(outcome instanceof HandoverCommand.Failed) && !isCarriedOut(COMMAND, outcome)) {
-            remove();
-          }
+          boolean refused =
+              outcome instanceof HandoverCommand.Drained(var response)
+                  && !response.result().tookEffect();
+          stored = refused ? null : drain;
           answer.accept(outcome);
         });
     return true;
@@ -91,39 +83,9 @@ public final class RestartDrainFile {
 
   /** Merges the file into the stored state that a starting daemon passes to its director. */
   DirectorInput.Restored restore(DirectorInput.Restored found) {
-    RestartDrain drain = stored;
-    if (drain == null
-        || (loaded
-            && found.drainedSince() == null
-            && Collections.disjoint(drain.masters(), found.switchovers().keySet()))) {
-      remove();
-      return found;
-    }
-    loaded = true;
-    Map<String, Instant> standby = new TreeMap<>(found.switchovers());
-    standby.keySet().removeAll(drain.backups());
-    host.files.storeSwitchovers(standby);
-    return new DirectorInput.Restored(
-        found.drainedSince(), found.siteOrders(), standby, drain.masters());
-  }
-
-  /**
-   * Deletes the file when an operator's command has taken effect, because that command supersedes
-   * it.
-   */
-  void onOutcome(HandoverCommand command, HandoverCommand.Outcome outcome) {
-    if (isCarriedOut(command, outcome)) {
-      remove();
-    }
-  }
-
-  private static boolean isCarriedOut(HandoverCommand command, HandoverCommand.Outcome outcome) {
-    return switch (outcome) {
-      case HandoverCommand.Failed _ -> false;
-      case HandoverCommand.Switched(var answer) -> answer.result() == MoveResult.DONE;
-      case HandoverCommand.Drained(var answer) ->
-          command instanceof HandoverCommand.DrainDirector && answer.result().tookEffect();
-    };
+    return stored == null
+        ? found
+        : new DirectorInput.Restored(found.drain().afterRestartDrain(stored), found.siteOrders());
   }
 
   void remove() {

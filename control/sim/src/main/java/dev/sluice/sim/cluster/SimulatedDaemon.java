@@ -45,9 +45,7 @@ final class SimulatedDaemon {
   }
 
   void start() {
-    DirectorInput.Restored restored = host.restartDrain().restore(host.files.restore());
-    vrrp.restoreStandby(restored.switchovers());
-    director.send(restored);
+    director.send(host.restartDrain().restore(host.files.restore()));
     director.send(new DirectorInput.ChangesRestored(host.files.restoreOverrides()));
     host.installedConfig().restore(director);
     director.configure(host.setup());

@@ -295,9 +295,9 @@ final class SimulatedDirectorThread {
               host, e, callback -> send(new DirectorInput.ProviderResponded(e.callId(), callback)));
       case DirectorEffect.KeepOnLoopback _ -> {} // simulated servers never run on a director's host
       case DirectorEffect.StoreRevisions e -> host.files.storeRevisions(e.known());
-      case DirectorEffect.StoreDrain e -> host.files.storeDrain(e.since());
+      case DirectorEffect.StoreDrain e -> host.files.storeDrain(e.drain());
       case DirectorEffect.StoreSiteCommands e -> host.files.storeSiteOrders(e.commands());
-      case DirectorEffect.StoreSwitchovers e -> host.files.storeSwitchovers(e.since());
+      case DirectorEffect.DeleteRestartDrain _ -> host.restartDrain().remove();
       case DirectorEffect.StoreOverrides e -> host.files.storeOverrides(e);
       case DirectorEffect.ChangeAccepted e ->
           e.request()

@@ -225,12 +225,7 @@ public final class SimulatedHost {
    */
   public void submitCommand(HandoverCommand command, Consumer<HandoverCommand.Outcome> callback) {
     if (daemon != null) {
-      daemon.director.submitCommand(
-          command,
-          outcome -> {
-            restartDrain.onOutcome(command, outcome);
-            callback.accept(outcome);
-          });
+      daemon.director.submitCommand(command, callback);
     }
   }
 

@@ -3,11 +3,10 @@ package dev.sluice.sim.cluster;
 import dev.sluice.api.rollout.KnownRevisions;
 import dev.sluice.director.port.DirectorEffect;
 import dev.sluice.director.port.DirectorInput;
+import dev.sluice.director.port.DrainState;
 import dev.sluice.sync.SiteDrainCommands;
-import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The files of a simulated host. The runtime directory survives the death of the daemon, and the
@@ -24,7 +23,7 @@ final class SimulatedHostFiles {
   final Map<String, LastAdvert> adverts = new HashMap<>();
 
   private DirectorInput.Restored wanted =
-      new DirectorInput.Restored(null, SiteDrainCommands.NONE, Map.of());
+      new DirectorInput.Restored(DrainState.NONE, SiteDrainCommands.NONE);
   private DirectorInput.Restored written = wanted;
   private DirectorEffect.StoreOverrides wantedOverrides = NO_OVERRIDES;
   private DirectorEffect.StoreOverrides writtenOverrides = NO_OVERRIDES;
@@ -71,16 +70,12 @@ final class SimulatedHostFiles {
     }
   }
 
-  void storeDrain(@Nullable Instant since) {
-    store(new DirectorInput.Restored(since, wanted.siteOrders(), wanted.switchovers()));
+  void storeDrain(DrainState drain) {
+    store(new DirectorInput.Restored(drain, wanted.siteOrders()));
   }
 
   void storeSiteOrders(SiteDrainCommands orders) {
-    store(new DirectorInput.Restored(wanted.drainedSince(), orders, wanted.switchovers()));
-  }
-
-  void storeSwitchovers(Map<String, Instant> since) {
-    store(new DirectorInput.Restored(wanted.drainedSince(), wanted.siteOrders(), since));
+    store(new DirectorInput.Restored(wanted.drain(), orders));
   }
 
   private void store(DirectorInput.Restored next) {
@@ -105,13 +100,13 @@ final class SimulatedHostFiles {
 
   void powerOff() {
     adverts.clear();
-    wanted = new DirectorInput.Restored(null, written.siteOrders(), Map.of());
+    wanted = new DirectorInput.Restored(written.drain().afterReboot(), written.siteOrders());
     written = wanted;
   }
 
   /** Erases all stored state, as if the host had a new disk. */
   void erase() {
-    wanted = new DirectorInput.Restored(null, SiteDrainCommands.NONE, Map.of());
+    wanted = new DirectorInput.Restored(DrainState.NONE, SiteDrainCommands.NONE);
     written = wanted;
     wantedOverrides = NO_OVERRIDES;
     writtenOverrides = NO_OVERRIDES;

@@ -21,7 +21,6 @@ import dev.sluice.vrrp.machine.TrackerSpec;
 import dev.sluice.vrrp.machine.VrrpAction;
 import dev.sluice.vrrp.machine.VrrpMachineEvent;
 import java.net.InetAddress;
-import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.List;
@@ -97,10 +96,6 @@ final class SimulatedVrrpThread implements InstanceHost<SimulatedVrrpInstance>, 
     return instance == null ? List.of() : instance.addresses();
   }
 
-  void restoreStandby(Map<String, Instant> since) {
-    lifecycle.restoreStandby(since);
-  }
-
   void hold(VrrpTakeoverHolds holds) {
     thread.post(() -> lifecycle.setHolds(holds));
   }
@@ -114,6 +109,7 @@ final class SimulatedVrrpThread implements InstanceHost<SimulatedVrrpInstance>, 
     long earliest = startedNanos + desired.startupDelay().toNanos();
     thread.post(() -> {
       copies = desired.copies();
+      lifecycle.startOnStandby(wanted.standby());
       addresses.reload(() -> lifecycle.apply(VrrpInstancesPlan.of(desired), earliest));
       lifecycle.setRevision(wanted.revision());
     });

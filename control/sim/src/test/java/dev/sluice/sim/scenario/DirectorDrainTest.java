@@ -12,6 +12,7 @@ import dev.sluice.api.maintenance.DirectorAnswer;
 import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.maintenance.SwitchoverAnswer;
+import dev.sluice.director.port.HandoverCommand;
 import dev.sluice.sim.cluster.SimulatedHost;
 import java.util.List;
 import org.junit.jupiter.api.RepeatedTest;
@@ -20,6 +21,8 @@ import org.junit.jupiter.api.RepetitionInfo;
 /** {@code drain director}: all addresses go to the other one, or none does. */
 class DirectorDrainTest {
   private static final DirectorOrder DRAIN = new DirectorOrder(false, false, true, false);
+  private static final DirectorOrder DRAIN_MACHINE =
+      new DirectorOrder(false, false, true, false, null, true);
   private static final DirectorOrder DRY_RUN = new DirectorOrder(false, false, true, true);
   private static final DirectorOrder WITHOUT_WAITING =
       new DirectorOrder(false, false, false, false);
@@ -125,5 +128,99 @@ class DirectorDrainTest {
         .contains("(10.98.0.1) is drained", "--force");
     assertThat(pair.holders(WEB)).containsExactly(pair.b);
     assertThat(pair.order(pair.b, FORCED).connections()).contains("(10.98.0.1) is drained");
+  }
+
+  private static ScriptedPair drained(int seed, DirectorOrder drain) {
+    var pair = new ScriptedPair(seed, onlyWeb(150), onlyWeb(100)).start();
+    assertThat(pair.order(pair.a, drain).result()).isEqualTo(MoveResult.DONE);
+    return pair;
+  }
+
+  private static String onlyWeb(int priority) {
+    return SYNC + SERVICE + web(priority, "");
+  }
+
+  @RepeatedTest(3)
+  void aDrainedMachineStaysDrainedAfterARebootAndATakeover(RepetitionInfo seed) {
+    ScriptedPair pair = drained(seed.getCurrentRepetition(), DRAIN_MACHINE);
+    pair.a.powerOff();
+    pair.a.powerOn();
+    pair.a.start();
+    pair.stays("a does not preempt", 30, () -> !pair.a.holds(WEB));
+
+    pair.b.powerOff();
+    pair.await("a to take over", () -> pair.a.holds(WEB));
+    pair.connect(pair.a, 3);
+    pair.b.powerOn();
+    pair.b.start();
+    pair.await("a to hand over again", () -> !pair.a.holds(WEB));
+    pair.assertConnectionsGoOn(pair.b);
+    pair.stays("b keeps the address", 30, () -> !pair.a.holds(WEB));
+
+    assertThat(pair.order(pair.a, UNDRAIN).result()).isEqualTo(MoveResult.DONE);
+    pair.a.powerOff();
+    pair.a.powerOn();
+    pair.a.start();
+    pair.await("a to preempt", () -> pair.a.holds(WEB));
+    pair.stays("a keeps the address", 30, () -> pair.a.holds(WEB));
+  }
+
+  @RepeatedTest(3)
+  void aTakeoverEndsAPlainDrain(RepetitionInfo seed) {
+    ScriptedPair pair = drained(seed.getCurrentRepetition(), DRAIN);
+    pair.b.powerOff();
+    pair.await("a to take over", () -> pair.a.holds(WEB));
+    pair.b.powerOn();
+    pair.b.start();
+    pair.stays("a keeps the address", 40, () -> pair.a.holds(WEB));
+  }
+
+  @RepeatedTest(3)
+  void anUndrainAfterATakeoverEndsTheDrainOfAMachine(RepetitionInfo seed) {
+    ScriptedPair pair = drained(seed.getCurrentRepetition(), DRAIN_MACHINE);
+    pair.b.powerOff();
+    pair.await("a to take over", () -> pair.a.holds(WEB));
+    assertThat(pair.order(pair.a, UNDRAIN).result()).isEqualTo(MoveResult.REFUSED);
+    pair.b.powerOn();
+    pair.b.start();
+    pair.stays("a keeps the address", 40, () -> pair.a.holds(WEB));
+  }
+
+  @RepeatedTest(4)
+  void aDrainCoversAnInstanceThatIsAddedMeanwhile(RepetitionInfo seed) {
+    int number = seed.getCurrentRepetition();
+    ScriptedPair pair = drained(number, number % 2 == 0 ? DRAIN : DRAIN_MACHINE);
+    pair.a.reload(ScriptedPair.setup(both(150)));
+    pair.await("a to serve what only it has", () -> pair.a.holds(MAIL));
+    pair.b.reload(ScriptedPair.setup(both(100)));
+    pair.await("a to hand the new address over", () -> !pair.a.holds(MAIL));
+    pair.stays("b has both", 30, () -> !pair.a.holds(WEB) && !pair.a.holds(MAIL));
+
+    assertThat(pair.order(pair.a, UNDRAIN).result()).isEqualTo(MoveResult.DONE);
+    assertThat(pair.a.holds(WEB) && pair.a.holds(MAIL)).isTrue();
+  }
+
+  @RepeatedTest(4)
+  void aDrainSurvivesACrashAndARollbackThatBringsItsInstanceBack(RepetitionInfo seed) {
+    int number = seed.getCurrentRepetition();
+    ScriptedPair pair = drained(number, number % 2 == 0 ? DRAIN : DRAIN_MACHINE);
+    pair.a.reload(ScriptedPair.setup(SYNC + SERVICE));
+    pair.pass(5);
+    pair.a.kill();
+    pair.a.start();
+    pair.pass(5);
+    pair.a.reload(ScriptedPair.setup(onlyWeb(150)));
+    pair.stays("a does not preempt", 40, () -> !pair.a.holds(WEB));
+  }
+
+  @RepeatedTest(3)
+  void aCrashInTheMiddleOfTheMoveDoesNotLoseTheDrainOfAMachine(RepetitionInfo seed) {
+    var pair = new ScriptedPair(seed.getCurrentRepetition(), onlyWeb(150), onlyWeb(100)).start();
+    pair.a.submitCommand(new HandoverCommand.DrainDirector(DRAIN_MACHINE), _ -> {});
+    pair.await("b to take over", () -> pair.b.holds(WEB));
+    pair.a.powerOff();
+    pair.a.powerOn();
+    pair.a.start();
+    pair.stays("a does not preempt", 40, () -> !pair.a.holds(WEB));
   }
 }

@@ -430,12 +430,12 @@ public final class VrrpDriver implements AutoCloseable {
   }
 
   /**
-   * Sets the instances that start in standby, because they were in standby under the previous
-   * daemon. The map gives the time at which each standby began.
+   * Sets the instances that start in standby if the next {@link #apply} creates them. The map gives
+   * the time at which each standby began.
    */
-  public void restoreStandby(Map<String, Instant> instances) {
+  public void startOnStandby(Map<String, Instant> instances) {
     if (!stopping.get()) {
-      loop.execute(() -> engine.lifecycle.restoreStandby(instances));
+      loop.execute(() -> engine.lifecycle.startOnStandby(instances));
     }
   }
 

@@ -43,11 +43,11 @@ final class VrrpInstanceReconciler<I extends ManagedInstance> {
   private final Map<String, GroupSpec> groups = new LinkedHashMap<>();
 
   /**
-   * The instances that were on standby before the restart or before this reload, each with the time
-   * at which the standby began. An instance on standby does not preempt, because an operator has
-   * moved its addresses to another router.
+   * The instances that start on standby if the next plan creates them, each with the time at which
+   * the standby began. An instance on standby does not preempt, because an operator has moved its
+   * addresses to another router.
    */
-  private Map<String, Instant> standbySince = Map.of();
+  private final Map<String, Instant> standbySince = new LinkedHashMap<>();
 
   private boolean firstPlan = true;
 
@@ -64,13 +64,11 @@ final class VrrpInstanceReconciler<I extends ManagedInstance> {
   }
 
   void standbySince(Map<String, Instant> since) {
-    standbySince = Map.copyOf(since);
+    standbySince.putAll(since);
   }
 
   void apply(VrrpInstancesPlan desired, long earliestNanos) {
-    if (!firstPlan) {
-      standbySince = currentStandbyTimes();
-    }
+    standbySince.putAll(currentStandbyTimes());
     Map<String, String> names = matchInstances(desired.instances());
     renameGroups(desired.groups(), names);
     retireGroups(desired.groups());
@@ -87,6 +85,7 @@ final class VrrpInstanceReconciler<I extends ManagedInstance> {
     }
     host.beforeStart();
     added.forEach(this::prepare);
+    standbySince.clear();
     dispatcher.perform(router.groups(desired.groups(), host.nowNanos()));
     added.forEach(running -> adoptions.adopt(running, host.nowNanos()));
     if (firstPlan) {

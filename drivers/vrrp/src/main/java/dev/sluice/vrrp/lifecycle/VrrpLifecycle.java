@@ -79,10 +79,10 @@ public final class VrrpLifecycle<I extends ManagedInstance> {
   }
 
   /**
-   * Sets which instances of the first plan start on standby, and so do not preempt, and when each
-   * standby began.
+   * Sets which of the instances that the next plan creates start on standby, and so do not preempt,
+   * and when each standby began.
    */
-  public void restoreStandby(Map<String, Instant> since) {
+  public void startOnStandby(Map<String, Instant> since) {
     reconciler.standbySince(since);
   }
 
