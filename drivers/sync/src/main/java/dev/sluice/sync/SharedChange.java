@@ -30,10 +30,12 @@ public record SharedChange(
    *     ({@code --keep})
    * @param setAside whether this is the tombstone that cancels a change which would have broken
    *     such a promise
+   * @param lastResort whether the drained server takes clients when the other servers have failed.
+   *     It is no part of the value, because older releases refuse a value that they do not know
    */
-  public record Terms(String covers, int keep, boolean setAside) {
+  public record Terms(String covers, int keep, boolean setAside, boolean lastResort) {
     /** The terms of a change that affects only its own item. */
-    public static final Terms NONE = new Terms("", 0, false);
+    public static final Terms NONE = new Terms("", 0, false, false);
   }
 
   /**
@@ -118,7 +120,7 @@ public record SharedChange(
     long origin = version.origin() + 1;
     Map<Long, Long> seen = SharedChangeVersion.after(List.of(version), origin, 0).seen();
     var next = new SharedChangeVersion(version.millis() + (origin == 0 ? 1 : 0), origin, seen);
-    return new SharedChange(item, null, next, author, new Terms(terms.covers, 0, true));
+    return new SharedChange(item, null, next, author, new Terms(terms.covers, 0, true, false));
   }
 
   /**

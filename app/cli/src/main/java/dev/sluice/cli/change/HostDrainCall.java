@@ -2,6 +2,7 @@ package dev.sluice.cli.change;
 
 import dev.sluice.api.ApiJson;
 import dev.sluice.api.ExitCode;
+import dev.sluice.api.control.ControlClient.RefusedException;
 import dev.sluice.api.maintenance.DirectorAnswer;
 import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.maintenance.ServerWait;
@@ -109,18 +110,20 @@ public final class HostDrainCall {
                         seconds,
                         then,
                         /* block= */ null)
-                    .keeping(keep));
+                    .keeping(keep)
+                    .withLastResort(!force));
     return runAndPrintJson(
         () -> drain(servers, changes, sockets, timeoutNanos, then == ServiceChange.Then.RESET));
   }
 
   private int drain(
       List<String> servers,
-      List<ServiceChange> changes,
+      List<ServiceChange> wanted,
       LocalConnectionCounter sockets,
       @Nullable Long timeoutNanos,
       boolean resets) {
     long now = System.nanoTime();
+    List<ServiceChange> changes = understoodByDaemon(wanted);
     // Both steps get a dry run first, so that nothing changes if the daemon refuses either.
     if (!changeServers(changes, true)
         || sendDirectorCommand(/* undrain= */ false, /* checkOnly= */ true, now) != ExitCode.OK) {
@@ -132,6 +135,12 @@ public final class HostDrainCall {
     long begun = System.nanoTime();
     if (!changeServers(changes, false)) {
       return ExitCode.NO;
+    }
+    if (changes.getFirst().lastResort() != null) {
+      servers.forEach(server ->
+          print(
+              "if the other servers fail, %s gets clients again while it passes its checks; 'sluice maintenance real %s' rules that out"
+                  .formatted(server, server)));
     }
     // Wait before moving the VIPs: a connection that ends just as its VIP moves may keep its entry
     // in the connection table.
@@ -171,6 +180,24 @@ public final class HostDrainCall {
               + UNDRAIN);
     }
     return status;
+  }
+
+  /** Returns the changes without the last resort if the running daemon is too old to know it. */
+  private List<ServiceChange> understoodByDaemon(List<ServiceChange> changes) {
+    var dryRun = new Request.ChangeServices(new ServiceChanges(changes, true, null, null, false));
+    return DaemonClient.request(
+        context.runtime(),
+        daemon -> {
+          try {
+            var _ = daemon.send(dryRun, ServiceChangesAnswer.class);
+            return changes;
+          } catch (RefusedException e) {
+            if (!String.valueOf(e.getMessage()).contains("last_resort")) {
+              throw e;
+            }
+            return changes.stream().map(change -> change.withLastResort(false)).toList();
+          }
+        });
   }
 
   /**

@@ -368,6 +368,7 @@ public final class ServiceStatusFormatter {
     String notes =
         ProblemAndSymptomFormatter.serverNote(symptoms, endpoint(r.address(), r.port()))
             + (ServiceProblemFormatter.awaitsFirstCheck(r) ? "waits for a check to pass; " : "")
+            + lastResortNote(r)
             + (r.reserve() ? "at another site, in reserve; " : "")
             + (requestsDrain(r) ? r.weightSource() + "; " : "")
             + pauseReasonPrefix(r);
@@ -389,6 +390,14 @@ public final class ServiceStatusFormatter {
     } else {
       table.row(r.label(), state, weight, active, notes + seen);
     }
+  }
+
+  private static String lastResortNote(Real r) {
+    if (r.drain() == null || r.drain().lastResort() == null) {
+      return "";
+    }
+    return (r.weight() > 0 ? "serves as the last resort" : "last resort if the others fail")
+        + " ('sluice maintenance' rules that out); ";
   }
 
   /** Formats a health check's type, its last result, and how long the check took. */

@@ -2,8 +2,8 @@ package dev.sluice.daemon.command;
 
 import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.maintenance.RestartDrain;
-import dev.sluice.director.port.DrainState;
-import dev.sluice.director.port.DrainState.Until;
+import dev.sluice.director.port.DirectorDrainState;
+import dev.sluice.director.port.DirectorDrainState.Until;
 import dev.sluice.linux.state.StateFile;
 import dev.sluice.linux.state.StateFileChecksum;
 import java.time.Instant;
@@ -17,7 +17,7 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores the director's {@link DrainState} in the files that all releases read, and decides
+ * Stores the director's {@link DirectorDrainState} in the files that all releases read, and decides
  * nothing.
  *
  * <ul>
@@ -60,7 +60,7 @@ final class DrainFiles {
   }
 
   /** Reads the state that the previous daemon has stored. A damaged file counts as missing. */
-  DrainState load() {
+  DirectorDrainState load() {
     Map<String, Instant> permanent = read(machine);
     Map<String, Instant> instances = read(standby);
     Instant routesSince = read(routes).getOrDefault(NO_NAME, permanent.get(NO_NAME));
@@ -72,7 +72,7 @@ final class DrainFiles {
       permanent.remove(NO_NAME);
       permanent.forEach(instances::putIfAbsent);
     }
-    var state = new DrainState(instances, routesSince, directorSince, until);
+    var state = new DirectorDrainState(instances, routesSince, directorSince, until);
     return RestartDrain.load(restart.path()).map(state::afterRestartDrain).orElse(state);
   }
 
@@ -98,7 +98,7 @@ final class DrainFiles {
     return since;
   }
 
-  void store(DrainState state) {
+  void store(DirectorDrainState state) {
     var instances = new StringBuilder();
     new TreeMap<>(state.instances())
         .forEach((name, since) -> instances.append(line(since, " " + name)));

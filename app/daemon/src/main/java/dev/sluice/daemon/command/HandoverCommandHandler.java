@@ -11,8 +11,8 @@ import dev.sluice.api.problem.Subject;
 import dev.sluice.daemon.loop.CoreThread;
 import dev.sluice.daemon.loop.DirectorLoop;
 import dev.sluice.daemon.vrrp.StrandedConnectionResetter;
+import dev.sluice.director.port.DirectorDrainState;
 import dev.sluice.director.port.DirectorInput;
-import dev.sluice.director.port.DrainState;
 import dev.sluice.director.port.HandoverCommand;
 import dev.sluice.linux.state.StateFile;
 import dev.sluice.sync.SiteDrainCommands;
@@ -123,7 +123,7 @@ public final class HandoverCommandHandler {
   }
 
   /** Stores this director's drain. */
-  public void storeDrain(DrainState drain) {
+  public void storeDrain(DirectorDrainState drain) {
     drainFiles.store(drain);
   }
 

@@ -40,7 +40,8 @@ final class StoredChangeCodec {
         seen,
         change.terms().covers(),
         change.terms().keep(),
-        change.terms().setAside());
+        change.terms().setAside(),
+        change.terms().lastResort() ? true : null);
   }
 
   /**
@@ -74,6 +75,9 @@ final class StoredChangeCodec {
         new SharedChangeVersion(entry.millis(), entry.origin(), seen),
         Objects.requireNonNull(entry.author()),
         new SharedChange.Terms(
-            Objects.requireNonNullElse(entry.covers(), ""), entry.keep(), entry.setAside()));
+            Objects.requireNonNullElse(entry.covers(), ""),
+            entry.keep(),
+            entry.setAside(),
+            Boolean.TRUE.equals(entry.lastResort())));
   }
 }

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.maintenance.RestartDrain;
 import dev.sluice.daemon.DamagedFiles;
-import dev.sluice.director.port.DrainState;
-import dev.sluice.director.port.DrainState.Until;
+import dev.sluice.director.port.DirectorDrainState;
+import dev.sluice.director.port.DirectorDrainState.Until;
 import dev.sluice.linux.state.StateFile;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -22,9 +22,10 @@ import org.junit.jupiter.api.io.TempDir;
 class DrainFilesTest {
   private static final Instant NOON = Instant.parse("2026-11-01T12:00:00Z");
   private static final Map<String, Instant> STANDBY = Map.of("web shop", NOON, "VI_12", NOON);
-  private static final DrainState DIRECTOR =
-      new DrainState(STANDBY, NOON, NOON, new Until.Reboot());
-  private static final DrainState MACHINE = DIRECTOR.withDirector(NOON, new Until.Command());
+  private static final DirectorDrainState DIRECTOR =
+      new DirectorDrainState(STANDBY, NOON, NOON, new Until.Reboot());
+  private static final DirectorDrainState MACHINE =
+      DIRECTOR.withDirector(NOON, new Until.Command());
 
   private RuntimeDir runtime;
 
@@ -39,11 +40,11 @@ class DrainFilesTest {
     return files;
   }
 
-  private DrainState restart() {
+  private DirectorDrainState restart() {
     return new DrainFiles(runtime, Runnable::run).load();
   }
 
-  private DrainState reboot() throws IOException {
+  private DirectorDrainState reboot() throws IOException {
     Files.deleteIfExists(runtime.standbyFile());
     Files.deleteIfExists(runtime.drained());
     return restart();
@@ -53,15 +54,15 @@ class DrainFilesTest {
   void aPlainDrainSurvivesARestartButNoReboot() throws IOException {
     daemon().store(DIRECTOR);
     assertThat(restart()).isEqualTo(DIRECTOR);
-    assertThat(reboot()).isEqualTo(DrainState.NONE);
+    assertThat(reboot()).isEqualTo(DirectorDrainState.NONE);
   }
 
   @Test
   void theDrainOfAMachineSurvivesRebootsUntilItEnds() throws IOException {
     daemon().store(MACHINE);
     assertThat(reboot()).isEqualTo(MACHINE);
-    daemon().store(DrainState.NONE);
-    assertThat(restart()).isEqualTo(DrainState.NONE);
+    daemon().store(DirectorDrainState.NONE);
+    assertThat(restart()).isEqualTo(DirectorDrainState.NONE);
     assertThat(runtime.machineDrain()).doesNotExist();
   }
 
@@ -71,7 +72,7 @@ class DrainFilesTest {
     new RestartDrain(Set.of("web shop"), Set.of("VI_12")).store(runtime.untilRestart());
     assertThat(restart())
         .isEqualTo(
-            new DrainState(
+            new DirectorDrainState(
                 Map.of("web shop", NOON), NOON, null, new Until.Restart(Set.of("web shop"))));
 
     daemon().store(MACHINE);
@@ -82,7 +83,7 @@ class DrainFilesTest {
 
   @Test
   void aDamagedFileIsNeverMisread() throws Exception {
-    daemon().store(DrainState.NONE.withInstances(STANDBY));
+    daemon().store(DirectorDrainState.NONE.withInstances(STANDBY));
     assertThat(Files.readAllLines(runtime.standbyFile()).getFirst())
         .as("older versions skip the checksum")
         .doesNotContain(" ");
@@ -105,8 +106,8 @@ class DrainFilesTest {
   @Test
   void theFileOfTheFirstReleaseIsRead() throws IOException {
     Files.writeString(runtime.standbyFile(), NOON + " VI_12\n");
-    assertThat(restart()).isEqualTo(DrainState.NONE.withInstances(Map.of("VI_12", NOON)));
+    assertThat(restart()).isEqualTo(DirectorDrainState.NONE.withInstances(Map.of("VI_12", NOON)));
     Files.writeString(runtime.standbyFile(), NOON + " VI_1");
-    assertThat(restart()).isEqualTo(DrainState.NONE);
+    assertThat(restart()).isEqualTo(DirectorDrainState.NONE);
   }
 }

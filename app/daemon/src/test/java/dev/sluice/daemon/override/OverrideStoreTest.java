@@ -357,7 +357,7 @@ class OverrideStoreTest {
                 null,
                 version,
                 "bob",
-                new SharedChange.Terms("web1", 2, true)));
+                new SharedChange.Terms("web1", 2, true, true)));
     keeper.file.store(new DirectorEffect.StoreOverrides(RuntimeOverrides.NONE, shared, List.of()));
     assertThat(keeper.file.awaitStored()).isNull();
     var next = new Node(false);

@@ -113,8 +113,10 @@ public final class ChangeRequestParser {
         operation == Operation.DRAIN || operation == Operation.MAINTENANCE
             ? in.optionalNumber("keep", 1, Integer.MAX_VALUE)
             : null;
+    boolean lastResort =
+        operation == Operation.DRAIN && change.real() != null && in.flag("last_resort");
     in.refuseUnread("'" + operation.wireName() + "'");
-    return change.keeping(keep == null ? null : keep.intValue());
+    return change.keeping(keep == null ? null : keep.intValue()).withLastResort(lastResort);
   }
 
   private static ServiceChange parseBlockChange(Operation operation, RequestFields in) {

@@ -12,19 +12,25 @@ import org.jspecify.annotations.Nullable;
  * @param since when the server's runtime override was last changed (ISO-8601, UTC)
  * @param connections the number of connections that remain in the whole cluster
  * @param machine the director that runs on the server's host; null if there is none
+ * @param lastResort true if the server takes clients when the other servers have failed, as after
+ *     {@code drain machine}; otherwise null
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record ServerDrain(
-    DrainState state, String since, long connections, @Nullable DrainedMachine machine) {
+    DrainState state,
+    String since,
+    long connections,
+    @Nullable DrainedMachine machine,
+    @Nullable Boolean lastResort) {
   /** Creates the state of a server that does not run on a director's host. */
   public ServerDrain(DrainState state, String since, long connections) {
-    this(state, since, connections, null);
+    this(state, since, connections, null, null);
   }
 
   /**
    * Returns a copy that names the director on the server's host, or none if the argument is null.
    */
   public ServerDrain on(@Nullable DrainedMachine director) {
-    return new ServerDrain(state, since, connections, director);
+    return new ServerDrain(state, since, connections, director, lastResort);
   }
 }

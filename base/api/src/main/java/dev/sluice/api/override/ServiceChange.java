@@ -26,6 +26,8 @@ import org.jspecify.annotations.Nullable;
  * @param network for {@code block} and {@code unblock}, an address or {@code ADDRESS/LENGTH}
  * @param force for {@code block}, also block a network that contains a director, a real server or
  *     all clients. False is treated as null, because an older daemon refuses the field
+ * @param lastResort for {@code drain} of a server, lets the server take clients again while it
+ *     passes its checks and the other servers have failed. False is treated as null
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record ServiceChange(
@@ -39,9 +41,11 @@ public record ServiceChange(
     @Nullable String name,
     @Nullable Integer keep,
     @Nullable String network,
-    @Nullable Boolean force) {
+    @Nullable Boolean force,
+    @Nullable Boolean lastResort) {
 
   public ServiceChange {
+    lastResort = Boolean.TRUE.equals(lastResort) ? lastResort : null;
     force = Boolean.TRUE.equals(force) ? force : null;
   }
 
@@ -55,7 +59,19 @@ public record ServiceChange(
       @Nullable Then then,
       @Nullable String block,
       @Nullable String name) {
-    this(operation, service, real, weight, deadlineSeconds, then, block, name, null, null, null);
+    this(
+        operation,
+        service,
+        real,
+        weight,
+        deadlineSeconds,
+        then,
+        block,
+        name,
+        null,
+        null,
+        null,
+        null);
   }
 
   /** Returns a copy that is refused unless this many servers remain; null sets no minimum. */
@@ -71,7 +87,25 @@ public record ServiceChange(
         name,
         servers,
         network,
-        force);
+        force,
+        lastResort);
+  }
+
+  /** Returns a copy whose drained server does or does not remain the last resort. */
+  public ServiceChange withLastResort(boolean wanted) {
+    return new ServiceChange(
+        operation,
+        service,
+        real,
+        weight,
+        deadlineSeconds,
+        then,
+        block,
+        name,
+        keep,
+        network,
+        force,
+        wanted);
   }
 
   /** Creates a change that gives no name to an added server. */
@@ -139,7 +173,18 @@ public record ServiceChange(
   public static ServiceChange block(
       String network, @Nullable String service, @Nullable Long seconds, boolean force) {
     return new ServiceChange(
-        Operation.BLOCK, service, null, null, seconds, null, null, null, null, network, force);
+        Operation.BLOCK,
+        service,
+        null,
+        null,
+        seconds,
+        null,
+        null,
+        null,
+        null,
+        network,
+        force,
+        null);
   }
 
   /**
@@ -148,7 +193,7 @@ public record ServiceChange(
    */
   public static ServiceChange unblock(String network, @Nullable String service) {
     return new ServiceChange(
-        Operation.UNBLOCK, service, null, null, null, null, null, null, null, network, null);
+        Operation.UNBLOCK, service, null, null, null, null, null, null, null, network, null, null);
   }
 
   /**

@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  * @param removed whether the override removes a service or server that the file has
  * @param block the configuration text of an added service; otherwise null
  * @param name the name of an added server; null if it has none
+ * @param lastResort true if the drained server takes clients when the other servers have failed;
+ *     otherwise null
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record ServiceOverride(
@@ -32,7 +34,12 @@ public record ServiceOverride(
     boolean added,
     boolean removed,
     @Nullable String block,
-    @Nullable String name) {
+    @Nullable String name,
+    @Nullable Boolean lastResort) {
+
+  public ServiceOverride {
+    lastResort = Boolean.TRUE.equals(lastResort) && "drain".equals(admin) ? lastResort : null;
+  }
 
   /** Creates an override without a server name. */
   public ServiceOverride(
@@ -46,7 +53,7 @@ public record ServiceOverride(
       boolean added,
       boolean removed,
       @Nullable String block) {
-    this(service, real, weight, admin, since, deadline, then, added, removed, block, null);
+    this(service, real, weight, admin, since, deadline, then, added, removed, block, null, null);
   }
 
   /**
@@ -64,12 +71,40 @@ public record ServiceOverride(
    */
   public ServiceOverride withoutBlock() {
     return new ServiceOverride(
-        service, real, weight, admin, since, deadline, then, added, removed, null, name);
+        service,
+        real,
+        weight,
+        admin,
+        since,
+        deadline,
+        then,
+        added,
+        removed,
+        null,
+        name,
+        lastResort);
   }
 
   /** Returns a copy with this name for the added server. */
   public ServiceOverride named(@Nullable String otherName) {
     return new ServiceOverride(
-        service, real, weight, admin, since, deadline, then, added, removed, block, otherName);
+        service,
+        real,
+        weight,
+        admin,
+        since,
+        deadline,
+        then,
+        added,
+        removed,
+        block,
+        otherName,
+        lastResort);
+  }
+
+  /** Returns a copy whose drained server does or does not remain the last resort. */
+  public ServiceOverride withLastResort(boolean wanted) {
+    return new ServiceOverride(
+        service, real, weight, admin, since, deadline, then, added, removed, block, name, wanted);
   }
 }

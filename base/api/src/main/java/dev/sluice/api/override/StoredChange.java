@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  *     ports of the server, and otherwise empty; null if an earlier release stored the change
  * @param keep the number of healthy servers that the change promised to leave in each service
  * @param setAside whether this entry ends a change that would have broken such a promise
+ * @param lastResort true if the drained server remains the last resort; otherwise null
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record StoredChange(
@@ -29,4 +30,5 @@ public record StoredChange(
     List<Long> seen,
     @Nullable String covers,
     int keep,
-    boolean setAside) {}
+    boolean setAside,
+    @Nullable Boolean lastResort) {}

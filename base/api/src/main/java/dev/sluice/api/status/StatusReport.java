@@ -1,6 +1,7 @@
 package dev.sluice.api.status;
 
 import dev.sluice.api.PagedList;
+import dev.sluice.api.override.DrainState;
 import dev.sluice.api.override.DrainedMachine;
 import dev.sluice.api.override.ServerDrain;
 import dev.sluice.api.override.ServiceOverride;
@@ -414,6 +415,13 @@ public record StatusReport(
      */
     public @Nullable DrainedMachine drainedMachine() {
       return drain == null ? null : drain.machine();
+    }
+
+    /** Returns whether an operator has put the server into maintenance, which pauses its checks. */
+    public boolean inMaintenance() {
+      return drain == null
+          ? state == ServerCondition.MAINTENANCE
+          : drain.state() == DrainState.MAINTENANCE;
     }
 
     /** Returns whether a pause is the only reason why the server gets no new clients. */

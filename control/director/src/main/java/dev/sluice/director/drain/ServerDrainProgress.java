@@ -51,6 +51,9 @@ final class ServerDrainProgress {
    */
   String notReadyReason = "";
 
+  /** Whether the server is drained, but gets clients because the other servers have failed. */
+  boolean servesAsLastResort;
+
   Admission admission = Admission.ABSENT;
   ClusterConnectionCount count = ClusterConnectionCount.UNCOUNTED;
 
@@ -71,7 +74,7 @@ final class ServerDrainProgress {
 
   /** Returns whether the drain's deadline has passed and has ended the server's connections. */
   boolean isPastDeadline() {
-    return admin() == AdminState.ENDED || admin() == AdminState.LEFT;
+    return !servesAsLastResort && (admin() == AdminState.ENDED || admin() == AdminState.LEFT);
   }
 
   /**
@@ -111,7 +114,10 @@ final class ServerDrainProgress {
   boolean needsCounting(boolean hasPeers) {
     return config != null
         && !isPastDeadline()
-        && (hasPeers || admin() == null || activity.traffic() != Traffic.NONE);
+        && (hasPeers
+            || admin() == null
+            || servesAsLastResort
+            || activity.traffic() != Traffic.NONE);
   }
 
   /**
@@ -125,6 +131,12 @@ final class ServerDrainProgress {
    */
   void evaluateAdmission(
       PoolStatus.@Nullable Real state, boolean suspended, boolean excluded, boolean tableRejected) {
+    servesAsLastResort =
+        admin() != null
+            && state != null
+            && state.weight() > 0
+            && config != null
+            && config.lastResort();
     if (config == null || state == null) {
       admission = Admission.ABSENT;
       notReadyReason = "is no longer configured";

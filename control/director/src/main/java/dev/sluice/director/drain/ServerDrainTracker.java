@@ -402,8 +402,11 @@ public final class ServerDrainTracker {
     DrainState state =
         server.admin() == AdminState.MAINTENANCE
             ? DrainState.MAINTENANCE
-            : server.count.empty() ? DrainState.DRAINED : DrainState.DRAINING;
-    return new ServerDrain(state, began, server.count.connections());
+            : server.count.empty() && !server.servesAsLastResort
+                ? DrainState.DRAINED
+                : DrainState.DRAINING;
+    Boolean lastResort = server.config != null && server.config.lastResort() ? true : null;
+    return new ServerDrain(state, began, server.count.connections(), null, lastResort);
   }
 
   /**

@@ -81,7 +81,11 @@ final class ServerWaitResponseBuilder {
               + (endedByDeadline > 0 ? " at the deadline" : ""));
     }
     for (ServerDrainProgress server : servers) {
-      if (server.count.unknownReason() != null) {
+      if (server.servesAsLastResort) {
+        waitingFor.add(
+            label(server.id)
+                + " gets clients as the last resort, because the other servers have failed");
+      } else if (server.count.unknownReason() != null) {
         waitingFor.add(server.count.unknownReason());
       } else if (!server.count.empty() && remaining == 0) {
         waitingFor.add("the last connections are closing");

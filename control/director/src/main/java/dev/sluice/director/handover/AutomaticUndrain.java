@@ -6,8 +6,8 @@ import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
 import dev.sluice.director.port.ClockReading;
+import dev.sluice.director.port.DirectorDrainState;
 import dev.sluice.director.port.DirectorInput;
-import dev.sluice.director.port.DrainState;
 import dev.sluice.director.port.HandoverCommand;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import dev.sluice.vrrp.VrrpState;
@@ -62,7 +62,7 @@ public final class AutomaticUndrain {
 
   /** Reads from the previous daemon's stored state which instances have to be undrained. */
   public void on(DirectorInput.Restored restored) {
-    if (restored.drain().until() instanceof DrainState.Until.Restart(Set<String> masters)) {
+    if (restored.drain().until() instanceof DirectorDrainState.Until.Restart(Set<String> masters)) {
       pendingInstances = masters;
     }
   }

@@ -5,8 +5,8 @@ import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.maintenance.SwitchoverAnswer;
 import dev.sluice.director.port.ClockReading;
+import dev.sluice.director.port.DirectorDrainState;
 import dev.sluice.director.port.DirectorInput;
-import dev.sluice.director.port.DrainState;
 import dev.sluice.director.port.HandoverCommand;
 import dev.sluice.director.readiness.DirectorDrain;
 import org.jspecify.annotations.Nullable;
@@ -51,7 +51,7 @@ final class DrainKeeper {
     }
     nextAttemptAt = ClockReading.NEVER;
     String by =
-        drain.state().until() instanceof DrainState.Until.Command
+        drain.state().until() instanceof DirectorDrainState.Until.Command
             ? "'sluice drain machine'"
             : "'sluice drain director'";
     return new DirectorInput.CommandReceived(
@@ -67,7 +67,8 @@ final class DrainKeeper {
       drain.narrow(context.instances().all());
     } else if (command instanceof HandoverCommand.DrainDirector(DirectorOrder order)) {
       boolean permanent = order.survivesReboot() != null;
-      madePermanent = permanent && !(drain.state().until() instanceof DrainState.Until.Command);
+      madePermanent =
+          permanent && !(drain.state().until() instanceof DirectorDrainState.Until.Command);
       drain.begin(permanent, context.instances().all(), now);
     }
   }

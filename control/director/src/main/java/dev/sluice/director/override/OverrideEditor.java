@@ -144,7 +144,10 @@ public final class OverrideEditor {
         }
         String deadline = seconds == null ? null : now.plusSeconds(seconds).toString();
         editAdminState(
-            change, o -> edited(o, o.weight(), "drain", deadline, deadline == null ? null : then));
+            change,
+            o ->
+                edited(o, o.weight(), "drain", deadline, deadline == null ? null : then)
+                    .withLastResort(change.lastResort() != null));
       }
       case MAINTENANCE ->
           editAdminState(
@@ -201,7 +204,9 @@ public final class OverrideEditor {
         then,
         o.added(),
         o.removed(),
-        o.block());
+        o.block(),
+        /* name= */ null,
+        o.lastResort());
   }
 
   /**

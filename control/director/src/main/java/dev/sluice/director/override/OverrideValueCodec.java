@@ -99,7 +99,8 @@ public final class OverrideValueCodec {
         added,
         REMOVED.equals(presence),
         added && isService ? presence : null,
-        presence != null && added && !isService ? parseName(presence) : null);
+        presence != null && added && !isService ? parseName(presence) : null,
+        before == null ? null : before.lastResort());
   }
 
   /**

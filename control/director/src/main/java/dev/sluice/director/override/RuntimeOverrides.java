@@ -133,7 +133,7 @@ public record RuntimeOverrides(
       }
       AdminState admin = adminState(o, now);
       if (admin != null) {
-        reals.set(index, real.withAdminState(admin));
+        reals.set(index, real.withAdminState(admin, o.lastResort() != null));
         serversWithState.add(name);
       } else {
         reals.set(index, real);

@@ -148,12 +148,19 @@ public final class SharedChangeApplier {
       value = null;
     }
     ServiceOverride before = overrides.get(key(target));
-    if (Objects.equals(value, OverrideValueCodec.encode(before, target.aspect()))) {
+    boolean wasLastResort = before != null && before.lastResort() != null;
+    boolean lastResort =
+        target.aspect() == Aspect.ADMIN
+            ? value != null && change.terms().lastResort()
+            : wasLastResort;
+    if (lastResort == wasLastResort
+        && Objects.equals(value, OverrideValueCodec.encode(before, target.aspect()))) {
       return;
     }
     try {
       Instant since = Instant.ofEpochMilli(change.version().millis());
-      replace(target, OverrideValueCodec.withValue(before, target, value, since));
+      ServiceOverride next = OverrideValueCodec.withValue(before, target, value, since);
+      replace(target, next == null ? null : next.withLastResort(lastResort));
       authors.add(change.author());
     } catch (IllegalArgumentException e) {
       skipped.put(change.item(), String.valueOf(e.getMessage()));

@@ -125,7 +125,10 @@ public final class SharedChangeRecorder {
     terms.put(
         item,
         new Terms(
-            covers ? currentTerms.covers() : "", value == null ? 0 : currentTerms.keep(), false));
+            covers ? currentTerms.covers() : "",
+            value == null ? 0 : currentTerms.keep(),
+            false,
+            currentTerms.lastResort()));
   }
 
   private void apply(ServiceChange change) {
@@ -133,7 +136,8 @@ public final class SharedChangeRecorder {
         new Terms(
             change.service() == null && change.real() != null ? change.real() : "",
             Objects.requireNonNullElse(change.keep(), 0),
-            false);
+            false,
+            change.lastResort() != null);
     Set<Item> targets = new LinkedHashSet<>();
     Set<Item> before = overridesByTarget.keySet();
     try {

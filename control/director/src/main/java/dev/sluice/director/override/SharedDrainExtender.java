@@ -141,6 +141,6 @@ final class SharedDrainExtender {
         original.value(),
         original.version(),
         original.author(),
-        new Terms(terms.covers(), 0, terms.setAside()));
+        new Terms(terms.covers(), 0, terms.setAside(), terms.lastResort()));
   }
 }

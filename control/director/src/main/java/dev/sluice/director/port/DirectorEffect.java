@@ -232,7 +232,7 @@ public sealed interface DirectorEffect {
   // ---------------------------------------------------------------------------
 
   /** Stores this director's drain for the next daemon. */
-  record StoreDrain(DrainState drain) implements DirectorEffect {}
+  record StoreDrain(DirectorDrainState drain) implements DirectorEffect {}
 
   /**
    * Deletes the request that {@code drain director --until-restart} may have left for the next

@@ -52,7 +52,8 @@ public sealed interface DirectorInput {
    *
    * @param siteOrders the known commands that drain or undrain sites
    */
-  record Restored(DrainState drain, SiteDrainCommands siteOrders) implements DirectorInput {}
+  record Restored(DirectorDrainState drain, SiteDrainCommands siteOrders)
+      implements DirectorInput {}
 
   /**
    * A new configuration, at a start or a reload.

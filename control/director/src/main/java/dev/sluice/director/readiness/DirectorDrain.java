@@ -2,9 +2,9 @@ package dev.sluice.director.readiness;
 
 import dev.sluice.config.model.Configuration;
 import dev.sluice.director.port.ClockReading;
+import dev.sluice.director.port.DirectorDrainState;
+import dev.sluice.director.port.DirectorDrainState.Until;
 import dev.sluice.director.port.DirectorEffect;
-import dev.sluice.director.port.DrainState;
-import dev.sluice.director.port.DrainState.Until;
 import dev.sluice.director.port.EffectOutbox;
 import dev.sluice.vrrp.VrrpState;
 import dev.sluice.vrrp.VrrpStatus.Instance;
@@ -19,12 +19,12 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Owns the {@link DrainState}: it makes all transitions, and has each new state stored. The
+ * Owns the {@link DirectorDrainState}: it makes all transitions, and has each new state stored. The
  * director calls it on the core thread.
  */
 public final class DirectorDrain {
   private final EffectOutbox out;
-  private DrainState state = DrainState.NONE;
+  private DirectorDrainState state = DirectorDrainState.NONE;
 
   /**
    * The instances that another director has served during the drain. Any other instance was added
@@ -36,12 +36,12 @@ public final class DirectorDrain {
     this.out = out;
   }
 
-  void restore(DrainState stored) {
+  void restore(DirectorDrainState stored) {
     state = stored;
     handedOver.addAll(stored.instances().keySet());
   }
 
-  public DrainState state() {
+  public DirectorDrainState state() {
     return state;
   }
 
@@ -81,7 +81,7 @@ public final class DirectorDrain {
       }
       tookOver |= current && since == null && handedOver.contains(instance.name());
     }
-    DrainState next = state.withInstances(standby);
+    DirectorDrainState next = state.withInstances(standby);
     if (state.until() instanceof Until.Command) {
       next = instances.isEmpty() ? state : listingAll(next, instances);
     } else if (tookOver) {
@@ -95,7 +95,7 @@ public final class DirectorDrain {
     handedOver.addAll(names(instances));
     Until until = survivesReboot ? new Until.Command() : state.until();
     Instant since = Objects.requireNonNullElse(state.directorSince(), now.instant());
-    DrainState next = state.withDirector(since, until);
+    DirectorDrainState next = state.withDirector(since, until);
     set(until instanceof Until.Command ? listingAll(next, instances) : next);
   }
 
@@ -121,7 +121,7 @@ public final class DirectorDrain {
     out.add(new DirectorEffect.DeleteRestartDrain());
   }
 
-  private void set(DrainState next) {
+  private void set(DirectorDrainState next) {
     if (!next.equals(state)) {
       state = next;
       out.add(new DirectorEffect.StoreDrain(next));
@@ -140,7 +140,7 @@ public final class DirectorDrain {
   }
 
   /** The stored drain of a machine consists of its list, which must therefore never be empty. */
-  private static DrainState listingAll(DrainState drain, List<Instance> instances) {
+  private static DirectorDrainState listingAll(DirectorDrainState drain, List<Instance> instances) {
     Map<String, Instant> all = new HashMap<>(drain.instances());
     Instant since = Objects.requireNonNull(drain.directorSince());
     instances.forEach(instance -> all.putIfAbsent(instance.name(), since));

@@ -17,9 +17,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.announce.RouteClass;
 import dev.sluice.director.DirectorView;
+import dev.sluice.director.port.DirectorDrainState;
 import dev.sluice.director.port.DirectorEffect;
 import dev.sluice.director.port.DirectorInput;
-import dev.sluice.director.port.DrainState;
 import dev.sluice.director.port.HostFault;
 import dev.sluice.director.testing.TestDirector;
 import dev.sluice.linux.Diagnosis;
@@ -47,7 +47,7 @@ class ReadinessHoldTest {
     if (hold == ReadinessHold.DRAIN) {
       director.give(
           new DirectorInput.Restored(
-              DrainState.NONE.withRoutesSince(TestDirector.START), SiteDrainCommands.NONE));
+              DirectorDrainState.NONE.withRoutesSince(TestDirector.START), SiteDrainCommands.NONE));
     }
     director.configure(
         hold == ReadinessHold.CHANGES

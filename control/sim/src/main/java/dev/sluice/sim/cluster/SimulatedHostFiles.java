@@ -1,9 +1,9 @@
 package dev.sluice.sim.cluster;
 
 import dev.sluice.api.rollout.KnownRevisions;
+import dev.sluice.director.port.DirectorDrainState;
 import dev.sluice.director.port.DirectorEffect;
 import dev.sluice.director.port.DirectorInput;
-import dev.sluice.director.port.DrainState;
 import dev.sluice.sync.SiteDrainCommands;
 import java.util.HashMap;
 import java.util.Map;
@@ -23,7 +23,7 @@ final class SimulatedHostFiles {
   final Map<String, LastAdvert> adverts = new HashMap<>();
 
   private DirectorInput.Restored wanted =
-      new DirectorInput.Restored(DrainState.NONE, SiteDrainCommands.NONE);
+      new DirectorInput.Restored(DirectorDrainState.NONE, SiteDrainCommands.NONE);
   private DirectorInput.Restored written = wanted;
   private DirectorEffect.StoreOverrides wantedOverrides = NO_OVERRIDES;
   private DirectorEffect.StoreOverrides writtenOverrides = NO_OVERRIDES;
@@ -70,7 +70,7 @@ final class SimulatedHostFiles {
     }
   }
 
-  void storeDrain(DrainState drain) {
+  void storeDrain(DirectorDrainState drain) {
     store(new DirectorInput.Restored(drain, wanted.siteOrders()));
   }
 
@@ -106,7 +106,7 @@ final class SimulatedHostFiles {
 
   /** Erases all stored state, as if the host had a new disk. */
   void erase() {
-    wanted = new DirectorInput.Restored(DrainState.NONE, SiteDrainCommands.NONE);
+    wanted = new DirectorInput.Restored(DirectorDrainState.NONE, SiteDrainCommands.NONE);
     written = wanted;
     wantedOverrides = NO_OVERRIDES;
     writtenOverrides = NO_OVERRIDES;

@@ -230,7 +230,8 @@ final class KubernetesServiceMapper {
               NO_NOTIFICATION,
               backend.weight() == 0 ? AdminState.DRAIN : null,
               ObjectNames.isName(backend.name()) ? backend.name() : null,
-              /* replacedWeight= */ null));
+              /* replacedWeight= */ null,
+              /* lastResort= */ false));
     }
     PoolPolicy.Nodes nodes =
         allocation.options().method() == Method.PODS

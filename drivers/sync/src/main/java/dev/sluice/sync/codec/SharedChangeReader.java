@@ -105,7 +105,10 @@ final class SharedChangeReader {
         }
         // The terms, such as the command's --keep, are optional. Older releases do not send them.
         Terms terms =
-            in.hasRemaining() ? new Terms(readLine(in), in.getInt(), in.get() != 0) : Terms.NONE;
+            in.hasRemaining()
+                ? new Terms(
+                    readLine(in), in.getInt(), in.get() != 0, in.hasRemaining() && in.get() != 0)
+                : Terms.NONE;
         known.put(item, new SharedChange(item, hasValue ? value : null, version, author, terms));
       }
     }

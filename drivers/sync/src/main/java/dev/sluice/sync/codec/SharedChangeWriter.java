@@ -89,6 +89,9 @@ final class SharedChangeWriter {
       writeText(terms.covers());
       record.writeInt(terms.keep());
       record.writeBoolean(terms.setAside());
+      if (terms.lastResort()) {
+        record.writeBoolean(true);
+      }
     }
   }
 

@@ -63,7 +63,7 @@ class ChangeFramesTest {
 
   @Test
   void termsArrive() throws IOException {
-    var terms = new SharedChange.Terms("web1", 2, false);
+    var terms = new SharedChange.Terms("web1", 2, false, true);
     SharedChangeSet set =
         SharedChangeSet.EMPTY.with(Map.of(DRAIN, "drain"), Map.of(DRAIN, terms), "ann", -1, 5);
     send(new SharedChangesReport(true, set, Map.of(), ""));

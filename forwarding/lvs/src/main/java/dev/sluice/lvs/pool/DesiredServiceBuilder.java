@@ -141,6 +141,9 @@ final class DesiredServiceBuilder {
       VirtualServer config, boolean anyDrained, PoolMember m, QuorumState quorum, int scale) {
     boolean inReserve = quorum.isInReserve(config, m);
     AdminState admin = m.config().admin();
+    if (m.selection() == Selection.LAST_RESORT && quorum.activeSorryServer() == null) {
+      return toReal(m, m.config().weight());
+    }
     // An operator has taken the server out of the table.
     if (admin == AdminState.LEFT) {
       return null;
@@ -151,13 +154,13 @@ final class DesiredServiceBuilder {
       return toReal(m, 0)
           .withExclusion(admin == AdminState.ENDED ? Exclusion.DRAIN_EXPIRED : Exclusion.DRAINED);
     }
-    if (m.nodeSelection() == KubernetesNodeRule.Selection.CHOSEN && !inReserve) {
+    if (m.selection() == Selection.CHOSEN && !inReserve) {
       return toReal(m, m.config().weight());
     }
     boolean withdrawn = quorum.failOpen() ? m.isWithdrawn() : m.isSelfDrained();
     if ((m.isOnProbation()
             || withdrawn
-            || m.nodeSelection() == KubernetesNodeRule.Selection.AVOIDED
+            || m.selection() == Selection.AVOIDED
             || m.isKubeProxyDown())
         && m.unusableReason() == null) {
       return toReal(m, 0).withExclusion(Exclusion.DRAINED);

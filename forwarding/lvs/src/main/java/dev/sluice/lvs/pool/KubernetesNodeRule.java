@@ -19,16 +19,6 @@ import java.util.List;
 final class KubernetesNodeRule {
   private KubernetesNodeRule() {}
 
-  /** How the selection treats one server. */
-  enum Selection {
-    /** The server's health checks decide, as in any other pool. */
-    AS_CHECKED,
-    /** The server gets its configured weight, regardless of its health checks. */
-    CHOSEN,
-    /** The server keeps its connections, but gets no new ones. */
-    AVOIDED
-  }
-
   /**
    * How suitable a node is, with the best rank first. A node is unproven if it has no check, no
    * check result yet, or no open health port, or if it is on probation, which means that it waits
@@ -60,15 +50,15 @@ final class KubernetesNodeRule {
     PoolPolicy policy = config.pool().policy();
     PoolPolicy.Nodes nodes = policy == null ? null : policy.nodes();
     if (nodes == null) {
-      return members.stream().allMatch(m -> m.nodeSelection() == Selection.AS_CHECKED)
+      return members.stream().allMatch(m -> m.selection() == Selection.AS_CHECKED)
           ? members
-          : members.stream().map(m -> m.withNodeSelection(Selection.AS_CHECKED, nowNanos)).toList();
+          : members.stream().map(m -> m.withSelection(Selection.AS_CHECKED, nowNanos)).toList();
     }
     Rank best =
         members.stream().map(m -> rank(m, nodes)).min(Comparator.naturalOrder()).orElse(Rank.NEVER);
     List<PoolMember> next = new ArrayList<>(members.size());
     for (PoolMember before : members) {
-      PoolMember after = before.withNodeSelection(select(before, nodes, best), nowNanos);
+      PoolMember after = before.withSelection(select(before, nodes, best), nowNanos);
       if (after.effectiveWeight() != before.effectiveWeight()) {
         events.add(
             new PoolEvent.WeightChanged(

@@ -32,8 +32,8 @@ public sealed interface PoolEvent {
   /**
    * A real server's weight has changed.
    *
-   * @param cause a description of the server's own report; null if something else, such as a script
-   *     or a file, changed the weight
+   * @param cause the server's own report, or a rule; null if something else, such as a script or a
+   *     file, changed the weight
    */
   record WeightChanged(
       VirtualServer.Key service, RealKey real, int before, int after, @Nullable String cause)

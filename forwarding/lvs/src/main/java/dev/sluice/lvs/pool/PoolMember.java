@@ -6,7 +6,6 @@ import dev.sluice.config.model.service.AdminState;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.ServiceTable.RealKey;
-import dev.sluice.lvs.pool.KubernetesNodeRule.Selection;
 import dev.sluice.lvs.pool.ServerCheckState.Result;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * @param weightTenths the tenths of its weight that it currently has; below 10 during slow start
  * @param unusableReason why packets cannot reach it, regardless of its checks; null if they can
  * @param probation the wait for new check results, or null if it is not on probation
- * @param nodeSelection how {@link KubernetesNodeRule} treats it, if it is a Kubernetes node
+ * @param selection how the rules that compare all servers treat it
  * @param appliedReport the weight that the server has reported through an agent check or an HTTP
  *     header, or null if it has sent none
  */
@@ -50,7 +49,7 @@ record PoolMember(
     int weightTenths,
     @Nullable Diagnosis unusableReason,
     @Nullable Probation probation,
-    Selection nodeSelection,
+    Selection selection,
     @Nullable AppliedWeightReport appliedReport) {
   /** The value of {@code weightTenths} outside slow start. */
   static final int FULL_WEIGHT_TENTHS = 10;
@@ -119,7 +118,7 @@ record PoolMember(
         1,
         unusableReason,
         probation,
-        nodeSelection,
+        selection,
         appliedReport);
   }
 
@@ -153,13 +152,13 @@ record PoolMember(
             newTenths,
             unusableReason,
             probation,
-            nodeSelection,
+            selection,
             appliedReport);
   }
 
-  /** Returns this member with the selection that {@link KubernetesNodeRule} has made. */
-  PoolMember withNodeSelection(Selection next, long nowNanos) {
-    return next == nodeSelection
+  /** Returns this member with another selection. */
+  PoolMember withSelection(Selection next, long nowNanos) {
+    return next == selection
         ? this
         : stampStateChange(
             new PoolMember(
@@ -192,7 +191,7 @@ record PoolMember(
                 weightTenths,
                 unusableReason,
                 probation,
-                nodeSelection,
+                selection,
                 next),
             nowNanos);
   }
@@ -236,7 +235,7 @@ record PoolMember(
    * which means that its kube-proxy has stopped.
    */
   boolean isKubeProxyDown() {
-    return nodeSelection == Selection.AS_CHECKED
+    return selection == Selection.AS_CHECKED
         && config.admin() == null
         && !isOnProbation()
         && hasClosedPort();
@@ -407,11 +406,11 @@ record PoolMember(
   /**
    * Returns the configured weight plus the adjustments of all checkers, limited to 0..2^31-1, as in
    * keepalived. Returns 0 if an operator has stopped new connections or the server is on probation.
-   * For a Kubernetes node, {@link KubernetesNodeRule} can override the result.
+   * A {@link Selection} can override the result.
    */
   int checkedWeight() {
-    if (nodeSelection != Selection.AS_CHECKED) {
-      return nodeSelection == Selection.CHOSEN ? config.weight() : 0;
+    if (selection != Selection.AS_CHECKED) {
+      return selection == Selection.AVOIDED ? 0 : config.weight();
     }
     if (config.admin() != null || isOnProbation()) {
       return 0;
@@ -433,7 +432,7 @@ record PoolMember(
     if (unusableReason != null || isKubeProxyDown()) {
       return RealServerHealthState.DOWN;
     }
-    if (nodeSelection == Selection.AVOIDED) {
+    if (selection == Selection.AVOIDED) {
       return RealServerHealthState.DRAINING;
     }
     // A BFD session that is down makes the server unusable, which was handled above. So at this
@@ -513,7 +512,7 @@ record PoolMember(
                 weightTenths,
                 reason,
                 probation,
-                nodeSelection,
+                selection,
                 appliedReport),
             nowNanos);
   }
@@ -593,8 +592,11 @@ record PoolMember(
       }
     }
     PoolMember member = withChecks(desired, next, probation, nowNanos);
+    // A server that is the last resort has clients already, and nobody else could take them.
     boolean returnsToService =
-        desired.admin() == null && (leavesMaintenance || (checksRunning && config.admin() != null));
+        desired.admin() == null
+            && selection != Selection.LAST_RESORT
+            && (leavesMaintenance || (checksRunning && config.admin() != null));
     return returnsToService ? member.beginProbation(Probation.Reason.OPERATOR, nowNanos) : member;
   }
 
@@ -622,7 +624,7 @@ record PoolMember(
             weightTenths,
             unusableReason,
             staysOnProbation ? currentProbation : null,
-            nodeSelection,
+            selection,
             appliedReport),
         nowNanos);
   }
@@ -644,7 +646,7 @@ record PoolMember(
             next.weightTenths,
             next.unusableReason,
             next.probation,
-            next.nodeSelection,
+            next.selection,
             next.appliedReport);
   }
 }

@@ -126,8 +126,7 @@ final class ReportedWeightRule {
   static @Nullable String describeWeightSource(PoolMember m) {
     AppliedWeightReport reported = m.appliedReport();
     Integer replaced = m.config().replacedWeight();
-    if (m.config().admin() != null
-        || m.nodeSelection() != KubernetesNodeRule.Selection.AS_CHECKED) {
+    if (m.config().admin() != null || m.selection() != Selection.AS_CHECKED) {
       return null;
     }
     var parts = new StringJoiner("; ");

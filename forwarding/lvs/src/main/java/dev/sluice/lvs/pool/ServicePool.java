@@ -75,6 +75,8 @@ import org.jspecify.annotations.Nullable;
  *       known to have failed, all servers go into the table ({@code FailOpenBegan}). This ends when
  *       its second number of servers is alive ({@code FailOpenEnded}).
  *   <li>{@code advisory} checks always leave one server alive ({@link KeepLastServerRule}).
+ *   <li>The server of a drained machine serves when all others have failed ({@link
+ *       LastResortRule}).
  *   <li>Servers can report their own weights through agent checks and HTTP headers, but these
  *       reports never withdraw all servers ({@link ReportedWeightRule}).
  *   <li>Sites (data centers): with fewer local servers than {@code borrow_below}, the servers of
@@ -329,7 +331,7 @@ public final class ServicePool {
             m.isOnProbation()
                 || m.isSelfDrained()
                 || m.config().admin() != null
-                || m.nodeSelection() == KubernetesNodeRule.Selection.AVOIDED)
+                || m.selection() == Selection.AVOIDED)
         .collect(
             Collectors.toMap(
                 PoolMember::key,
@@ -356,9 +358,7 @@ public final class ServicePool {
   /** Returns the servers that are not alive, but get new clients because of {@code fail_open}. */
   public List<RealKey> failOpenServers() {
     if (!quorum.failOpen()
-        && (quorum.up()
-            || members.stream()
-                .noneMatch(m -> m.nodeSelection() == KubernetesNodeRule.Selection.CHOSEN))) {
+        && (quorum.up() || members.stream().noneMatch(m -> m.selection() == Selection.CHOSEN))) {
       return List.of();
     }
     Set<RealKey> serving = serversWithWeight();
@@ -487,8 +487,7 @@ public final class ServicePool {
       return alive < expected || passing > expected ? ServiceState.DEGRADED : ServiceState.UP;
     }
     for (PoolMember m : members) {
-      if ((!m.isAlive() && m.nodeSelection() != KubernetesNodeRule.Selection.AVOIDED)
-          || m.isKubeProxyDown()) {
+      if ((!m.isAlive() && m.selection() != Selection.AVOIDED) || m.isKubeProxyDown()) {
         return ServiceState.DEGRADED;
       }
     }
@@ -627,14 +626,18 @@ public final class ServicePool {
       long nowNanos) {
     List<PoolMember> weighed =
         ReportedWeightRule.apply(
-            newConfig, keepLastServer(checked, events, nowNanos), events, nowNanos);
+            newConfig,
+            keepLastServer(LastResortRule.undo(checked, nowNanos), events, nowNanos),
+            events,
+            nowNanos);
     List<PoolMember> chosen =
         KubernetesNodeRule.apply(
             newConfig,
             NewServerProbationRule.releaseIfNeeded(newConfig, weighed, nowNanos),
             events,
             nowNanos);
-    List<PoolMember> next = SlowStartRule.apply(newConfig, members, chosen, nowNanos);
+    List<PoolMember> serving = LastResortRule.apply(key(), members, chosen, events, nowNanos);
+    List<PoolMember> next = SlowStartRule.apply(newConfig, members, serving, nowNanos);
     QuorumState newQuorum = quorum.evaluate(newConfig, next, initial, events);
     var pool =
         new ServicePool(

@@ -118,7 +118,8 @@ class KubernetesNodeRuleTest extends PoolFixture {
               r.notification(),
               node.endsWith("drained") ? AdminState.DRAIN : null,
               null,
-              null));
+              null,
+              false));
     }
     pool = ServicePool.of(setup.service().with(servers), now);
     feed(new PoolInput.Started(false));

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param name a display name that is not part of the server's identity, or null
  * @param replacedWeight the weight that an operator's override has replaced, or null if there is no
  *     override
+ * @param lastResort whether the server, although drained, takes clients when the others have failed
  */
 public record RealServer(
     InetAddress address,
@@ -33,7 +34,8 @@ public record RealServer(
     ServerNotification notification,
     @Nullable AdminState admin,
     @Nullable String name,
-    @SetBy("weight") @Nullable Integer replacedWeight) {
+    @SetBy("weight") @Nullable Integer replacedWeight,
+    boolean lastResort) {
 
   public RealServer {
     checkers = List.copyOf(checkers);
@@ -65,7 +67,8 @@ public record RealServer(
         notification,
         null,
         null,
-        null);
+        null,
+        false);
   }
 
   /** Returns a copy with another port. */
@@ -106,7 +109,8 @@ public record RealServer(
         notification,
         admin,
         name,
-        replaced);
+        replaced,
+        lastResort);
   }
 
   /** Returns a copy with another name, or without a name if the argument is null. */
@@ -126,7 +130,8 @@ public record RealServer(
             notification,
             admin,
             otherName,
-            replacedWeight);
+            replacedWeight,
+            lastResort);
   }
 
   /**
@@ -153,6 +158,11 @@ public record RealServer(
 
   /** Returns a copy in the given administrative state. A server in maintenance has no checks. */
   public RealServer withAdminState(AdminState wanted) {
+    return withAdminState(wanted, /* staysLastResort= */ false);
+  }
+
+  /** Returns a copy in the given administrative state that may remain the last resort. */
+  public RealServer withAdminState(AdminState wanted, boolean staysLastResort) {
     boolean checked = wanted != AdminState.MAINTENANCE;
     return new RealServer(
         address,
@@ -167,7 +177,8 @@ public record RealServer(
         notification,
         wanted,
         name,
-        replacedWeight);
+        replacedWeight,
+        staysLastResort);
   }
 
   /**

@@ -149,6 +149,7 @@ final class RealServerKeywords {
             r.find(SERVER_SNMP_NAME)),
         null,
         r.find(SERVER_NAME),
-        null);
+        null,
+        /* lastResort= */ false);
   }
 }

@@ -18,16 +18,17 @@ import org.jspecify.annotations.Nullable;
  *     that are added later, or null if only the listed instances and the routes are drained
  * @param until what ends the drain if no command does
  */
-public record DrainState(
+public record DirectorDrainState(
     Map<String, Instant> instances,
     @Nullable Instant routesSince,
     @Nullable Instant directorSince,
     Until until) {
 
   /** The state of a director on which nothing is drained. */
-  public static final DrainState NONE = new DrainState(Map.of(), null, null, new Until.Reboot());
+  public static final DirectorDrainState NONE =
+      new DirectorDrainState(Map.of(), null, null, new Until.Reboot());
 
-  public DrainState {
+  public DirectorDrainState {
     instances = Map.copyOf(instances);
   }
 
@@ -44,7 +45,7 @@ public record DrainState(
   }
 
   /** Returns the state that a daemon finds after a reboot. */
-  public DrainState afterReboot() {
+  public DirectorDrainState afterReboot() {
     return until instanceof Until.Command ? this : NONE;
   }
 
@@ -52,27 +53,27 @@ public record DrainState(
    * Returns the state with which a daemon starts if its predecessor was drained for the restart.
    * The former backups only leave standby. An upgrade does not end the drain of a machine.
    */
-  public DrainState afterRestartDrain(RestartDrain drain) {
+  public DirectorDrainState afterRestartDrain(RestartDrain drain) {
     if (until instanceof Until.Command) {
       return this;
     }
     Map<String, Instant> remaining = new HashMap<>(instances);
     remaining.keySet().removeAll(drain.backups());
-    return new DrainState(remaining, routesSince, null, new Until.Restart(drain.masters()));
+    return new DirectorDrainState(remaining, routesSince, null, new Until.Restart(drain.masters()));
   }
 
   /** Returns a copy with other instances on standby. */
-  public DrainState withInstances(Map<String, Instant> next) {
-    return new DrainState(next, routesSince, directorSince, until);
+  public DirectorDrainState withInstances(Map<String, Instant> next) {
+    return new DirectorDrainState(next, routesSince, directorSince, until);
   }
 
   /** Returns a copy whose routes are drained since the given time, or not at all if it is null. */
-  public DrainState withRoutesSince(@Nullable Instant since) {
-    return new DrainState(instances, since, directorSince, until);
+  public DirectorDrainState withRoutesSince(@Nullable Instant since) {
+    return new DirectorDrainState(instances, since, directorSince, until);
   }
 
   /** Returns a copy that covers the whole director since the given time, unless that is null. */
-  public DrainState withDirector(@Nullable Instant since, Until next) {
-    return new DrainState(instances, routesSince, since, next);
+  public DirectorDrainState withDirector(@Nullable Instant since, Until next) {
+    return new DirectorDrainState(instances, routesSince, since, next);
   }
 }
