@@ -130,7 +130,8 @@ abstract sealed class Client permits TcpClient, UdpClient {
     boolean remembered =
         responses == 0 && target.isPersistent() && connection.origin() != Origin.FTP_DATA;
     Response before = remembered ? load.lastResponseTo(connection) : lastResponse;
-    long first = before == null ? openedNanos : Math.min(before.firstNanos(), openedNanos);
+    long opened = remembered ? load.firstOpenedNanos(this) : openedNanos;
+    long first = before == null ? opened : Math.min(before.firstNanos(), opened);
     var now = new Response(Messages.serverOf(response), first, begunNanos);
     if (remembered) {
       load.remember(connection, now);

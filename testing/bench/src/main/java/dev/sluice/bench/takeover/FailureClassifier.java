@@ -103,7 +103,7 @@ final class FailureClassifier {
                   failure.detail(),
                   timeline.describe(failure.sinceNanos()),
                   timeline.describe(failure.failedNanos()),
-                  evidence(connection.from(), entries));
+                  evidence(connection.from(), entries) + persistenceEvidence(failure));
       findings.add(new Finding(summary, details));
     }
   }
@@ -174,18 +174,42 @@ final class FailureClassifier {
   /** The connections from a client's port, and the directors' entries for it and its address. */
   private String evidence(InetSocketAddress client, Map<InetSocketAddress, List<Entry>> entries) {
     List<String> lines = new ArrayList<>();
-    for (Ended ended : load.history(client)) {
-      lines.add(
-          "%s, server %d: opened at %s, %s at %s"
-              .formatted(
-                  ended.connection(),
-                  ended.server(),
-                  timeline.describe(ended.openedNanos()),
-                  ended.failed() ? "failed" : "closed",
-                  timeline.describe(ended.endedNanos())));
-    }
+    load.history(client).forEach(ended -> lines.add(describe(ended)));
     entries.getOrDefault(client, List.of()).forEach(entry -> lines.add(entry.toString()));
     return String.join("\n", lines);
+  }
+
+  /** A change of server can go back to any earlier connection of the client, and to a takeover. */
+  private String persistenceEvidence(Failure failure) {
+    if (failure.outcome() != Tally.Outcome.OTHER_SERVER) {
+      return "";
+    }
+    Connection connection = failure.connection();
+    var text = new StringBuilder();
+    load.history(connection.from().getAddress(), connection.target()).stream()
+        .filter(ended -> !ended.connection().from().equals(connection.from()))
+        .sorted(Comparator.comparingLong(Ended::openedNanos))
+        .forEach(ended -> text.append('\n').append(describe(ended)));
+    timeline
+        .during(Timeline.Condition.VIPS_MOVE, Long.MIN_VALUE, failure.failedNanos())
+        .reduce((_, later) -> later)
+        .ifPresent(move ->
+            text.append(
+                "\nthe VIPs last moved from %s to %s"
+                    .formatted(
+                        timeline.describe(move.fromNanos),
+                        timeline.describe(Math.min(move.toNanos, System.nanoTime())))));
+    return text.toString();
+  }
+
+  private String describe(Ended ended) {
+    return "%s, server %d: opened at %s, %s at %s"
+        .formatted(
+            ended.connection(),
+            ended.server(),
+            timeline.describe(ended.openedNanos()),
+            ended.failed() ? "failed" : "closed",
+            timeline.describe(ended.endedNanos()));
   }
 
   private Map<InetSocketAddress, List<Entry>> entriesByClient() {

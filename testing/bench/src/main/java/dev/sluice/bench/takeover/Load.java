@@ -30,6 +30,7 @@ abstract sealed class Load permits ColumnLoad, MixedLoad {
   final SplittableRandom random = new SplittableRandom(1);
 
   private final Map<PersistentClient, Client.Response> lastServers = new HashMap<>();
+  private final Map<PersistentClient, Long> firstOpenedNanos = new HashMap<>();
   private final Set<Client> open = new HashSet<>();
   private Tally tally = new Tally();
   private boolean stopped = true;
@@ -104,6 +105,9 @@ abstract sealed class Load permits ColumnLoad, MixedLoad {
   /** Starts a client. */
   void add(Client client) {
     open.add(client);
+    if (client.connection.target().isPersistent()) {
+      firstOpenedNanos.putIfAbsent(PersistentClient.of(client.connection), client.openedNanos);
+    }
     client.start();
   }
 
@@ -126,6 +130,15 @@ abstract sealed class Load permits ColumnLoad, MixedLoad {
   /** The last answer to a persistent client's first request on a connection; null: none yet. */
   Client.@Nullable Response lastResponseTo(Connection connection) {
     return lastServers.get(PersistentClient.of(connection));
+  }
+
+  /**
+   * Returns when a persistent client opened its first connection. A director has chosen the
+   * client's server at that time, even if the response was lost.
+   */
+  long firstOpenedNanos(Client client) {
+    return firstOpenedNanos.getOrDefault(
+        PersistentClient.of(client.connection), client.openedNanos);
   }
 
   void remember(Connection connection, Client.Response answered) {

@@ -4,6 +4,7 @@ import dev.sluice.bench.takeover.Connection.Kind;
 import dev.sluice.bench.takeover.Connection.Origin;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.HashMap;
@@ -74,6 +75,15 @@ final class MixedLoad extends Load {
   /** The connections from a client's address and port that have ended; for any thread. */
   List<Ended> history(InetSocketAddress from) {
     return List.copyOf(history.getOrDefault(from, List.of()));
+  }
+
+  /** The connections from any port of a client to a target that have ended; for any thread. */
+  List<Ended> history(InetAddress client, Target target) {
+    return history.values().stream()
+        .flatMap(List::stream)
+        .filter(ended -> ended.connection().from().getAddress().equals(client))
+        .filter(ended -> ended.connection().target().equals(target))
+        .toList();
   }
 
   @Override
