@@ -60,6 +60,7 @@ final class ConnectionImporter {
   private final SipCallTable calls;
   private final ClientVipMap destinations;
   private final PortClashTracker clashes = new PortClashTracker();
+  private final CopyOrderKeeper order;
 
   /** The services whose connections were rejected because this plane does not have them. */
   private final Set<VirtualServer.Key> missingServices = new HashSet<>();
@@ -82,6 +83,7 @@ final class ConnectionImporter {
     this.clock = clock;
     this.jiffiesPerSecond = jiffiesPerSecond;
     this.listener = listener;
+    order = new CopyOrderKeeper(jiffiesPerSecond);
     secrets = AddressBytes.Secrets.of(maps.config);
     calls = new SipCallTable(maps.map(Layout.CALLS_MAP));
     destinations = new ClientVipMap(maps.map(Layout.ASKERS_MAP));
@@ -255,8 +257,9 @@ final class ConnectionImporter {
       destinations.put(c, indexes.real, indexes.persistent(), local.destination());
     }
 
+    long key = entryKey(clientFirstWord, clientSecondWord, port, indexes.service, ipv6);
     // A peer sends the idle time in hundredths of a second.
-    int seen = now - (int) ((long) c.idle() * jiffiesPerSecond / 100);
+    int seen = order.timeOf(c, key, now - (int) ((long) c.idle() * jiffiesPerSecond / 100));
     writer.add(
         clientFirstWord,
         clientSecondWord,
@@ -267,7 +270,6 @@ final class ConnectionImporter {
         seen,
         kind,
         local);
-    long key = entryKey(clientFirstWord, clientSecondWord, port, indexes.service, ipv6);
     if (isHalfOpen(c)) {
       peerHandshakes.add(key, seen);
     }
