@@ -1369,8 +1369,8 @@ struct access_key {
 #define TRUSTED_LISTS 0x10000
 
 /*
- * In place of a service index in `access`, it selects the MAC addresses of the other directors, which are stored as
- * prefixes of 48 bits.
+ * In place of a service index in `access`, it selects the MAC addresses of the other directors and of this host's
+ * container bridges, which are stored as prefixes of 48 bits.
  */
 #define DIRECTOR_MACS (MAX_SERVICES + 6)
 

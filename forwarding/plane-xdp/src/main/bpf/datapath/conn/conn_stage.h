@@ -123,6 +123,30 @@ static __always_inline bool conn_survives_lost_server(struct conn_request *req)
 }
 
 /*
+ * Closes the entry of a TCP connection that ends with its server, if the directors share their connections. Returns 1
+ * if the entry is closed, and 0 if the caller should delete it. Connection sync sends no deletions, so the peers would
+ * count a deleted entry's connection until it times out. A packet that opens a connection replaces the entry instead.
+ */
+__noinline int conn_close_for_peers(struct conn_request *req)
+{
+	struct conn *conn;
+	__u32 meta;
+
+	if (!req || !sync_is_enabled() || req->protocol != IPPROTO_TCP || req->rescheduled ||
+	    conn_event_may_open(req->event))
+		return 0;
+	conn = conn_find(TABLE_MAIN, &req->flow, &meta);
+	if (!conn)
+		return 0;
+	if (conn_state(meta) != ST_CLOSE) {
+		conn_set_state(conn, meta, ST_CLOSE);
+		WRITE_ONCE(conn->last_seen, req->flow.now);
+		sync_flag_change(conn, false);
+	}
+	return 1;
+}
+
+/*
  * Handles a packet whose entry points to a server that is removed or down. Returns 0 if the entry has been deleted and
  * the caller should try to open a new connection, or else a negated verdict.
  *
@@ -145,6 +169,8 @@ __noinline int conn_handle_lost_server(struct conn_request *req)
 	    !(req->server_lost || svc_expires_lost_conns(service->flags)))
 		return -VERDICT_REMOVED;
 	req->rescheduled = !!(service->flags & SERVICE_LOST_RESCHEDULE);
+	if (!(service->flags & SERVICE_REMOVED) && conn_close_for_peers(req))
+		return -VERDICT_NO_CONNECTION;
 	lock = conn_lock(&req->flow);
 	if (!lock)
 		return -VERDICT_CONTENDED;

@@ -49,8 +49,8 @@ static __always_inline bool slow_may_be_reply(struct packet *pkt, __u32 verdict)
 }
 
 /*
- * Returns whether a MAC address belongs to another director. `head` holds its first four bytes and `tail` its last two,
- * in the byte order of the frame.
+ * Returns whether a MAC address belongs to another director, or to a bridge of this director's containers. `head` holds
+ * its first four bytes and `tail` its last two, in the byte order of the frame.
  */
 __noinline int slow_is_director_mac(__u32 head, __u32 tail)
 {
@@ -72,6 +72,17 @@ static __always_inline bool slow_is_from_director(struct packet *pkt)
 	__u16 *source = (__u16 *)pkt->eth->h_source;
 
 	return slow_is_director_mac(source[0] | (__u32)source[1] << 16, source[2]);
+}
+
+/*
+ * Returns whether a container on this host has sent the frame, to the MAC address of its bridge. Another host could not
+ * reply to the container's private address, so the packet stays on this host, like that of a local program.
+ */
+static __always_inline bool slow_is_from_container(struct packet *pkt)
+{
+	__u16 *destination = (__u16 *)pkt->eth->h_dest;
+
+	return slow_is_director_mac(destination[0] | (__u32)destination[1] << 16, destination[2]);
 }
 
 /* Returns whether this director has forwarded the flow's SYN to a server on another host within the last 1/16 s. */
@@ -114,9 +125,10 @@ static __always_inline __u32 slow_director_verdict(struct packet *pkt)
  * packet's verdict.
  *
  * If this director is also one of the service's real servers (SERVICE_LOCAL_SERVER), the service does not apply to
- * frames from other directors. A service with SERVICE_BY_ROUTE applies only while its VIP is an address of this host,
- * which a route lookup shows by the result NOT_FWDED. If IP forwarding is off, the lookup gives no result, and the
- * packet is dropped. The stack would either drop it too or, if the VIP has just been added, reset its connection.
+ * frames from other directors and from this host's containers. A service with SERVICE_BY_ROUTE applies only while its
+ * VIP is an address of this host, which a route lookup shows by the result NOT_FWDED. If IP forwarding is off, the
+ * lookup gives no result, and the packet is dropped. The stack would either drop it too or, if the VIP has just been
+ * added, reset its connection.
  */
 static __always_inline __u32 slow_check_service_active(struct packet *pkt)
 {
@@ -126,8 +138,11 @@ static __always_inline __u32 slow_check_service_active(struct packet *pkt)
 
 	if (!service || !(service->flags & (SERVICE_BY_ROUTE | SERVICE_LOCAL_SERVER)))
 		return VERDICT_CONTINUE;
-	if (service->flags & SERVICE_LOCAL_SERVER)
-		return slow_is_from_director(pkt) ? slow_director_verdict(pkt) : VERDICT_CONTINUE;
+	if (service->flags & SERVICE_LOCAL_SERVER) {
+		if (slow_is_from_director(pkt))
+			return slow_director_verdict(pkt);
+		return slow_is_from_container(pkt) ? VERDICT_NO_SERVICE : VERDICT_CONTINUE;
+	}
 	routing = route_query_kernel(pkt);
 	if (routing == BPF_FIB_LKUP_RET_NOT_FWDED)
 		return VERDICT_CONTINUE;

@@ -833,6 +833,7 @@ public final class XdpPlane implements DataPlane {
   void tickNetwork() {
     nextHops.tick();
     nextHops.probeStaleNeighbors(usedHops);
+    tables.directors().tick();
     defaultRoutes.tick();
   }
 

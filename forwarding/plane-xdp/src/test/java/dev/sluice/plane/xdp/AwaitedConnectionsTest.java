@@ -19,6 +19,8 @@ import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.ServiceTable.Scheduling;
 import dev.sluice.lvs.ServiceTable.Timeouts;
 import dev.sluice.lvs.connection.ConnectionStore.InsertResult;
+import dev.sluice.lvs.connection.PlaneSyncSettings;
+import dev.sluice.lvs.connection.SyncedConnection;
 import dev.sluice.plane.xdp.PortRig.Family;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
@@ -348,6 +350,62 @@ class AwaitedConnectionsTest {
       assertThat(forward(winner, request(2, Frame.ACK)).port()).isEqualTo(ours.port());
       assertThat(Rig.ip(forward(winner, ours.answer(501, 101, Frame.ACK)).to()))
           .isEqualTo(Rig.ip(family.clients + 2));
+    });
+  }
+
+  private static int active(Rig rig) {
+    return (int)
+        rig.plane.connections(100).stream().filter(c -> c.state().equals("ESTABLISHED")).count();
+  }
+
+  @Test
+  void theEndOfAShortConnectionCountsEvenIfItsBeginningAppearedLater() {
+    run((winner, loser) -> {
+      for (Rig rig : List.of(winner, loser)) {
+        rig.apply(table(LostServer.PLANE, server(ForwardingMethod.DR)));
+      }
+      winner.plane.awaitConnections(true);
+      var _ = connect(loser, 1);
+      var _ = share(loser, winner);
+      assertThat(active(winner)).isOne();
+
+      var _ = forward(loser, request(1, Frame.FIN | Frame.ACK));
+      // The estimate of the first copy's transit time was 200 ms too low.
+      List<SyncedConnection> end =
+          FullNatTakeoverTest.shared(loser.plane.connectionStore()).stream()
+              .map(c -> c.agedBy(20))
+              .toList();
+      var _ = winner.plane.connectionStore().insert(end);
+      assertThat(active(winner)).isZero();
+    });
+  }
+
+  @Test
+  void aConnectionThatEndsWithItsRemovedServerEndsOnTheBackupToo() {
+    run((backup, master) -> {
+      ServiceTable complete = table(LostServer.RESET, server(ForwardingMethod.DR));
+      for (Rig rig : List.of(backup, master)) {
+        rig.apply(complete);
+        rig.plane.configureSyncRecords(new PlaneSyncSettings(true, List.of(), List.of()));
+      }
+      var _ = connect(master, 1);
+      var _ = connect(master, 2);
+      var _ = share(master, backup);
+      assertThat(active(backup)).isEqualTo(2);
+
+      Real other = new Real(new RealKey(Rig.ip(family.server), 81), 1, ForwardingMethod.DR);
+      Stream.of(backup, master).forEach(rig -> rig.apply(table(LostServer.RESET, other)));
+      for (int segment = 0; segment < 2; segment++) {
+        assertThat(send(master, request(1, Frame.ACK)).passed(hook))
+            .as("the stack resets it")
+            .isTrue();
+      }
+      var _ = share(master, backup);
+
+      Stream.of(backup, master).forEach(rig -> rig.apply(complete));
+      assertThat(active(master)).as("the silent client").isOne();
+      assertThat(active(backup)).isOne();
+      var _ = connect(master, 1);
     });
   }
 }

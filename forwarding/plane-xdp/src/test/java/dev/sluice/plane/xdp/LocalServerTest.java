@@ -59,9 +59,28 @@ class LocalServerTest {
           boolean _ = rig.plane.onNetworkChange();
           rig.resolve();
           assertOnlyFramesFromThisMacPass(rig, REPLACED_MAC, PEER_MAC, 41_000);
+
+          assertOnlyContainersStayOnThisHost(net, rig);
         }
         return true;
       });
+    }
+  }
+
+  private static void assertOnlyContainersStayOnThisHost(ForwardNet net, Rig rig) {
+    String bridge = "02:42:00:00:00:01";
+    // A test run delivers its frame on lo, and only frames for the device's own address count.
+    net.director.ip("link", "set", "lo", "address", bridge);
+    int port = 42_000;
+    for (String name : List.of("docker0", "br0")) {
+      net.director.ip("link", "add", name, "address", bridge, "type", "bridge");
+      boolean _ = rig.plane.onNetworkChange();
+      rig.plane.tickNetwork();
+      rig.resolve();
+      Frame syn =
+          Frame.tcp().to(MacAddress.parse(bridge).bytes()).from(CLIENT, ++port).flags(Frame.SYN);
+      assertThat(rig.send(Hook.TC, syn).forwarded(Hook.TC)).as(name).isEqualTo(name.equals("br0"));
+      net.director.ip("link", "delete", name);
     }
   }
 

@@ -19,6 +19,8 @@ import dev.sluice.plane.xdp.layout.Layout;
 import java.net.InetAddress;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.EnumSet;
 import java.util.HashMap;
@@ -291,6 +293,11 @@ public final class NextHopResolver implements AutoCloseable {
   /** Sets the listener that is called when a network device is added, removed or changed. */
   public void onLinksChanged(Runnable listener) {
     linksListener = listener;
+  }
+
+  /** Returns the host's network devices. */
+  public Collection<Link> links() {
+    return Collections.unmodifiableCollection(links.values());
   }
 
   /** Sets the listener that is called when a route or rule has changed, or may have changed. */

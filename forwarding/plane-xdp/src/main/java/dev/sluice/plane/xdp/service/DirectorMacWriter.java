@@ -1,6 +1,7 @@
 package dev.sluice.plane.xdp.service;
 
 import dev.sluice.linux.MacAddress;
+import dev.sluice.linux.netlink.Link;
 import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Access;
@@ -15,6 +16,8 @@ import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
+import java.util.regex.Pattern;
 
 /**
  * Publishes the MAC addresses of the other directors to the BPF programs, while any service has
@@ -24,6 +27,9 @@ import java.util.List;
  * forwarded to this host differs from a client's packet only in its source MAC address. The
  * programs pass such packets to the local network stack, instead of balancing them again.
  *
+ * <p>The list also has the MAC addresses of this host's container bridges. Frames to them stay on
+ * this host too, because no other host could reply to a container's private address.
+ *
  * <p>The MAC addresses are stored as 48-bit prefixes in the trie of the access lists, because the
  * programs cannot use one more map. {@link ServiceMapWriter} owns the writer, which runs on the
  * core thread.
@@ -31,12 +37,18 @@ import java.util.List;
 public final class DirectorMacWriter {
   private static final System.Logger LOG = System.getLogger("dev.sluice.plane.xdp");
   private static final int MAC_BITS = 48;
+
+  /** The names that Docker and podman give to the bridges of their private networks. */
+  private static final Pattern CONTAINER_BRIDGE =
+      Pattern.compile("docker0|br-[0-9a-f]{12}|(cni-)?podman[0-9]+");
+
   private static final int IPV6_BYTES = 16;
 
   private final NextHopResolver hops;
   private final AccessListTrie trie;
   private List<InetAddress> addresses = List.of();
   private boolean needed;
+  private List<MacAddress> containerBridges = List.of();
 
   /**
    * The director addresses that are registered with {@link NextHopResolver}. The list is empty
@@ -85,6 +97,22 @@ public final class DirectorMacWriter {
     }
   }
 
+  /** Follows the container bridges, which appear, disappear and change their MAC addresses. */
+  public void tick() {
+    if (needed && !findContainerBridges().equals(containerBridges)) {
+      write();
+    }
+  }
+
+  private List<MacAddress> findContainerBridges() {
+    return hops.links().stream()
+        .filter(
+            link -> "bridge".equals(link.kind()) && CONTAINER_BRIDGE.matcher(link.name()).matches())
+        .map(Link::mac)
+        .filter(Objects::nonNull)
+        .toList();
+  }
+
   private void updateResolvedAddresses() {
     List<InetAddress> previous = resolvedAddresses;
     resolvedAddresses = needed ? addresses : List.of();
@@ -108,7 +136,9 @@ public final class DirectorMacWriter {
         macs.add(asPrefix(mac));
       }
     }
-    var next = new Access(macs, List.of());
+    containerBridges = needed ? findContainerBridges() : List.of();
+    containerBridges.stream().map(DirectorMacWriter::asPrefix).forEach(macs::add);
+    var next = new Access(macs.stream().distinct().toList(), List.of());
     try {
       trie.replaceList(Layout.DIRECTOR_MACS, written, next);
       written = next;
