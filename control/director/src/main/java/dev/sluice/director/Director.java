@@ -461,9 +461,17 @@ public final class Director {
    * correct, no effect results.
    */
   public void recompute() {
+    parts.sources().recompute();
     parts.changes().recompute();
-    parts.services().refresh();
-    parts.instances().servicesChanged();
+    parts.services().recompute();
+    parts.localServers().recompute();
+    parts.pauses().recompute();
+    parts.revisions().recompute();
+    parts.syncPolicy().recompute();
+    parts.serverDrains().recompute();
+    parts.drift().recompute();
+    parts.instances().recompute();
+    parts.preemptionGuard().recompute();
   }
 
   /** Returns the read-only view of this director's state, for reports. */

@@ -134,4 +134,9 @@ public final class ColocatedRealServers {
         && !owners.onLoopback().contains(vip)
         && !owners.announced().contains(vip);
   }
+
+  /** Discards the cached results, so that the next round computes them from the inputs. */
+  public void recompute() {
+    lastPlan = null;
+  }
 }

@@ -309,4 +309,12 @@ final class HealthCheckPlanner {
               ServiceAndServerNames.of(catalog.plan().pools().get(id.service()), server)));
     }
   }
+
+  /** Collects the checks of all services again. */
+  void recompute() {
+    if (appliedPlan != null) {
+      collectTargets(appliedPlan);
+      publishChecks(poolsToSuspend());
+    }
+  }
 }

@@ -154,4 +154,9 @@ public final class ServerPauseManager {
       VirtualServer.Key pool, VirtualServer.Key service, RealKey server) {
     return catalog.plan().groups().serverEndpoint(pool, service, server);
   }
+
+  /** Discards the cached results, so that the next round computes them from the inputs. */
+  public void recompute() {
+    seenExclusionVersion = -1;
+  }
 }

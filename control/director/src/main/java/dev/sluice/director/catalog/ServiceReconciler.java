@@ -462,4 +462,13 @@ public final class ServiceReconciler {
   public ServiceTableApplyResult result() {
     return result;
   }
+
+  /**
+   * Discards the cached results. The new {@link #version} discards those of the later parts too.
+   */
+  public void recompute() {
+    checks.recompute();
+    seenRoleChanges = -1;
+    refresh();
+  }
 }

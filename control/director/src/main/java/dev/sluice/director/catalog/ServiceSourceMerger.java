@@ -213,4 +213,10 @@ public final class ServiceSourceMerger {
   public RuntimeOverrides overrides() {
     return overrides;
   }
+
+  /** Discards the cached results, so that the next round computes them from the inputs. */
+  public void recompute() {
+    basePlan = null;
+    stale = true;
+  }
 }

@@ -284,4 +284,9 @@ public final class ConfigRevisionTracker {
                     .formatted(missed.revision().number(), peer),
                 command));
   }
+
+  /** Discards the cached results, so that the next round computes them from the inputs. */
+  public void recompute() {
+    changed = true;
+  }
 }

@@ -111,6 +111,12 @@ public final class ConnectionSyncPolicy {
     out.addIfChanged(
         new DirectorEffect.HoldResets(
             new TcpResetSuppression(held, armed, dualMaster.dualMasterCount())));
+    assert held || !isAssistingPeerHandover
+        : "a director that reports itself prepared resets no unknown connection";
+    assert handoverActive
+            || !dualMaster.lostAddresses().isEmpty()
+            || excludedServices.size() == remoteServices.size()
+        : "the connections of another director's services are sent only during a move";
   }
 
   private void updateExcludedServices(boolean handoverActive) {
@@ -153,5 +159,10 @@ public final class ConnectionSyncPolicy {
    */
   public boolean isAssistingPeerHandover() {
     return isAssistingPeerHandover;
+  }
+
+  /** Discards the cached results, so that the next round computes them from the inputs. */
+  public void recompute() {
+    cacheKey = null;
   }
 }

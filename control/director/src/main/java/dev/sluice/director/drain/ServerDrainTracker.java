@@ -148,6 +148,7 @@ public final class ServerDrainTracker {
       watchSetChanged = false;
       rebuildWatchSet(now);
     }
+    assert watched.keySet().containsAll(drainedServers) : "every drained server is watched";
     if (watched.isEmpty()) {
       usageReport = DrainedServerUsage.NONE;
       counters = null;
@@ -405,7 +406,7 @@ public final class ServerDrainTracker {
             : server.count.empty() && !server.servesAsLastResort
                 ? DrainState.DRAINED
                 : DrainState.DRAINING;
-    Boolean lastResort = server.config != null && server.config.lastResort() ? true : null;
+    Boolean lastResort = (server.config != null && server.config.lastResort()) ? true : null;
     return new ServerDrain(state, began, server.count.connections(), null, lastResort);
   }
 
@@ -427,5 +428,11 @@ public final class ServerDrainTracker {
           new ServerWaitResponseBuilder(peerReports, sources.names())
               .untilUp(servers, this::isSuspended);
     };
+  }
+
+  /** Discards the cached results, so that the next round computes them from the inputs. */
+  public void recompute() {
+    plan = null;
+    peersChanged = true;
   }
 }

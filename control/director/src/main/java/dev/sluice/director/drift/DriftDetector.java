@@ -408,4 +408,9 @@ public final class DriftDetector {
         ? "it does not report its services: its sluice is of another version, or runs VRRP only"
         : "it has not answered in time: 'sluice get peers' there shows whether it is connected";
   }
+
+  /** Discards the cached results, so that the next round computes them from the inputs. */
+  public void recompute() {
+    local.recompute();
+  }
 }

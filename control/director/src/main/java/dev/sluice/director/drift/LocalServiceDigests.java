@@ -221,4 +221,9 @@ final class LocalServiceDigests {
     }
     return new ServiceDigests.Response(requestIds, includedBuckets, settings);
   }
+
+  void recompute() {
+    plan = null;
+    entries = Map.of();
+  }
 }

@@ -142,6 +142,8 @@ public final class VrrpController {
 
   /** Records the states of all instances. */
   public void on(VrrpStatus next) {
+    assert next.revision() >= status.revision() && next.revision() <= revision
+        : "VRRP confirms the requests in their order";
     status = next;
     if (!reconfigured && next.revision() >= configurationRevision) {
       next.instances().forEach(priorities::observe);
@@ -490,5 +492,11 @@ public final class VrrpController {
         .map(reason ->
             ProblemCode.QUORUM_BEHIND_PEER.of(
                 subject(instance), instance.name() + state + reason + ", and a peer has it)"));
+  }
+
+  /** Discards the cached results, so that the next round computes them from the inputs. */
+  public void recompute() {
+    servicesChanged();
+    rolesChanged = true;
   }
 }

@@ -191,6 +191,8 @@ public final class Handover {
           case Emptying s -> awaitEmpty(s, now);
         };
     stageChanged = !Objects.equals(stage, previous);
+    assert stage != null || command == null
+        : "every command gets a response when its handover ends";
     notices.expire(
         () -> stage != null || !context.instances().isStatusCurrent() || context.isResigning(),
         now);

@@ -404,4 +404,9 @@ public final class PreemptionGuard {
   public List<Problem> problems() {
     return problems;
   }
+
+  /** Discards the cached results, so that the next round computes them from the inputs. */
+  public void recompute() {
+    lastInputs = null;
+  }
 }

@@ -13,6 +13,7 @@ import java.util.Map;
 final class EffectHistory {
   private final Map<Class<?>, Object> last = new HashMap<>();
   private long newFacts;
+  private long serverSamples;
 
   /**
    * Records an effect, and returns whether it changes nothing. That is the case for a query, and
@@ -32,6 +33,7 @@ final class EffectHistory {
   }
 
   void recordResult(DirectorInput result) {
+    serverSamples += result instanceof DirectorInput.ServerCounters ? 1 : 0;
     Object fact = result instanceof DirectorInput.TableApplied table ? table.refusal() : result;
     if (!fact.equals(last.put(result.getClass(), fact))) {
       newFacts++;
@@ -41,5 +43,10 @@ final class EffectHistory {
   /** Returns how many query results have differed from the previous result of their type. */
   long newFacts() {
     return newFacts;
+  }
+
+  /** Returns how often the counters of drained servers have been read. */
+  long serverSamples() {
+    return serverSamples;
   }
 }

@@ -234,10 +234,15 @@ final class SimulatedDirectorThread {
     settle();
     boolean handsOver = director.view().isHandingOver();
     long facts = effectHistory.newFacts();
+    long samples = effectHistory.serverSamples();
     List<DirectorEffect> changedEffects = new ArrayList<>();
     director.recompute();
     reconcile(changedEffects::add);
     settle();
+    if (effectHistory.serverSamples() != samples) {
+      // A sample is news even if the counters are the same, and the peers learn what it shows.
+      changedEffects.removeIf(DirectorEffect.PublishSummary.class::isInstance);
+    }
     // A handover advances one step in each round, so a step that was due anyway may have come with
     // this round.
     boolean stepped =
@@ -293,7 +298,7 @@ final class SimulatedDirectorThread {
       case DirectorEffect.CallProvider e ->
           observer.providerCalled(
               host, e, callback -> send(new DirectorInput.ProviderResponded(e.callId(), callback)));
-      case DirectorEffect.KeepOnLoopback _ -> {} // simulated servers never run on a director's host
+      case DirectorEffect.KeepOnLoopback e -> host.kernel.loopback = e.vips();
       case DirectorEffect.StoreRevisions e -> host.files.storeRevisions(e.known());
       case DirectorEffect.StoreDrain e -> host.files.storeDrain(e.drain());
       case DirectorEffect.StoreSiteCommands e -> host.files.storeSiteOrders(e.commands());

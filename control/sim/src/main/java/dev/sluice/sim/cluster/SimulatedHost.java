@@ -380,6 +380,11 @@ public final class SimulatedHost {
     return kernel.holds(address);
   }
 
+  /** Returns whether a real server on this host accepts packets for a VIP. */
+  public boolean accepts(InetAddress address) {
+    return holds(address) || kernel.loopback.contains(address);
+  }
+
   /** Returns the addresses that a routing daemon would export, with their route classes. */
   public Map<InetAddress, RouteClass> announced() {
     return kernel.announced();

@@ -38,6 +38,9 @@ final class SimulatedHostKernel {
   private boolean refusesTables;
   boolean refusesPlane;
 
+  /** The VIPs on the loopback interface, for a real server on this host. */
+  Set<InetAddress> loopback = Set.of();
+
   SimulatedHostKernel(SimulatedHost host, DiscreteEventScheduler scheduler) {
     this.host = host;
     this.scheduler = scheduler;
@@ -45,6 +48,7 @@ final class SimulatedHostKernel {
 
   void powerOff() {
     vrrpAddresses.clear();
+    loopback = Set.of();
     plane = null;
     announce(Map.of());
   }

@@ -9,6 +9,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -115,6 +116,9 @@ public record ClusterLayout(
     /** Servers come and go without a reload. */
     DISCOVERY,
     QUORUM_OF_TWO,
+
+    /** The file has a {@code cluster} block, and server N runs on the host of director N. */
+    SERVERS_ON_DIRECTORS,
     REDISPATCH,
     /**
      * Together with {@link #CONNECTION_SYNC}, a filter drops the sync records, the datagrams that
@@ -238,6 +242,9 @@ public record ClusterLayout(
   public List<InetAddress> servers() {
     if (given != null) {
       return given.servers();
+    }
+    if (has(Option.SERVERS_ON_DIRECTORS)) {
+      return IntStream.range(0, directors).mapToObj(this::address).toList();
     }
     if (has(Option.IPV6)) {
       return kind == Kind.SITES ? SITE_SERVERS_6 : SERVERS_6;

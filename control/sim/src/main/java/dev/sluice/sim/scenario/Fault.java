@@ -21,6 +21,9 @@ public record Fault(Kind kind, int director, int detail, long from, long until, 
   /** The value of {@code detail} for a switchover or a drain with {@code --force}. */
   public static final int FORCED = 1;
 
+  /** The value of {@code detail} with which a {@link Kind#DRAIN} is {@code drain machine}. */
+  public static final int MACHINE = 2;
+
   /**
    * The value of {@code detail} for a {@link Kind#POWER_CUT} after which the state directory is
    * empty.
@@ -361,7 +364,8 @@ public record Fault(Kind kind, int director, int detail, long from, long until, 
               LOCAL_UNDRAIN,
               SERVER_SHUTS_DOWN ->
               detail == ALL_SERVERS ? "its servers" : Addresses.text(layout.servers().get(detail));
-          case SWITCHOVER, DRAIN, DRAIN_SITE -> detail == FORCED ? " --force" : "";
+          case SWITCHOVER, DRAIN, DRAIN_SITE ->
+              detail == FORCED ? " --force" : detail == MACHINE ? ", and its server" : "";
           default -> String.valueOf(detail);
         };
     return (begins ? kind.begins : kind.ends)

@@ -125,8 +125,11 @@ public final class ScenarioConfigGenerator {
   }
 
   private static ConfigurationWithPlan parse(File file) {
-    LoadResult loaded =
-        ConfigLoader.parse("simulated.conf", text(file), ConfigEnvironment.simulated());
+    ConfigEnvironment host =
+        file.layout.has(Option.SERVERS_ON_DIRECTORS)
+            ? ConfigEnvironment.ofDirector(ClusterLayout.name(file.director))
+            : ConfigEnvironment.simulated();
+    LoadResult loaded = ConfigLoader.parse("simulated.conf", text(file), host);
     if (!loaded.losses().isEmpty()) {
       throw new IllegalStateException(file + ": " + loaded.losses());
     }
@@ -169,7 +172,14 @@ public final class ScenarioConfigGenerator {
       String borrowing = layout.has(Option.EAGER_BORROWING) ? "borrow_below 100%" : "";
       text.append(block("site " + site, network, "quorum 1", borrowing));
     }
-    if (layout.has(Option.CONNECTION_SYNC)) {
+    if (layout.has(Option.SERVERS_ON_DIRECTORS)) {
+      String directors =
+          IntStream.range(0, layout.directors())
+              .mapToObj(i ->
+                  "director " + ClusterLayout.name(i) + " " + Addresses.text(layout.address(i)))
+              .collect(Collectors.joining("\n"));
+      text.append(block("cluster", "key /etc/sluice/sync.key", directors));
+    } else if (layout.has(Option.CONNECTION_SYNC)) {
       text.append(
           block(
               "connection_sync",

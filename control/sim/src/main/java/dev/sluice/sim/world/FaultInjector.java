@@ -5,6 +5,7 @@ import dev.sluice.api.maintenance.SwitchoverOrder;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChange.Operation;
 import dev.sluice.director.port.HandoverCommand;
+import dev.sluice.linux.Addresses;
 import dev.sluice.sim.cluster.ConfigurationWithPlan;
 import dev.sluice.sim.cluster.RestartDrainFile;
 import dev.sluice.sim.cluster.SimulatedHost;
@@ -30,6 +31,9 @@ import java.util.SplittableRandom;
  * from the one that has just changed. The {@link SimulatedWorld} owns the injector.
  */
 final class FaultInjector {
+  /** How long {@code drain machine} waits for the server before it turns to the director. */
+  private static final long MACHINE_STEP_NANOS = 3 * SimulationTime.SECOND;
+
   private final SimulatedWorld world;
   private final FaultScenario scenario;
   private final ScenarioConfigGenerator files;
@@ -232,6 +236,10 @@ final class FaultInjector {
     if (!host.runs()) {
       return;
     }
+    if (fault.kind() == Kind.DRAIN && fault.detail() == Fault.MACHINE) {
+      drainMachine(host, begins);
+      return;
+    }
     boolean force = fault.detail() == Fault.FORCED;
     var drain = new DirectorOrder(!begins, force, /* waits= */ true, /* dryRun= */ false);
     HandoverCommand command =
@@ -247,6 +255,28 @@ final class FaultInjector {
         };
 
     submitCommand(host, command, () -> {});
+  }
+
+  /** Sends the two requests of {@code drain machine} or {@code undrain machine}. */
+  private void drainMachine(SimulatedHost host, boolean begins) {
+    String address = Addresses.text(scenario.layout().address(host.index()));
+    ServiceChange server =
+        begins
+            ? ServiceChange.of(Operation.DRAIN, null, address).keeping(1).withLastResort(true)
+            : ServiceChange.of(Operation.UNDRAIN, null, address);
+    var director =
+        new HandoverCommand.DrainDirector(
+            new DirectorOrder(
+                !begins,
+                /* force= */ false,
+                /* waits= */ true,
+                /* dryRun= */ false,
+                /* by= */ null,
+                begins));
+    host.change(
+        server,
+        false,
+        _ -> world.after(MACHINE_STEP_NANOS, () -> submitCommand(host, director, () -> {})));
   }
 
   private void submitCommand(SimulatedHost host, HandoverCommand command, Runnable answered) {

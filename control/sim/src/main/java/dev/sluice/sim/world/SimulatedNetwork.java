@@ -108,14 +108,25 @@ public final class SimulatedNetwork implements NetworkReachability {
   public boolean refuses(SimulatedHost from, InetAddress address) {
     int server = scenario.layout().servers().indexOf(address);
     return !reachesServer(from, address)
-        && active.stream()
-            .filter(fault -> cutsOff(fault, from) || fault.makesUnreachable(server, from.index()))
-            .allMatch(Fault::refuses);
+        && active.stream().filter(fault -> blocks(fault, from, server)).allMatch(Fault::refuses);
+  }
+
+  private boolean blocks(Fault fault, SimulatedHost from, int server) {
+    if (fault.makesUnreachable(server, from.index())) {
+      return true;
+    }
+    if (!scenario.layout().has(ClusterLayout.Option.SERVERS_ON_DIRECTORS)) {
+      return cutsOff(fault, from);
+    }
+    boolean hostIsGone =
+        fault.director() == server
+            && (fault.kind() == Fault.Kind.POWER_CUT || fault.kind().cutsOff());
+    return server != from.index() && (cutsOff(fault, from) || hostIsGone);
   }
 
   private boolean reaches(SimulatedHost from, int server) {
     for (Fault fault : active) {
-      if (cutsOff(fault, from) || fault.makesUnreachable(server, from.index())) {
+      if (blocks(fault, from, server)) {
         return false;
       }
     }

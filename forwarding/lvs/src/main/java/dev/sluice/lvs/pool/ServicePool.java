@@ -531,6 +531,8 @@ public final class ServicePool {
           before.isSameToClients(after) && before.isSameToClients(step.pool.members.get(i));
       if (same && quorum.equals(step.pool.quorum) && events.isEmpty()) {
         // Nothing changes for clients, so the next pool reuses the cached service object.
+        assert desiredService == null || desiredService.equals(step.pool.desiredService())
+            : "the cached service equals the computed one";
         step.pool.desiredService = desiredService;
       }
       return step;

@@ -24,6 +24,8 @@ public enum Invariant {
   DELIVERY(
       "a director preempts only if it can move the floating address, gives way if it cannot, and stops only after the move"),
   TRUTH("what a director reports agrees with what happens to packets"),
+  MACHINES(
+      "directors that are also servers accept each other's clients, and a drained one serves only as the last resort"),
   CHANGES("shared changes reach every director, and one that was replaced never returns"),
   DRIFT("a director reports drift if its services differ from a peer's for long, and only then"),
   QUORUM("track_quorum moves an address only from a director that sees less, and not back to it"),
@@ -34,6 +36,7 @@ public enum Invariant {
   KUBERNETES("one director allocates addresses, and none preempts without the master's Services"),
   REVISION("a director that has missed a rollout takes no clients from one that has it"),
   DERIVED_STATE("state that is kept up to date equals state that is computed anew"),
+  ASSERTIONS("no assertion in a director's own code fails"),
   NO_CRASH("no director throws an exception, or spins"),
   JUDGE("the judge and its world throw no exception; this is no fault of a director");
 

@@ -103,13 +103,14 @@ public final class InvariantChecker {
   public void play() {
     coverage.recordApplied(Invariant.NO_CRASH);
     coverage.recordApplied(Invariant.JUDGE);
+    coverage.recordApplied(Invariant.ASSERTIONS);
     long lastFault = world.scenario().lastChange();
     while (true) {
       world.cluster().runUntil(world.now() + random.nextLong(2 * SimulationTime.SECOND));
       servers.audit();
       impairments.audit();
       if (random.nextInt(4) == 0) {
-        recompute(world.hosts().get(random.nextInt(world.hosts().size())));
+        recompute(world.hosts().get(random.nextInt(world.hosts().size())), coverage);
         audit();
       }
       if (world.now() > lastFault + world.scenario().checksNanos()) {
@@ -143,7 +144,7 @@ public final class InvariantChecker {
     }
   }
 
-  private void recompute(SimulatedHost host) {
+  static void recompute(SimulatedHost host, RunCoverage coverage) {
     List<DirectorEffect> changes = host.recompute();
     coverage.recordApplied(Invariant.DERIVED_STATE);
     if (!changes.isEmpty()) {

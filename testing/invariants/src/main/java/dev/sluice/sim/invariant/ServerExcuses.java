@@ -328,7 +328,7 @@ final class ServerExcuses extends AbstractChecker {
         client,
         at,
         Math.max(hiddenSince, reloaded),
-        windows.fall + (layout.usesVrrp() ? windows.rise + windows.stepDown : 0));
+        windows.fall + (layout.usesVrrp() ? windows.rise + windows.stepDown : windows.follow));
   }
 
   /**

@@ -42,6 +42,8 @@ public final class Main {
    * arguments.
    */
   public static void main(String[] arguments) {
+    // This has an effect only on the classes that are not loaded yet, which the director's are not.
+    Main.class.getClassLoader().setPackageAssertionStatus("dev.sluice", true);
     System.exit(run(List.of(arguments), System.out, System.err));
   }
 

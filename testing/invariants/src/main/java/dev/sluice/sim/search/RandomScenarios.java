@@ -75,6 +75,9 @@ public final class RandomScenarios {
     if (seed % 40 == 7) {
       return new RandomScenarios(seed).generateImpairments(seed);
     }
+    if (seed % 25 == 14) {
+      return RandomMachines.of(seed);
+    }
     FaultScenario plain = withMissedRollout(new RandomScenarios(seed).generate(seed));
     return withFilteredProtocol(withSlowWorld(withFilteredRecords(withRedispatch(plain))));
   }

@@ -2,8 +2,10 @@ package dev.sluice.sim.search;
 
 import dev.sluice.sim.invariant.Invariant;
 import dev.sluice.sim.invariant.InvariantChecker;
+import dev.sluice.sim.invariant.MachineInvariant;
 import dev.sluice.sim.invariant.RunCoverage;
 import dev.sluice.sim.invariant.Violation;
+import dev.sluice.sim.scenario.ClusterLayout;
 import dev.sluice.sim.scenario.Fault;
 import dev.sluice.sim.scenario.FaultScenario;
 import dev.sluice.sim.scenario.ScenarioConfigGenerator;
@@ -76,9 +78,15 @@ public final class Simulator {
     preparation.accept(world);
     Violation violation = null;
     try {
-      new InvariantChecker(world, coverage, logger::excused).play();
+      if (scenario.layout().has(ClusterLayout.Option.SERVERS_ON_DIRECTORS)) {
+        new MachineInvariant(world, coverage).play();
+      } else {
+        new InvariantChecker(world, coverage, logger::excused).play();
+      }
     } catch (Violation e) {
       violation = e;
+    } catch (AssertionError e) {
+      violation = new Violation(Invariant.ASSERTIONS, "it is not true that " + e.getMessage());
     } catch (RuntimeException e) {
       violation = new Violation(e);
     }

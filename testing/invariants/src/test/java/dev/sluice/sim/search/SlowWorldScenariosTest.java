@@ -85,4 +85,16 @@ class SlowWorldScenariosTest {
         Fault.of(Kind.CLIENTS_LEAVE, 0, 0, FROM + 2),
         Fault.of(Kind.DRAIN, 0, FROM, Double.POSITIVE_INFINITY));
   }
+
+  /** The director withdraws its route as soon as it can, and only the routers are late. */
+  @Test
+  void slowRoutersSendClientsToADirectorThatHasLostItsServers() {
+    FaultScenario scenario =
+        FaultScenario.of(
+                1,
+                ClusterLayout.of(ClusterLayout.Kind.ANNOUNCE, 2, ClusterLayout.Option.UDP),
+                Fault.of(Fault.Kind.BLIND, 0, Fault.ALL_SERVERS, 10, 30))
+            .withFollowDelay(4_900 * SimulationTime.MILLI);
+    var _ = TestScenarios.assertHolds(scenario);
+  }
 }

@@ -1,0 +1,147 @@
+package dev.sluice.sim.invariant;
+
+import dev.sluice.api.maintenance.MoveResult;
+import dev.sluice.director.port.HandoverCommand;
+import dev.sluice.sim.cluster.SimulatedHost;
+import dev.sluice.sim.scenario.Fault;
+import dev.sluice.sim.scenario.Fault.Kind;
+import dev.sluice.sim.scenario.SimulationTime;
+import dev.sluice.sim.world.ClientPacketLoss;
+import dev.sluice.sim.world.SimulatedClientConnection;
+import dev.sluice.sim.world.SimulatedWorld;
+import dev.sluice.sim.world.SimulationWatcher;
+import java.net.InetAddress;
+import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs a scenario whose directors are also the real servers, and checks {@link Invariant#MACHINES}.
+ * It takes the place of {@link InvariantChecker}, whose excuses assume that a director and a server
+ * fail separately. Planned work must fail no client. After a failure the cluster gets a fixed time,
+ * and must then serve all new clients, by a drained machine only if no other machine can.
+ */
+public final class MachineInvariant extends AbstractChecker implements SimulationWatcher {
+  /** The time in which the directors notice a change, and the VIPs reach their place. */
+  private static final long SETTLING_NANOS = 22 * SimulationTime.SECOND;
+
+  /** The time in which the first master is elected. */
+  private static final long START_NANOS = 10 * SimulationTime.SECOND;
+
+  private final RunCoverage coverage;
+
+  /** The machine whose {@code drain machine} has succeeded, and has not been undone. */
+  private @Nullable SimulatedHost drained;
+
+  /** Creates the checker, and registers it with the world. */
+  public MachineInvariant(SimulatedWorld world, RunCoverage coverage) {
+    super(world);
+    this.coverage = coverage;
+    world.watch(this);
+  }
+
+  /**
+   * Lets time pass until the cluster has settled after its last fault.
+   *
+   * @throws Violation at the first moment at which the invariant does not hold
+   */
+  public void play() {
+    var random = new SplittableRandom(scenario.seed() + 1);
+    while (world.now() < scenario.lastChange() + SETTLING_NANOS + SimulationTime.SECOND) {
+      world.cluster().runUntil(world.now() + random.nextLong(2 * SimulationTime.SECOND));
+      InvariantChecker.recompute(world.hosts().get(random.nextInt(world.hosts().size())), coverage);
+      if (isSettled()) {
+        coverage.recordApplied(Invariant.MACHINES);
+        layout.virtualAddresses().forEach(this::audit);
+      }
+    }
+  }
+
+  private boolean isSettled() {
+    return world.now()
+        > Math.max(START_NANOS, scenario.lastChange(world.now(), _ -> true) + SETTLING_NANOS);
+  }
+
+  private boolean canServe(SimulatedHost host) {
+    return host.runs()
+        && host.linked()
+        && !world.has(Kind.ISOLATION, host)
+        && world.network().reachesServer(host, layout.address(host.index()));
+  }
+
+  private boolean hasOtherMachine() {
+    return world.hosts().stream().anyMatch(host -> host != drained && canServe(host));
+  }
+
+  private void audit(InetAddress vip) {
+    require(
+        world.hosts().stream().noneMatch(this::canServe) || world.clients().areServed(vip),
+        "new clients fail, although a machine is healthy");
+    require(
+        drained == null || !drained.holds(vip) || !hasOtherMachine(),
+        "the drained machine " + drained + " keeps the VIP");
+  }
+
+  @Override
+  public void fault(Fault fault, boolean begins) {
+    if (fault.kind() == Kind.DRAIN && !begins) {
+      drained = null;
+    }
+  }
+
+  @Override
+  public void commandCompleted(SimulatedHost host, int number, HandoverCommand.Outcome outcome) {
+    if (outcome instanceof HandoverCommand.Drained(var response)
+        && response.result() == MoveResult.DONE
+        && scenario.any(
+            world.now(),
+            world.now(),
+            f -> f.is(Kind.DRAIN, host.index()) && f.detail() == Fault.MACHINE)) {
+      drained = host;
+    }
+  }
+
+  @Override
+  public void forwarded(SimulatedClientConnection connection, SimulatedHost by) {
+    var server = connection.server();
+    if (server == null || world.now() < START_NANOS) {
+      return;
+    }
+    SimulatedHost machine = world.hosts().get(layout.servers().indexOf(server.address()));
+    // After a boot, the VIP is missing until the daemon has started.
+    boolean booting =
+        scenario.any(
+            world.now() - windows.start, world.now(), f -> f.is(Kind.POWER_CUT, machine.index()));
+    require(
+        booting || machine.accepts(connection.address()),
+        "the server on " + machine + " drops " + connection + ", because it lacks the VIP");
+    require(
+        machine != drained
+            || connection.openedAt() < world.now()
+            || !hasOtherMachine()
+            || hadFailure(),
+        "the drained machine " + machine + " gets " + connection);
+  }
+
+  @Override
+  public void lost(ClientPacketLoss loss) {
+    require(
+        !loss.fatal() || world.now() < START_NANOS || hadFailure(),
+        loss.connection() + " fails during planned work");
+  }
+
+  /** Returns whether something other than an operator's command has recently happened. */
+  private boolean hadFailure() {
+    // An established client gives up after 25 s.
+    return scenario.any(
+        world.now() - SETTLING_NANOS - 5 * SimulationTime.SECOND,
+        world.now(),
+        fault ->
+            fault.kind().restarts() || fault.kind().cutsOff() || fault.kind() == Kind.SERVER_DIES);
+  }
+
+  private static void require(boolean holds, String violation) {
+    if (!holds) {
+      throw new Violation(Invariant.MACHINES, violation);
+    }
+  }
+}
