@@ -462,6 +462,7 @@ export type ServerDrain = {
   since: string;
   connections: number;
   machine: DrainedMachine | null;
+  last_resort: boolean | null;
 };
 
 export type ServerWaitAnswer = {
@@ -518,6 +519,7 @@ export type ServiceChange = {
   keep?: number | null;
   network?: string | null;
   force?: boolean | null;
+  last_resort?: boolean | null;
 };
 
 export type ServiceChanges = {
@@ -550,6 +552,7 @@ export type ServiceOverride = {
   removed: boolean;
   block: string | null;
   name: string | null;
+  last_resort: boolean | null;
 };
 
 export type SignIn = {

@@ -54,7 +54,8 @@ public final class DrainCommand implements Subcommand {
         "'drain machine' is for a director that is also a real server. It drains both,"
             + " and waits until the server has no connection left. The command is refused if"
             + " a service would have no healthy server. The drain lasts until 'sluice undrain"
-            + " machine', even across reboots.",
+            + " machine', even across reboots. If the other servers fail meanwhile, the server gets clients"
+            + " again while it passes its checks, unless the drain was forced.",
         "'drain site NAME' drains the announced VIPs on all directors of that site, and"
             + " reports the site's addresses as down to name servers. You can run it on a"
             + " director of any site. The drain lasts until 'sluice undrain site NAME'.");

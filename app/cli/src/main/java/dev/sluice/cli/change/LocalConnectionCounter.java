@@ -5,7 +5,11 @@ import dev.sluice.api.status.StatusReport;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.netlink.TcpSocketDiag;
+import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.NetworkInterface;
+import java.net.Socket;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -21,13 +25,17 @@ import java.util.stream.Collectors;
  * <p>The directors' count can be wrong in both directions: they stop waiting for idle connections
  * after {@code drain_idle}, and they wait that long for a connection whose end they have missed.
  * The socket table has a gap too, because a container's sockets are not visible. An empty table
- * therefore proves something only for a service whose sockets were seen before.
+ * therefore proves something only for a service whose sockets were seen before. If a service has
+ * none, a test connection shows whether they would be visible.
  *
  * <p>{@link HostDrainCall} uses an instance on the command's main thread.
  */
 final class LocalConnectionCounter {
   /** A service's VIP, formatted as in the status report, and its port. */
   record Endpoint(String vip, int port) {}
+
+  private static final int CONNECT_TIMEOUT_MILLIS = 300;
+  private static final long MAX_PROBING_NANOS = 2_000_000_000L;
 
   private final Set<Endpoint> services;
   private final boolean onlyTcp;
@@ -69,7 +77,35 @@ final class LocalConnectionCounter {
             served.stream().allMatch(LocalConnectionCounter::isTcp),
             LocalConnectionCounter::readSockets);
     long _ = connections.count();
+    long deadline = System.nanoTime() + MAX_PROBING_NANOS;
+    served.stream()
+        .filter(service -> isTcp(service) && service.mode().equalsIgnoreCase("dr"))
+        .map(service -> new Endpoint(service.vip(), service.port()))
+        .filter(endpoint -> !connections.servicesWithVisibleSockets.contains(endpoint))
+        .takeWhile(_ -> System.nanoTime() - deadline < 0)
+        .filter(LocalConnectionCounter::showsTestConnection)
+        .forEach(connections.servicesWithVisibleSockets::add);
     return connections;
+  }
+
+  /**
+   * Connects to a service's VIP, and returns whether the server's end of that connection is in the
+   * socket table. A listener alone would prove nothing, because Docker listens on a published port
+   * although a NAT rule takes the clients to the container.
+   */
+  static boolean showsTestConnection(Endpoint service) {
+    try (TcpSocketDiag table = TcpSocketDiag.open();
+        var client = new Socket()) {
+      var vip = new InetSocketAddress(InetAddress.ofLiteral(service.vip()), service.port());
+      if (NetworkInterface.getByInetAddress(vip.getAddress()) == null
+          || table.listeners(vip.getPort()).stream().noneMatch(l -> l.covers(vip.getAddress()))) {
+        return false;
+      }
+      client.connect(vip, CONNECT_TIMEOUT_MILLIS);
+      return !table.connections(vip::equals).isEmpty();
+    } catch (IOException | SyscallException | IllegalArgumentException _) {
+      return false;
+    }
   }
 
   private static boolean isTcp(StatusReport.Service service) {

@@ -69,7 +69,7 @@ final class NewCheckComparison {
     int pending = 0;
     int servers = 0;
     for (Real real : service.reals()) {
-      if (real.displayState().endsWith("maintenance")
+      if (real.inMaintenance()
           || (HealthBaseline.isFailing(real) && before.wasDown(service, real))) {
         continue;
       }

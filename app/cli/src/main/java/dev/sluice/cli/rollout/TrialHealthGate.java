@@ -198,8 +198,7 @@ final class TrialHealthGate {
       StatusReport.Real real,
       NewCheckComparison newChecks) {
     String name = real.label() + " in " + service.label();
-    if (real.displayState().endsWith("maintenance")
-        || (server.suspends() && service.clientsStayAway())) {
+    if (real.inMaintenance() || (server.suspends() && service.clientsStayAway())) {
       return of(
           Verdict.Result.PASSED,
           name + " is not verified: its health checks are paused on this director");

@@ -132,8 +132,7 @@ final class VipAcceptanceGate {
   private static Set<String> outOfService(List<Real> reals) {
     return Set.copyOf(
         reals.stream()
-            .filter(real ->
-                HealthBaseline.isFailing(real) || real.displayState().endsWith("maintenance"))
+            .filter(real -> HealthBaseline.isFailing(real) || real.inMaintenance())
             .map(Real::address)
             .toList());
   }

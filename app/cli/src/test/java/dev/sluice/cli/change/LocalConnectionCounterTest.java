@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.maintenance.ServerWaitAnswer;
 import dev.sluice.cli.change.LocalConnectionCounter.Endpoint;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -47,5 +50,15 @@ class LocalConnectionCounterTest {
     assertThat(local.correct(THREE_LEFT)).isEqualTo(THREE_LEFT);
     assertThat(local.correct(THREE_LEFT)).isEqualTo(THREE_LEFT);
     assertThat(local.correct(ONLY_IDLE).idle()).isOne();
+  }
+
+  @Test
+  void aTestConnectionShowsTheSocketsOfAServerWithoutClients() throws IOException {
+    LocalConnectionCounter.Endpoint service;
+    try (var server = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1"))) {
+      service = new LocalConnectionCounter.Endpoint("127.0.0.1", server.getLocalPort());
+      assertThat(LocalConnectionCounter.showsTestConnection(service)).isTrue();
+    }
+    assertThat(LocalConnectionCounter.showsTestConnection(service)).isFalse();
   }
 }

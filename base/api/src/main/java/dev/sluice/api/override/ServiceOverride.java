@@ -38,7 +38,7 @@ public record ServiceOverride(
     @Nullable Boolean lastResort) {
 
   public ServiceOverride {
-    lastResort = Boolean.TRUE.equals(lastResort) && "drain".equals(admin) ? lastResort : null;
+    lastResort = (Boolean.TRUE.equals(lastResort) && "drain".equals(admin)) ? lastResort : null;
   }
 
   /** Creates an override without a server name. */
