@@ -1,5 +1,6 @@
 package dev.sluice.api.override;
 
+import dev.sluice.api.override.ServiceChange.Then;
 import io.avaje.jsonb.Json;
 import org.jspecify.annotations.Nullable;
 
@@ -30,7 +31,7 @@ public record ServiceOverride(
     @Nullable String admin,
     String since,
     @Nullable String deadline,
-    ServiceChange.@Nullable Then then,
+    @Nullable Then then,
     boolean added,
     boolean removed,
     @Nullable String block,
@@ -49,7 +50,7 @@ public record ServiceOverride(
       @Nullable String admin,
       String since,
       @Nullable String deadline,
-      ServiceChange.@Nullable Then then,
+      @Nullable Then then,
       boolean added,
       boolean removed,
       @Nullable String block) {
