@@ -36,6 +36,7 @@ import org.jspecify.annotations.Nullable;
  *     none
  * @param stopping whether the daemon is about to stop, in which case no backup takes over, even if
  *     there is no master
+ * @param seniority what breaks the tie with another master that has the same priority
  */
 public record VrrpTakeoverHolds(
     TrackerReading plane,
@@ -46,7 +47,8 @@ public record VrrpTakeoverHolds(
     Map<String, String> preemptionBlockers,
     Set<InetAddress> keptAddresses,
     @Nullable PlannedVipMove move,
-    boolean stopping) {
+    boolean stopping,
+    Seniority seniority) {
   /** The value in which no instance is held back. */
   public static final VrrpTakeoverHolds NONE =
       new VrrpTakeoverHolds(new TrackerReading.Unknown(), "", Duration.ZERO, Map.of());
@@ -72,7 +74,8 @@ public record VrrpTakeoverHolds(
         Map.of(),
         Set.of(),
         /* move= */ null,
-        /* stopping= */ false);
+        /* stopping= */ false,
+        Seniority.NONE);
   }
 
   /** Returns a copy with connection sync turned on or off. */
@@ -86,7 +89,8 @@ public record VrrpTakeoverHolds(
         preemptionBlockers,
         keptAddresses,
         move,
-        stopping);
+        stopping,
+        seniority);
   }
 
   /** Returns a copy with the given handover in progress, or with none if the argument is null. */
@@ -100,7 +104,8 @@ public record VrrpTakeoverHolds(
         preemptionBlockers,
         keptAddresses,
         handover,
-        stopping);
+        stopping,
+        seniority);
   }
 
   /** Returns a copy with the given reasons not to preempt, by instance name. */
@@ -114,7 +119,8 @@ public record VrrpTakeoverHolds(
         reasons,
         keptAddresses,
         move,
-        stopping);
+        stopping,
+        seniority);
   }
 
   /** Returns a copy with the given addresses to keep after leaving MASTER. */
@@ -128,7 +134,8 @@ public record VrrpTakeoverHolds(
         preemptionBlockers,
         addresses,
         move,
-        stopping);
+        stopping,
+        seniority);
   }
 
   /** Returns a copy for a daemon that is about to stop. */
@@ -142,6 +149,22 @@ public record VrrpTakeoverHolds(
         preemptionBlockers,
         keptAddresses,
         move,
-        true);
+        true,
+        seniority);
+  }
+
+  /** Returns a copy with the given seniority. */
+  public VrrpTakeoverHolds withSeniority(Seniority next) {
+    return new VrrpTakeoverHolds(
+        plane,
+        planeEvidence,
+        connectionsWait,
+        sharesConnections,
+        unforwardedAddresses,
+        preemptionBlockers,
+        keptAddresses,
+        move,
+        stopping,
+        next);
   }
 }

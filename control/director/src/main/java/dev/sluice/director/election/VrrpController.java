@@ -80,6 +80,7 @@ public final class VrrpController {
   private boolean storesSwitchovers = true;
   private boolean stopping;
   private final MasterTracker masters = new MasterTracker();
+  private final SeniorityTracker seniority = new SeniorityTracker();
   private List<Peer> peers = List.of();
 
   /**
@@ -150,6 +151,7 @@ public final class VrrpController {
     }
     routers = List.copyOf(next.instances().stream().map(priorities::toRouter).toList());
     masters.update(all(), routers, peers);
+    seniority.update(all(), routers, peers);
     impairments.invalidate();
     rolesChanged = true;
   }
@@ -158,6 +160,7 @@ public final class VrrpController {
   public void onPeers(List<Peer> next) {
     peers = next;
     masters.update(all(), routers, peers);
+    seniority.update(all(), routers, peers);
   }
 
   /** Returns the tracker of the masters that the local backups follow. */
@@ -246,6 +249,7 @@ public final class VrrpController {
         withQuorumHolds(holds)
             .withPreemptionBlockers(reasons)
             .withKeptAddresses(keptAddresses)
+            .withSeniority(seniority.seniority())
             .withMove(plannedMove);
     out.addIfChanged(new DirectorEffect.SetVrrpHolds(stopping ? all.withStopping() : all));
   }

@@ -1,6 +1,7 @@
 package dev.sluice.vrrp.machine;
 
 import dev.sluice.vrrp.PlannedVipMove;
+import dev.sluice.vrrp.Seniority;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param move the planned move of addresses (handover) in which the instance takes part, or null if
  *     there is none
  * @param stopping whether the instance stays BACKUP because the daemon is about to stop
+ * @param seniority what breaks the tie with another master that has the same priority
  */
 public record InstanceTakeoverHolds(
     long connectionsWaitNanos,
@@ -27,9 +29,10 @@ public record InstanceTakeoverHolds(
     boolean groupIneligible,
     @Nullable String preemptionBlocker,
     @Nullable PlannedVipMove move,
-    boolean stopping) {
+    boolean stopping,
+    Seniority seniority) {
   static final InstanceTakeoverHolds NONE =
-      new InstanceTakeoverHolds(0, false, null, false, null, null, false);
+      new InstanceTakeoverHolds(0, false, null, false, null, null, false, Seniority.NONE);
 
   InstanceTakeoverHolds withConnectionsWait(long nanos) {
     return new InstanceTakeoverHolds(
@@ -39,7 +42,8 @@ public record InstanceTakeoverHolds(
         groupIneligible,
         preemptionBlocker,
         move,
-        stopping);
+        stopping,
+        seniority);
   }
 
   InstanceTakeoverHolds withSharesConnections(boolean shares) {
@@ -50,7 +54,8 @@ public record InstanceTakeoverHolds(
         groupIneligible,
         preemptionBlocker,
         move,
-        stopping);
+        stopping,
+        seniority);
   }
 
   InstanceTakeoverHolds withUnforwardedAddress(@Nullable String description) {
@@ -61,7 +66,8 @@ public record InstanceTakeoverHolds(
         groupIneligible,
         preemptionBlocker,
         move,
-        stopping);
+        stopping,
+        seniority);
   }
 
   InstanceTakeoverHolds withGroupIneligible(boolean ineligible) {
@@ -72,7 +78,8 @@ public record InstanceTakeoverHolds(
         ineligible,
         preemptionBlocker,
         move,
-        stopping);
+        stopping,
+        seniority);
   }
 
   InstanceTakeoverHolds withPreemptionBlocker(@Nullable String reason) {
@@ -83,7 +90,8 @@ public record InstanceTakeoverHolds(
         groupIneligible,
         reason,
         move,
-        stopping);
+        stopping,
+        seniority);
   }
 
   InstanceTakeoverHolds withMove(@Nullable PlannedVipMove handover) {
@@ -94,7 +102,8 @@ public record InstanceTakeoverHolds(
         groupIneligible,
         preemptionBlocker,
         handover,
-        stopping);
+        stopping,
+        seniority);
   }
 
   InstanceTakeoverHolds withStopping() {
@@ -105,7 +114,20 @@ public record InstanceTakeoverHolds(
         groupIneligible,
         preemptionBlocker,
         move,
-        true);
+        true,
+        seniority);
+  }
+
+  InstanceTakeoverHolds withSeniority(Seniority next) {
+    return new InstanceTakeoverHolds(
+        connectionsWaitNanos,
+        sharesConnections,
+        unforwardedAddress,
+        groupIneligible,
+        preemptionBlocker,
+        move,
+        stopping,
+        next);
   }
 
   /** Returns, as a phrase, why the instance is ineligible to preempt. */

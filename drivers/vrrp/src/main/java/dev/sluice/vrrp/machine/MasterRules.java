@@ -1,6 +1,7 @@
 package dev.sluice.vrrp.machine;
 
 import dev.sluice.linux.Addresses;
+import dev.sluice.vrrp.Seniority;
 import dev.sluice.vrrp.VrrpCounter;
 import dev.sluice.vrrp.codec.RouterAddressOrder;
 import dev.sluice.vrrp.machine.VrrpPhase.GarpTimers;
@@ -207,6 +208,8 @@ final class MasterRules {
    * is set. With {@code nopreempt_strict}, an established master first keeps responding with
    * adverts for one Master_Down_Interval.
    *
+   * <p>With equal priorities, {@link #onEqualMaster} may overrule the addresses.
+   *
    * <p>A losing advert normally leaves it MASTER, with these exceptions:
    *
    * <ul>
@@ -241,6 +244,9 @@ final class MasterRules {
       // The resigning router was also master, so the network may still send the traffic of the
       // virtual addresses to it.
       return state.withPhase(resendGarp(sendAdvertNow(localPriority, master, now, out), now, out));
+    }
+    if (seniorityApplies(state, master, advert, now)) {
+      return onEqualMaster(state, master, advert, now, out);
     }
     if (senderWins(state, advert, localPriority)) {
       return onWinningAdvert(state, master, advert, localPriority, now, out);
@@ -297,6 +303,81 @@ final class MasterRules {
         otherMaster.losingAdverts() == 1
             || (previousOther != null && justTookOver(master, previousOther.lastAdvertNanos()));
     return firstClaim && !justTookOver(master, now) ? recordRejectedClaim(next, advert, now) : next;
+  }
+
+  /**
+   * Returns whether the addresses would decide a tie in a way that seniority may have to overrule:
+   * against an established master, or for a newcomer.
+   */
+  private boolean seniorityApplies(
+      InstanceState state,
+      VrrpPhase.Master master,
+      VrrpMachineEvent.AdvertReceived advert,
+      long now) {
+    int priority = state.priority().value();
+    if (advert.priority() != priority
+        || priority == EffectivePriority.OWNER
+        || settings.strict()
+        || settings.nopreemptStrict()
+        || master.listeningAfterStall()
+        || state.isIneligible()) {
+      return false;
+    }
+    return senderWins(state, advert, priority)
+        ? state.holds().seniority() == Seniority.ESTABLISHED
+            && isEstablishedMaster(state, master, now)
+        : state.holds().seniority() == Seniority.NEWCOMER && !justTookOver(master, now);
+  }
+
+  /**
+   * Lets a newcomer yield to an established master that has the same priority and the lower address
+   * (V-55a).
+   *
+   * <p>An advert cannot carry seniority, so the established master shows it by going on with its
+   * adverts, where a standard router would yield at once. Each side yields if the other persists,
+   * the newcomer after half an interval, and the established master after two and a half. Beside a
+   * router without this rule, the higher address therefore still wins.
+   *
+   * <p>Neither side sends gratuitous ARP until the other has fallen silent, because the loser would
+   * reset the connections that it attracted.
+   */
+  private InstanceState onEqualMaster(
+      InstanceState state,
+      VrrpPhase.Master master,
+      VrrpMachineEvent.AdvertReceived advert,
+      long now,
+      List<VrrpAction> out) {
+    int priority = state.priority().value();
+    long interval = Math.max(settings.advertIntervalNanos(), advert.intervalNanos());
+    boolean newcomer = state.holds().seniority() == Seniority.NEWCOMER;
+    String sender = Addresses.text(advert.source());
+    OtherMaster otherMaster =
+        trackOtherMaster(master, advert.source(), now, out).withLosingAdvert();
+    if (now - otherMaster.firstAdvertNanos() >= (newcomer ? interval / 2 : interval * 5 / 2)) {
+      String cause =
+          newcomer
+              ? sender + " has our priority, and was master before this director heard any peer"
+              : TransitionCauses.preemptedBy(advert, priority);
+      return yieldToSender(state, advert, false, cause, now, out);
+    }
+    VrrpPhase.Master next = master;
+    if (otherMaster.losingAdverts() == 1) {
+      out.add(
+          new VrrpAction.Warn(
+              sender
+                  + " is also MASTER, with the same priority: "
+                  + (newcomer
+                      ? "this director has heard no peer before, and yields if that master stays"
+                      : "this director stays if that master has heard no peer since its start")));
+      out.add(new VrrpAction.CancelGarp());
+      long refreshAt = master.garpTimers().refreshAtNanos();
+      next =
+          sendAdvertNow(priority, master, now, out)
+              .with(
+                  new GarpTimers(
+                      VrrpTimers.NONE, VrrpTimers.NONE, Math.max(refreshAt, now + 4 * interval)));
+    }
+    return state.withPhase(next.with(otherMaster.withRepairAt(now + interval * 3 / 2, false)));
   }
 
   /**

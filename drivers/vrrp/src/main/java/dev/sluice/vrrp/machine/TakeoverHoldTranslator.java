@@ -48,6 +48,9 @@ public final class TakeoverHoldTranslator {
     if (holds.stopping() && !state.holds().stopping()) {
       events.add(new VrrpMachineEvent.DaemonStopping());
     }
+    if (holds.seniority() != state.holds().seniority()) {
+      events.add(new VrrpMachineEvent.SeniorityChanged(holds.seniority()));
+    }
     long waitNanos = dependency == null ? 0 : holds.connectionsWait().toNanos();
     if (waitNanos != state.connectionsWaitNanos()) {
       events.add(new VrrpMachineEvent.ConnectionsAwaited(waitNanos));

@@ -1,5 +1,6 @@
 package dev.sluice.vrrp.machine;
 
+import dev.sluice.vrrp.Seniority;
 import dev.sluice.vrrp.VrrpCounter;
 import dev.sluice.vrrp.VrrpState;
 import java.net.InetAddress;
@@ -104,6 +105,7 @@ public final class VrrpMachine {
     InstanceState next = on(state, event, nowNanos, out);
     return new Step(
         event instanceof VrrpMachineEvent.MovePlanned
+                || event instanceof VrrpMachineEvent.SeniorityChanged
             ? next
             : applyChangedHolds(state, next, nowNanos),
         out);
@@ -173,6 +175,8 @@ public final class VrrpMachine {
       case VrrpMachineEvent.PreemptionBlocked blocked ->
           state.with(state.holds().withPreemptionBlocker(blocked.reason()));
       case VrrpMachineEvent.DaemonStopping _ -> state.with(state.holds().withStopping());
+      case VrrpMachineEvent.SeniorityChanged(Seniority seniority) ->
+          state.with(state.holds().withSeniority(seniority));
       case VrrpMachineEvent.GroupIneligible(boolean ineligible) ->
           updateEligibility(state, state.holds().withGroupIneligible(ineligible), now);
       case VrrpMachineEvent.MovePlanned planned ->

@@ -1,6 +1,7 @@
 package dev.sluice.vrrp.machine;
 
 import dev.sluice.vrrp.PlannedVipMove;
+import dev.sluice.vrrp.Seniority;
 import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 
@@ -81,6 +82,9 @@ public sealed interface VrrpMachineEvent {
 
   /** The daemon is about to stop, so the instance must no longer take over. */
   record DaemonStopping() implements VrrpMachineEvent {}
+
+  /** The director's {@link Seniority} has changed. */
+  record SeniorityChanged(Seniority seniority) implements VrrpMachineEvent {}
 
   /**
    * A member of the sync group has become ineligible through {@link AddressUnforwarded}, which
