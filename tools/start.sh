@@ -110,7 +110,7 @@ start_sluice() {
     # keepalived's signals are read by signalfd, so no thread of the JVM may take them: blocked here,
     # and the three that HotSpot would handle ignored, which it respects. SIGUSR2 is the signal with
     # which HotSpot suspends its own threads, unless another is named (16, which nothing uses).
-    shield=(env --ignore-signal=HUP,INT,TERM --block-signal=HUP,INT,TERM,USR1,USR2,RTMIN+2,RTMAX-1)
+    shield=(env --ignore-signal=HUP,INT,TERM --block-signal=HUP,INT,TERM,USR1,USR2,RTMIN+2,RTMIN+3,RTMAX-1)
     keep_rights
     # Tried first, as a daemon must start with older tools too. Without a program, env is done sooner.
     if [ ${#rights[@]} != 0 ] && "${rights[@]}" "${shield[@]}" >/dev/null 2>&1; then

@@ -46,11 +46,15 @@ import java.util.stream.Stream;
  *   USR1                     dumps the data
  *   USR2                     dumps the statistics
  *   RTMIN+2                  dumps the state as JSON
+ *   RTMIN+3                  makes the backups wait, and exits as if killed
  *   RTMAX-1                  dumps the statistics and clears them
  * </pre>
  */
 public final class Daemon {
   private static final System.Logger LOG = System.getLogger(Daemon.class.getName());
+
+  /** EX_TEMPFAIL of sysexits.h. It counts as a failure, so a service manager starts a new daemon. */
+  private static final int RESTART_EXIT_STATUS = 75;
 
   /**
    * Gives the daemon priority over ordinary processes, but not over processes that an operator has
@@ -259,6 +263,7 @@ public final class Daemon {
               engine.prepareStop("SIG" + signal);
               return;
             }
+            case RESTART -> exitForRestart(engine);
             case USR1 -> dump(engine, KeepalivedDumpWriter.Kind.DATA);
             case USR2 -> dump(engine, KeepalivedDumpWriter.Kind.STATS);
             case STATS_CLEAR -> dump(engine, KeepalivedDumpWriter.Kind.STATS_CLEAR);
@@ -266,6 +271,15 @@ public final class Daemon {
           }
         }
       }
+    }
+  }
+
+  /** Ends the process as a kill would, so that the next daemon finds the VIPs and the forwarding. */
+  private static void exitForRestart(SubsystemLifecycle engine) {
+    try {
+      engine.prepareRestart();
+    } finally {
+      Runtime.getRuntime().halt(RESTART_EXIT_STATUS);
     }
   }
 

@@ -76,6 +76,7 @@ final class SubsystemLifecycle implements ServiceManagerNotifier.SupervisedDaemo
    * process exits.
    */
   private static final long JOURNAL_CLOSE_TIMEOUT_MILLIS = 200;
+  private static final long RESTART_FLUSH_MILLIS = 100;
 
   private final RunOptions options;
   private final BooleanSupplier stopRequested;
@@ -418,6 +419,16 @@ final class SubsystemLifecycle implements ServiceManagerNotifier.SupervisedDaemo
           ShutdownHandoverRules.PROVIDER_TIMEOUT.plusMillis(REMOVE_TIMEOUT_MILLIS));
     }
     shutdownHandover.prepare(options.keepPlane());
+  }
+
+  /** Makes the peers wait for the next daemon. The caller must then end the process at once. */
+  void prepareRestart() {
+    LOG.log(System.Logger.Level.INFO, "exiting for a restart: the VIPs and the forwarding stay");
+    if (subsystems.vrrp.announceRestart()) {
+      // AdminDown keeps a backup with fast_failover from taking the silence for a failure.
+      subsystems.bfd.close();
+    }
+    subsystems.journal.flush(RESTART_FLUSH_MILLIS);
   }
 
   /**

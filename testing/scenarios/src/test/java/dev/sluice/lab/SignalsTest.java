@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("rest")
 class SignalsTest {
   private static final String VIP = "10.90.0.100";
-  private static final String DEAF = "HUP,INT,QUIT,TERM,USR1,USR2,RTMIN+2,RTMAX-1";
+  private static final String DEAF = "HUP,INT,QUIT,TERM,USR1,USR2,RTMIN+2,RTMIN+3,RTMAX-1";
 
   /** The ways in which people and programs start a daemon. */
   enum Way {

@@ -19,6 +19,11 @@ public enum DaemonSignal {
   USR1(SignalFd.USR1, "DATA"),
   USR2(SignalFd.USR2, "STATS"),
   JSON(SignalFd.RTMIN + 2, "JSON"),
+  /**
+   * Ends the daemon for a planned restart. keepalived has no such signal. A version that does not
+   * know it dies from it as from SIGKILL, so a package can send it to any version.
+   */
+  RESTART(SignalFd.RTMIN + 3, null),
   STATS_CLEAR(SignalFd.RTMAX - 1, "STATS_CLEAR");
 
   private final int number;

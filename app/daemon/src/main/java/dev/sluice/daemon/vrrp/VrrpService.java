@@ -70,6 +70,14 @@ public final class VrrpService implements VrrpStateSource, BfdService.NeighborLo
 
   private static final long APPLY_TIMEOUT_SECONDS = 30;
 
+  /**
+   * The time after each announcement of a restart, in which the driver renews the leases and writes
+   * its record of the last adverts.
+   */
+  private static final long RESTART_ADVERT_GAP_MILLIS = 50;
+
+  private static final int RESTART_ADVERTS = 2;
+
   private final VrrpTrackers trackers;
   private volatile Map<String, OverdueCheck> overduePrograms = Map.of();
   private final StrandedConnectionResetter stranded = new StrandedConnectionResetter(this::warn);
@@ -85,6 +93,7 @@ public final class VrrpService implements VrrpStateSource, BfdService.NeighborLo
   private volatile @Nullable VrrpDriver driver;
   private volatile VrrpStatus status = VrrpStatus.NONE;
   private volatile boolean closed;
+  private volatile boolean restarting;
 
   /** The last request that has timed out. While it is open, the thread is known to be stuck. */
   private Future<?> overdueApply = CompletableFuture.completedFuture(null);
@@ -253,7 +262,8 @@ public final class VrrpService implements VrrpStateSource, BfdService.NeighborLo
 
   /** Passes the state of a BFD session to the driver. See {@link VrrpDriver#onBfdState}. */
   public void onBfdState(String session, @Nullable Boolean up, String evidence) {
-    trackers.onBfdState(session, up, evidence);
+    // A restart ends the sessions on purpose, which must not cost this director its VIPs.
+    if (!restarting) { trackers.onBfdState(session, up, evidence); }
   }
 
   /**
@@ -417,6 +427,27 @@ public final class VrrpService implements VrrpStateSource, BfdService.NeighborLo
   public VrrpSnapshot snapshot() {
     VrrpDriver current = driver;
     return current == null ? VrrpSnapshot.empty() : current.snapshot();
+  }
+
+  /**
+   * Asks the backups to wait for the next daemon, twice in case a packet is lost. Returns whether
+   * any instance is MASTER and has done so.
+   */
+  public boolean announceRestart() {
+    VrrpDriver current = driver;
+    restarting = true;
+    boolean announced = false;
+    try {
+      for (int i = 0; current != null && i < RESTART_ADVERTS; i++) {
+        announced |= current.announceRestart().get(STOP_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        Thread.sleep(RESTART_ADVERT_GAP_MILLIS);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (TimeoutException | ExecutionException _) {
+      warn("", "VRRP's thread did not announce the restart, so a backup may take over");
+    }
+    return announced;
   }
 
   /**

@@ -17,6 +17,7 @@ import dev.sluice.vrrp.codec.AdvertHmacAuthenticator;
 import dev.sluice.vrrp.codec.AdvertValidator;
 import dev.sluice.vrrp.codec.ExpectedAdvert;
 import dev.sluice.vrrp.codec.HmacKey;
+import dev.sluice.vrrp.machine.InstanceSettings;
 import dev.sluice.vrrp.machine.InstanceState;
 import dev.sluice.vrrp.machine.VrrpMachineEvent;
 import dev.sluice.vrrp.machine.VrrpPhase;
@@ -471,7 +472,8 @@ final class AdvertTransport {
       RunningInstance instance, AdvertDecoder packet, AdvertValidator check) {
     InetAddress sender = packet.source();
     instance.count(VrrpCounter.ADVERT_RECEIVED);
-    if (check.intervalDiffers()) {
+    // The interval of a planned restart is no sign of differing configurations.
+    if (check.intervalDiffers() && packet.intervalCentis() * VrrpTimers.CENTISECOND != InstanceSettings.restartIntervalNanos(instance.config())) {
       reportAnomaly(instance, sender, check, VrrpCounter.INTERVAL_LEARNED, false);
     }
     if (check.addressesDiffer()) {

@@ -15,6 +15,7 @@ import dev.sluice.vrrp.codec.ChecksumStyle;
 import dev.sluice.vrrp.codec.ExpectedAdvert;
 import dev.sluice.vrrp.codec.HmacKey;
 import dev.sluice.vrrp.codec.IpsecAhAuthenticator;
+import dev.sluice.vrrp.machine.VrrpTimers;
 import java.lang.foreign.Arena;
 import java.net.Inet4Address;
 import java.net.InetAddress;
@@ -63,6 +64,10 @@ final class InstanceWireState {
 
   /** The number of addresses that fit into one advert at the interface's MTU. */
   private int maxAddresses = Advert.MAX_ADDRESSES;
+
+  /** The interval in outgoing adverts, or 0 for the configured one. */
+  private int advertisedCentis;
+
 
   InstanceWireState(VrrpInstance config) {
     this.config = config;
@@ -183,7 +188,7 @@ final class InstanceWireState {
             config.adverts().version(),
             config.virtualRouterId(),
             0,
-            intervalCentis(),
+            advertisedCentis == 0 ? intervalCentis() : advertisedCentis,
             advertisedAddresses(),
             authentication());
     List<Outgoing> packets = new ArrayList<>();
@@ -216,6 +221,11 @@ final class InstanceWireState {
 
   private boolean signsAdverts() {
     return hmac != null && hmac.mode().signs();
+  }
+
+  /** Makes the packets of the next {@link #rebuild} state this interval. */
+  void advertiseInterval(long nanos) {
+    advertisedCentis = (int) (nanos / VrrpTimers.CENTISECOND);
   }
 
   private int intervalCentis() {

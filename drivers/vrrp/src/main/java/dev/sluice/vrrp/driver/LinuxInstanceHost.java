@@ -179,6 +179,13 @@ final class LinuxInstanceHost implements InstanceHost<RunningInstance> {
   }
 
   @Override
+  public void onRestartPlanned(RunningInstance running) {
+    engine.kernelObjects.renewLeases();
+    running.packets.advertiseInterval(running.advertisedIntervalNanos());
+    running.rebuildPackets();
+  }
+
+  @Override
   public void onRemoved(RunningInstance running) {
     engine.garpSender.cancel(running);
     engine.advertTransport.detach(running);

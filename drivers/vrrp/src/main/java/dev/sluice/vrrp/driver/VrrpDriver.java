@@ -440,6 +440,16 @@ public final class VrrpDriver implements AutoCloseable {
   }
 
   /**
+   * Makes the backups wait for the next daemon, which resumes as MASTER. The caller must then end
+   * the process without {@link #stop}.
+   *
+   * @return a future that completes when the adverts are sent, with whether any instance is MASTER
+   */
+  public CompletableFuture<Boolean> announceRestart() {
+    return submit(engine::announceRestart);
+  }
+
+  /**
    * Begins a graceful shutdown, which {@link #stop} completes. Every MASTER resigns with priority
    * 0. With {@code fast_release}, a master keeps serving its addresses until its successor sends an
    * advert, for at most 100 ms.

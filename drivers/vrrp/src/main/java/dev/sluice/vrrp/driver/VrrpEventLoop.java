@@ -304,6 +304,12 @@ final class VrrpEventLoop implements AutoCloseable {
     flushAndRearm();
   }
 
+  boolean announceRestart() {
+    boolean announced = lifecycle.announceRestart();
+    flushAndRearm();
+    return announced;
+  }
+
   void stepDown(String instance) {
     lifecycle.stepDown(instance);
     flushAndRearm();

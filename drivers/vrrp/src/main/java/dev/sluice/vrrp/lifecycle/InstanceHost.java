@@ -43,6 +43,12 @@ public interface InstanceHost<I extends ManagedInstance> {
   /** Called when a reload has renamed instances. The map gives the new name for each old name. */
   default void onRenamed(Map<String, String> names) {}
 
+  /**
+   * Called before a MASTER announces a planned restart. The host renews the leases of its addresses,
+   * and from now on sends {@link ManagedInstance#advertisedIntervalNanos} in its adverts.
+   */
+  default void onRestartPlanned(I instance) {}
+
   /** Called when an instance has stopped and is being removed. */
   default void onRemoved(I instance) {}
 

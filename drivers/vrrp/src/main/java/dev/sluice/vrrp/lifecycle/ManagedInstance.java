@@ -3,6 +3,7 @@ package dev.sluice.vrrp.lifecycle;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.vrrp.PlaneDependency;
 import dev.sluice.vrrp.machine.EffectivePriority;
+import dev.sluice.vrrp.machine.InstanceSettings;
 import dev.sluice.vrrp.machine.StaticInstanceStatus;
 import dev.sluice.vrrp.machine.TrackerSpec;
 import java.net.Inet6Address;
@@ -36,6 +37,9 @@ public abstract class ManagedInstance {
 
   /** Whether the instance's adverts are suppressed because it is about to stop. */
   boolean muted;
+
+  /** Whether the instance's adverts announce a planned restart of the daemon. */
+  boolean restarting;
 
   /**
    * The floating IPs that the instance still keeps from its time as MASTER, because a cloud
@@ -89,6 +93,20 @@ public abstract class ManagedInstance {
    */
   public final boolean hasSeenPeer() {
     return hasSeenPeer;
+  }
+
+  /** Returns the interval that the instance's adverts state. */
+  public final long advertisedIntervalNanos() {
+    return restarting
+        ? InstanceSettings.restartIntervalNanos(config())
+        : plan.settings().advertIntervalNanos();
+  }
+
+  /** Returns how long after an advert the backups are certain to wait for the next one. */
+  final long backupsWaitNanos() {
+    return restarting
+        ? config().timing().downTimerAdverts() * advertisedIntervalNanos()
+        : InstanceSettings.backupsWaitNanos(config());
   }
 
   /** Returns whether the instance still keeps floating IPs although it is no longer MASTER. */

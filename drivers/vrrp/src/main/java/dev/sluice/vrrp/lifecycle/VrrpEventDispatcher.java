@@ -3,7 +3,6 @@ package dev.sluice.vrrp.lifecycle;
 import dev.sluice.vrrp.VrrpEvent;
 import dev.sluice.vrrp.VrrpListener;
 import dev.sluice.vrrp.VrrpState;
-import dev.sluice.vrrp.machine.InstanceSettings;
 import dev.sluice.vrrp.machine.InstanceState;
 import dev.sluice.vrrp.machine.VrrpAction;
 import dev.sluice.vrrp.machine.VrrpMachineEvent;
@@ -137,7 +136,7 @@ final class VrrpEventDispatcher<I extends ManagedInstance> {
       lastAdverts.clear(instance);
     } else {
       lastAdverts.recordSent(
-          instance, priority, InstanceSettings.backupsWaitNanos(instance.config()));
+          instance, priority, instance.backupsWaitNanos());
     }
     return true;
   }

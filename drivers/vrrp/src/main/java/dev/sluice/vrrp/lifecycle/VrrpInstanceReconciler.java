@@ -146,6 +146,11 @@ final class VrrpInstanceReconciler<I extends ManagedInstance> {
       if (dispatcher.isMaster(running)) {
         dispatcher.lastAdverts.restoreSequence(running);
       } else {
+        LastAdvertStore.Entry last = dispatcher.lastAdverts.last(running);
+        if (last != null && last.remainingNanos() > running.backupsWaitNanos()) {
+          // The backups would go on waiting for the planned restart, although it has failed.
+          boolean _ = dispatcher.sendAdvert(running, 0);
+        }
         dispatcher.lastAdverts.clear(running);
       }
     }

@@ -355,6 +355,26 @@ public final class VrrpLifecycle<I extends ManagedInstance> {
     }
   }
 
+  /**
+   * Makes the backups wait for the next daemon (V-70a). Every MASTER sends an advert with a longer
+   * interval, which any version 3 router adopts until the next advert. The caller must then end the
+   * daemon without a stop.
+   *
+   * @return whether any instance is MASTER
+   */
+  public boolean announceRestart() {
+    boolean announced = false;
+    for (I instance : instances.values()) {
+      if (gracefulStop == null && dispatcher.isMaster(instance) && !dispatcher.state(instance).isResigning()) {
+        instance.restarting = true;
+        host.onRestartPlanned(instance);
+        dispatcher.dispatch(instance, new VrrpMachineEvent.AdvertRequested());
+        announced = true;
+      }
+    }
+    return announced;
+  }
+
   /** Returns whether {@link #beginGracefulStop} has been called. */
   public boolean isStopping() {
     return gracefulStop != null;

@@ -58,6 +58,12 @@ public record InstanceSettings(
    */
   private static final long BFD_DETECTION_NANOS = 150_000_000L;
 
+  /** The longest time for which a planned restart may delay a takeover. */
+  private static final int MAX_RESTART_SECONDS = 15;
+
+  /** The time that may pass between the renewal of the leases and the daemon's last advert. */
+  private static final long RESTART_MARGIN_NANOS = 500_000_000L;
+
   /** Derives the settings from an instance's configuration. */
   public static InstanceSettings of(VrrpInstance instance, boolean inSyncGroup) {
     return new InstanceSettings(
@@ -120,6 +126,23 @@ public record InstanceSettings(
     return timing.fastFailover()
         ? BFD_DETECTION_NANOS
         : timing.downTimerAdverts() * timing.advertInterval().toNanos();
+  }
+
+  /**
+   * Returns the advert interval with which a master announces a planned restart (V-70a). It is the
+   * longest one with which even a backup of priority 1 takes over within 15 s, and before a fresh
+   * lease ends. It is never shorter than the configured interval. Version 2 keeps the configured
+   * interval, because its backups drop adverts with any other.
+   */
+  public static long restartIntervalNanos(VrrpInstance instance) {
+    long configured = instance.timing().advertInterval().toNanos();
+    int lease = instance.held().vipLeaseSeconds();
+    int seconds = lease == 0 ? MAX_RESTART_SECONDS : Math.min(lease, MAX_RESTART_SECONDS);
+    long interval =
+        (seconds * 1_000_000_000L - RESTART_MARGIN_NANOS) / (instance.timing().downTimerAdverts() + 1);
+    return instance.adverts().version() == 2
+        ? configured
+        : Math.max(configured, interval - interval % VrrpTimers.CENTISECOND);
   }
 
   /**

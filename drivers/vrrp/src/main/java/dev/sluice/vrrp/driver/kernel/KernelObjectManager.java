@@ -433,4 +433,9 @@ public final class KernelObjectManager {
   public void onLeaseChanged(String owner) {
     leases.onLeaseChanged(owner, desired.objectsOf(owner));
   }
+
+  /** Makes the next {@link #tick} renew all leases. */
+  public void renewLeases() {
+    leases.renewAll();
+  }
 }

@@ -126,6 +126,11 @@ final class VipLeaseRenewer {
     }
   }
 
+  /** Makes the next round of renewals due at once. */
+  void renewAll() {
+    nextRenewalNanos = 0;
+  }
+
   /** Schedules the next round of renewals in time for an address whose lease starts now. */
   void scheduleRenewal(ManagedObjectTable.ManagedObject managed, long nowNanos) {
     if (managed.leaseSeconds > 0) {
