@@ -17,6 +17,7 @@ import dev.sluice.lvs.PersistentFixCommands;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
@@ -181,8 +182,15 @@ final class HostConfigurationCheck {
     }
     ServicePlan plan =
         ServicePlan.of(configuration, /* vrrpEnabled= */ true, /* servicesEnabled= */ true);
+    List<InterfaceAddress> all = facts.kernel().addresses();
+    Set<InetAddress> own = new HashSet<>(Set.of(self.address()));
+    for (InterfaceAddress director : all) {
+      if (director.address().equals(self.address())) {
+        all.stream().filter(a -> a.ifindex() == director.ifindex()).forEach(a -> own.add(a.address()));
+      }
+    }
     return plan.pools().values().stream()
-        .filter(pool -> pool.routesDirectlyTo(self.address()))
+        .filter(pool -> pool.routesDirectlyTo(own))
         .flatMap(pool -> plan.members(pool.key()).stream())
         .anyMatch(service -> service.address().equals(vip));
   }

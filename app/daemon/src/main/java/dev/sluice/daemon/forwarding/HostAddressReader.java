@@ -9,8 +9,10 @@ import dev.sluice.linux.netlink.VrfRouteLookup;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -34,13 +36,15 @@ public final class HostAddressReader {
   /**
    * The kernel's addresses and local routes.
    *
-   * @param owned the addresses on interfaces other than the loopback
+   * @param interfaces the addresses on interfaces other than the loopback, each with the index of its interface
    * @param singleAddresses all interface addresses, and the single addresses that a local route
    *     adds
    * @param localNetworks the routes that make a whole network local
    */
   record KernelLists(
-      Set<InetAddress> owned, Set<InetAddress> singleAddresses, List<Route> localNetworks) {
+      Map<InetAddress, Integer> interfaces, Set<InetAddress> singleAddresses, List<Route> localNetworks) {
+    Set<InetAddress> owned() { return interfaces.keySet(); }
+
     /**
      * Combines the two netlink dumps, and ignores the local route that the kernel itself creates
      * for each interface address.
@@ -51,11 +55,11 @@ public final class HostAddressReader {
      * director would then deactivate the VIP's services just when the VIP has arrived.
      */
     static KernelLists of(List<InterfaceAddress> addresses, List<Route> localRoutes) {
-      var lists = new KernelLists(new HashSet<>(), new HashSet<>(), new ArrayList<>());
+      var lists = new KernelLists(new HashMap<>(), new HashSet<>(), new ArrayList<>());
       for (InterfaceAddress a : addresses) {
         lists.singleAddresses.add(a.address());
         if (a.ifindex() != LOOPBACK_IFINDEX) {
-          lists.owned.add(a.address());
+          lists.interfaces.putIfAbsent(a.address(), a.ifindex());
         }
       }
       for (Route route : localRoutes) {
@@ -81,7 +85,7 @@ public final class HostAddressReader {
     }
   }
 
-  private KernelLists lastLists = new KernelLists(Set.of(), Set.of(), List.of());
+  private KernelLists lastLists = new KernelLists(Map.of(), Set.of(), List.of());
   private Set<InetAddress> lastVips = Set.of();
   private Set<InetAddress> localAddresses = Set.of();
 
@@ -111,7 +115,7 @@ public final class HostAddressReader {
         this.lastVips = vips;
       }
       return new HostAddresses(
-          next.owned, localAddresses, findUnrouted(netlink, expected, localAddresses));
+          next.owned(), localAddresses, findUnrouted(netlink, expected, localAddresses), next.interfaces);
     } catch (RuntimeException e) {
       // Discard the socket, because the remainder of a dump may still be queued in it.
       socket = null;

@@ -276,6 +276,17 @@ public final class VipOwnershipTable {
   }
 
   /**
+   * Returns this host's addresses, without the VIPs, that are on the same interface as the given
+   * one. Returns null until the kernel's addresses have been read.
+   */
+  public @Nullable Set<InetAddress> addressesBeside(InetAddress address) {
+    HostAddresses snapshot = hostAddresses;
+    return snapshot == null
+        ? null
+        : nonVirtualAddresses().filter(other -> snapshot.shareInterface(address, other)).collect(Collectors.toSet());
+  }
+
+  /**
    * Returns whether another director serves a service, and is therefore the one that reports its
    * connections.
    */

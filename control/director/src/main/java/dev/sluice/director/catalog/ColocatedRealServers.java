@@ -17,10 +17,10 @@ import java.net.InetAddress;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,8 +28,9 @@ import org.jspecify.annotations.Nullable;
  * their VIPs on the loopback interface.
  *
  * <p>The local server needs the VIP there to accept the packets that another director forwards to
- * it. A server counts as local only if it has the address of this host's {@code director} line,
- * because the data plane recognizes the other directors by the addresses in their lines. The
+ * it. A server counts as local only if its address is on the same interface as that of this
+ * host's {@code director} line, because the data plane recognizes the other directors by their MAC
+ * addresses on that link. The
  * server's state does not matter: a server that is drained or down may still have connections.
  *
  * <p>{@code Director} calls {@link #reconcile} on the core thread.
@@ -42,7 +43,10 @@ public final class ColocatedRealServers {
   private final EffectOutbox out;
   private final Set<VirtualServer.Key> localPools = new HashSet<>();
   private @Nullable ServicePlan lastPlan;
-  private @Nullable InetAddress localAddress;
+  private long lastHostChanges = -1;
+
+  /** The addresses under which a server counts as local. */
+  private Set<InetAddress> localAddresses = Set.of();
 
   public ColocatedRealServers(
       Supplier<Configuration> runningConfiguration,
@@ -64,9 +68,17 @@ public final class ColocatedRealServers {
    */
   @SuppressWarnings("ReferenceEquality") // an unchanged plan is the same object
   public void reconcile() {
-    if (sources.plan() != lastPlan) {
-      addresses.setLocalServerServices(
-          findLocalServices(sources.plan(), runningConfiguration.get().cluster()));
+    if (sources.plan() != lastPlan || addresses.hostChanges() != lastHostChanges) {
+      Set<InetAddress> own = findLocalAddresses(runningConfiguration.get().cluster());
+      if (own == null) {
+        // A guess could take a VIP off the loopback that the previous daemon has put there.
+        addresses.requestRead();
+        return;
+      }
+      lastHostChanges = addresses.hostChanges();
+      if (sources.plan() != lastPlan || !own.equals(localAddresses)) {
+        addresses.setLocalServerServices(findLocalServices(sources.plan(), own));
+      }
     }
     // After a boot the local server may already be getting clients, so do not wait for the data
     // plane to load. The exception is a data plane that a killed daemon has left behind: it may be
@@ -96,24 +108,50 @@ public final class ColocatedRealServers {
   }
 
   /**
+   * Returns the addresses under which a server counts as local, or null until the kernel's addresses
+   * are known. A local server's address still counts after it has disappeared, because the kernel
+   * drops IPv6 addresses while an interface is down, and the server's connections can survive that.
+   */
+  private @Nullable Set<InetAddress> findLocalAddresses(@Nullable Cluster cluster) {
+    Cluster.Director self =
+        cluster == null || cluster.directorsOfLocalSite().size() < 2 ? null : cluster.self();
+    if (self == null) {
+      return Set.of();
+    }
+    Set<InetAddress> beside = addresses.addressesBeside(self.address());
+    if (beside == null) {
+      return null;
+    }
+    Set<InetAddress> own = new HashSet<>(beside);
+    own.add(self.address());
+    for (InetAddress former : localAddresses) {
+      if (!own.contains(former)
+          && localAddresses.contains(self.address())
+          && localPools.stream()
+              .flatMap(key -> Stream.ofNullable(sources.plan().pools().get(key)))
+              .anyMatch(pool -> pool.routesDirectlyTo(Set.of(former)))) {
+        own.add(former);
+      }
+    }
+    return own;
+  }
+
+  /**
    * Returns the services that have a local server and whose VIP moves by VRRP. After a runtime
    * override, only the virtual servers that have changed are examined again.
    */
-  private Set<VirtualServer.Key> findLocalServices(ServicePlan next, @Nullable Cluster cluster) {
-    Cluster.Director self =
-        cluster == null || cluster.directorsOfLocalSite().size() < 2 ? null : cluster.self();
-    InetAddress address = self == null ? null : self.address();
+  private Set<VirtualServer.Key> findLocalServices(ServicePlan next, Set<InetAddress> own) {
     List<VirtualServer> changed =
-        Objects.equals(address, localAddress) ? next.changedSince(lastPlan) : null;
+        own.equals(localAddresses) ? next.changedSince(lastPlan) : null;
     // Null means that the changes cannot be listed, so all virtual servers are examined.
     if (changed == null) {
       localPools.clear();
     }
     lastPlan = next;
-    localAddress = address;
+    localAddresses = own;
     Collection<VirtualServer> toRead = changed == null ? next.pools().values() : changed;
     for (VirtualServer pool : toRead) {
-      if (address != null && pool.routesDirectlyTo(address)) {
+      if (!own.isEmpty() && pool.routesDirectlyTo(own)) {
         localPools.add(pool.key());
       } else {
         localPools.remove(pool.key());

@@ -1,6 +1,7 @@
 package dev.sluice.director.plan;
 
 import java.net.InetAddress;
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -12,12 +13,25 @@ import java.util.Set;
  *     this host ({@code ip route add local …})
  * @param unrouted the VIPs that may appear on this host at any moment, and to which the host
  *     currently has no route
+ * @param interfaces the index of the device of each address in {@code owned}, where it is known
  */
 public record HostAddresses(
-    Set<InetAddress> owned, Set<InetAddress> local, Set<InetAddress> unrouted) {
+    Set<InetAddress> owned, Set<InetAddress> local, Set<InetAddress> unrouted, Map<InetAddress, Integer> interfaces) {
   public HostAddresses {
     owned = Set.copyOf(owned);
     local = Set.copyOf(local);
     unrouted = Set.copyOf(unrouted);
+    interfaces = Map.copyOf(interfaces);
+  }
+
+  /** Creates a snapshot that does not tell the devices apart. */
+  public HostAddresses(Set<InetAddress> owned, Set<InetAddress> local, Set<InetAddress> unrouted) {
+    this(owned, local, unrouted, Map.of());
+  }
+
+  /** Returns whether both addresses are known to be on the same device. */
+  public boolean shareInterface(InetAddress one, InetAddress other) {
+    Integer index = interfaces.get(one);
+    return index != null && index.equals(interfaces.get(other));
   }
 }

@@ -93,6 +93,30 @@ class ColocatedRealServersTest {
   }
 
   @Test
+  void aServerIsLocalUnderEveryAddressOfTheDirectorsInterface() {
+    InetAddress vip = InetAddress.ofLiteral("2001:db8::10");
+    InetAddress server = InetAddress.ofLiteral("2001:db8::21");
+    configure(
+        PAIR
+            + instance("web6", 52, "", "2001:db8::10")
+            + "virtual_server 2001:db8::10 80 {\n lb_kind DR\n real_server 2001:db8::21 80 {\n }\n}\n");
+    setInterfaces(Map.of(ONE.address(), 2, server, 3));
+    assertThat(onLoopback()).as("on another interface").isEmpty();
+
+    setInterfaces(Map.of(ONE.address(), 2, server, 2));
+    assertThat(onLoopback()).containsExactly(vip);
+    assertThat(inPlane()).containsExactly(Activation.EXCEPT_FROM_DIRECTORS);
+
+    setInterfaces(Map.of(ONE.address(), 2));
+    assertThat(onLoopback()).as("while the interface is down").containsExactly(vip);
+  }
+
+  private void setInterfaces(Map<InetAddress, Integer> interfaces) {
+    director.addresses = new HostAddresses(interfaces.keySet(), interfaces.keySet(), Set.of(), interfaces);
+    director.give(new DirectorInput.NetworkChanged());
+  }
+
+  @Test
   void afterABootTheVipDoesNotWaitForThePlane() {
     director.opensPlane = false;
     configure(PAIR + service());

@@ -10,6 +10,7 @@ import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -228,15 +229,15 @@ public record VirtualServer(
     return pool.policy() == null ? List.of() : pool.policy().sources();
   }
 
-  /** Whether a real server or the sorry server has this address, and direct routing. */
-  public boolean routesDirectlyTo(InetAddress server) {
+  /** Whether a real server or the sorry server has one of these addresses, and direct routing. */
+  public boolean routesDirectlyTo(Set<InetAddress> servers) {
     SorryServer sorry = pool().sorryServer();
     return (sorry != null
-            && sorry.address().equals(server)
+            && servers.contains(sorry.address())
             && sorry.forwarding().method() == ForwardingMethod.DR)
         || realServers().stream()
             .anyMatch(real ->
-                real.address().equals(server) && real.forwarding().method() == ForwardingMethod.DR);
+                servers.contains(real.address()) && real.forwarding().method() == ForwardingMethod.DR);
   }
 
   /**
