@@ -96,6 +96,7 @@ final class AdvertCopyTransport {
   /** One peer on one interface, and the instances that exchange copies with it. */
   private static final class Peer {
     final AdvertCopySocket.Path path;
+    final Ipv6CopyGuard ipv6;
     final List<RunningInstance> instances = new ArrayList<>();
 
     /**
@@ -115,8 +116,9 @@ final class AdvertCopyTransport {
     /** Whether the failure to open the socket has been reported. */
     boolean failureReported;
 
-    Peer(AdvertCopySocket.Path path) {
+    Peer(VrrpEventLoop engine, AdvertCopySocket.Path path) {
       this.path = path;
+      ipv6 = new Ipv6CopyGuard(engine, path);
     }
 
     void close() {
@@ -125,6 +127,7 @@ final class AdvertCopyTransport {
       }
       socket = null;
       channel = null;
+      ipv6.close();
     }
   }
 
@@ -175,7 +178,9 @@ final class AdvertCopyTransport {
   void attach(RunningInstance instance) {
     List<Peer> oldPeers = instance.copies.peers;
     List<Peer> newPeers =
-        paths(instance).stream().map(path -> peers.computeIfAbsent(path, Peer::new)).toList();
+        paths(instance).stream()
+            .map(path -> peers.computeIfAbsent(path, _ -> new Peer(engine, path)))
+            .toList();
     instance.copies.peers = newPeers;
     for (Peer peer : newPeers) {
       if (!oldPeers.contains(peer)) {
@@ -184,9 +189,12 @@ final class AdvertCopyTransport {
       open(peer);
     }
     for (Peer peer : oldPeers) {
-      if (!newPeers.contains(peer) && peer.instances.remove(instance) && peer.instances.isEmpty()) {
-        peers.remove(peer.path);
-        peer.close();
+      if (!newPeers.contains(peer) && peer.instances.remove(instance)) {
+        peer.ipv6.forget(instance);
+        if (peer.instances.isEmpty()) {
+          peers.remove(peer.path);
+          peer.close();
+        }
       }
     }
   }
@@ -281,7 +289,9 @@ final class AdvertCopyTransport {
       ipPacket = AdvertEncoder.withIpv6Header(ipPacket, local, to, hopLimit, ipv6Packet);
     }
     for (Peer peer : instance.copies.peers) {
-      if (peer.socket != null && (!config.unicast() || peer.path.peer().equals(to))) {
+      if (peer.socket != null
+          && !peer.ipv6.blocks(instance)
+          && (!config.unicast() || peer.path.peer().equals(to))) {
         long clock = session.nextClock(System.nanoTime());
         peer.socket.send(new AdvertCopyMessage.Copy(session.id(), clock, ipPacket), sendBuffer);
       }
@@ -293,6 +303,7 @@ final class AdvertCopyTransport {
     long nextDeadlineNanos = Long.MAX_VALUE;
     for (Peer peer : peers.values()) {
       if (peer.socket != null && peer.channel != null) {
+        peer.ipv6.tick();
         AdvertCopyMessage request = peer.channel.pollRequest(System.nanoTime());
         if (request != null) {
           peer.socket.send(request, sendBuffer);
@@ -370,12 +381,15 @@ final class AdvertCopyTransport {
     InstanceCopies copies = instance.copies;
     InetAddress source = decoder.source();
     long arrivalNanos = arrival.getAsLong();
-    if (copies.arrivals.matchCopy(source, decoder.priority(), arrivalNanos)) {
-      return;
+    boolean alone = !copies.arrivals.matchCopy(source, decoder.priority(), arrivalNanos);
+    if (alone) {
+      // The direct advert may be queued but still unread.
+      engine.advertTransport.readPending(instance);
+      alone = !copies.arrivals.matchCopy(source, decoder.priority(), arrivalNanos);
     }
-    engine.advertTransport.readPending(
-        instance); // The direct advert may be queued but still unread.
-    if (!copies.arrivals.matchCopy(source, decoder.priority(), arrivalNanos)
+    peer.ipv6.onCopy(instance, source, alone, intervalNanos(decoder));
+    if (alone
+        && !peer.ipv6.blocks(instance)
         && engine.advertTransport.onCopy(instance, decoder, arrivalNanos)) {
       copies.arrivals.onCopy(source, decoder.priority(), arrivalNanos, intervalNanos(decoder));
       copies.lastCopyPeer = peer;
@@ -414,6 +428,7 @@ final class AdvertCopyTransport {
   void onDirectAdvert(RunningInstance instance, AdvertDecoder advert, long arrivedNanos) {
     InstanceCopies copies = instance.copies;
     copies.lastCopyPeer = null;
+    copies.peers.forEach(peer -> peer.ipv6.onDirectAdvert(instance, advert.source()));
     if (!copies.peers.isEmpty()) {
       copies.arrivals.onDirect(
           advert.source(), advert.priority(), arrivedNanos, intervalNanos(advert));

@@ -27,8 +27,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** V-90 to V-95, with real sockets and firewalls. */
+/** V-90 to V-96, with real sockets and firewalls. */
 @Tag("netns")
 class CopiesNetnsTest {
   private static final String FAST = "version 3;advert_int 0.2";
@@ -133,6 +134,32 @@ class CopiesNetnsTest {
       assertThat(backup.counter(VrrpCounter.PRIORITY_ZERO_RECEIVED)).isPositive();
       assertThat(backup.events)
           .noneMatch(event -> event instanceof VrrpEvent.PacketRejected e && e.dropped());
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  @Tag("long")
+  void copiesOverIpv4CountOnlyWhileIpv6Works(boolean masterLosesIpv6) {
+    try (TestNet net = TestNet.dualStack();
+        TestRouter master = new TestRouter(net.host(1));
+        TestRouter backup = new TestRouter(net.host(2))) {
+      startFiltered(master, backup, "10.77.0.", "fd77::100", "advert_int 0.2");
+      awaitMore(backup, VrrpCounter.COPY_USED, 20);
+      assertThat(backup.counter(VrrpCounter.BECAME_MASTER)).isZero();
+
+      TestRouter broken = masterLosesIpv6 ? master : backup;
+      nft(
+          broken,
+          "add table ip6 cut; add chain ip6 cut in { type filter hook input priority 0; policy drop; };"
+              + " add chain ip6 cut out { type filter hook output priority 0; policy drop; }");
+      backup.await(VrrpState.MASTER);
+      awaitMore(backup, masterLosesIpv6 ? VrrpCounter.ADVERT_SENT : VrrpCounter.SEND_FAILED, 3);
+      assertThat(master.counter(VrrpCounter.ADVERT_RECEIVED)).as("the backup's copies").isZero();
+
+      nft(broken, "delete table ip6 cut");
+      backup.await(VrrpState.BACKUP);
+      assertThat(master.counter(VrrpCounter.BECAME_MASTER)).isOne();
     }
   }
 
