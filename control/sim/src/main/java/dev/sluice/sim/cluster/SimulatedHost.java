@@ -135,6 +135,14 @@ public final class SimulatedHost {
     }
   }
 
+  /** Makes the daemon ask the backups to wait, like SIGRTMIN+3. {@link #kill} must follow. */
+  public void announceRestart() {
+    SimulatedDaemon current = daemon;
+    if (current != null) {
+      current.vrrp.announceRestart(() -> current.bfd.thread.run(current.bfd::stop));
+    }
+  }
+
   /**
    * Freezes the daemon, like SIGSTOP. The effect is that of {@link #kill}, except that its sockets
    * stay open.

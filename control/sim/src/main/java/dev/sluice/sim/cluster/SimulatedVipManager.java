@@ -23,6 +23,9 @@ final class SimulatedVipManager implements KernelObjectInstaller<SimulatedVrrpIn
   private final Set<SimulatedVrrpInstance> owners = new LinkedHashSet<>();
   private boolean reloading;
 
+  /** When all leases were last renewed out of turn. */
+  private long renewedAt;
+
   SimulatedVipManager(SimulatedHost host) {
     this.host = host;
     this.kernel = host.kernel;
@@ -115,6 +118,10 @@ final class SimulatedVipManager implements KernelObjectInstaller<SimulatedVrrpIn
     }
   }
 
+  void renewLeases() {
+    renewedAt = host.cluster.now();
+  }
+
   /**
    * Schedules the expiry of all leased VIPs. A random part of the renewal interval has already
    * passed.
@@ -123,7 +130,8 @@ final class SimulatedVipManager implements KernelObjectInstaller<SimulatedVrrpIn
     for (SimulatedVrrpInstance instance : owners) {
       long lease = instance.leaseSeconds() * DiscreteEventScheduler.SECOND;
       if (lease > 0) {
-        long end = host.cluster.now() + lease - host.random.nextLong(lease / RENEWALS_PER_LEASE);
+        long lastRenewal = host.cluster.now() - host.random.nextLong(lease / RENEWALS_PER_LEASE);
+        long end = Math.max(lastRenewal, renewedAt) + lease;
         instance.acquired.forEach(address -> kernel.expire(address, end));
       }
     }

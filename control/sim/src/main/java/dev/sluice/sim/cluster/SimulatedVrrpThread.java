@@ -64,7 +64,11 @@ final class SimulatedVrrpThread implements InstanceHost<SimulatedVrrpInstance>, 
    * receiver's clock.
    */
   private record Advert(
-      SimulatedHost from, SimulatedVrrpInstance.Endpoint sender, int priority, long arrivedNanos) {}
+      SimulatedHost from,
+      SimulatedVrrpInstance.Endpoint sender,
+      int priority,
+      long intervalNanos,
+      long arrivedNanos) {}
 
   SimulatedVrrpThread(SimulatedDaemon daemon, SimulatedHost host) {
     this.daemon = daemon;
@@ -186,6 +190,20 @@ final class SimulatedVrrpThread implements InstanceHost<SimulatedVrrpInstance>, 
             }));
   }
 
+  /** Announces a planned restart, and runs {@code ifMaster} if any instance is MASTER. */
+  void announceRestart(Runnable ifMaster) {
+    thread.post(() -> {
+      if (lifecycle.announceRestart()) {
+        ifMaster.run();
+      }
+    });
+  }
+
+  @Override
+  public void onRestartPlanned(SimulatedVrrpInstance instance) {
+    addresses.renewLeases();
+  }
+
   private void runIteration() {
     lifecycle.checkForStall();
     read();
@@ -285,6 +303,7 @@ final class SimulatedVrrpThread implements InstanceHost<SimulatedVrrpInstance>, 
   public boolean send(SimulatedVrrpInstance instance, int priority) {
     SimulatedCluster cluster = host.cluster;
     SimulatedVrrpInstance.Endpoint sender = instance.endpoint;
+    long intervalNanos = instance.advertisedIntervalNanos();
     for (SimulatedHost to : cluster.hosts()) {
       if (to != host
           && isAttached(instance)
@@ -297,7 +316,7 @@ final class SimulatedVrrpThread implements InstanceHost<SimulatedVrrpInstance>, 
             () -> {
               SimulatedDaemon remote = to.daemon();
               if (remote != null) {
-                remote.vrrp.arrive(host, sender, priority);
+                remote.vrrp.arrive(host, sender, priority, intervalNanos);
               }
             });
       }
@@ -328,9 +347,10 @@ final class SimulatedVrrpThread implements InstanceHost<SimulatedVrrpInstance>, 
     return copies.peersOf(own.config(), address::equals).contains(address);
   }
 
-  private void arrive(SimulatedHost from, SimulatedVrrpInstance.Endpoint sender, int priority) {
+  private void arrive(
+      SimulatedHost from, SimulatedVrrpInstance.Endpoint sender, int priority, long intervalNanos) {
     if (!instances.isEmpty() && socket.size() < MAX_QUEUED_ADVERTS) {
-      socket.add(new Advert(from, sender, priority, nowNanos()));
+      socket.add(new Advert(from, sender, priority, intervalNanos, nowNanos()));
       thread.run(runIteration);
     }
   }
@@ -362,9 +382,7 @@ final class SimulatedVrrpThread implements InstanceHost<SimulatedVrrpInstance>, 
     }
     var seen =
         new VrrpMachineEvent.AdvertReceived(
-            advert.priority,
-            advert.sender.settings().advertIntervalNanos(),
-            advert.sender.port().source());
+            advert.priority, advert.intervalNanos, advert.sender.port().source());
     lifecycle.onAdvert(instance, seen, advert.arrivedNanos);
   }
 }

@@ -124,7 +124,10 @@ public record ClusterLayout(
      * Together with {@link #CONNECTION_SYNC}, a filter drops the sync records, the datagrams that
      * report new connections.
      */
-    NO_RECORDS
+    NO_RECORDS,
+
+    /** All directors have the same priority, as in a cluster that tracks a program. */
+    EQUAL_PRIORITIES
   }
 
   public ClusterLayout {

@@ -37,6 +37,15 @@ public record Fault(Kind kind, int director, int detail, long from, long until, 
   public static final int UPGRADE = 1;
 
   /**
+   * The value of {@code detail} for a {@link Kind#KILL} before which the daemon asks the backups to
+   * wait.
+   */
+  public static final int PLANNED_RESTART = 2;
+
+  /** How long before its end the daemon announces a {@link #PLANNED_RESTART}. */
+  public static final long ANNOUNCEMENT_NANOS = 250 * SimulationTime.MILLI;
+
+  /**
    * The value of {@code detail} for a {@link Kind#LEFT_OUT} that ends with a manual copy and a
    * reload.
    */
@@ -287,6 +296,10 @@ public record Fault(Kind kind, int director, int detail, long from, long until, 
     return kind == Kind.KILL && detail == UPGRADE;
   }
 
+  public boolean isPlannedRestart() {
+    return kind == Kind.KILL && detail == PLANNED_RESTART;
+  }
+
   /** Returns whether this fault erases the director's state directory. */
   public boolean losesDisk() {
     return kind == Kind.POWER_CUT && detail == NEW_DISK;
@@ -346,7 +359,8 @@ public record Fault(Kind kind, int director, int detail, long from, long until, 
           case ONE_WAY -> ClusterLayout.name(detail);
           case PROTOCOL_FILTERED -> detail == INCOMING ? " that comes in" : "";
           case LEFT_OUT -> detail == BY_HAND ? " by hand" : "";
-          case KILL -> isUpgrade() ? " for an upgrade" : "";
+          case KILL ->
+              isUpgrade() ? " for an upgrade" : isPlannedRestart() ? " for a planned restart" : "";
           case POWER_CUT -> losesDisk() ? " and its disk" : "";
           case SHARED_DRAIN, WEIGHT_SET, SERVER_TAKEN_OUT ->
               ClusterLayout.managed(layout.servers().get(detail));

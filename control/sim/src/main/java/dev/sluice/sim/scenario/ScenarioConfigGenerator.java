@@ -257,7 +257,8 @@ public final class ScenarioConfigGenerator {
         "state BACKUP",
         "interface " + DEVICE,
         "virtual_router_id " + (51 + index),
-        "priority " + ((file.raised ? 230 : 150) - 10 * rank),
+        "priority "
+            + ((file.raised ? 230 : 150) - (layout.has(Option.EQUAL_PRIORITIES) ? 0 : 10 * rank)),
         layout.has(Option.FAST_ADVERTS) ? "version 3\nadvert_int 0.4" : "advert_int 1",
         layout.has(Option.NOPREEMPT) ? "nopreempt" : "",
         layout.has(Option.TRACK_QUORUM) ? "track_quorum" : "",

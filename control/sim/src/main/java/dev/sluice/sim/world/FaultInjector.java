@@ -61,6 +61,10 @@ final class FaultInjector {
     rollouts.prepare();
     for (Fault fault : scenario.faults()) {
       world.cluster().at(fault.from(), () -> setFaultActive(fault, true));
+      if (fault.isPlannedRestart()) {
+        SimulatedHost host = world.hosts().get(fault.director());
+        world.cluster().at(fault.from() - Fault.ANNOUNCEMENT_NANOS, host::announceRestart);
+      }
       if (fault.isUpgrade()) {
         SimulatedHost host = world.hosts().get(fault.director());
         world.cluster().at(fault.from() - Fault.HANDOVER_NANOS, () -> handOver(host));

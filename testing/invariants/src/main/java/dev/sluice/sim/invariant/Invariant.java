@@ -35,6 +35,9 @@ public enum Invariant {
   SITES("a drained site's servers are borrowed last, and a wait ends when its clients have left"),
   KUBERNETES("one director allocates addresses, and none preempts without the master's Services"),
   REVISION("a director that has missed a rollout takes no clients from one that has it"),
+  SENIORITY(
+      "a director that boots behind a slow switch port takes no address from a master with its priority"),
+  RESTART("the backups wait for a planned restart, but never until the master's lease has ended"),
   DERIVED_STATE("state that is kept up to date equals state that is computed anew"),
   ASSERTIONS("no assertion in a director's own code fails"),
   NO_CRASH("no director throws an exception, or spins"),

@@ -84,6 +84,7 @@ public final class InvariantChecker {
     this.drift = new DriftInvariant(world, coverage);
     world.watch(drift);
     world.watch(new SenderInvariant(world, coverage));
+    world.watch(new RestartInvariant(world, coverage));
     world.watch(drains);
     if (world.layout().has(ClusterLayout.Option.REDISPATCH)) {
       world.watch(new RedispatchInvariant(world, handicaps, coverage));

@@ -78,6 +78,9 @@ public final class RandomScenarios {
     if (seed % 25 == 14) {
       return RandomMachines.of(seed);
     }
+    if (seed % 40 == 23) {
+      return withFilteredProtocol(new RandomScenarios(seed).generateRestart(seed));
+    }
     FaultScenario plain = withMissedRollout(new RandomScenarios(seed).generate(seed));
     return withFilteredProtocol(withSlowWorld(withFilteredRecords(withRedispatch(plain))));
   }
@@ -184,6 +187,32 @@ public final class RandomScenarios {
       if (all || director == first) {
         draft.put(kind, director, 0, from, until);
       }
+    }
+    return FaultScenario.of(seed, draft.layout).with(draft.faults);
+  }
+
+  /**
+   * Lets a director boot behind a slow switch port, or replaces its daemon in a planned restart.
+   */
+  private FaultScenario generateRestart(long seed) {
+    boolean slowPort = chance(50);
+    options.add(Option.CONNECTION_SYNC);
+    maybe(Option.EQUAL_PRIORITIES, slowPort ? 100 : 50);
+    maybe(Option.FAST_ADVERTS, 70);
+    maybe(Option.SYNC_GROUP, 25);
+    maybe(Option.UNICAST, 60);
+    maybe(Option.FAST_FAILOVER, 20);
+    maybe(Option.FLOATING_ADDRESS, 20);
+    var draft = new ScenarioDraft(random, new ClusterLayout(ClusterLayout.Kind.VRRP, 2, options));
+    long from = draft.between(12, 16);
+    if (slowPort) {
+      int director = random.nextInt(2);
+      long boot = from + draft.between(5, 12);
+      draft.put(Fault.Kind.POWER_CUT, director, 0, from, boot);
+      draft.put(Fault.Kind.ISOLATION, director, 0, from, boot + draft.between(1, 30));
+    } else {
+      long until = from + (chance(60) ? draft.between(0.2, 7) : draft.between(7, 15));
+      draft.put(Fault.Kind.KILL, draft.director(), Fault.PLANNED_RESTART, from, until);
     }
     return FaultScenario.of(seed, draft.layout).with(draft.faults);
   }
