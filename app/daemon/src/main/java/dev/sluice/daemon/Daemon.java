@@ -53,7 +53,9 @@ import java.util.stream.Stream;
 public final class Daemon {
   private static final System.Logger LOG = System.getLogger(Daemon.class.getName());
 
-  /** EX_TEMPFAIL of sysexits.h. It counts as a failure, so a service manager starts a new daemon. */
+  /**
+   * EX_TEMPFAIL of sysexits.h. It counts as a failure, so a service manager starts a new daemon.
+   */
   private static final int RESTART_EXIT_STATUS = 75;
 
   /**
@@ -274,7 +276,9 @@ public final class Daemon {
     }
   }
 
-  /** Ends the process as a kill would, so that the next daemon finds the VIPs and the forwarding. */
+  /**
+   * Ends the process as a kill would, so that the next daemon finds the VIPs and the forwarding.
+   */
   private static void exitForRestart(SubsystemLifecycle engine) {
     try {
       engine.prepareRestart();

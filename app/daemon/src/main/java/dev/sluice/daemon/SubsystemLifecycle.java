@@ -76,6 +76,7 @@ final class SubsystemLifecycle implements ServiceManagerNotifier.SupervisedDaemo
    * process exits.
    */
   private static final long JOURNAL_CLOSE_TIMEOUT_MILLIS = 200;
+
   private static final long RESTART_FLUSH_MILLIS = 100;
 
   private final RunOptions options;

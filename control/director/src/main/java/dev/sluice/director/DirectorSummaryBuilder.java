@@ -55,7 +55,8 @@ final class DirectorSummaryBuilder {
             parts.quorums().published(),
             stopping ? null : parts.kubernetes().report(),
             parts.drift().files().digests(),
-            parts.revisions().publishedRevision()),
+            parts.revisions().publishedRevision(),
+            parts.localServers().serverAddresses()),
         parts.sharedOverrides().published());
   }
 

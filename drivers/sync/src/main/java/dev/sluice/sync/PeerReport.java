@@ -24,6 +24,8 @@ import org.jspecify.annotations.Nullable;
  *     to. The map leads from the digest of a file's name to the digest of its contents.
  * @param revision the configuration's revision; null if the director has no {@code cluster} block,
  *     or its release has no revisions
+ * @param serverAddresses the addresses under which the director is also a real server with direct
+ *     routing
  */
 public record PeerReport(
     String version,
@@ -34,7 +36,8 @@ public record PeerReport(
     @Nullable Quorums quorums,
     @Nullable Kubernetes kubernetes,
     Map<Long, Long> files,
-    @Nullable FileRevision revision) {
+    @Nullable FileRevision revision,
+    Set<InetAddress> serverAddresses) {
   /** The maximum number of files that are compared. */
   public static final int MAX_FILES = 1_000;
 
@@ -51,6 +54,31 @@ public record PeerReport(
     trouble = List.copyOf(trouble);
     problems = List.copyOf(problems);
     files = Map.copyOf(files);
+    serverAddresses = Set.copyOf(serverAddresses);
+  }
+
+  /** Creates the report of a director that is no real server. */
+  public PeerReport(
+      String version,
+      List<String> trouble,
+      int troubleCount,
+      List<ProblemLine> problems,
+      @Nullable ServiceDigests services,
+      @Nullable Quorums quorums,
+      @Nullable Kubernetes kubernetes,
+      Map<Long, Long> files,
+      @Nullable FileRevision revision) {
+    this(
+        version,
+        trouble,
+        troubleCount,
+        problems,
+        services,
+        quorums,
+        kubernetes,
+        files,
+        revision,
+        Set.of());
   }
 
   /** Creates a report without problem codes, Kubernetes state, file digests or revision. */

@@ -186,7 +186,9 @@ final class HostConfigurationCheck {
     Set<InetAddress> own = new HashSet<>(Set.of(self.address()));
     for (InterfaceAddress director : all) {
       if (director.address().equals(self.address())) {
-        all.stream().filter(a -> a.ifindex() == director.ifindex()).forEach(a -> own.add(a.address()));
+        all.stream()
+            .filter(a -> a.ifindex() == director.ifindex())
+            .forEach(a -> own.add(a.address()));
       }
     }
     return plan.pools().values().stream()

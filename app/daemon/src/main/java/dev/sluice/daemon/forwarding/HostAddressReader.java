@@ -36,14 +36,19 @@ public final class HostAddressReader {
   /**
    * The kernel's addresses and local routes.
    *
-   * @param interfaces the addresses on interfaces other than the loopback, each with the index of its interface
+   * @param interfaces the addresses on interfaces other than the loopback, each with the index of
+   *     its interface
    * @param singleAddresses all interface addresses, and the single addresses that a local route
    *     adds
    * @param localNetworks the routes that make a whole network local
    */
   record KernelLists(
-      Map<InetAddress, Integer> interfaces, Set<InetAddress> singleAddresses, List<Route> localNetworks) {
-    Set<InetAddress> owned() { return interfaces.keySet(); }
+      Map<InetAddress, Integer> interfaces,
+      Set<InetAddress> singleAddresses,
+      List<Route> localNetworks) {
+    Set<InetAddress> owned() {
+      return interfaces.keySet();
+    }
 
     /**
      * Combines the two netlink dumps, and ignores the local route that the kernel itself creates
@@ -115,7 +120,10 @@ public final class HostAddressReader {
         this.lastVips = vips;
       }
       return new HostAddresses(
-          next.owned(), localAddresses, findUnrouted(netlink, expected, localAddresses), next.interfaces);
+          next.owned(),
+          localAddresses,
+          findUnrouted(netlink, expected, localAddresses),
+          next.interfaces);
     } catch (RuntimeException e) {
       // Discard the socket, because the remainder of a dump may still be queued in it.
       socket = null;

@@ -263,7 +263,9 @@ public final class VrrpService implements VrrpStateSource, BfdService.NeighborLo
   /** Passes the state of a BFD session to the driver. See {@link VrrpDriver#onBfdState}. */
   public void onBfdState(String session, @Nullable Boolean up, String evidence) {
     // A restart ends the sessions on purpose, which must not cost this director its VIPs.
-    if (!restarting) { trackers.onBfdState(session, up, evidence); }
+    if (!restarting) {
+      trackers.onBfdState(session, up, evidence);
+    }
   }
 
   /**

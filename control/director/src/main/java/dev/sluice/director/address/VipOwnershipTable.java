@@ -283,7 +283,9 @@ public final class VipOwnershipTable {
     HostAddresses snapshot = hostAddresses;
     return snapshot == null
         ? null
-        : nonVirtualAddresses().filter(other -> snapshot.shareInterface(address, other)).collect(Collectors.toSet());
+        : nonVirtualAddresses()
+            .filter(other -> snapshot.shareInterface(address, other))
+            .collect(Collectors.toSet());
   }
 
   /**

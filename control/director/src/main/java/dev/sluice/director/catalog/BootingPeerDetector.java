@@ -8,6 +8,7 @@ import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.sync.PeerReport;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import java.net.InetAddress;
 import java.util.HashMap;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Detects peer directors that are also real servers, and that have booted but not yet started
@@ -36,6 +38,9 @@ import java.util.stream.Collectors;
 final class BootingPeerDetector {
   private List<Peer> peers = List.of();
 
+  /** The addresses under which each peer was a real server when it was last connected. */
+  private final Map<InetAddress, Set<InetAddress>> serverAddresses = new HashMap<>();
+
   /** When a check of each peer's server last got no response. Any response removes the entry. */
   private final Map<InetAddress, Long> lastTimeoutNanos = new HashMap<>();
 
@@ -55,14 +60,21 @@ final class BootingPeerDetector {
    */
   boolean onPeers(List<Peer> next) {
     peers = next;
-    List<InetAddress> addresses = next.stream().map(Peer::address).toList();
+    serverAddresses.keySet().retainAll(next.stream().map(Peer::address).toList());
+    for (Peer peer : next) {
+      PeerReport report = peer.summary() == null ? null : peer.summary().report();
+      if (report != null) {
+        serverAddresses.put(peer.address(), report.serverAddresses());
+      }
+    }
+    List<InetAddress> addresses = next.stream().flatMap(this::addressesOf).toList();
     lastTimeoutNanos.keySet().retainAll(addresses);
     lastPassNanos.keySet().retainAll(addresses);
     // A peer that refuses the sync link, for example because of another key, has a running daemon.
     Set<InetAddress> unreachable =
         next.stream()
             .filter(peer -> peer.absence() != null && !peer.absence().refused())
-            .map(Peer::address)
+            .flatMap(this::addressesOf)
             .collect(Collectors.toSet());
     poweredOffNanos.keySet().retainAll(unreachable);
     markPoweredOff();
@@ -78,7 +90,7 @@ final class BootingPeerDetector {
   boolean onCheck(CheckResult result, long rejoinedNanos) {
     InetAddress server = result.id().address();
     CheckOutcome outcome = result.outcome();
-    if (outcome == null || peers.stream().noneMatch(peer -> peer.address().equals(server))) {
+    if (outcome == null || peers.stream().noneMatch(peer -> hasAddress(peer, server))) {
       return false;
     }
     if (!result.up() && outcome.unanswered()) {
@@ -101,11 +113,22 @@ final class BootingPeerDetector {
 
   private void markPoweredOff() {
     for (Peer peer : peers) {
-      Long timeoutNanos = lastTimeoutNanos.get(peer.address());
-      if (timeoutNanos != null && peer.isUnresponsive()) {
-        poweredOffNanos.put(peer.address(), timeoutNanos);
-      }
+      lastTimeoutNanos.forEach((server, timeoutNanos) -> {
+        if (peer.isUnresponsive() && hasAddress(peer, server)) {
+          poweredOffNanos.put(server, timeoutNanos);
+        }
+      });
     }
+  }
+
+  private Stream<InetAddress> addressesOf(Peer peer) {
+    return Stream.concat(
+        Stream.of(peer.address()), serverAddresses.getOrDefault(peer.address(), Set.of()).stream());
+  }
+
+  private boolean hasAddress(Peer peer, InetAddress server) {
+    return peer.address().equals(server)
+        || serverAddresses.getOrDefault(peer.address(), Set.of()).contains(server);
   }
 
   /**

@@ -28,10 +28,10 @@ import org.jspecify.annotations.Nullable;
  * their VIPs on the loopback interface.
  *
  * <p>The local server needs the VIP there to accept the packets that another director forwards to
- * it. A server counts as local only if its address is on the same interface as that of this
- * host's {@code director} line, because the data plane recognizes the other directors by their MAC
- * addresses on that link. The
- * server's state does not matter: a server that is drained or down may still have connections.
+ * it. A server counts as local only if its address is on the same interface as that of this host's
+ * {@code director} line, because the data plane recognizes the other directors by their MAC
+ * addresses on that link. The server's state does not matter: a server that is drained or down may
+ * still have connections.
  *
  * <p>{@code Director} calls {@link #reconcile} on the core thread.
  */
@@ -47,6 +47,8 @@ public final class ColocatedRealServers {
 
   /** The addresses under which a server counts as local. */
   private Set<InetAddress> localAddresses = Set.of();
+
+  private Set<InetAddress> serverAddresses = Set.of();
 
   public ColocatedRealServers(
       Supplier<Configuration> runningConfiguration,
@@ -78,6 +80,8 @@ public final class ColocatedRealServers {
       lastHostChanges = addresses.hostChanges();
       if (sources.plan() != lastPlan || !own.equals(localAddresses)) {
         addresses.setLocalServerServices(findLocalServices(sources.plan(), own));
+        serverAddresses =
+            own.stream().filter(this::isServerAddress).collect(Collectors.toUnmodifiableSet());
       }
     }
     // After a boot the local server may already be getting clients, so do not wait for the data
@@ -107,10 +111,22 @@ public final class ColocatedRealServers {
         .toList();
   }
 
+  /** Returns the addresses under which this director is a real server. */
+  public Set<InetAddress> serverAddresses() {
+    return serverAddresses;
+  }
+
+  private boolean isServerAddress(InetAddress address) {
+    return localPools.stream()
+        .flatMap(key -> Stream.ofNullable(sources.plan().pools().get(key)))
+        .anyMatch(pool -> pool.routesDirectlyTo(Set.of(address)));
+  }
+
   /**
-   * Returns the addresses under which a server counts as local, or null until the kernel's addresses
-   * are known. A local server's address still counts after it has disappeared, because the kernel
-   * drops IPv6 addresses while an interface is down, and the server's connections can survive that.
+   * Returns the addresses under which a server counts as local, or null until the kernel's
+   * addresses are known. A local server's address still counts after it has disappeared, because
+   * the kernel drops IPv6 addresses while an interface is down, and the server's connections can
+   * survive that.
    */
   private @Nullable Set<InetAddress> findLocalAddresses(@Nullable Cluster cluster) {
     Cluster.Director self =
@@ -124,14 +140,8 @@ public final class ColocatedRealServers {
     }
     Set<InetAddress> own = new HashSet<>(beside);
     own.add(self.address());
-    for (InetAddress former : localAddresses) {
-      if (!own.contains(former)
-          && localAddresses.contains(self.address())
-          && localPools.stream()
-              .flatMap(key -> Stream.ofNullable(sources.plan().pools().get(key)))
-              .anyMatch(pool -> pool.routesDirectlyTo(Set.of(former)))) {
-        own.add(former);
-      }
+    if (localAddresses.contains(self.address())) {
+      own.addAll(serverAddresses);
     }
     return own;
   }
@@ -141,8 +151,7 @@ public final class ColocatedRealServers {
    * override, only the virtual servers that have changed are examined again.
    */
   private Set<VirtualServer.Key> findLocalServices(ServicePlan next, Set<InetAddress> own) {
-    List<VirtualServer> changed =
-        own.equals(localAddresses) ? next.changedSince(lastPlan) : null;
+    List<VirtualServer> changed = own.equals(localAddresses) ? next.changedSince(lastPlan) : null;
     // Null means that the changes cannot be listed, so all virtual servers are examined.
     if (changed == null) {
       localPools.clear();

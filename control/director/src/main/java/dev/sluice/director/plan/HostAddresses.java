@@ -16,7 +16,10 @@ import java.util.Set;
  * @param interfaces the index of the device of each address in {@code owned}, where it is known
  */
 public record HostAddresses(
-    Set<InetAddress> owned, Set<InetAddress> local, Set<InetAddress> unrouted, Map<InetAddress, Integer> interfaces) {
+    Set<InetAddress> owned,
+    Set<InetAddress> local,
+    Set<InetAddress> unrouted,
+    Map<InetAddress, Integer> interfaces) {
   public HostAddresses {
     owned = Set.copyOf(owned);
     local = Set.copyOf(local);

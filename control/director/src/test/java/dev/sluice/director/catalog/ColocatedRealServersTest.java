@@ -21,6 +21,8 @@ import dev.sluice.director.testing.TestDirector;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Activation;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.PeerReport;
 import dev.sluice.sync.SyncSnapshot.Absence;
 import dev.sluice.sync.SyncSnapshot.Direction;
 import dev.sluice.sync.SyncSnapshot.Peer;
@@ -112,7 +114,8 @@ class ColocatedRealServersTest {
   }
 
   private void setInterfaces(Map<InetAddress, Integer> interfaces) {
-    director.addresses = new HostAddresses(interfaces.keySet(), interfaces.keySet(), Set.of(), interfaces);
+    director.addresses =
+        new HostAddresses(interfaces.keySet(), interfaces.keySet(), Set.of(), interfaces);
     director.give(new DirectorInput.NetworkChanged());
   }
 
@@ -121,6 +124,41 @@ class ColocatedRealServersTest {
     director.opensPlane = false;
     configure(PAIR + service());
     assertThat(onLoopback()).containsExactly(VIP);
+  }
+
+  @Test
+  void aReturningHostIsAlsoRecognizedByTheServerAddressThatItHasReported() {
+    configure(PAIR.replace("192.0.2.22", "192.0.2.32") + service());
+    InetAddress peer = InetAddress.ofLiteral("192.0.2.32");
+    var report =
+        new PeerReport(
+            "1", List.of(), 0, List.of(), null, null, null, Map.of(), null, Set.of(TWO.address()));
+    DirectorSummary own = director.last(DirectorEffect.PublishSummary.class).summary();
+    assertThat(own.report().serverAddresses()).containsExactly(ONE.address());
+    var summary =
+        new DirectorSummary(
+            "lb2",
+            false,
+            false,
+            List.of(),
+            Set.of(),
+            null,
+            null,
+            own.siteCommands(),
+            null,
+            null,
+            null,
+            null,
+            report,
+            null);
+    var way = new Direction(Stage.IN_STEP, "", 0, Duration.ZERO);
+    director.hear(new Peer(peer, true, way, way, 0, 0, summary));
+
+    director.hear(absentPeer(peer, "it does not answer at TCP port 8849"));
+    timeOutPeersCheck();
+    director.hear(absentPeer(peer, STOPPED));
+    director.check(true, TWO);
+    assertThat(withClients()).containsExactly(ONE);
   }
 
   @Test
@@ -172,9 +210,13 @@ class ColocatedRealServersTest {
   }
 
   private static Peer absentPeer(String reason) {
+    return absentPeer(TWO.address(), reason);
+  }
+
+  private static Peer absentPeer(InetAddress address, String reason) {
     var way = new Direction(Stage.APART, reason, 0, null);
     var absence = new Absence("lb2", null, TestDirector.START, false, false);
-    return new Peer(TWO.address(), true, way, way, 0, 0, null, absence);
+    return new Peer(address, true, way, way, 0, 0, null, absence);
   }
 
   private void timeOutPeersCheck() {

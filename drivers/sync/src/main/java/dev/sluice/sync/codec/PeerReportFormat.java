@@ -67,6 +67,9 @@ final class PeerReportFormat {
 
   static final int MAX_REVISION_CHARS = 512;
 
+  /** An address under which the director is also a real server. */
+  static final int SERVER_ADDRESS = 59;
+
   /** The digest of a file's name and the digest of its contents (64 bits each). */
   static final int FILE = 60;
 
@@ -80,6 +83,7 @@ final class PeerReportFormat {
         || type == KUBERNETES
         || type == PROBLEM
         || type == REVISION
+        || type == SERVER_ADDRESS
         || type == FILE;
   }
 }

@@ -44,6 +44,7 @@ final class PeerReportReader {
   private @Nullable Boolean tracksQuorum;
   private final Set<String> servicesWithoutQuorum = new HashSet<>();
   private final Set<InetAddress> ineligibleAddresses = new HashSet<>();
+  private final Set<InetAddress> serverAddresses = new HashSet<>();
   private PeerReport.@Nullable Kubernetes kubernetes;
   private PeerReport.@Nullable FileRevision revision;
 
@@ -107,7 +108,8 @@ final class PeerReportReader {
       default -> {
         InetAddress address = FrameReader.readAddress(body, body.remaining());
         if (address != null) {
-          ineligibleAddresses.add(address);
+          (type == PeerReportFormat.SERVER_ADDRESS ? serverAddresses : ineligibleAddresses)
+              .add(address);
         }
       }
     }
@@ -178,6 +180,7 @@ final class PeerReportReader {
             : new PeerReport.Quorums(tracksQuorum, servicesWithoutQuorum, ineligibleAddresses),
         kubernetes,
         files,
-        revision);
+        revision,
+        serverAddresses);
   }
 }

@@ -57,6 +57,9 @@ final class PeerReportWriter {
         writeFrame(PeerReportFormat.INELIGIBLE_ADDRESS, address.getAddress(), out);
       }
     }
+    for (InetAddress address : report.serverAddresses()) {
+      writeFrame(PeerReportFormat.SERVER_ADDRESS, address.getAddress(), out);
+    }
     PeerReport.FileRevision revision = report.revision();
     if (revision != null) {
       byte[] director = encodeToken(revision.director());

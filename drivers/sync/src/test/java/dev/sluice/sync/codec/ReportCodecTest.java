@@ -8,6 +8,7 @@ import dev.sluice.sync.ServiceDigests;
 import dev.sluice.sync.SiteDrainCommands;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.ProtocolException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -69,6 +70,17 @@ class ReportCodecTest {
 
   private static List<SyncMessage> read(byte[] bytes) throws IOException {
     return CodecTest.read(new ByteArrayInputStream(bytes));
+  }
+
+  @Test
+  void theAddressesOfAServerArrive() throws Exception {
+    Set<InetAddress> servers =
+        Set.of(InetAddress.ofLiteral("192.0.2.12"), InetAddress.ofLiteral("2001:db8::12"));
+    var sent =
+        summary(
+            new PeerReport(
+                "1", List.of(), 0, List.of(), null, null, null, Map.of(), null, servers));
+    assertThat(read(CodecTest.written(sent))).containsExactly(sent);
   }
 
   private static PeerReport report(Random random, int settings) {

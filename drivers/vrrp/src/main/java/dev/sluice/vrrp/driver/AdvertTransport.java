@@ -473,7 +473,9 @@ final class AdvertTransport {
     InetAddress sender = packet.source();
     instance.count(VrrpCounter.ADVERT_RECEIVED);
     // The interval of a planned restart is no sign of differing configurations.
-    if (check.intervalDiffers() && packet.intervalCentis() * VrrpTimers.CENTISECOND != InstanceSettings.restartIntervalNanos(instance.config())) {
+    if (check.intervalDiffers()
+        && packet.intervalCentis() * VrrpTimers.CENTISECOND
+            != InstanceSettings.restartIntervalNanos(instance.config())) {
       reportAnomaly(instance, sender, check, VrrpCounter.INTERVAL_LEARNED, false);
     }
     if (check.addressesDiffer()) {

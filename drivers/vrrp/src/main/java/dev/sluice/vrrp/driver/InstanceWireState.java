@@ -68,7 +68,6 @@ final class InstanceWireState {
   /** The interval in outgoing adverts, or 0 for the configured one. */
   private int advertisedCentis;
 
-
   InstanceWireState(VrrpInstance config) {
     this.config = config;
     checksum = configuredChecksumStyle(config);

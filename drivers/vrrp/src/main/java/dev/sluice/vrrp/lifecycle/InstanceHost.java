@@ -44,8 +44,9 @@ public interface InstanceHost<I extends ManagedInstance> {
   default void onRenamed(Map<String, String> names) {}
 
   /**
-   * Called before a MASTER announces a planned restart. The host renews the leases of its addresses,
-   * and from now on sends {@link ManagedInstance#advertisedIntervalNanos} in its adverts.
+   * Called before a MASTER announces a planned restart. The host renews the leases of its
+   * addresses, and from now on sends {@link ManagedInstance#advertisedIntervalNanos} in its
+   * adverts.
    */
   default void onRestartPlanned(I instance) {}
 

@@ -135,8 +135,7 @@ final class VrrpEventDispatcher<I extends ManagedInstance> {
     if (priority == 0) {
       lastAdverts.clear(instance);
     } else {
-      lastAdverts.recordSent(
-          instance, priority, instance.backupsWaitNanos());
+      lastAdverts.recordSent(instance, priority, instance.backupsWaitNanos());
     }
     return true;
   }

@@ -365,7 +365,9 @@ public final class VrrpLifecycle<I extends ManagedInstance> {
   public boolean announceRestart() {
     boolean announced = false;
     for (I instance : instances.values()) {
-      if (gracefulStop == null && dispatcher.isMaster(instance) && !dispatcher.state(instance).isResigning()) {
+      if (gracefulStop == null
+          && dispatcher.isMaster(instance)
+          && !dispatcher.state(instance).isResigning()) {
         instance.restarting = true;
         host.onRestartPlanned(instance);
         dispatcher.dispatch(instance, new VrrpMachineEvent.AdvertRequested());

@@ -139,7 +139,8 @@ public record InstanceSettings(
     int lease = instance.held().vipLeaseSeconds();
     int seconds = lease == 0 ? MAX_RESTART_SECONDS : Math.min(lease, MAX_RESTART_SECONDS);
     long interval =
-        (seconds * 1_000_000_000L - RESTART_MARGIN_NANOS) / (instance.timing().downTimerAdverts() + 1);
+        (seconds * 1_000_000_000L - RESTART_MARGIN_NANOS)
+            / (instance.timing().downTimerAdverts() + 1);
     return instance.adverts().version() == 2
         ? configured
         : Math.max(configured, interval - interval % VrrpTimers.CENTISECOND);

@@ -237,7 +237,8 @@ public record VirtualServer(
             && sorry.forwarding().method() == ForwardingMethod.DR)
         || realServers().stream()
             .anyMatch(real ->
-                servers.contains(real.address()) && real.forwarding().method() == ForwardingMethod.DR);
+                servers.contains(real.address())
+                    && real.forwarding().method() == ForwardingMethod.DR);
   }
 
   /**
