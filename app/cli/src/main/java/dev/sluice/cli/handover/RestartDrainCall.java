@@ -11,6 +11,7 @@ import dev.sluice.api.status.FloatingReport;
 import dev.sluice.api.status.InstanceState;
 import dev.sluice.api.status.PlaneType;
 import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.status.TrackerKind;
 import dev.sluice.api.status.VrrpReport;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonClient;
@@ -132,6 +133,12 @@ public final class RestartDrainCall {
       StatusReport report, Set<String> masters, Subcommand.Context context) {
     if (report.plane().kind() == PlaneType.NONE && !report.plane().failed()) {
       return "this director forwards nothing, and connections that end here cannot be handed over";
+    }
+    if (report.vrrp().stream()
+        .filter(instance -> masters.contains(instance.name()))
+        .flatMap(instance -> instance.trackers().stream())
+        .anyMatch(tracker -> tracker.kind() == TrackerKind.PROGRAM)) {
+      return "the connections of a tracked program end here, and cannot be handed over";
     }
     if (report.floatingAddresses().stream().noneMatch(one -> masters.contains(one.instance()))) {
       return null;

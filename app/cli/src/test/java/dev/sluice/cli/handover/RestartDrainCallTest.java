@@ -14,6 +14,7 @@ import dev.sluice.cli.CommandLine;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -49,15 +50,28 @@ class RestartDrainCallTest {
   private void assertRefused(
       String plane, String floating, String problems, String provider, String local, String reason)
       throws IOException {
-    StatusReport report =
-        ApiJson.from(
-            StatusReport.class,
-            """
-            {"vrrp":[{"name":"web","state":"MASTER"}],"services":[{"reals":[],"local_addresses":["%s"]}],"plane":{"kind":"%s"},
-             "floating_addresses":[{"address":"192.0.2.10","instance":"%s","provider":"%s"}],
-             "peers":[{"address":"192.0.2.2","state":{"trouble":[],"trouble_count":%s}}]}
-            """
-                .formatted(local, plane, floating, provider, problems));
+    assertRefused(
+        """
+        {"vrrp":[{"name":"web","state":"MASTER"}],"services":[{"reals":[],"local_addresses":["%s"]}],"plane":{"kind":"%s"},
+         "floating_addresses":[{"address":"192.0.2.10","instance":"%s","provider":"%s"}],
+         "peers":[{"address":"192.0.2.2","state":{"trouble":[],"trouble_count":%s}}]}
+        """
+            .formatted(local, plane, floating, provider, problems),
+        reason);
+  }
+
+  @Test
+  void aTrackedProgramKeepsItsVipBesideAVirtualServer() throws IOException {
+    assertRefused(
+        """
+        {"vrrp":[{"name":"web","state":"MASTER","trackers":[{"kind":"program","name":"nginx"}]}],
+         "plane":{"kind":"xdp"}}
+        """,
+        "the connections of a tracked program end here");
+  }
+
+  private void assertRefused(String status, String reason) throws IOException {
+    StatusReport report = ApiJson.from(StatusReport.class, status);
     var refusal = DirectorAnswer.of(MoveResult.REFUSED, "the daemon was asked");
     try (ControlServer _ =
         ControlServer.open(
