@@ -56,7 +56,7 @@ public final class Daemon {
   /**
    * EX_TEMPFAIL of sysexits.h. It counts as a failure, so a service manager starts a new daemon.
    */
-  private static final int RESTART_EXIT_STATUS = 75;
+  private static final int RESTART_EXIT_CODE = 75;
 
   /**
    * Gives the daemon priority over ordinary processes, but not over processes that an operator has
@@ -283,7 +283,7 @@ public final class Daemon {
     try {
       engine.prepareRestart();
     } finally {
-      Runtime.getRuntime().halt(RESTART_EXIT_STATUS);
+      Runtime.getRuntime().halt(RESTART_EXIT_CODE);
     }
   }
 

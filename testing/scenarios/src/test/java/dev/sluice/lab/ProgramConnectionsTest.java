@@ -87,6 +87,45 @@ class ProgramConnectionsTest {
     lb2.awaitOutput("status", "haproxy is down (port 80: no connection within");
   }
 
+  @Test
+  @Tag("long")
+  void aPlannedRestartKeepsTheClientsAndTheBackupWaitsOnlyForTheLease(Lab in) throws IOException {
+    Requirements.tool("haproxy", "haproxy");
+    Requirements.tool("nft", "nftables");
+    lab = in;
+    network = new DemoNetwork(lab);
+    LabWebServer.start(network.webs.getFirst(), 80, 0);
+    for (LabHost host : List.of(network.director1, network.director2, network.webs.getLast())) {
+      var _ = haproxy(host);
+    }
+    LabDirector lb1 = director(network.director1);
+    LabDirector lb2 = director(network.director2);
+    lb1.runCommand("sync-key", key().toString()).orThrow();
+    lb1.start().awaitMaster("web", VIP);
+    lb2.start();
+    lb1.awaitSuccessor();
+    List<LongLivedConnection> clients = runningDownload();
+
+    exitForRestart(lb1);
+    lb1.start().awaitSuccessor();
+    LongLivedConnection.awaitMore(clients, Lab.AWAIT_TIMEOUT);
+    assertThat(clients).allMatch(client -> client.endReason().isEmpty());
+    assertThat(lb2.process().log()).doesNotContain("-> MASTER", "interval");
+
+    exitForRestart(lb1);
+    lab.await("the takeover", () -> lb2.holds(VIP));
+    assertThat(lb1.holds(VIP)).as("the lease has not ended yet").isTrue();
+    clients.forEach(LongLivedConnection::close);
+  }
+
+  private void exitForRestart(LabDirector director) {
+    LabProcess daemon = director.process();
+    director.host().run("sh", "-c", "kill -s RTMIN+3 " + daemon.pid()).orThrow();
+    lab.await("the daemon to exit", () -> !daemon.alive());
+    assertThat(daemon.exitStatus()).isEqualTo(75);
+    daemon.kill(); // The lab would report an exit that it has not requested.
+  }
+
   private static boolean hasLasted(List<LongLivedConnection> downloads) {
     return downloads.stream()
         .anyMatch(one -> one.lines() > LINES_OF_FIVE_SECONDS || !one.endReason().isEmpty());

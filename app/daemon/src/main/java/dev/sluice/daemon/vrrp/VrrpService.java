@@ -41,6 +41,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -74,7 +75,7 @@ public final class VrrpService implements VrrpStateSource, BfdService.NeighborLo
    * The time after each announcement of a restart, in which the driver renews the leases and writes
    * its record of the last adverts.
    */
-  private static final long RESTART_ADVERT_GAP_MILLIS = 50;
+  private static final long RESTART_ADVERT_GAP_NANOS = 50_000_000L;
 
   private static final int RESTART_ADVERTS = 2;
 
@@ -442,7 +443,7 @@ public final class VrrpService implements VrrpStateSource, BfdService.NeighborLo
     try {
       for (int i = 0; current != null && i < RESTART_ADVERTS; i++) {
         announced |= current.announceRestart().get(STOP_TIMEOUT_SECONDS, TimeUnit.SECONDS);
-        Thread.sleep(RESTART_ADVERT_GAP_MILLIS);
+        LockSupport.parkNanos(RESTART_ADVERT_GAP_NANOS);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

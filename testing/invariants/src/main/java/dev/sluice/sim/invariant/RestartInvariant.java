@@ -29,7 +29,7 @@ final class RestartInvariant extends AbstractChecker implements SimulationWatche
   private @Nullable SimulatedHost newcomer;
 
   private @Nullable SimulatedHost established;
-  private boolean newcomerHasHeardMaster;
+  private boolean newcomerKnowsMaster;
 
   /** The master that restarts, and the time until which no other director may take over. */
   private @Nullable SimulatedHost restarting;
@@ -101,7 +101,7 @@ final class RestartInvariant extends AbstractChecker implements SimulationWatche
 
   @Override
   public void advertReceived(SimulatedHost to, String instance, SimulatedHost from, int priority) {
-    newcomerHasHeardMaster |=
+    newcomerKnowsMaster |=
         to == newcomer && from == established && layout.virtualAddresses().size() == 1;
   }
 
@@ -111,7 +111,7 @@ final class RestartInvariant extends AbstractChecker implements SimulationWatche
       throw new Violation(
           Invariant.SENIORITY, host + " yields to " + newcomer + ", which has just booted");
     }
-    if (host == newcomer && newcomerHasHeardMaster && action instanceof VrrpAction.SendGarp) {
+    if (host == newcomer && newcomerKnowsMaster && action instanceof VrrpAction.SendGarp) {
       throw new Violation(Invariant.SENIORITY, host + " attracts the clients of " + established);
     }
     if (restarting != null
