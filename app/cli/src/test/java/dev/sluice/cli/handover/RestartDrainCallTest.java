@@ -52,7 +52,7 @@ class RestartDrainCallTest {
       throws IOException {
     assertRefused(
         """
-        {"vrrp":[{"name":"web","state":"MASTER"}],"services":[{"reals":[],"local_addresses":["%s"]}],"plane":{"kind":"%s"},
+        {"vrrp":[{"name":"web","state":"MASTER","trackers":[]}],"services":[{"reals":[],"local_addresses":["%s"]}],"plane":{"kind":"%s"},
          "floating_addresses":[{"address":"192.0.2.10","instance":"%s","provider":"%s"}],
          "peers":[{"address":"192.0.2.2","state":{"trouble":[],"trouble_count":%s}}]}
         """
