@@ -12,14 +12,17 @@ import dev.sluice.daemon.reload.ConfigTree;
 import dev.sluice.linux.FileError;
 import dev.sluice.linux.state.AtomicFile;
 import java.io.IOException;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -34,7 +37,7 @@ record EditFolder(WorkingCopy copy, CopyBase.Checkout checkout, ConfigTree tree)
 
   /** Copies the active files into a new folder below {@code parent}. */
   static EditFolder create(Path parent, RunningFiles running, FileSet files) throws IOException {
-    Path root = Files.createTempDirectory(Files.createDirectories(parent).toRealPath(), "edit-");
+    Path root = createRoot(Files.createDirectories(parent).toRealPath());
     var tree = new ConfigTree(root, Path.of(running.configFile()).toAbsolutePath().normalize());
     for (FileText file : files.files()) {
       tree.write(file);
@@ -44,6 +47,21 @@ record EditFolder(WorkingCopy copy, CopyBase.Checkout checkout, ConfigTree tree)
             tree.main().toString(), !running.members().isEmpty(), running.added());
     return new EditFolder(
         WorkingCopy.create(tree.copyOf(FileText.MAIN), files, checkout), checkout, tree);
+  }
+
+  /**
+   * Creates a folder with a short name, because the operator has to type it to continue an edit.
+   */
+  private static Path createRoot(Path parent) throws IOException {
+    for (int number = ThreadLocalRandom.current().nextInt(1000, 10_000); ; number++) {
+      try {
+        return Files.createDirectory(
+            parent.resolve("edit-" + number),
+            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+      } catch (FileAlreadyExistsException _) {
+        // A kept edit has this number.
+      }
+    }
   }
 
   /** Returns the folder whose main file this is, or empty for any other file. */
