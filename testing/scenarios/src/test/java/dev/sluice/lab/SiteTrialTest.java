@@ -43,6 +43,14 @@ class SiteTrialTest {
     assertThat(denied.status()).as(denied.err()).isEqualTo(1);
     assertThat(denied.err()).contains("lb3: web (10.79.3.10:80/tcp) would lose its clients");
 
+    String tunnel = good.replace("lb_kind DR", "lb_kind TUN");
+    ExternalCommand.Result unprepared = apply(tunnel);
+    assertThat(unprepared.status()).as(unprepared.err()).isEqualTo(3);
+    assertThat(unprepared.err())
+        .contains(
+            "10.79.1.21 does not accept 10.79.1.10:80/tcp through the tunnel",
+            "site east never ran the file");
+
     // The servers' gateway is the router, so their replies would bypass the director.
     String nat = good.replace("lb_kind DR", "lb_kind NAT");
     ExternalCommand.Result bypassed = apply(nat);
@@ -55,8 +63,16 @@ class SiteTrialTest {
     directors.forEach(d -> assertThat(d.configurationFile()).hasContent(good));
     assertServed();
 
+    servers.forEach(IpipTunnelEndpoint::start);
+    ExternalCommand.Result prepared = apply(tunnel);
+    assertThat(prepared.orThrow()).contains("is active on lb1, lb2, lb3");
+    assertThat(prepared.err()).doesNotContain("not verified");
+    assertServed();
+
     servers.getLast().ip("route", "replace", "10.79.9.0/24", "via", "10.79.3.2");
-    assertThat(apply(nat).orThrow()).contains("is active on lb1, lb2, lb3");
+    ExternalCommand.Result routed = apply(nat);
+    assertThat(routed.orThrow()).contains("is active on lb1, lb2, lb3");
+    assertThat(routed.err()).doesNotContain("not verified");
     directors.forEach(d -> assertThat(d.configurationFile()).hasContent(nat));
     assertServed();
   }

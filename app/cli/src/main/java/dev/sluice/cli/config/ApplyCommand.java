@@ -36,10 +36,11 @@ public final class ApplyCommand implements Subcommand {
             "Activates FILE and installs it as the daemon's configuration file. The"
                 + " previous file is kept next to it, and 'sluice rollback' restores it.",
             "With --all, FILE and its included files are copied to every director of its"
-                + " cluster block. Each director checks the files. Then they are activated on"
+                + " cluster block. Each director checks the files, and refuses them if they would turn"
+                + " away most of a service's recent clients. Then they are activated on"
                 + " trial, first on the backups and last on the master. All directors roll back"
                 + " if a new or changed server fails its health check, if a critical problem"
-                + " appears, or if a service loses most of its clients. Services with too little"
+                + " appears, or if a service loses most of its clients. Changed services with too little"
                 + " traffic are listed as not verified.",
             "With --confirm, FILE is only activated on trial. After the given time the"
                 + " previous configuration returns, unless you repeat the command without"

@@ -143,6 +143,9 @@ final class DirectRoutingSynProbe {
       return null;
     }
     if (!s.to.equals(q.path.from())) {
+      if (s.from.equals(q.target.server())) {
+        return null; // a server's own address also replies to health checks and to other probes
+      }
       // A switch may pass us frames for others; those for a VRRP virtual MAC are ours.
       boolean forThisHost =
           s.station.equals(q.path.source()) || s.station.toString().startsWith("00:00:5e:00:0");
