@@ -185,13 +185,16 @@ public record SharedChangeSet(Map<Item, SharedChange> byItem) {
   }
 
   /**
-   * Returns whether {@code other} is the known change plus its terms. A change loses its terms when
-   * an older release relays it.
+   * Returns whether {@code other} is the known change plus terms. A change loses all its terms, or
+   * only the last resort, when an older release stores or relays it.
    */
   private static boolean restoresTerms(SharedChange other, SharedChange known) {
-    return !other.terms().equals(Terms.NONE)
-        && known.equals(
-            new SharedChange(other.item(), other.value(), other.version(), other.author()));
+    Terms all = other.terms();
+    var older = new Terms(all.covers(), all.keep(), all.setAside(), /* lastResort= */ false);
+    return !known.terms().equals(all)
+        && (known.terms().equals(Terms.NONE) || known.terms().equals(older))
+        && other.equals(
+            new SharedChange(known.item(), known.value(), known.version(), known.author(), all));
   }
 
   /**

@@ -58,6 +58,19 @@ class SharedChangeSetTest {
   }
 
   @Test
+  void theLastResortThatAnOlderReleaseDroppedComesBack() {
+    SharedChangeSet older = drainedWith(new SharedChange.Terms("", 1, false, false));
+    SharedChangeSet newer = drainedWith(new SharedChange.Terms("", 1, false, true));
+
+    assertThat(older.merged(newer.all())).isEqualTo(newer);
+    assertThat(newer.merged(older.all())).isEqualTo(newer);
+  }
+
+  private static SharedChangeSet drainedWith(SharedChange.Terms terms) {
+    return SharedChangeSet.EMPTY.with(Map.of(DRAIN, "drain"), Map.of(DRAIN, terms), "ann", 1, 100);
+  }
+
+  @Test
   void ofTwoConcurrentChangesTheLaterWinsAndTheLoserIsKnown() {
     SharedChangeSet common = with(SharedChangeSet.EMPTY, DRAIN, "drain", 1, 100);
     SharedChangeSet early = with(common, DRAIN, null, 1, 200);

@@ -111,7 +111,7 @@ public final class HostDrainCall {
                         then,
                         /* block= */ null)
                     .keeping(keep)
-                    .withLastResort(!force));
+                    .withLastResort(!force && !isRuledOut(reals(status), server)));
     return runAndPrintJson(
         () -> drain(servers, changes, sockets, timeoutNanos, then == ServiceChange.Then.RESET));
   }
@@ -136,11 +136,12 @@ public final class HostDrainCall {
     if (!changeServers(changes, false)) {
       return ExitCode.NO;
     }
-    if (changes.getFirst().lastResort() != null) {
-      servers.forEach(server ->
-          print(
-              "if the other servers fail, %s gets clients again while it passes its checks; 'sluice maintenance real %s' rules that out"
-                  .formatted(server, server)));
+    for (ServiceChange change : changes) {
+      if (change.lastResort() != null) {
+        print(
+            "if the other servers fail, %s gets clients again while it passes its checks; 'sluice maintenance real %s' rules that out"
+                .formatted(change.real(), change.real()));
+      }
     }
     // Wait before moving the VIPs: a connection that ends just as its VIP moves may keep its entry
     // in the connection table.
@@ -180,6 +181,14 @@ public final class HostDrainCall {
               + UNDRAIN);
     }
     return status;
+  }
+
+  /** Returns whether an earlier command keeps all clients away from the server, in any case. */
+  static boolean isRuledOut(Stream<StatusReport.Real> reals, String server) {
+    return reals
+        .filter(real -> real.address().equals(server))
+        .anyMatch(real ->
+            real.inMaintenance() || (real.drain() != null && real.drain().lastResort() == null));
   }
 
   /** Returns the changes without the last resort if the running daemon is too old to know it. */

@@ -10,6 +10,7 @@ import dev.sluice.api.status.StatusReport;
 import dev.sluice.linux.netlink.InterfaceAddress;
 import java.net.InetAddress;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class HostDrainCallTest {
@@ -29,6 +30,20 @@ class HostDrainCallTest {
         .singleElement()
         .asString()
         .contains("this machine was not drained", "run 'sluice undrain machine' on lb1");
+  }
+
+  @Test
+  void anEarlierDrainOrMaintenanceRulesOutTheLastResort() {
+    assertThat(isRuledOut("\"state\": \"up\"")).isFalse();
+    assertThat(isRuledOut("\"drain\": {\"state\": \"drained\", \"last_resort\": true}")).isFalse();
+    assertThat(isRuledOut("\"drain\": {\"state\": \"drained\"}")).isTrue();
+    assertThat(isRuledOut("\"state\": \"maintenance\"")).isTrue();
+  }
+
+  private static boolean isRuledOut(String fields) {
+    var real =
+        ApiJson.from(StatusReport.Real.class, "{\"address\": \"192.0.2.11\", " + fields + "}");
+    return HostDrainCall.isRuledOut(Stream.of(real), "192.0.2.11");
   }
 
   @Test

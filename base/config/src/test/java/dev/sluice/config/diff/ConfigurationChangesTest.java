@@ -30,6 +30,7 @@ class ConfigurationChangesTest {
           "VrrpSyncGroup.name",
           "RealServer.address",
           "RealServer.admin", // no file has it
+          "RealServer.lastResort", // no file has it
           "RealServer.port",
           "RealServer.checkers",
           "Scheduling.flags",

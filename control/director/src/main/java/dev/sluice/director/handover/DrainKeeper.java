@@ -39,9 +39,13 @@ final class DrainKeeper {
 
   /** Returns the command that drains this director again, or null if none is due. */
   DirectorInput.@Nullable CommandReceived takeDueCommand(ClockReading now) {
+    boolean isMachine = drain.state().until() instanceof DirectorDrainState.Until.Command;
+    // Without connection sync, only a resignation shows whether a successor exists. That is worth
+    // repeating for a machine that is about to be shut down, but not for any new instance.
     if (drain.state().directorSince() == null
         || context.instances().all().stream().allMatch(i -> i.standbySince() != null)
-        || (context.peers().isSyncRunning() && context.reportingPeers().isEmpty())) {
+        || (context.reportingPeers().isEmpty()
+            && (context.peers().isSyncRunning() || !isMachine))) {
       nextAttemptAt = ClockReading.NEVER;
       return null;
     }
@@ -50,10 +54,7 @@ final class DrainKeeper {
       return null;
     }
     nextAttemptAt = ClockReading.NEVER;
-    String by =
-        drain.state().until() instanceof DirectorDrainState.Until.Command
-            ? "'sluice drain machine'"
-            : "'sluice drain director'";
+    String by = isMachine ? "'sluice drain machine'" : "'sluice drain director'";
     return new DirectorInput.CommandReceived(
         COMMAND_NUMBER, new HandoverCommand.DrainDirector(DirectorOrder.drain(by)));
   }

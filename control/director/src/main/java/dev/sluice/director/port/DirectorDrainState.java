@@ -34,7 +34,7 @@ public record DirectorDrainState(
 
   /** The condition that ends a drain. An operator's command ends every kind. */
   public sealed interface Until {
-    /** A reboot ends the drain, and so does a takeover for the instance that takes over. */
+    /** A reboot ends the drain. A failover also ends it for the instance that becomes master. */
     record Reboot() implements Until {}
 
     /** The restarted daemon takes these instances and the routes back as soon as it can serve. */

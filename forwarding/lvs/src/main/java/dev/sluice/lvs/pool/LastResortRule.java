@@ -7,8 +7,8 @@ import java.util.List;
 /**
  * Gives the clients to the server of a drained machine when they would otherwise all fail. The rule
  * begins to apply when no other server takes clients and one of them has failed, so an operator who
- * drains the other servers too gets what was asked for. It applies until another server takes
- * clients. {@link ServicePool} applies this pure function after each input.
+ * drains all other servers gets what was asked for. It applies until another server takes clients.
+ * {@link ServicePool} applies this pure function after each input.
  */
 final class LastResortRule {
   private LastResortRule() {}
