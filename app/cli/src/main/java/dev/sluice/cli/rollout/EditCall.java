@@ -94,7 +94,9 @@ public record EditCall(ParseResult line, Subcommand.Context context) {
       throws IOException {
     Terminal terminal = context.terminal();
     Path main = folder.copy().file();
-    terminal.err().println("editing a copy of the active configuration: " + main);
+    String what =
+        folder.changedNames().isEmpty() ? "a copy of the active configuration" : "your kept edit";
+    terminal.err().println("editing " + what + ": " + main);
     int status;
     do {
       try {
@@ -123,8 +125,21 @@ public record EditCall(ParseResult line, Subcommand.Context context) {
     } while (status != ExitCode.OK && wantsToEditAgain());
     terminal
         .err()
-        .println(rollout.withLoginOptions("your edit is kept; to continue: sluice edit " + main));
+        .println(
+            rollout.withLoginOptions("your edit is kept; to continue: sluice edit " + main)
+                + repeatedOptions());
     return status;
+  }
+
+  /** Returns the options without which a continued edit would be refused, or would do less. */
+  private String repeatedOptions() {
+    var text = new StringBuilder();
+    for (String option : List.of("--copy", "--skip")) {
+      for (String value : line.matchedOptionValue(option, List.<String>of())) {
+        text.append(" %s '%s'".formatted(option, value.replace("'", "'\\''")));
+      }
+    }
+    return text.toString();
   }
 
   private int reportNoChange(boolean editorSucceeded) {

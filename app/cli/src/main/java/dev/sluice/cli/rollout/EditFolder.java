@@ -152,6 +152,11 @@ record EditFolder(WorkingCopy copy, CopyBase.Checkout checkout, ConfigTree tree)
     FileSet base = copy.base().files();
     Readers readers =
         base.find(name)
+            .or(() ->
+                Optional.of(tree.installed(name))
+                    .filter(Files::isRegularFile)
+                    .map(file ->
+                        LocalRolloutAgentHost.readFile(name, file, tree.main().resolveSibling(""))))
             .or(() -> base.find(FileText.MAIN))
             .map(FileText::readers)
             .orElse(Readers.OWNER);

@@ -17,6 +17,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -79,8 +80,14 @@ final class RolloutAgent {
   /** The referenced files that are installed for the trial. */
   private List<SuppliedFile> supplied = List.of();
 
-  /** The actions that take the written referenced files back, until they are confirmed. */
+  /** The names of the referenced files that this director had before the change. */
+  private List<String> present = List.of();
+
+  /** The actions that remove the added referenced files again, until they are confirmed. */
   private final Deque<Runnable> undoSupplied = new ArrayDeque<>();
+
+  /** The actions that restore the replaced referenced files, until the new ones are confirmed. */
+  private final Deque<Runnable> undoReplaced = new ArrayDeque<>();
 
   private record Change(Step.Offer offer, ChangePreview preview, RolloutFileComparison files) {}
 
@@ -120,18 +127,32 @@ final class RolloutAgent {
   /** Ends an unconfirmed trial, whether this command or a killed command started it. */
   void endTrial() {
     try {
-      if (ownsTrials && isOnTrial()) {
-        host.endTrial();
-      }
+      // The daemon reads its keys again when the trial ends, and uses added scripts until then.
+      takeBack(undoReplaced);
     } finally {
-      takeBackSupplied();
+      try {
+        if (ownsTrials && isOnTrial()) {
+          host.endTrial();
+        }
+      } finally {
+        takeBack(undoSupplied);
+      }
     }
   }
 
-  private void takeBackSupplied() {
-    while (!undoSupplied.isEmpty()) {
-      undoSupplied.pop().run();
+  private static void takeBack(Deque<Runnable> undo) {
+    while (!undo.isEmpty()) {
+      undo.pop().run();
     }
+  }
+
+  /** Returns the names of the offer's referenced files that match a condition. */
+  private List<String> referenced(Predicate<Inspection.Reference> condition) {
+    Inspection inspection = requireEarlierStep(requireEarlierStep(change).preview.inspection());
+    return requireEarlierStep(inspection.references()).stream()
+        .filter(condition)
+        .map(Inspection.Reference::name)
+        .toList();
   }
 
   /**
@@ -141,11 +162,8 @@ final class RolloutAgent {
    */
   private Step.Offered supply(List<SuppliedFile> files) {
     Change offered = requireEarlierStep(change);
-    List<String> unused =
-        requireEarlierStep(requireEarlierStep(offered.preview.inspection()).references()).stream()
-            .filter(file -> !file.present() && !file.inUse())
-            .map(Inspection.Reference::name)
-            .toList();
+    List<String> unused = referenced(file -> !file.present() && !file.inUse());
+    present = referenced(Inspection.Reference::present);
     supplied = files;
     files.forEach(file -> host.requireWritable(file.text().name()));
     try {
@@ -154,7 +172,7 @@ final class RolloutAgent {
           .forEach(file -> undoSupplied.push(host.writeReferenced(file)));
       return offer(offered.offer);
     } finally {
-      takeBackSupplied();
+      takeBack(undoSupplied);
     }
   }
 
@@ -271,7 +289,10 @@ final class RolloutAgent {
       throw CommandException.failed(ForeignIncludeCheck.refusal(running, foreign));
     }
     var before = new HealthBaseline(host.health(), faultsOnOtherDirectors);
-    supplied.forEach(file -> undoSupplied.push(host.writeReferenced(file)));
+    for (SuppliedFile file : supplied) {
+      Deque<Runnable> undo = present.contains(file.text().name()) ? undoReplaced : undoSupplied;
+      undo.push(host.writeReferenced(file));
+    }
     host.beginTrial(offered.offer, seconds);
     Inspection inspection = offered.preview.inspection();
     var vips =
@@ -302,15 +323,18 @@ final class RolloutAgent {
     Change tried = requireEarlierStep(change);
     List<FileText> outdated = tried.files.outdated();
     storeRecord();
-    List<Runnable> undo = List.copyOf(undoSupplied);
+    List<Runnable> added = List.copyOf(undoSupplied);
+    List<Runnable> replaced = List.copyOf(undoReplaced);
     // From the first write on, the installed files may need the referenced files.
     undoSupplied.clear();
+    undoReplaced.clear();
     try {
       outdated.forEach(host::write);
     } catch (CommandException e) {
       // If no file was written, the previous rollback record still describes the disk.
       if (tried.files.outdated().size() == outdated.size()) {
-        undoSupplied.addAll(undo);
+        undoSupplied.addAll(added);
+        undoReplaced.addAll(replaced);
         restorePreviousRecord();
       }
       throw e;

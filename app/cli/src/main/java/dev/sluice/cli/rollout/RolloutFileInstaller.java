@@ -158,10 +158,11 @@ record RolloutFileInstaller(Path main, RuntimeDir runtime, Supplier<List<FileTex
 
   /** Returns the path of a referenced file, which must be below the configuration's folder. */
   Path referencedPath(String name) throws IOException {
-    if (!isInConfigFolder(path(name))) {
+    Path file = path(name).toAbsolutePath();
+    if (!isInConfigFolder(file) || (Files.exists(file) && !isInConfigFolder(file.toRealPath()))) {
       throw new IOException("it is not below the configuration's folder");
     }
-    return path(name).toAbsolutePath();
+    return file;
   }
 
   boolean mayRemove(String name) throws IOException {

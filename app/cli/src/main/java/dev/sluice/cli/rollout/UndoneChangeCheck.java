@@ -197,12 +197,20 @@ public record UndoneChangeCheck(
   private boolean wasRolledBack(CopyBase known) {
     return known.applied()
         && history.size() > 2
+        && mayBeRollback(history.getFirst().source())
         && history.get(0).files().checksums().equals(history.get(2).files().checksums())
         && known
             .files()
             .checksums()
             .entrySet()
             .containsAll(history.get(1).files().checksums().entrySet());
+  }
+
+  /** A rollback has no source file, or one that sluice has kept. An older director names none. */
+  private static boolean mayBeRollback(String source) {
+    return source.isEmpty()
+        || source.equals(new RolloutGoal.Rollback().name())
+        || source.endsWith("/previous.conf");
   }
 
   private List<String> whollyUndone() {

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A configuration file that {@code sluice init} or {@code sluice edit} has written for the
- * operator. Its {@link CopyBase} is kept beside it as {@code .NAME.base}, because the operator's
- * host need not be a director.
+ * operator. Its {@link CopyBase} is kept beside it in {@code .sluice}, because the operator's host
+ * need not be a director.
  *
  * @param file the main file, as the operator has named it
  */
@@ -80,6 +80,10 @@ public record WorkingCopy(Path file, CopyBase base) {
   }
 
   private static void store(Path file, CopyBase base) throws IOException {
+    AtomicFile.createFolderOf(baseFile(file));
+    // The base holds the text of every included file, even of one that is kept out of git.
+    AtomicFile.writeSynced(
+        baseFile(file).resolveSibling(".gitignore"), new byte[] {'*', '\n'}, "rw-r--r--");
     AtomicFile.writeSynced(
         baseFile(file),
         StateFileChecksum.JSON.add(ApiJson.toJson(base)).getBytes(StandardCharsets.UTF_8),
@@ -87,6 +91,6 @@ public record WorkingCopy(Path file, CopyBase base) {
   }
 
   private static Path baseFile(Path file) {
-    return file.resolveSibling("." + file.getFileName() + ".base");
+    return file.resolveSibling(".sluice/." + file.getFileName() + ".base");
   }
 }

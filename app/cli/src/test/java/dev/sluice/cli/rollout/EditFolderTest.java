@@ -10,6 +10,7 @@ import dev.sluice.api.rollout.RunningFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -75,11 +76,13 @@ class EditFolderTest {
   }
 
   @Test
-  void aNewIncludeLineFindsAFileOfThisHost() throws IOException {
-    Files.writeString(installed.resolve("extra.conf"), "# extra\n");
+  void aNewIncludeLineFindsAFileOfThisHostAndKeepsItPrivate() throws IOException {
+    Path extra = Files.writeString(installed.resolve("extra.conf"), "# extra\n");
+    Files.setPosixFilePermissions(extra, PosixFilePermissions.fromString("rw-------"));
     Files.writeString(
         edit.copy().file(), Files.readString(edit.copy().file()) + "include extra.conf\n");
-    assertThat(offered().checksums()).containsKey("extra.conf");
+    assertThat(offered().find(FileText.MAIN).orElseThrow().secret()).isFalse();
+    assertThat(offered().find("extra.conf").orElseThrow().secret()).isTrue();
   }
 
   @Test
@@ -94,7 +97,9 @@ class EditFolderTest {
   @Test
   void aCopyAtAnotherPathIsNoWorkingCopy() throws IOException {
     Path main = edit.copy().file();
-    Files.copy(main.resolveSibling(".sluice.conf.base"), folder.resolve(".sluice.conf.base"));
+    String base = ".sluice/.sluice.conf.base";
+    Files.createDirectory(folder.resolve(".sluice"));
+    Files.copy(main.resolveSibling(base), folder.resolve(base));
     assertThat(WorkingCopy.at(main)).isPresent();
     assertThat(WorkingCopy.at(Files.copy(main, folder.resolve("sluice.conf")))).isEmpty();
   }

@@ -95,6 +95,9 @@ final class FakeMachine implements RolloutAgentHost {
 
   private final Consumer<String> beforeChange;
   private Map<String, String> beforeTrial;
+  Map<String, SuppliedFile> referencedAtEndOfTrial = Map.of();
+
+  private String trialName = "other.conf";
   private LastRollout last;
   private Revision revision = Revision.NONE;
   private String warning = "";
@@ -108,8 +111,9 @@ final class FakeMachine implements RolloutAgentHost {
 
   private void load() {
     active = files();
+    String source = trialName.equals(new RolloutGoal.Rollback().name()) ? trialName : "other.conf";
     history.addFirst(
-        new StoredRevision(history.size() + 1, history.size(), 0, "other.conf", set(active)));
+        new StoredRevision(history.size() + 1, history.size(), 0, source, set(active)));
     long text = active.toString().hashCode();
     revision = revision.with(new Revision.Text(text, text, WRITES.incrementAndGet()));
   }
@@ -226,12 +230,14 @@ final class FakeMachine implements RolloutAgentHost {
   public void beginTrial(Step.Offer offered, int seconds) {
     beforeChange.accept("trial");
     beforeTrial = active;
+    trialName = offered.name();
     active = map(offered.files().files());
   }
 
   @Override
   public void endTrial() {
     beforeChange.accept("end");
+    referencedAtEndOfTrial = Map.copyOf(referenced);
     active = beforeTrial == null ? active : beforeTrial;
     beforeTrial = null;
   }

@@ -88,6 +88,9 @@ class ReferencedFileDistributionTest extends RolloutRig {
     dryRun = false;
     assertThat(applyOnLb1(Map.of("", "fails on lb1", "web", "1")).result())
         .isEqualTo(RolloutResult.ROLLED_BACK);
+    // The daemon reads a replaced key again, and runs an added script, until the trial has ended.
+    assertThat(lb(2).referencedAtEndOfTrial).containsEntry(NAME, file("two"));
+    assertThat(lb(3).referencedAtEndOfTrial).containsEntry(NAME, file("one"));
     assertThat(installed()).containsExactly(file("one"), file("two"), null);
   }
 

@@ -81,6 +81,14 @@ class UndoneChangeCheckTest extends RolloutRig {
   }
 
   @Test
+  void aColleaguesEditThatRestoresTheEarlierTextIsNoRollback() {
+    apply(FIRST);
+    apply(REPAIRED);
+
+    assertThat(applyCopy(FIRST, true, FROM_FIRST).result()).isEqualTo(RolloutResult.REFUSED);
+  }
+
+  @Test
   void aNewFileFromInitReplacesAnOlderConfiguration() {
     applyCopy(FIRST, false, FROM_FIRST);
     assertAllHave(FROM_FIRST);

@@ -428,7 +428,8 @@ public final class Reloader {
     Diagnosis refusal =
         preview.validateWithPeers(loaded, keyFiles, running, force, daemonConflict, candidate);
     if (refusal != null) {
-      preview.recordRefusal(loaded, keyFiles, running);
+      ConfigTrial current = trial;
+      preview.recordRefusal(loaded, keyFiles, current == null ? running : current.before());
     }
     boolean monitorClients = candidate == null || !candidate.rollsOut();
     return refusal == null
