@@ -396,8 +396,10 @@ public final class ServiceStatusFormatter {
     if (r.drain() == null || r.drain().lastResort() == null) {
       return "";
     }
-    return (r.weight() > 0 ? "serves as the last resort" : "last resort if the others fail")
-        + " ('sluice maintenance' rules that out); ";
+    return r.weight() > 0
+        ? "serves all clients as the last resort; "
+        : "last resort if the others fail ('sluice maintenance real %s' rules that out); "
+            .formatted(r.address());
   }
 
   /** Formats a health check's type, its last result, and how long the check took. */

@@ -47,6 +47,22 @@ class HostDrainCallTest {
   }
 
   @Test
+  void theTroubleOfAServiceNamesItsServingLastResort() {
+    var service =
+        ApiJson.from(
+            StatusReport.Service.class,
+            """
+            {"vip": "192.0.2.10", "port": 80, "protocol": "tcp", "state": "degraded", "reals": [
+              {"address": "192.0.2.11", "port": 80, "state": "draining", "weight": 1,
+               "drain": {"state": "draining", "last_resort": true}},
+              {"address": "192.0.2.12", "port": 80, "state": "down"}]}
+            """);
+
+    assertThat(ServiceProblemFormatter.summary(service))
+        .contains("all clients go to the last resort, the drained 192.0.2.11");
+  }
+
+  @Test
   void aServiceThatLacksADrainedHostAdvisesToUndrainIt() {
     assertThat(ServiceProblemFormatter.of("192.0.2.10:80/tcp", LB1_DRAINED).getFirst().remedy())
         .contains("run 'sluice undrain machine' on lb1", "if it is off");

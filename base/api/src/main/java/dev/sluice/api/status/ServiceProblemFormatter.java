@@ -203,6 +203,14 @@ public final class ServiceProblemFormatter {
     if (idle > 0) {
       parts.add("set to weight 0: " + idle + " of " + s.reals().size());
     }
+    List<String> lastResorts =
+        s.reals().stream()
+            .filter(r -> r.drain() != null && r.drain().lastResort() != null && r.weight() > 0)
+            .map(ServiceProblemFormatter::name)
+            .toList();
+    if (!lastResorts.isEmpty()) {
+      parts.add("all clients go to the last resort, the drained " + joinNames(lastResorts));
+    }
     fallback(s).ifPresent(parts::add);
     return String.join("; ", parts);
   }
