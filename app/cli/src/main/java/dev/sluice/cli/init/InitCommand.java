@@ -199,10 +199,15 @@ public final class InitCommand implements Subcommand {
       } else {
         AtomicFile.createSynced(file, text, "rw-r--r--");
       }
+    } catch (IOException e) {
+      throw CommandException.failed("cannot write " + file + ": " + FileError.reason(e));
+    }
+    try {
       WorkingCopy.onInit(file, text);
       return "wrote " + file;
     } catch (IOException e) {
-      throw CommandException.failed("cannot write " + file + ": " + FileError.reason(e));
+      return "wrote %s\nwarning: cannot write to %s: %s; applying this file may undo later changes"
+          .formatted(file, file.resolveSibling(".sluice"), FileError.reason(e));
     }
   }
 }

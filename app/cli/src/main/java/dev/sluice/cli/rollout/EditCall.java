@@ -98,6 +98,7 @@ public record EditCall(ParseResult line, Subcommand.Context context) {
         folder.changedNames().isEmpty() ? "a copy of the active configuration" : "your kept edit";
     terminal.err().println("editing " + what + ": " + main);
     int status;
+    boolean installed = false;
     do {
       try {
         boolean saved = runEditor(files);
@@ -114,7 +115,8 @@ public record EditCall(ParseResult line, Subcommand.Context context) {
         }
         RolloutAnswer outcome = rollout.rollOut(main);
         status = RolloutCall.exitStatus(outcome);
-        if (outcome.result() == RolloutResult.DONE && outcome.left().isEmpty()) {
+        installed = outcome.result() == RolloutResult.DONE;
+        if (installed && outcome.left().isEmpty()) {
           folder.tree().delete();
           return status;
         }
@@ -127,14 +129,17 @@ public record EditCall(ParseResult line, Subcommand.Context context) {
         .err()
         .println(
             rollout.withLoginOptions("your edit is kept; to continue: sluice edit " + main)
-                + repeatedOptions());
+                + repeatedOptions(installed));
     return status;
   }
 
-  /** Returns the options without which a continued edit would be refused, or would do less. */
-  private String repeatedOptions() {
+  /**
+   * Returns the options without which a continued edit would be refused, or would do less. An edit
+   * that is already installed continues with the directors that were skipped.
+   */
+  private String repeatedOptions(boolean installed) {
     var text = new StringBuilder();
-    for (String option : List.of("--copy", "--skip")) {
+    for (String option : installed ? List.of("--copy") : List.of("--copy", "--skip")) {
       for (String value : line.matchedOptionValue(option, List.<String>of())) {
         text.append(" %s '%s'".formatted(option, value.replace("'", "'\\''")));
       }
