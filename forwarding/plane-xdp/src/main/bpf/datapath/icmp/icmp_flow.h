@@ -139,7 +139,7 @@ static __always_inline __u32 icmp_flow_real_by_service(struct icmp_flow *iflow)
  */
 static __always_inline bool icmp_flow_uses_real(struct icmp_flow *iflow, __u32 real_idx)
 {
-	return icmp_flow_conn_real(iflow, real_service_idx(real_idx)) == real_idx &&
+	return icmp_flow_conn_real(iflow, nat_alias_service(real_idx)) == real_idx &&
 	       nat_find_vip(real_idx);
 }
 

@@ -58,7 +58,7 @@ static __always_inline bool nat_is_superseded_synack(struct conn_request *req, _
 
 /*
  * Returns 1 if the reply's client has a connection with the server `real_idx` in the service `service_idx`, and updates
- * that entry's state. As a side effect, changes the flow's service to `service_idx`.
+ * that entry's state. As a side effect, changes the flow's service to `service_idx`. Returns 0 if that index is 0.
  *
  * In two cases the function returns 1 without an update. If the reply completes a handshake, the function sets
  * req->should_promote, and the caller then moves the entry from the half-open table to the main table (conn_promote()).
@@ -70,7 +70,7 @@ __noinline int nat_match_reply(struct conn_request *req, __u32 real_idx, __u32 s
 	struct conn *conn;
 	__u32 meta, now;
 
-	if (!req || !nat_find_vip(real_idx))
+	if (!req || !service_idx || !nat_find_vip(real_idx))
 		return 0;
 	flow_set_service(&req->flow, service_idx);
 	/* DRY_RUN is set only for `sluice which`, which simulates a packet and must change nothing. */
@@ -112,7 +112,7 @@ __noinline int nat_search_alias_batch(struct conn_request *req, __u32 *cursor)
 		return 0;
 	real_idx = *cursor;
 	for_each_alias_up_to(real_idx, ALIAS_BATCH_SIZE)
-		if (nat_match_reply(req, real_idx, real_service_idx(real_idx)))
+		if (nat_match_reply(req, real_idx, nat_alias_service(real_idx)))
 			return real_idx;
 	*cursor = real_idx;
 	return 0;
@@ -130,7 +130,7 @@ __noinline int nat_search_hints(struct conn_request *req, __u32 real_idx)
 	for (int i = 0; i < HINTS; i++) {
 		__u32 hint_idx = nat_hint_get(&req->flow, real_idx, i);
 
-		if (hint_idx && nat_match_reply(req, hint_idx, real_service_idx(hint_idx)))
+		if (hint_idx && nat_match_reply(req, hint_idx, nat_alias_service(hint_idx)))
 			return hint_idx;
 	}
 	return 0;

@@ -26,6 +26,7 @@
 #include "../conn/conn_sets.h"
 #include "../service/endpoint_lookup.h"
 #include "../conn/flow.h"
+#include "../fnat/conn_lport.h"
 
 #define HINTS 4
 
@@ -90,6 +91,16 @@ static __always_inline __u32 nat_reply_port_key(const struct real *real,
 		return 0;
 	return (__u32)service->protocol << 16 |
 	       (service->port && real->port ? real->port : service->port);
+}
+
+/*
+ * Returns the service of an alias, or 0 if the server uses full NAT in that service. Such a server never sees the
+ * client's address and port. The client's entry in that service therefore says nothing about a packet between the server
+ * and the client, which belongs to a second connection from the same client port.
+ */
+__noinline int nat_alias_service(__u32 real_idx)
+{
+	return real_is_fnat(real_idx) ? 0 : real_service_idx(real_idx);
 }
 
 /* Returns whether two indexes in `reals` denote the same NAT server, with the same address, protocol and port. */

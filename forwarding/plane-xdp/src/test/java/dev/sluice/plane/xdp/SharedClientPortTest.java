@@ -46,7 +46,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A client uses one source port for two destinations of a service, which share one entry. */
+/**
+ * A client uses one source port for two destinations: those of one service, which share one entry,
+ * or two services with the same server.
+ */
 @Tag("xdp")
 @Tag("netns")
 @ParameterizedClass
@@ -179,6 +182,55 @@ class SharedClientPortTest {
         .extracting(Segment::port, Segment::toPort, Segment::acknowledges)
         .containsExactly(
             connection.atServer.port(), connection.atServer.toPort(), SERVER_FIRST + 1);
+  }
+
+  private ServiceTable.Service service(
+      RedispatchRig r, int port, int serverPort, ForwardingMethod method, SynProxy proxy) {
+    FullNat seen =
+        method == NAT
+            ? FullNat.PLAIN
+            : new FullNat(List.of(Rig.ip(family.locals + 1)), ClientAddress.HIDDEN);
+    var address = new RealKey(Rig.ip(family.server), serverPort);
+    return new ServiceTable.Service(
+        Rig.key(Protocol.TCP, family.vip, port),
+        Scheduling.of("rr"),
+        r.persistence,
+        r.features.withSynProxy(proxy),
+        List.of(new Real(address, 1, method, 0, 0, Tunnel.ipip(), seen, Exclusion.NONE)));
+  }
+
+  /** The replies of an all-port service are looked up before those of an FTP service. */
+  @Test
+  void aFullNatConnectionDoesNotTakeTheRepliesOfAnFtpDataConnection() {
+    run((_, r) -> {
+      r.persistent();
+      r.features = r.features.withSynProxy(SynProxy.ON);
+      r.rig.apply(
+          new ServiceTable(
+              List.of(
+                  service(r, 21, 21, NAT, SynProxy.ON),
+                  service(r, 0, 0, FULLNAT, Features.NONE.synProxy()))));
+      Connection data = connect(r, 2077);
+      Connection other = connect(r, 560);
+      assertThat(r.forward(data.reply(Frame.ACK)).sequence()).isEqualTo(data.ack.acknowledges());
+      assertWorks(r, data);
+      assertWorks(r, other);
+    });
+  }
+
+  @ParameterizedTest
+  @CsvSource({"80, 81", "81, 80"})
+  void natAndFullNatToTheSameServerPortDoNotCollide(int firstPort, int secondPort) {
+    run((_, r) -> {
+      SynProxy off = Features.NONE.synProxy();
+      r.rig.apply(
+          new ServiceTable(
+              List.of(service(r, 80, 8080, NAT, off), service(r, 81, 8080, FULLNAT, off))));
+      Connection first = connect(r, firstPort);
+      Connection second = connect(r, secondPort);
+      assertWorks(r, first);
+      assertWorks(r, second);
+    });
   }
 
   @ParameterizedTest
