@@ -18,7 +18,8 @@
  * allocation has two steps:
  *   1. lport_search() probes up to 64 ports without a lock, and remembers the least used one. It starts at a cursor
  *      that rotates through the server's ports, so that the port that has been unused for the longest time comes first.
- *      If no port is free, it settles for the port of a closed connection, and then for that of a half-open connection.
+ *      If no port is free, it settles for the port of a closed connection, then for that of an unanswered UDP flow, and
+ *      then for that of a half-open connection.
  *   2. lport_claim() checks that port again under its previous owner's lock, and takes it with a compare-and-swap. If
  *      another CPU was faster, the search is repeated.
  */
@@ -239,28 +240,32 @@ static __always_inline bool lport_is_owned_by(struct flow *flow, const struct lo
 
 /*
  * How heavily a port is in use. A search prefers the lowest value, and never takes a BUSY port. A port is FREE if no
- * connection entry uses it, or if its short UDP flow has long been silent.
+ * connection entry uses it, or if its short UDP flow was answered and has long been silent.
  */
 #define LPORT_USAGE_FREE 0
 #define LPORT_USAGE_IDLE 1	 /* the connection is over, but still has an entry */
-#define LPORT_USAGE_HALF_OPEN 2 /* may be taken, so that a SYN flood cannot use up all ports */
-#define LPORT_USAGE_BUSY 3
+#define LPORT_USAGE_UNANSWERED 2 /* a short UDP flow is silent, but its server may still reply */
+#define LPORT_USAGE_HALF_OPEN 3 /* may be taken, so that a SYN flood cannot use up all ports */
+#define LPORT_USAGE_BUSY 4
 
 /* Converts seconds to jiffies. */
 #define SECONDS(n) (2 * (n) * config.half_second)
 
 /*
  * Returns the usage of a UDP flow whose datagrams all came within half a second, such as a DNS query. `idle` is in
- * jiffies. The port is IDLE after 1 second, or after 5 seconds if the server has not replied, and FREE after 30
- * seconds.
+ * jiffies. If the server has replied, the port is IDLE after 1 second, and FREE after 30 seconds.
+ *
+ * If the server has not replied, a late reply would reach the port's next client. Such a port is therefore taken only
+ * in a shortage, for as long as the flow has an entry. It cannot stay BUSY for that long, because the servers of
+ * protocols such as syslog never reply, and would run out of ports.
  */
 static __always_inline int lport_udp_usage(const struct local_port *lport, __s32 idle)
 {
+	if (lport_get_state(lport) == LPORT_UNANSWERED)
+		return idle > (__s32)SECONDS(5) ? LPORT_USAGE_UNANSWERED : LPORT_USAGE_BUSY;
 	if (idle > (__s32)SECONDS(30))
 		return LPORT_USAGE_FREE;
-	return idle > (__s32)SECONDS(lport_get_state(lport) == LPORT_UNANSWERED ? 5 : 1)
-		       ? LPORT_USAGE_IDLE
-		       : LPORT_USAGE_BUSY;
+	return idle > (__s32)SECONDS(1) ? LPORT_USAGE_IDLE : LPORT_USAGE_BUSY;
 }
 
 /*
@@ -357,7 +362,7 @@ __noinline int lport_clashes_with_service(struct address *local, __u32 port, __u
  */
 #define LPORT_MAX_PROBES 64
 #define LPORT_LINEAR_PROBES 8
-/* The numbers of the probes from which on a search settles for an IDLE port, and for a HALF_OPEN port. */
+/* The numbers of the probes from which on a search settles for an IDLE port, and for any that is not BUSY. */
 #define LPORT_PROBES_BEFORE_IDLE 4
 #define LPORT_PROBES_BEFORE_HALF_OPEN 12
 #define LPORT_PREFERRED_ADDR_PROBES 48 /* after these probes, a persistent client may get any local address */
@@ -423,7 +428,7 @@ __noinline int lport_probe(struct fnat_request *fnat, __u32 i)
 	usage = fnat->search.best_usage;
 	return usage <= fnat->search.accepted_usage ||
 	       (usage == LPORT_USAGE_IDLE && i >= LPORT_PROBES_BEFORE_IDLE) ||
-	       (usage == LPORT_USAGE_HALF_OPEN && i >= LPORT_PROBES_BEFORE_HALF_OPEN);
+	       (usage < LPORT_USAGE_BUSY && i >= LPORT_PROBES_BEFORE_HALF_OPEN);
 }
 
 /*
@@ -478,8 +483,8 @@ static __always_inline void lport_advance_cursor(struct fnat_source *source,
 }
 
 /*
- * The number of consecutive searches that must find only half-open ports before later searches take such a port at
- * once. A single such search may be bad luck in a crowded table, and must not cost other clients their handshakes.
+ * The number of consecutive searches that must find only unanswered or half-open ports before later searches take such a
+ * port at once. A single such search may be bad luck in a crowded table, and must not harm other clients.
  */
 #define LPORT_SHORTAGE_THRESHOLD 4
 
@@ -492,7 +497,7 @@ static __always_inline void lport_track_shortage(struct percpu_slot *pcpu, __u32
 {
 	if (!pcpu || pcpu->uses < PERCPU_BUSY_USES)
 		return;
-	pcpu->shortage_count = usage == LPORT_USAGE_HALF_OPEN ? pcpu->shortage_count + 1 : 0;
+	pcpu->shortage_count = usage > LPORT_USAGE_IDLE ? pcpu->shortage_count + 1 : 0;
 	if (usage > pcpu->accepted_usage &&
 	    (usage == LPORT_USAGE_IDLE || pcpu->shortage_count >= LPORT_SHORTAGE_THRESHOLD))
 		pcpu->accepted_usage = usage;

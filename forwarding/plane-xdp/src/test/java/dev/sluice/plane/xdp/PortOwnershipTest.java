@@ -218,6 +218,22 @@ class PortOwnershipTest {
   }
 
   @Test
+  void aLateReplyReachesItsClientWhileOtherFlowsReuseThePorts() {
+    run(plane -> {
+      plane.serve(4);
+      Ends slow = requireNonNull(plane.send(plane.datagram(1)));
+      for (int client = 2; client <= 21; client++) {
+        plane.pass(3);
+        Ends query = requireNonNull(plane.send(plane.datagram(client)));
+        assertThat(query.port()).as("the port of client %d", client).isNotEqualTo(slow.port());
+        assertThat(plane.send(query.back(Ends.DATAGRAM))).isNotNull();
+      }
+      assertThat(plane.send(slow.back(Ends.DATAGRAM)))
+          .isEqualTo(plane.datagram(1).back(Ends.DATAGRAM));
+    });
+  }
+
+  @Test
   void aPacketWithoutAPortIsCountedAndTracedOnlyAsDropped() {
     run(plane -> {
       plane.serve(1);
