@@ -387,6 +387,11 @@ struct service_bucket {
  * and pass to the kernel (datapath/packet/pipeline.h).
  */
 #define SERVICE_LOCAL_SERVER 0x4000
+/*
+ * A match rule may give some of the service's packets to a firewall mark service. Only the slow path reads the rules, so
+ * the service's requests cannot take the fast path.
+ */
+#define SERVICE_MATCH_COVERED 0x8000
 
 /*
  * A virtual service. It takes three cache lines: the first has what a new connection needs, the second mainly data for
@@ -615,7 +620,10 @@ struct tunnel {
 #define REAL_USED 0x01
 /* The server was removed from its service. Its entry stays while connections refer to it. */
 #define REAL_REMOVED 0x02
-/* The server's service has SERVICE_BY_ROUTE or SERVICE_LOCAL_SERVER, so its packets cannot take the fast path. */
+/*
+ * The server's service has SERVICE_BY_ROUTE, SERVICE_LOCAL_SERVER or SERVICE_MATCH_COVERED, so its requests cannot take
+ * the fast path.
+ */
 #define REAL_BY_ROUTE 0x08
 /*
  * The server is out of service and has weight 0: it has failed or, together with one of the next two flags, is drained.
@@ -1507,10 +1515,8 @@ struct trace_buffer {
 /* There are blocked client networks. */
 #define FEATURE_BLOCK_LIST 0x800
 
-/*
- * The features that disable the fast path, because they must be checked before the packet's exact service is looked up.
- */
-#define NO_FAST_PATH (FEATURE_MARK_RULES | FEATURE_TRACE)
+/* The features that disable the fast path for all services, because the slow path must see every packet. */
+#define NO_FAST_PATH FEATURE_TRACE
 
 /*
  * The KNOB_ constants are the bits of config.knobs. The first nine mirror the IPVS sysctls in net.ipv4.vs. This one is

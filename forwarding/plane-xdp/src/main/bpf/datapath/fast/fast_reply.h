@@ -23,6 +23,7 @@
 
 /*
  * The features that disable this fast path, because a reply may then belong to a service other than the one found here.
+ * Match rules are not among them: the slow path, too, tries this connection before any firewall mark service.
  */
 #define NO_FAST_REPLY (NO_FAST_PATH | FEATURE_FTP | FEATURE_ALL_PORTS | FEATURE_SIP)
 

@@ -85,7 +85,7 @@ static __always_inline __u32 fast_open_conn(struct packet *pkt, __u32 service_id
 
 	if (!service || !req ||
 	    service->flags & (SERVICE_BY_ROUTE | SERVICE_LOCAL_SERVER | SERVICE_REMOVED |
-			      SERVICE_SYNPROXY) ||
+			      SERVICE_SYNPROXY | SERVICE_MATCH_COVERED) ||
 	    config.features & NO_FAST_PATH || service->rate_limit || service->client_rate_limit ||
 	    READ_ONCE(config.drop_rate))
 		return 0;

@@ -114,7 +114,22 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules, Blocked
       @Nullable Prefix destination,
       @Nullable Protocol protocol,
       Ports sourcePorts,
-      Ports destinationPorts) {}
+      Ports destinationPorts) {
+
+    /**
+     * Returns whether the rule may match a packet to the address, port and protocol of this
+     * service, from some client and on some device. A firewall-mark service has no such
+     * destination.
+     */
+    public boolean mayCover(VirtualServer.Key service) {
+      return service.mark() == 0
+          && service.ipv6() == (ipVersion == 6)
+          && (protocol == null || protocol == service.protocol())
+          && service.port() >= destinationPorts.first()
+          && service.port() <= destinationPorts.last()
+          && (destination == null || destination.contains(service.address()));
+    }
+  }
 
   /** An inclusive range of ports. */
   public record Ports(int first, int last) {

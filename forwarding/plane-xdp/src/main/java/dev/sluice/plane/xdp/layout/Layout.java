@@ -95,6 +95,7 @@ public final class Layout {
   public static final int SERVICE_PROBES_IDLE = 0x20000;
   public static final int SERVICE_LOGGED = 0x40000;
   public static final int SERVICE_LOCAL_SERVER = 0x4000;
+  public static final int SERVICE_MATCH_COVERED = 0x8000;
   public static final int MAX_MARK_RULES = 64;
   public static final int HOP_RESOLVED = 0x1;
   public static final int HOP_LOCAL = 0x2;
@@ -192,7 +193,7 @@ public final class Layout {
   public static final int FEATURE_FNAT = 0x200;
   public static final int FEATURE_REDISPATCH = 0x400;
   public static final int FEATURE_BLOCK_LIST = 0x800;
-  public static final int NO_FAST_PATH = 17;
+  public static final int NO_FAST_PATH = 16;
   public static final int KNOB_SLOPPY_TCP = 0x1;
   public static final int KNOB_SECURE_TCP = 0x2;
   public static final int KNOB_EXPIRE_NODEST = 0x4;

@@ -179,7 +179,16 @@ public final class ServiceRecords {
     // An automatic SYN proxy starts switched off. If it is already on, it stays on until the flood
     // is over, even across a restart of the daemon.
     boolean proxyIdle = features.synProxy().above() > 0 && !isProxying(service);
-    flags(service, flags(features) | (proxyIdle ? Layout.SERVICE_SYNPROXY_IDLE : 0));
+    int covered = flags(service) & Layout.SERVICE_MATCH_COVERED;
+    flags(service, flags(features) | covered | (proxyIdle ? Layout.SERVICE_SYNPROXY_IDLE : 0));
+  }
+
+  /**
+   * Sets whether a match rule may give some of the service's packets to a firewall-mark service.
+   */
+  public void setMatchCovered(int service, boolean covered) {
+    int others = flags(service) & ~Layout.SERVICE_MATCH_COVERED;
+    flags(service, others | (covered ? Layout.SERVICE_MATCH_COVERED : 0));
   }
 
   /**

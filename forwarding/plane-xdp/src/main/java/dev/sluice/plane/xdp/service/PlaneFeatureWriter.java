@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * no time on features that no service uses. Examples are the service lookups beyond an exact match
  * of address and port: match rules, FTP data connections, and services for all ports. Match rules
  * take the place of netfilter's marks, which do not exist yet when a packet reaches XDP or tc.
- * Match rules and tracing disable the fast path.
+ * Tracing disables the fast path.
  *
  * <p>{@link ServiceMapWriter} calls the writer on the core thread.
  */

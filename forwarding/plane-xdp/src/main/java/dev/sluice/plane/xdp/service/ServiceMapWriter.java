@@ -13,6 +13,7 @@ import dev.sluice.lvs.ServiceTable.Access;
 import dev.sluice.lvs.ServiceTable.Activation;
 import dev.sluice.lvs.ServiceTable.Features;
 import dev.sluice.lvs.ServiceTable.LostServer;
+import dev.sluice.lvs.ServiceTable.MarkRule;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.ServiceTable.Scheduling;
 import dev.sluice.lvs.scheduler.SchedulerKind;
@@ -73,6 +74,9 @@ public final class ServiceMapWriter {
 
   /** A cached list of the values of {@link #services}, or null if they have changed. */
   private @Nullable List<PlaneService> serviceList;
+
+  /** The match rules of the last table. */
+  private List<MarkRule> appliedRules = List.of();
 
   /** False if it is known that no removed service or server is waiting to be freed. */
   private boolean mayHaveRemoved = true;
@@ -180,7 +184,7 @@ public final class ServiceMapWriter {
       if (!service.consistent
           || !service.features.equals(trimmed.features())
           || serverUpdater.differs(service, trimmed)) {
-        tryChange(service.key, () -> change(service, trimmed, now));
+        tryChange(service.key, () -> change(service, trimmed, table.rules(), now));
         changed++;
       }
       markApplied(service, desired, trimmed);
@@ -192,14 +196,31 @@ public final class ServiceMapWriter {
         continue;
       }
       ServiceTable.Service trimmed = capacity.trimToFit(existing, addition);
-      tryChange(addition.key(), () -> add(trimmed, now));
+      tryChange(addition.key(), () -> add(trimmed, table.rules(), now));
       markApplied(services.get(addition.key()), addition, trimmed);
       added++;
     }
     blocks.write(table.blocked(), services, capacity);
     featureWriter.write(services(), table.rules(), blocks.hasBlocks(), capacity);
+    if (!table.rules().equals(appliedRules)) {
+      services().stream()
+          .filter(service -> !service.removed)
+          .forEach(service -> choosePath(service, service.features, table.rules()));
+      appliedRules = table.rules();
+    }
     refreshFullNatSources();
     return new ApplyResult(added, changed, removed, capacity.leftOut());
+  }
+
+  /**
+   * Keeps the service's requests off the fast path if the slow path must decide for each of them
+   * whether the service applies. Its activation may need that, and so does a match rule, which
+   * takes precedence over the service.
+   */
+  private void choosePath(PlaneService service, Features features, List<MarkRule> rules) {
+    boolean covered = rules.stream().anyMatch(rule -> rule.mayCover(service.key));
+    serviceRecords.setMatchCovered(service.index, covered);
+    reals.setPerPacketCheck(service, covered || features.activation().isPerPacket());
   }
 
   /**
@@ -259,7 +280,7 @@ public final class ServiceMapWriter {
     }
   }
 
-  private void add(ServiceTable.Service desired, int now) {
+  private void add(ServiceTable.Service desired, List<MarkRule> rules, int now) {
     PlaneService service = services.get(desired.key());
     if (service == null) {
       int serviceIndex = serviceRecords.allocate(desired.key());
@@ -280,7 +301,7 @@ public final class ServiceMapWriter {
       service.kind = ServerSetUpdater.schedulerKind(desired);
       service.serverOrder = SchedulerServerOrder.of(service.kind, List.of());
     }
-    reals.setPerPacketCheck(service, desired.features().activation().isPerPacket());
+    choosePath(service, desired.features(), rules);
     writeTrustedProxies(service, trustedProxiesOf(desired));
     serverUpdater.initialize(service, desired, now);
     writeFeatures(service, desired.features());
@@ -356,8 +377,9 @@ public final class ServiceMapWriter {
     }
   }
 
-  private void change(PlaneService service, ServiceTable.Service desired, int now) {
-    reals.setPerPacketCheck(service, desired.features().activation().isPerPacket());
+  private void change(
+      PlaneService service, ServiceTable.Service desired, List<MarkRule> rules, int now) {
+    choosePath(service, desired.features(), rules);
     boolean featuresDiffer = !service.consistent || !service.features.equals(desired.features());
     // If the new features keep the connections of removed servers, write them before servers are
     // removed. Otherwise clients could be reset between the two steps.
