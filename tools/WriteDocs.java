@@ -1,6 +1,6 @@
 import dev.sluice.cli.help.ManualPages;
 import dev.sluice.cli.help.ProblemDocs;
-import dev.sluice.config.KeywordDocs;
+import dev.sluice.config.reference.KeywordReference;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
@@ -8,7 +8,7 @@ import java.nio.file.Path;
 class WriteDocs {
   public static void main(String[] args) throws Exception {
     Path docs = Path.of(args[0], "docs", "reference");
-    Files.writeString(docs.resolve("configuration.md"), KeywordDocs.markdown());
+    Files.writeString(docs.resolve("configuration.md"), KeywordReference.load().markdown());
     Files.writeString(docs.resolve("problems.md"), ProblemDocs.markdown());
     Files.writeString(docs.resolve("command-reference.md"), ManualPages.commandReference());
   }

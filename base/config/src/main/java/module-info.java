@@ -19,4 +19,5 @@ module dev.sluice.config {
   exports dev.sluice.config.model.track;
   exports dev.sluice.config.model.vrrp;
   exports dev.sluice.config.pem;
+  exports dev.sluice.config.reference;
 }

@@ -49,7 +49,7 @@ class ManualTest {
   /** A commit's hash, also in a version such as {@code 1.g0a1b2c3}, or a load average. */
   private static final Pattern DIARY =
       Pattern.compile(
-          "\\bg?(?=[0-9]*[a-f])(?=[a-f]*[0-9])[0-9a-f]{7,40}\\b|(?i:load[\\s-]*(average|avg))");
+          "(?<!digest )\\bg?(?=[0-9]*[a-f])(?=[a-f]*[0-9])[0-9a-f]{7,40}\\b|(?i:load[\\s-]*(average|avg))");
 
   @TempDir Path folder;
 
@@ -75,6 +75,9 @@ class ManualTest {
             .findFirst()
             .orElseThrow();
     for (ManualPage page : pages) {
+      if (page.name().endsWith("/reference/configuration.md")) {
+        continue; // KeywordExamplesTest parses these examples, most of which are parts of a block.
+      }
       // An example without instance or service adds to the one before it, or to the first pair.
       String base = firstPair;
       for (String example : page.configurations()) {

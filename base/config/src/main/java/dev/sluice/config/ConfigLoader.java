@@ -25,4 +25,11 @@ public final class ConfigLoader {
   public static LoadResult parse(String fileName, String text, ConfigEnvironment environment) {
     return ConfigFile.ofText(fileName, text).read(environment);
   }
+
+  /**
+   * Reads a text, and returns it with the defaults written out, as {@link ConfigFile#expand} does.
+   */
+  public static String expand(String fileName, String text, ConfigEnvironment environment) {
+    return ConfigFile.ofText(fileName, text).expand(environment);
+  }
 }

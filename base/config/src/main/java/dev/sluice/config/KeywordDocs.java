@@ -6,18 +6,12 @@ import dev.sluice.config.read.track.TrackProgramBuilder;
 import dev.sluice.config.table.Keyword;
 import dev.sluice.config.table.KeywordTable;
 import dev.sluice.config.table.ValueType;
-import dev.sluice.linux.SpellingSuggestions;
 import java.util.ArrayList;
-import java.util.Collection;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
 
 /**
- * Generates the documentation of every keyword from the parser's keyword tables: the text of {@code
- * check --explain}, the manual's configuration reference, and completion data for editors.
+ * Lists what the parser's keyword tables say about each keyword. The daemon reads this list at its
+ * start, so the longer texts of the reference are kept apart, in the package {@code reference}.
  */
 public final class KeywordDocs {
   private KeywordDocs() {}
@@ -66,6 +60,11 @@ public final class KeywordDocs {
     public String blockPath() {
       return path.isEmpty() ? "top level" : String.join(" > ", path);
     }
+
+    /** Returns whether this is the keyword's name, one of its aliases, or an old name. */
+    public boolean hasName(String name) {
+      return keyword.equals(name) || aliases.contains(name) || oldNames.contains(name);
+    }
   }
 
   /** Every keyword, block by block. */
@@ -110,182 +109,5 @@ public final class KeywordDocs {
         row.isBlock(),
         type == null ? List.of() : type.choices(),
         row.secrecy());
-  }
-
-  /**
-   * Returns one entry for each block in which the keyword is valid, or an empty list for an unknown
-   * keyword.
-   */
-  public static List<Entry> find(String keyword) {
-    return all().stream()
-        .filter(e ->
-            e.keyword().equals(keyword)
-                || e.aliases().contains(keyword)
-                || e.oldNames().contains(keyword))
-        .toList();
-  }
-
-  /** Returns the keyword whose spelling is closest to a word, or empty if none is close. */
-  public static java.util.Optional<String> nearest(String word) {
-    Set<String> names = new LinkedHashSet<>();
-    all().forEach(e -> names.add(e.keyword()));
-    return SpellingSuggestions.forConfigKeyword(word, names);
-  }
-
-  /** Formats an entry as the multi-line text of {@code check --explain}. */
-  public static String explain(Entry entry) {
-    StringBuilder out = new StringBuilder();
-    out.append(entry.keyword());
-    if (!entry.syntax().isEmpty()) {
-      out.append(' ').append(entry.syntax());
-    }
-    out.append("\n  in:       ").append(entry.blockPath());
-    out.append("\n  meaning:  ").append(entry.meaning());
-    line(out, "default", entry.defaultText());
-    line(out, "also", String.join(", ", entry.aliases()));
-    line(out, "old name", String.join(", ", entry.oldNames()));
-    if (entry.since().equals("sluice")) {
-      line(out, "origin", "a keyword of sluice; keepalived does not know it");
-    } else if (!entry.since().isEmpty()) {
-      line(out, "since", "keepalived " + entry.since());
-    }
-    line(out, "instead", entry.deprecation());
-    line(out, "secret", entry.secrecy().part());
-    line(out, "note", note(entry));
-    return out.append('\n').toString();
-  }
-
-  private static String note(Entry entry) {
-    return switch (entry.status()) {
-      case IMPLEMENTED -> "";
-      case NO_EFFECT -> "accepted, without effect";
-    };
-  }
-
-  private static void line(StringBuilder out, String name, String text) {
-    if (!text.isEmpty()) {
-      out.append("\n  ")
-          .append(name)
-          .append(':')
-          .append(" ".repeat(9 - name.length()))
-          .append(text);
-    }
-  }
-
-  /** The manual's page: a table per block, in Markdown. */
-  public static String markdown() {
-    Map<String, List<Entry>> byBlock = new LinkedHashMap<>();
-    all()
-        .forEach(
-            entry -> byBlock.computeIfAbsent(entry.blockPath(), _ -> new ArrayList<>()).add(entry));
-    StringBuilder out = new StringBuilder();
-    out.append(
-        """
-        # Configuration
-
-        This page lists every keyword that sluice reads, block by block. It is generated from the
-        parser's tables. `sluice check --explain KEYWORD` prints the entry of one keyword.
-
-        A keyword marked — is accepted and has no effect; `sluice check` names those of a file.
-        "sluice only" means that keepalived does not know the keyword: in a file that both
-        programs read, begin its line with `@sluice`.
-
-        Values are parsed as keepalived parses them. Anything after a single address, such as the
-        `/24` of `10.0.0.2/24`, is ignored. A number followed by punctuation or `s` (`80;`, `5s`) is
-        reported but accepted, except for `priority`, `advert_int` and `virtual_router_id`. Text is
-        kept byte for byte, whatever its encoding.
-        """);
-    var common = new CommonCheckKeywords(byBlock.values(), KeywordDocs::row);
-    boolean commonListed = false;
-    for (List<Entry> block : byBlock.values()) {
-      List<String> rows = new ArrayList<>(block.stream().map(KeywordDocs::row).toList());
-      String introduction = "";
-      if (CommonCheckKeywords.inCheck(block)) {
-        if (!commonListed) {
-          section(
-              out,
-              CommonCheckKeywords.HEADING,
-              "A check repeats one of these rows only where it differs.",
-              common.rows());
-          commonListed = true;
-        }
-        rows.removeAll(common.rows());
-        introduction = common.describeAcceptedBy(block);
-      }
-      section(out, block.getFirst().blockPath(), introduction, rows);
-    }
-    return out.toString();
-  }
-
-  private static void section(
-      StringBuilder out, String heading, String introduction, Collection<String> rows) {
-    out.append("\n## ").append(heading).append('\n');
-    if (!introduction.isEmpty()) {
-      out.append('\n').append(introduction).append('\n');
-    }
-    if (!rows.isEmpty()) {
-      out.append("\n| Keyword | Value | Default | Meaning |\n|---|---|---|---|\n");
-      rows.forEach(out::append);
-    }
-  }
-
-  private static String row(Entry entry) {
-    StringBuilder out = new StringBuilder();
-    out.append("| `").append(entry.keyword()).append('`');
-    for (String alias : entry.aliases()) {
-      out.append(", `").append(alias).append('`');
-    }
-    for (String old : entry.oldNames()) {
-      out.append(" (old: `").append(old).append("`)");
-    }
-    switch (entry.status()) {
-      case IMPLEMENTED -> {}
-      case NO_EFFECT -> out.append(" —");
-    }
-    out.append(" | ").append(cell(entry.syntax())).append(" | ").append(cell(entry.defaultText()));
-    out.append(" | ").append(cell(entry.meaning()));
-    if (entry.secrecy() != Secrecy.NONE) {
-      out.append(" Secret: ").append(entry.secrecy().part()).append('.');
-    }
-    if (!entry.since().isEmpty()) {
-      out.append(
-          entry.since().equals("sluice") ? " sluice only." : " Since " + entry.since() + ".");
-    }
-    if (!entry.deprecation().isEmpty()) {
-      out.append(" Deprecated: ").append(cell(entry.deprecation())).append('.');
-    }
-    return out.append(" |\n").toString();
-  }
-
-  private static String cell(String text) {
-    return text.replace("|", "\\|");
-  }
-
-  /** Completion data for editors: block to keywords with syntax and meaning, as JSON. */
-  public static String completionJson() {
-    return ModelJson.of(
-        all().stream()
-            .map(e ->
-                new Completion(
-                    e.blockPath(),
-                    e.keyword(),
-                    e.syntax(),
-                    e.choices(),
-                    e.opensBlock(),
-                    e.meaning()))
-            .toList());
-  }
-
-  /** One entry of {@link #completionJson}. */
-  public record Completion(
-      String place,
-      String keyword,
-      String syntax,
-      List<String> words,
-      boolean opensBlock,
-      String meaning) {
-    public Completion {
-      words = List.copyOf(words);
-    }
   }
 }

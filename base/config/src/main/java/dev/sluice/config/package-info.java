@@ -14,7 +14,7 @@
  *   <li>The caller gets a {@link LoadResult}, whose diagnostics {@link DiagnosticPrinter} formats.
  * </ol>
  *
- * <p>{@link KeywordDocs} generates the keyword reference from the same tables, and {@link
+ * <p>{@link KeywordDocs} lists the same tables for the keyword reference, and {@link
  * ConfigFormatter} pretty-prints a file.
  */
 @NullMarked

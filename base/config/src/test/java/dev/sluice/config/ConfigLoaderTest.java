@@ -164,10 +164,6 @@ final class ConfigLoaderTest {
         .allSatisfy(e -> {
           assertThat(e.meaning()).as(e.keyword()).isNotEmpty();
         });
-    assertThat(KeywordDocs.find("advert_int")).hasSize(1);
-    assertThat(KeywordDocs.nearest("advert_itn")).contains("advert_int");
-    assertThat(KeywordDocs.markdown()).contains("`virtual_router_id`");
-    assertThat(KeywordDocs.completionJson()).contains("\"keyword\": \"unicast_peer\"");
   }
 
   @Test

@@ -3,6 +3,7 @@ package dev.sluice.config;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.global.ConnectionSync;
+import dev.sluice.config.reference.KeywordReference;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -172,7 +173,7 @@ final class ConnectionSyncTest {
 
   @Test
   void theExplanationSaysThatKeepalivedDoesNotKnowIt() {
-    assertThat(KeywordDocs.explain(KeywordDocs.find("connection_sync").getFirst()))
+    assertThat(KeywordReference.load().explain("connection_sync").orElseThrow())
         .contains("origin:   a keyword of sluice; keepalived does not know it\n");
   }
 }

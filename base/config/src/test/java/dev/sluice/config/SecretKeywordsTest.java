@@ -109,7 +109,13 @@ final class SecretKeywordsTest {
   private static List<Diagnostic> diagnostics(Entry entry, String lines) {
     var text = new StringBuilder();
     for (String block : entry.path()) {
-      boolean named = KeywordDocs.find(block).getFirst().syntax().startsWith("NAME");
+      boolean named =
+          KeywordDocs.all().stream()
+              .filter(e -> e.hasName(block))
+              .findFirst()
+              .orElseThrow()
+              .syntax()
+              .startsWith("NAME");
       text.append(block).append(HEADERS.getOrDefault(block, named ? " A" : "")).append(" {\n");
     }
     text.append(lines).append('\n');

@@ -2,6 +2,8 @@ package dev.sluice.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.config.KeywordDocs;
+import dev.sluice.config.model.script.Secrecy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,16 +13,13 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Plants a marker in every keyword that the tables declare secret, and searches every output of a
- * daemon for it. The rows come from docs/reference/configuration.md, which is generated from the
- * tables.
+ * daemon for it.
  */
 @Tag("netns")
 @ExtendWith(LabExtension.class)
@@ -30,7 +29,6 @@ class SecretsTest {
   private static final String MARKER = "5ec4e7";
 
   private static final String API = "http://127.0.0.1:9180";
-  private static final Pattern ROW = Pattern.compile("\\| `([\\w-]+)`.* Secret: ([^.]+)\\..*");
 
   /** A line {@code <place>} stands for the secret keywords of that block. */
   private static final String SERVICE =
@@ -305,21 +303,13 @@ class SecretsTest {
     }
   }
 
-  private static List<Row> secretRows() throws IOException {
-    List<Row> rows = new ArrayList<>();
-    String place = "";
-    for (String line :
-        Files.readAllLines(Requirements.repository().resolve("docs/reference/configuration.md"))) {
-      place = line.startsWith("## ") ? line.substring(3) : place;
-      Matcher row = ROW.matcher(line);
-      // These hide only values that are errors, which would take the block out.
-      if (row.matches()
-          && !Set.of("token_file", "endpoint", "proxy", "proxy_login_file")
-              .contains(row.group(1))) {
-        rows.add(new Row(place, row.group(1), row.group(2)));
-      }
-    }
-    return rows;
+  private static List<Row> secretRows() {
+    // These hide only values that are errors, which would take the block out.
+    Set<String> onlyErrors = Set.of("token_file", "endpoint", "proxy", "proxy_login_file");
+    return KeywordDocs.all().stream()
+        .filter(entry -> entry.secrecy() != Secrecy.NONE && !onlyErrors.contains(entry.keyword()))
+        .map(entry -> new Row(entry.blockPath(), entry.keyword(), entry.secrecy().part()))
+        .toList();
   }
 
   private static String plant(String template, List<Row> rows, String marker, Path script) {

@@ -11,10 +11,10 @@ import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigFile;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.Diagnostic;
-import dev.sluice.config.KeywordDocs;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.global.Cluster;
+import dev.sluice.config.reference.KeywordReference;
 import dev.sluice.diagnose.otherdaemons.ConflictingDaemonFinder;
 import dev.sluice.discovery.ServerListFileValidator;
 import dev.sluice.linux.LosslessUtf8;
@@ -218,16 +218,13 @@ public final class CheckConfigCommand implements Subcommand {
   }
 
   private static int explain(String keyword, Context context) {
-    var entries = KeywordDocs.find(keyword);
-    if (entries.isEmpty()) {
-      String near = KeywordDocs.nearest(keyword).map(n -> "; did you mean '" + n + "'?").orElse("");
+    var reference = KeywordReference.load();
+    String text = reference.explain(keyword).orElse(null);
+    if (text == null) {
+      String near = reference.nearest(keyword).map(n -> "; did you mean '" + n + "'?").orElse("");
       throw CommandException.usage("there is no keyword '" + keyword + "'" + near);
     }
-    String separator = "";
-    for (var entry : entries) {
-      context.terminal().out().print(separator + KeywordDocs.explain(entry));
-      separator = System.lineSeparator();
-    }
+    context.terminal().out().print(text);
     return ExitCode.OK;
   }
 }

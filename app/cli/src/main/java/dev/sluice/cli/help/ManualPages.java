@@ -2,11 +2,11 @@ package dev.sluice.cli.help;
 
 import dev.sluice.cli.command.Subcommand;
 import dev.sluice.cli.ipvsadm.IpvsadmCommand;
-import dev.sluice.config.KeywordDocs;
+import dev.sluice.config.reference.KeywordArticle;
+import dev.sluice.config.reference.KeywordReference;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -75,7 +75,7 @@ public final class ManualPages {
     files.put("man/man5/sluice.conf.5", configurationPage());
     files.put("bash-completion/completions/sluice", ShellCompletionScripts.bash());
     files.put("zsh/vendor-completions/_sluice", ShellCompletionScripts.zsh());
-    files.put("sluice/keywords.json", KeywordDocs.completionJson() + "\n");
+    files.put("sluice/keywords.json", KeywordReference.load().completionJson() + "\n");
     for (Map.Entry<String, String> file : files.entrySet()) {
       Path path = share.resolve(file.getKey());
       Files.createDirectories(path.getParent());
@@ -175,33 +175,23 @@ public final class ManualPages {
                 + " writes such a file, and 'sluice apply FILE --all' activates it on both"
                 + " directors.")
         .verbatim(CONFIGURATION_EXAMPLE);
-    Map<String, List<KeywordDocs.Entry>> blocks =
-        KeywordDocs.all().stream()
-            .collect(
-                Collectors.groupingBy(
-                    KeywordDocs.Entry::blockPath, LinkedHashMap::new, Collectors.toList()));
-    blocks.forEach((place, entries) -> {
-      page.heading(place);
-      for (KeywordDocs.Entry entry : entries) {
-        page.term((entry.keyword() + " " + entry.syntax()).strip(), meaning(entry));
-      }
-    });
+    KeywordReference.load()
+        .byBlock()
+        .forEach((place, articles) -> {
+          page.heading(place);
+          articles.forEach(article -> appendKeyword(page, article));
+        });
     return page.heading("SEE ALSO").text("sluice(8), sluice-check(8)").build();
   }
 
-  private static String meaning(KeywordDocs.Entry entry) {
-    var text = new StringBuilder(entry.meaning());
-    if (!entry.defaultText().isEmpty()) {
-      text.append(" Default: ").append(entry.defaultText()).append('.');
+  private static void appendKeyword(RoffPageBuilder page, KeywordArticle article) {
+    page.term(article.usage(), article.entry().meaning());
+    article.facts().forEach(fact -> page.line(fact.label() + ": " + fact.text()));
+    article.plainParagraphs().forEach(page::indentedParagraph);
+    KeywordArticle.Example example = article.example();
+    if (example != null) {
+      page.indentedParagraph(article.exampleLabel() + ":").preformatted(example.text().indent(2));
     }
-    if (!entry.deprecation().isEmpty()) {
-      text.append(" Deprecated: ").append(entry.deprecation()).append('.');
-    }
-    switch (entry.status()) {
-      case IMPLEMENTED -> {}
-      case NO_EFFECT -> text.append(" Accepted, without effect.");
-    }
-    return text.toString();
   }
 
   /**

@@ -65,9 +65,27 @@ final class RoffPageBuilder {
     return text(meaning.isEmpty() ? " " : meaning);
   }
 
-  /** Appends preformatted text, whose line breaks are kept. */
+  /** Continues the current paragraph on a new line. */
+  RoffPageBuilder line(String text) {
+    out.append(".br\n");
+    return text(text);
+  }
+
+  /** Appends another paragraph to the definition of a {@link #term}. */
+  RoffPageBuilder indentedParagraph(String text) {
+    out.append(".IP\n");
+    return text(text);
+  }
+
+  /** Appends a paragraph of preformatted text. */
   RoffPageBuilder verbatim(String text) {
-    out.append(".PP\n.nf\n");
+    out.append(".PP\n");
+    return preformatted(text);
+  }
+
+  /** Continues the current paragraph with text whose line breaks are kept. */
+  RoffPageBuilder preformatted(String text) {
+    out.append(".nf\n");
     text(text);
     out.append(".fi\n");
     return this;

@@ -4,9 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.cli.CommandLine;
 import dev.sluice.config.KeywordDocs;
+import dev.sluice.config.reference.KeywordArticle;
+import dev.sluice.config.reference.KeywordReference;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,6 +38,40 @@ class ManualPagesTest {
       assertThat(page).contains("\\fB" + entry.keyword().replace("-", "\\-"));
     }
     assertThat(page.split("\\.SH \"vrrp_instance\"", -1)).hasSize(2);
+  }
+
+  @Test
+  void theManPageAndExplainShowTheManualsText() {
+    String page = new ManualPages(DATED).configurationPage().replace("\\-", "-").replace("\\&", "");
+    var reference = KeywordReference.load();
+    for (KeywordArticle article : reference.articles()) {
+      String explained = reference.explain(article.entry().keyword()).orElseThrow();
+      List<String> texts = new ArrayList<>(article.plainParagraphs());
+      texts.addAll(
+          List.of(article.entry().meaning(), article.plainDefault(), article.clusterDefault()));
+      if (article.example() != null) {
+        texts.addAll(article.example().text().lines().map(String::strip).toList());
+      }
+      assertThat(page).contains(texts);
+      assertThat(explained.replaceAll("\\s+", " ")).contains(texts);
+    }
+  }
+
+  @Test
+  void explainPrintsBothDefaultsAndAnExample() {
+    CommandLine result = CommandLine.run("check", "--explain", "delay_loop");
+    assertThat(result.exitCode()).isZero();
+    assertThat(result.out())
+        .startsWith(
+            """
+            delay_loop 0.000001..31536000 s
+              in:       virtual_server
+              meaning:  Seconds between two rounds of checks.
+              default:  60
+              default with a cluster block: 2
+            """)
+        .contains("Example, in virtual_server:\n    delay_loop 5\n")
+        .contains("  in:       virtual_server > real_server > HTTP_GET\n");
   }
 
   @Test

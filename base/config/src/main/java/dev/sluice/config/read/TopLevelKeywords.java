@@ -74,7 +74,9 @@ final class TopLevelKeywords {
         .meaning("Routing rules that are always configured, whatever the VRRP state.");
     KeywordTable<BlockValues> group = KeywordTable.named("track_group");
     Setting<List<ConfigToken>> members =
-        group.list("group", "INSTANCE", LineArguments::takeRemaining).meaning("The instances.");
+        group
+            .list("group", "INSTANCE", LineArguments::takeRemaining)
+            .meaning("The instances that belong to the group.");
     TABLE
         .block(
             "track_group",
@@ -165,7 +167,8 @@ final class TopLevelKeywords {
             GlobalDefsKeywords.TABLE,
             (b, args) -> b.global,
             (b, child, context) -> {})
-        .meaning("Global settings.");
+        .meaning(
+            "Settings of the whole daemon, such as mail, the user of scripts and the data plane.");
     ClusterBlock.add(TABLE);
     TABLE.add(DaemonKeywords.KEYWORDS);
     declareStaticBlocks();

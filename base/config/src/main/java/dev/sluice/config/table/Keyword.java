@@ -33,6 +33,7 @@ public abstract sealed class Keyword<K extends Keyword<K>> permits Setting, Acti
   private List<String> aliases = List.of();
   private List<String> deprecated = List.of();
   private @Nullable String defaultText;
+  private @Nullable String syntax;
   private String since = "";
   private String meaning = "";
   private String deprecation = "";
@@ -55,6 +56,7 @@ public abstract sealed class Keyword<K extends Keyword<K>> permits Setting, Acti
     aliases = other.aliases;
     deprecated = other.deprecated;
     defaultText = other.defaultText;
+    syntax = other.syntax;
     since = other.since;
     meaning = other.meaning;
     deprecation = other.deprecation;
@@ -171,6 +173,9 @@ public abstract sealed class Keyword<K extends Keyword<K>> permits Setting, Acti
 
   /** The syntax of its parameters. */
   public String syntax() {
+    if (syntax != null) {
+      return syntax;
+    }
     return switch (shape()) {
       case Shape.Line<?, ?> values -> values.type().syntax();
       case Shape.Lines<?> lines -> "{ " + lines.lineSyntax() + " … }";
@@ -214,6 +219,12 @@ public abstract sealed class Keyword<K extends Keyword<K>> permits Setting, Acti
    */
   public K defaultText(String text) {
     defaultText = text;
+    return self();
+  }
+
+  /** Sets the syntax, for a keyword that reads its line differently from its value type. */
+  public K withSyntax(String text) {
+    syntax = text;
     return self();
   }
 
@@ -271,7 +282,7 @@ public abstract sealed class Keyword<K extends Keyword<K>> permits Setting, Acti
       } else if (defaultText == null) {
         fallback = "default " + shownDefault + " used";
       } else {
-        fallback = "the default applies (" + shownDefault.replaceFirst(",$", "") + ")";
+        fallback = "the default applies (" + shownDefault + ")";
       }
     }
     return fallback;

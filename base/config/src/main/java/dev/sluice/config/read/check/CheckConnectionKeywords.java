@@ -44,7 +44,7 @@ public final class CheckConnectionKeywords {
           .value("bindto", ValueTypes.address())
           .defaultText("the kernel's choice")
           .allowUntrusted()
-          .meaning("Source address.");
+          .meaning("Source address of the check.");
 
   private static final Setting<Integer> BIND_PORT =
       KEYWORDS
@@ -52,7 +52,7 @@ public final class CheckConnectionKeywords {
           .byDefault(0)
           .defaultText("the kernel's choice")
           .allowUntrusted()
-          .meaning("Source port.");
+          .meaning("Source port of the check.");
 
   private static final Setting<String> BIND_IF =
       KEYWORDS
@@ -62,7 +62,7 @@ public final class CheckConnectionKeywords {
           .meaning("Interface to send from.");
 
   static {
-    KEYWORDS.addCopyOf(CONNECT_TIMEOUT);
+    KEYWORDS.addCopyOf(CONNECT_TIMEOUT).defaultText("the real server's");
   }
 
   private static final Setting<Long> FWMARK =

@@ -21,6 +21,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CheckTimingKeywords {
   private static final String INHERITED_FROM_SERVICE = "the virtual server's";
+  private static final String INHERITED_FROM_SERVER = "the real server's";
+
+  /** The default text of a service's keyword for which each kind of check has its own default. */
+  public static final String DEPENDS_ON_CHECK = "each checker's";
 
   public static final KeywordTable<ParsedValues> SERVICE_KEYWORDS = KeywordTable.part();
   public static final KeywordTable<ParsedValues> REAL_SERVER_KEYWORDS = KeywordTable.part();
@@ -44,15 +48,15 @@ public final class CheckTimingKeywords {
               "retry",
               ValueTypes.fromOne(
                   "no retry; keepalived ignores it here", "write it into each check"))
-          .defaultText("each checker's")
+          .defaultText(DEPENDS_ON_CHECK)
           .cascades()
           .allowUntrusted()
-          .meaning("Retries after the first failure.");
+          .meaning("How often a failed check is repeated before the server is down.");
 
   public static final Setting<Duration> DELAY_BEFORE_RETRY =
       SERVICE_KEYWORDS
           .value("delay_before_retry", ValueTypes.secondsUpToAYear("0"))
-          .defaultText("each checker's")
+          .defaultText(DEPENDS_ON_CHECK)
           .cascades()
           .allowUntrusted()
           .meaning("Seconds between retries.");
@@ -112,12 +116,12 @@ public final class CheckTimingKeywords {
           .byDefault(Duration.ofSeconds(5))
           .cascades()
           .allowUntrusted()
-          .meaning("Connect timeout of checks, in seconds.");
+          .meaning("Seconds that a check waits for the connection, and then for each answer.");
 
   static final Setting<String> VIRTUALHOST =
       SERVICE_KEYWORDS
           .value("virtualhost", ValueTypes.text("NAME"))
-          .defaultText("address and port")
+          .defaultText("the server's address and port")
           .cascades()
           .absentIsError()
           .allowUntrusted()
@@ -154,13 +158,13 @@ public final class CheckTimingKeywords {
   static KeywordTable<ParsedValues> keywordsFor(CheckKind kind) {
     KeywordTable<ParsedValues> keywords = KeywordTable.part();
     if (!kind.checksHealth()) {
-      keywords.addCopyOf(DELAY_LOOP).defaultText(INHERITED_FROM_SERVICE);
+      keywords.addCopyOf(DELAY_LOOP).defaultText(INHERITED_FROM_SERVER);
       return keywords;
     }
     boolean sendsProbes = kind.mechanism != CheckKind.Mechanism.TRACKER;
     if (sendsProbes) {
       Duration retryDelay = defaultRetryDelay(kind);
-      keywords.addCopyOf(DELAY_LOOP).defaultText(INHERITED_FROM_SERVICE);
+      keywords.addCopyOf(DELAY_LOOP).defaultText(INHERITED_FROM_SERVER);
       // keepalived accepts "retry 0" only inside a check, so the keyword is declared again with
       // that range.
       keywords
@@ -176,7 +180,7 @@ public final class CheckTimingKeywords {
       keywords.addCopyOf(WARMUP);
       keywords.add(COMMON_KEYWORDS);
     }
-    keywords.addCopyOf(ALPHA).defaultText("the real server's");
+    keywords.addCopyOf(ALPHA).defaultText(INHERITED_FROM_SERVER);
     return sendsProbes ? keywords.add(CHECK_KEYWORDS) : keywords;
   }
 

@@ -37,7 +37,7 @@ final class DnsAndUdpCheckKeywords {
 
   private static final Setting<Checker.Bytes> PAYLOAD =
       UDP.value("payload", new HexBytesType(false))
-          .defaultText("a text")
+          .defaultText("32 bytes of text")
           .absentIsError()
           .allowUntrusted()
           .secret(Secrecy.VALUE)

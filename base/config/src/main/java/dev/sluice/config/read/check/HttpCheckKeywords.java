@@ -32,7 +32,7 @@ final class HttpCheckKeywords {
         .sameAs(RETRY)
         .deprecated("write retry")
         .allowUntrusted()
-        .meaning("Old name of retry.");
+        .meaning("keepalived's old name for retry.");
     KEYWORDS.addCopyOf(VIRTUALHOST).defaultText("the real server's");
   }
 

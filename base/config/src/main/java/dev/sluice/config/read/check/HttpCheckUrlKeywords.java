@@ -35,7 +35,7 @@ final class HttpCheckUrlKeywords {
       TABLE
           .value("digest", HttpCheckValueTypes.DIGEST)
           .allowUntrusted()
-          .meaning("MD5 of the body.");
+          .meaning("The MD5 digest that the response body must have.");
 
   private static final Setting<BitSet> STATUS_CODE =
       TABLE
@@ -50,7 +50,7 @@ final class HttpCheckUrlKeywords {
           .defaultText("the checker's")
           .absentIsError()
           .allowUntrusted()
-          .meaning("Host header.");
+          .meaning("Host header of the request.");
 
   private static final Setting<String> REGEX =
       TABLE
@@ -59,7 +59,7 @@ final class HttpCheckUrlKeywords {
           .meaning("The response must match; as in keepalived, it starts with the status line.");
 
   private static final Setting<Boolean> REGEX_NO_MATCH =
-      TABLE.flag("regex_no_match").allowUntrusted().meaning("The response must not match.");
+      TABLE.flag("regex_no_match").allowUntrusted().meaning("The response must not match regex.");
 
   private static final Setting<List<String>> REGEX_OPTIONS =
       TABLE

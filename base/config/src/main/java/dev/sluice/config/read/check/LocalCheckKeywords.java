@@ -30,7 +30,7 @@ final class LocalCheckKeywords {
   private static final Setting<ScriptCommand> MISC_PATH =
       MISC.value("misc_path", ValueTypes.commandOnly())
           .absentIsError()
-          .meaning("The command. Required.");
+          .meaning("The command that checks the server. Required.");
 
   private static final Setting<Duration> MISC_TIMEOUT =
       MISC.value("misc_timeout", ValueTypes.seconds())

@@ -39,7 +39,7 @@ public final class SslBlockBuilder extends BlockValues {
       TABLE
           .value("key", ValueTypes.text("FILE"))
           .defaultText("the certificate file")
-          .meaning("Its key.");
+          .meaning("PEM file with the private key of the client certificate.");
 
   public SslBlockBuilder(TextSpan at) {
     super(null, at);

@@ -51,7 +51,7 @@ public final class ClusterBuilder extends BlockValues {
         .absentIsError()
         .since("sluice")
         .meaning(
-            "A machine and its own address; one line each, the preferred master first. @NAME lines apply only there. Directors elect within their site, and @SITE applies a line or a block to one site.");
+            "A director and its own permanent address; one line each, the preferred master first.");
   }
 
   static final Setting<Path> CLUSTER_KEY =

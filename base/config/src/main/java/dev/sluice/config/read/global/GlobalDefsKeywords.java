@@ -19,7 +19,7 @@ public final class GlobalDefsKeywords {
           .value("router_id", ValueTypes.text("NAME"))
           .defaultText("the host name")
           .absentIsError()
-          .meaning("Names this machine in mails.");
+          .meaning("Names this machine in mails, dumps and SNMP.");
 
   static {
     TABLE

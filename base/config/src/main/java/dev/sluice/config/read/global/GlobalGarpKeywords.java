@@ -62,14 +62,14 @@ public final class GlobalGarpKeywords {
       KEYWORDS
           .value("vrrp_garp_interval", ValueTypes.secondsFrom("0.000001"))
           .byDefault(Duration.ZERO)
-          .defaultText("0, back to back,")
+          .defaultText("no gap")
           .meaning("Gap between two packets of gratuitous ARP.");
 
   private static final Setting<Duration> VRRP_GNA_INTERVAL =
       KEYWORDS
           .value("vrrp_gna_interval", ValueTypes.secondsFrom("0.000001"))
           .byDefault(Duration.ZERO)
-          .defaultText("0, back to back,")
+          .defaultText("no gap")
           .meaning("Gap between two neighbour advertisements.");
 
   private static final Setting<Boolean> VRRP_MIN_GARP =

@@ -32,10 +32,7 @@ public final class GlobalLvsKeywords {
                   Map.of("auto", PlaneWish.AUTO, "xdp", PlaneWish.XDP, "ipvs", PlaneWish.IPVS)))
           .byDefault(PlaneWish.AUTO)
           .since("sluice")
-          .meaning(
-              "The forwarding plane: sluice's eBPF programs or the kernel's IPVS; auto uses"
-                  + " IPVS if BPF is missing, too old or forbidden, or if the services depend on the host's firewall. A change takes effect at the"
-                  + " next start; --plane overrides it.");
+          .meaning("The data plane: sluice's eBPF programs (xdp) or the kernel's IPVS.");
 
   private static final Setting<GlobalDefs.Timeouts> LVS_TIMEOUTS =
       KEYWORDS
@@ -47,7 +44,7 @@ public final class GlobalLvsKeywords {
                   List.of("tcp x", "tcp 2678401", "icmp 5")),
               GlobalLvsKeywords::parseTimeouts)
           .byDefault(new GlobalDefs.Timeouts(/* tcp= */ null, /* tcpFin= */ null, /* udp= */ null))
-          .defaultText("the kernel's")
+          .defaultText("as in lvs_settings")
           .absentIsError()
           .meaning(
               "Idle timeouts of connections, in seconds; timeout_tcp and similar lines in"

@@ -46,10 +46,7 @@ public final class GlobalScriptKeywords {
           .defaultText("keepalived_script")
           .invalidConsequence("every script without a user of its own is removed")
           .absentIsError()
-          .meaning(
-              "The user that scripts run as. With :GROUP, or : alone, they also get its supplementary groups."
-                  + " If this is not set and the account keepalived_script does not exist, scripts run as the"
-                  + " daemon's user (root); with enable_script_security, they do not run.");
+          .meaning("The user that scripts run as, unless their own line or block names a user.");
 
   public static final Setting<Boolean> ENABLE_SCRIPT_SECURITY =
       KEYWORDS

@@ -73,11 +73,9 @@ public final class GlobalVrrpKeywords {
       KEYWORDS
           .value("vip_lease", ValueTypes.integer(0, 86400))
           .byDefault(VrrpInstance.Held.VIP_LEASE_SECONDS)
-          .defaultText("10 s; 0: for ever")
           .since("sluice")
           .meaning(
-              "How long the kernel keeps a virtual address that a killed or hung daemon no"
-                  + " longer renews. It applies once another router of the group has been seen.");
+              "Seconds for which the kernel keeps a VIP that a killed or hung daemon no longer renews; 0: forever. It applies once another router of the group has been seen.");
 
   public static final Setting<Boolean> VRRP_LOWER_PRIO_NO_ADVERT =
       KEYWORDS
@@ -165,13 +163,13 @@ public final class GlobalVrrpKeywords {
       KEYWORDS
           .value("nftables", ValueTypes.optional(ValueTypes.text("TABLE"), "keepalived"))
           .defaultText("keepalived")
-          .meaning("Table of the firewall rules.");
+          .meaning("The nftables table for the rules that VRRP needs, such as those of no_accept.");
 
   private static final Setting<Integer> NFTABLES_PRIORITY =
       KEYWORDS
           .value("nftables_priority", ValueTypes.integer(Integer.MIN_VALUE, Integer.MAX_VALUE))
           .byDefault(-1)
-          .meaning("Priority of the table's chains.");
+          .meaning("Netfilter priority of the chains in sluice's nftables table.");
 
   static {
     KEYWORDS

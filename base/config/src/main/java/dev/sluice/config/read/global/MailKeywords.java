@@ -29,7 +29,7 @@ public final class MailKeywords {
   private static final Setting<String> NOTIFICATION_EMAIL_FROM =
       KEYWORDS
           .value("notification_email_from", ValueTypes.text("ADDRESS"))
-          .defaultText("user@host")
+          .defaultText("the daemon's user at this host")
           .absentIsError()
           .meaning("Sender of the mails.");
 
@@ -55,15 +55,15 @@ public final class MailKeywords {
   private static final Setting<Boolean> SMTP_ALERT_ALL =
       KEYWORDS
           .value("smtp_alert", ValueTypes.optionalBool())
-          .defaultText("unset: checkers on, VRRP off,")
-          .meaning("Send mail for both checkers and VRRP.");
+          .defaultText("on for real servers, off for VRRP")
+          .meaning("Send mail when an instance or a real server changes its state.");
 
   public static final Setting<Boolean> SMTP_ALERT_VRRP =
       KEYWORDS
           .value("smtp_alert_vrrp", ValueTypes.optionalBool())
           .inherits(SMTP_ALERT_ALL)
           .byDefault(false)
-          .defaultText("smtp_alert, else off,")
+          .defaultText("smtp_alert, else off")
           .meaning("Send mail when a VRRP state changes.");
 
   public static final Setting<Boolean> SMTP_ALERT_CHECKER =
@@ -71,8 +71,8 @@ public final class MailKeywords {
           .value("smtp_alert_checker", ValueTypes.optionalBool())
           .inherits(SMTP_ALERT_ALL)
           .byDefault(true)
-          .defaultText("smtp_alert, else on,")
-          .meaning("Send mail when a checker changes a state.");
+          .defaultText("smtp_alert, else on")
+          .meaning("Send mail when a real server changes its state.");
 
   private static final Setting<Boolean> NO_EMAIL_FAULTS =
       KEYWORDS.flag("no_email_faults").meaning("Send no mail when an instance enters FAULT.");

@@ -17,14 +17,14 @@ import dev.sluice.config.table.ValueTypes;
 final class NotifyFifoKeywords {
   static final KeywordTable<ParsedValues> KEYWORDS = KeywordTable.part();
 
-  private static final Pipe ALL = Pipe.declare("");
-  private static final Pipe VRRP = Pipe.declare("vrrp_");
-  private static final Pipe LVS = Pipe.declare("lvs_");
+  private static final Pipe ALL = Pipe.declare("", "instances, services and servers");
+  private static final Pipe VRRP = Pipe.declare("vrrp_", "instances and sync groups");
+  private static final Pipe LVS = Pipe.declare("lvs_", "services and servers");
 
   private static final Setting<Boolean> FIFO_WRITE_VRRP_STATES_ON_RELOAD =
       KEYWORDS
           .flag("fifo_write_vrrp_states_on_reload")
-          .meaning("Write all states to the pipes after a reload.");
+          .meaning("Write the state of each instance to the notify pipes after a reload.");
 
   private NotifyFifoKeywords() {}
 
@@ -39,13 +39,14 @@ final class NotifyFifoKeywords {
 
   /** The two keywords of one FIFO: its path, and the script that reads from it. */
   private record Pipe(Setting<ScriptCommand> path, Setting<ScriptCommand> script) {
-    static Pipe declare(String prefix) {
+    static Pipe declare(String prefix, String subjects) {
       return new Pipe(
           KEYWORDS
               .value(prefix + "notify_fifo", ValueTypes.command())
               .absentIsError()
               .secret(Secrecy.NONE)
-              .meaning("PATH [USER [GROUP]] of a pipe that gets a line for every change."),
+              .withSyntax("PATH [USER [GROUP]]")
+              .meaning("A named pipe that gets a line for each state change of " + subjects + "."),
           KEYWORDS
               .value(prefix + "notify_fifo_script", ValueTypes.command())
               .absentIsError()

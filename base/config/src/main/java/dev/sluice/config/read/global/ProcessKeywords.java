@@ -92,7 +92,7 @@ public final class ProcessKeywords {
               ValueTypes.longInteger(0, 0xffffffffL),
               ProcessKeywords::applyRandomSeed)
           .defaultText("the time")
-          .meaning("Seed of ${_RANDOM}.");
+          .meaning("Seed of the random numbers that ${_RANDOM} inserts into the file.");
 
   private ProcessKeywords() {}
 
@@ -147,14 +147,16 @@ public final class ProcessKeywords {
               .withSupport(scheduling)
               .meaning(
                   "Keep the process in memory"
-                      + (hasEffect ? "." : "; sluice is one process, so use vrrp_no_swap.")),
+                      + (hasEffect
+                          ? ", so that swapping cannot delay adverts."
+                          : "; sluice is one process, so use vrrp_no_swap.")),
           KEYWORDS
               .value(name + "_rt_priority", new ClampedIntegerType(1, 99))
               .byDefault(0)
-              .defaultText("off")
+              .defaultText(hasEffect ? "real-time where permitted" : "off")
               .withSupport(scheduling)
               .absentIsError()
-              .meaning("Real-time priority" + (hasEffect ? "." : why)),
+              .meaning("Real-time priority" + (hasEffect ? " of the VRRP thread." : why)),
           KEYWORDS
               .value(name + "_rlimit_rttime", ValueTypes.longInteger(1, Long.MAX_VALUE / 2))
               .byDefault(10_000L)
@@ -171,7 +173,7 @@ public final class ProcessKeywords {
               .meaning(
                   "CPUs to run on"
                       + (hasEffect
-                          ? "."
+                          ? ", for the VRRP thread; one or more numbers."
                           : "; sluice is one process, so use systemd's CPUAffinity.")));
     }
 

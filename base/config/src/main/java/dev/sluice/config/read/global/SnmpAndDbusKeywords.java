@@ -42,12 +42,12 @@ final class SnmpAndDbusKeywords {
           .meaning("Serve the VRRPv3 MIB of RFC 6527.");
 
   private static final Setting<Boolean> ENABLE_TRAPS =
-      KEYWORDS.flag("enable_traps").meaning("SNMP traps.");
+      KEYWORDS.flag("enable_traps").meaning("Send an SNMP trap for each state change.");
 
   private static final Setting<String> SNMP_SOCKET =
       KEYWORDS
           .value("snmp_socket", ValueTypes.optional(ValueTypes.text("ADDRESS"), ""))
-          .defaultText("the agent's own")
+          .defaultText("/var/agentx/master")
           .meaning("Where the SNMP master agent listens.");
 
   private static final Setting<Boolean> ENABLE_DBUS =
@@ -57,7 +57,7 @@ final class SnmpAndDbusKeywords {
       KEYWORDS
           .value("dbus_service_name", ValueTypes.text("NAME"))
           .byDefault("org.keepalived.Vrrp1")
-          .meaning("Name on D-Bus.");
+          .meaning("The name that the daemon registers on D-Bus.");
 
   private static final Setting<String> DBUS_NO_INTERFACE_NAME =
       KEYWORDS

@@ -65,9 +65,9 @@ public final class SocketBufferKeywords {
           KEYWORDS
               .value(prefix + "_rcv_bufs", ValueTypes.integer(1, Integer.MAX_VALUE))
               .byDefault(0)
-              .defaultText("some MiB")
+              .defaultText("chosen by sluice")
               .withSupport(built)
-              .meaning("Receive buffer in bytes" + end),
+              .meaning("Receive buffer of this netlink socket, in bytes" + end),
           KEYWORDS
               .value(prefix + "_rcv_bufs_force", ValueTypes.optionalBool())
               .byDefault(false)

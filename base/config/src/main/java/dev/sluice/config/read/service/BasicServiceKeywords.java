@@ -42,7 +42,7 @@ final class BasicServiceKeywords {
           .byDefault("wlc")
           .alias("lvs_sched")
           .allowUntrusted()
-          .meaning("The scheduler.");
+          .meaning("The scheduler, which chooses the server for each new connection.");
 
   static final Setting<ForwardingMethodType.Value> LB_KIND =
       METHOD_KEYWORDS
@@ -51,7 +51,7 @@ final class BasicServiceKeywords {
           .alias("lvs_method")
           .invalidConsequence("NAT is used")
           .allowUntrusted()
-          .meaning("The forwarding method.");
+          .meaning("The forwarding method: how packets get from the director to the servers.");
 
   static final Setting<Protocol> PROTOCOL =
       TRANSPORT_KEYWORDS
@@ -61,15 +61,13 @@ final class BasicServiceKeywords {
                   Map.of("TCP", Protocol.TCP, "UDP", Protocol.UDP, "SCTP", Protocol.SCTP)))
           .byDefault(Protocol.UDP)
           .allowUntrusted()
-          .meaning(
-              "The transport protocol. With a cluster block, the default is TCP, unless the service"
-                  + " has ops or persistence_engine.");
+          .meaning("The transport protocol of the service.");
 
   static final Setting<Integer> IP_FAMILY =
       SELECTION_KEYWORDS
           .value("ip_family", ValueTypes.oneOf(Map.of("inet", 4, "inet6", 6)))
           .allowUntrusted()
-          .meaning("The family of an fwmark service.");
+          .meaning("Whether an fwmark service is IPv4 (inet) or IPv6 (inet6).");
 
   static final Setting<MarkMatch> MATCH =
       SELECTION_KEYWORDS
@@ -89,7 +87,6 @@ final class BasicServiceKeywords {
       KEYWORDS
           .value("smtp_alert", ValueTypes.optionalBool())
           .inherits(SMTP_ALERT_CHECKER)
-          .defaultText("")
           .allowUntrusted()
           .meaning("Send mail when a real server changes state.");
 
@@ -110,7 +107,7 @@ final class BasicServiceKeywords {
   static final Setting<Boolean> AUTO_CHECK =
       KEYWORDS
           .value("auto_check", ValueTypes.optionalBool())
-          .defaultText("on in a cluster")
+          .defaultText("off")
           .since("sluice")
           .invalidConsequence("it is off, unless the file has a cluster block")
           .meaning(

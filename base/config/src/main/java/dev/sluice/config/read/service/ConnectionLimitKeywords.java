@@ -50,12 +50,7 @@ final class ConnectionLimitKeywords {
           .defaultText("lvs_settings' expire_nodest_conn")
           .since("sluice")
           .allowUntrusted()
-          .meaning(
-              "What happens to connections whose server was removed or died: packets are"
-                  + " dropped until the entry expires, the client is reset, or another server is"
-                  + " chosen. graceful, the default in a cluster, resets clients unless their server"
-                  + " only refuses new connections. With graceful, and by default, no client is reset while all servers are down, because"
-                  + " they may come back.");
+          .meaning("What happens to the connections of a server that has failed or was removed.");
 
   private static final Setting<Integer> MAX_NEW_CONNECTIONS =
       KEYWORDS
@@ -105,7 +100,6 @@ final class ConnectionLimitKeywords {
       KEYWORDS
           .value("drain_udp", ValueTypes.optionalBool())
           .byDefault(false)
-          .defaultText("")
           .since("sluice")
           .allowUntrusted()
           .meaning(

@@ -59,8 +59,7 @@ public final class ConnectionSyncBuilder extends BlockValues {
           .defaultText("each unicast_peer of the VRRP instances")
           .absentIsError()
           .since("sluice")
-          .meaning(
-              "Another director; may be repeated. These lines replace the directors of a cluster block, so list those too.");
+          .meaning("Another director with which this director syncs; may be repeated.");
 
   private static final Setting<Integer> PORT =
       TABLE
@@ -85,7 +84,6 @@ public final class ConnectionSyncBuilder extends BlockValues {
       TABLE
           .value("share_changes", ValueTypes.optionalBool())
           .byDefault(false)
-          .defaultText("")
           .absentIsError()
           .since("sluice")
           .meaning(

@@ -73,7 +73,6 @@ public final class KubernetesBuilder extends BlockValues {
       TABLE
           .value("also_without_class", ValueTypes.optionalBool())
           .byDefault(false)
-          .defaultText("")
           .since("sluice")
           .meaning("Services without a loadBalancerClass are served, too.");
 

@@ -22,7 +22,8 @@ public final class LoadBalancingBlocks {
   public static void add(KeywordTable<ConfigurationBuilder> root) {
     root.lines("lvs_settings", "NAME VALUE", LvsSettingsParser::parseLine)
         .since("sluice")
-        .meaning(LvsSettingsParser.MEANING);
+        .meaning(
+            "Settings of the data plane, such as timeouts and the size of the connection table.");
     root.block(
             "virtual_server",
             "ADDRESS [PORT]|fwmark N|group NAME",
@@ -30,7 +31,7 @@ public final class LoadBalancingBlocks {
             (b, args) -> VirtualServerKeywordTable.open(b.global, args),
             (b, child, context) -> b.virtualServers.add(child))
         .allowUntrusted()
-        .meaning("A balanced service.");
+        .meaning("A service whose clients are balanced over real servers.");
     root.namedLines(
             "virtual_server_group",
             "NAME",

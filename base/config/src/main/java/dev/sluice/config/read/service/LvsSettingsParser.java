@@ -6,17 +6,30 @@ import dev.sluice.config.table.LineArguments;
 import dev.sluice.config.table.ValueTypes;
 import dev.sluice.config.text.ConfigToken;
 import dev.sluice.linux.SpellingSuggestions;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Parses the {@code NAME VALUE} lines of the {@code lvs_settings} block, which tune the data plane.
  * The names are the kernel's {@code net.ipv4.vs.*} sysctls, the connection timeouts, and a few
  * settings that only sluice has.
  */
-final class LvsSettingsParser {
+public final class LvsSettingsParser {
+  /**
+   * A setting as the keyword reference lists it.
+   *
+   * @param defaultValue what the eBPF data plane uses without the line, or null if that is not a
+   *     number
+   * @param ipvsOnly whether the setting has no effect on the eBPF data plane
+   */
+  public record Declaration(
+      String name, String syntax, @Nullable Integer defaultValue, boolean ipvsOnly) {}
+
   /** A setting that the eBPF data plane implements, with its valid range. */
-  private record SupportedSetting(String name, long min, long max) {}
+  private record SupportedSetting(
+      String name, long min, long max, @Nullable Integer defaultValue) {}
 
   static final int MONTH_SECONDS = 2_678_400;
 
@@ -26,29 +39,29 @@ final class LvsSettingsParser {
 
   private static final List<SupportedSetting> SUPPORTED =
       List.of(
-          new SupportedSetting("conn_reuse_mode", 0, 3),
-          new SupportedSetting("sloppy_tcp", 0, 1),
-          new SupportedSetting("sloppy_sctp", 0, 1),
-          new SupportedSetting("cache_bypass", 0, 1),
-          new SupportedSetting("nat_icmp_send", 0, 1),
-          new SupportedSetting("schedule_icmp", 0, 1),
-          new SupportedSetting("expire_nodest_conn", 0, 1),
-          new SupportedSetting("expire_quiescent_template", 0, 1),
-          new SupportedSetting("drop_entry", 0, 3),
-          new SupportedSetting("drop_packet", 0, 3),
-          new SupportedSetting("secure_tcp", 0, 3),
-          new SupportedSetting("am_droprate", 1, Integer.MAX_VALUE),
-          new SupportedSetting("amemthresh", 0, Integer.MAX_VALUE),
-          new SupportedSetting("lblc_expiration", 0, MONTH_SECONDS),
-          new SupportedSetting("lblcr_expiration", 0, MONTH_SECONDS),
-          new SupportedSetting("pmtu_disc", 0, 1),
-          new SupportedSetting("timeout_tcp", 0, MONTH_SECONDS),
-          new SupportedSetting("timeout_tcpfin", 0, MONTH_SECONDS),
-          new SupportedSetting("timeout_udp", 0, MONTH_SECONDS),
-          new SupportedSetting("attach_last", 0, 1),
-          new SupportedSetting("ipvs_order", 0, 1),
-          new SupportedSetting("udp_is_inactive", 0, 1),
-          new SupportedSetting("connections", 65_536, 1 << 28));
+          new SupportedSetting("conn_reuse_mode", 0, 3, 1),
+          new SupportedSetting("sloppy_tcp", 0, 1, 0),
+          new SupportedSetting("sloppy_sctp", 0, 1, 0),
+          new SupportedSetting("cache_bypass", 0, 1, 0),
+          new SupportedSetting("nat_icmp_send", 0, 1, 0),
+          new SupportedSetting("schedule_icmp", 0, 1, 0),
+          new SupportedSetting("expire_nodest_conn", 0, 1, 1),
+          new SupportedSetting("expire_quiescent_template", 0, 1, 0),
+          new SupportedSetting("drop_entry", 0, 3, 0),
+          new SupportedSetting("drop_packet", 0, 3, 0),
+          new SupportedSetting("secure_tcp", 0, 3, 0),
+          new SupportedSetting("am_droprate", 1, Integer.MAX_VALUE, 10),
+          new SupportedSetting("amemthresh", 0, Integer.MAX_VALUE, 1024),
+          new SupportedSetting("lblc_expiration", 0, MONTH_SECONDS, 86_400),
+          new SupportedSetting("lblcr_expiration", 0, MONTH_SECONDS, 86_400),
+          new SupportedSetting("pmtu_disc", 0, 1, 1),
+          new SupportedSetting("timeout_tcp", 0, MONTH_SECONDS, 900),
+          new SupportedSetting("timeout_tcpfin", 0, MONTH_SECONDS, 120),
+          new SupportedSetting("timeout_udp", 0, MONTH_SECONDS, 300),
+          new SupportedSetting("attach_last", 0, 1, 0),
+          new SupportedSetting("ipvs_order", 0, 1, 0),
+          new SupportedSetting("udp_is_inactive", 0, 1, 0),
+          new SupportedSetting("connections", 65_536, 1 << 28, null));
 
   /**
    * A setting of the kernel's IPVS that has no effect on the eBPF data plane.
@@ -81,22 +94,23 @@ final class LvsSettingsParser {
           new IpvsOnlySetting("est_cpulist", "", "no kernel thread estimates rates"),
           new IpvsOnlySetting("est_nice", "", "no kernel thread estimates rates"));
 
-  static final String MEANING =
-      "The kernel's net.ipv4.vs.* by their names, and ipvsadm --set's timeouts in seconds: "
-          + String.join(", ", SUPPORTED.stream().map(SupportedSetting::name).toList())
-          + ". The last four are sluice only: attach_last 1 runs the plane behind other tcx programs,"
-          + " so that they can filter its packets; ipvs_order 1 schedules from the newest server to the"
-          + " oldest instead of in the declared order; udp_is_inactive 1 does not count UDP as"
-          + " load; these two take effect at the next start of the daemon. connections is the size of"
-          + " the connection table, which otherwise grows as it is needed; a larger one takes"
-          + " effect at once. sloppy_tcp 1 adopts connections that another director opened: with"
-          + " sh, mh and maglev they stay with their server. native_xdp INTERFACE… forwards in the"
-          + " drivers of these cards instead of at tc, which is faster; most drivers reset the link"
-          + " when it is turned on or off. Only for the kernel's IPVS: "
-          + String.join(", ", IPVS_ONLY.stream().map(IpvsOnlySetting::name).toList())
-          + ".";
-
   private LvsSettingsParser() {}
+
+  /** Returns every setting that the block accepts. */
+  public static List<Declaration> declarations() {
+    List<Declaration> all = new ArrayList<>();
+    for (SupportedSetting s : SUPPORTED) {
+      all.add(
+          new Declaration(
+              s.name(), s.min() + ".." + s.max(), s.defaultValue(), /* ipvsOnly= */ false));
+    }
+    all.add(new Declaration(NATIVE_XDP, "INTERFACE…", null, /* ipvsOnly= */ false));
+    for (IpvsOnlySetting s : IPVS_ONLY) {
+      String syntax = s.name().equals("sync_threshold") ? "NUMBER [NUMBER]" : "NUMBER";
+      all.add(new Declaration(s.name(), syntax, null, /* ipvsOnly= */ true));
+    }
+    return all;
+  }
 
   static void parseLine(ConfigurationBuilder config, LineArguments args) {
     ConfigToken name = args.poll();

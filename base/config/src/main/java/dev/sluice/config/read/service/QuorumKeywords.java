@@ -67,7 +67,8 @@ final class QuorumKeywords {
       KEYWORDS
           .value("sorry_server", ValueTypes.address(), QuorumKeywords::parseSorryServer)
           .allowUntrusted()
-          .meaning("ADDRESS [PORT] that takes all traffic while there is no quorum.");
+          .withSyntax("ADDRESS [PORT]")
+          .meaning("The server that gets all new clients while the service has no quorum.");
 
   private static final Setting<Boolean> SORRY_SERVER_INHIBIT =
       KEYWORDS

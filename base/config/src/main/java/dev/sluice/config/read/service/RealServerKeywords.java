@@ -54,7 +54,7 @@ final class RealServerKeywords {
       TABLE
           .value("weight", ValueTypes.integer(0, Integer.MAX_VALUE))
           .inherits(SERVICE_WEIGHT)
-          .defaultText("1")
+          .defaultText("the virtual server's weight")
           .allowUntrusted()
           .meaning("The server's share of new connections; 0: none.");
 
@@ -109,7 +109,7 @@ final class RealServerKeywords {
       TABLE
           .value("smtp_alert", ValueTypes.optionalBool())
           .inherits(SERVICE_SMTP_ALERT)
-          .defaultText("")
+          .defaultText("the virtual server's")
           .allowUntrusted()
           .meaning("Send mail when the server changes state.");
 

@@ -67,16 +67,22 @@ final class SchedulingKeywords {
   /**
    * Collects the names of all scheduler flags. Every flag keyword stores its name in this setting.
    */
-  static final Setting<String> SCHEDULER_FLAGS = declareFlag("flag-1");
+  static final Setting<String> SCHEDULER_FLAGS =
+      declareFlag("flag-1").meaning("IPVS's generic name for sh-fallback and mh-fallback.");
 
   static {
-    declareFlag("flag-2").sameAs(SCHEDULER_FLAGS);
+    declareFlag("flag-2")
+        .sameAs(SCHEDULER_FLAGS)
+        .meaning("IPVS's generic name for sh-port and mh-port.");
     for (String flag : List.of("sh-port", "sh-fallback", "mh-port", "mh-fallback")) {
       KEYWORDS
           .value(flag, ValueTypes.flag(flag), SchedulingKeywords::validateNamedFlag)
           .sameAs(SCHEDULER_FLAGS)
           .allowUntrusted()
-          .meaning("Flag of the scheduler.");
+          .meaning(
+              flag.endsWith("-port")
+                  ? "With lb_algo sh, mh or maglev: hash the client's port as well as its address."
+                  : "With lb_algo sh or mh: if the hash selects a server that has weight 0 or is overloaded, choose another server instead of refusing the client.");
     }
     declareFlag("flag-3")
         .sameAs(SCHEDULER_FLAGS)
@@ -105,10 +111,7 @@ final class SchedulingKeywords {
   }
 
   private static Setting<String> declareFlag(String name) {
-    return KEYWORDS
-        .value(name, ValueTypes.flag(name))
-        .allowUntrusted()
-        .meaning("Flag of the scheduler.");
+    return KEYWORDS.value(name, ValueTypes.flag(name)).allowUntrusted();
   }
 
   private static String validateNamedFlag(ParsedValues b, String flag, LineArguments args) {

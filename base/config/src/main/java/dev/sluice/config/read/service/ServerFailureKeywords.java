@@ -35,9 +35,7 @@ final class ServerFailureKeywords {
           .since("sluice")
           .allowUntrusted()
           .meaning(
-              "Seconds over which a server's weight ramps up in ten steps when the server begins to"
-                  + " get clients: after a failure, a drain or maintenance, or when it is added."
-                  + " It does not apply at daemon startup.");
+              "Seconds over which a server's weight ramps up when the server begins to get clients.");
 
   private static final Setting<PoolPolicy.FailOpen> FAIL_OPEN =
       KEYWORDS
@@ -53,7 +51,6 @@ final class ServerFailureKeywords {
       KEYWORDS
           .value("redispatch", ValueTypes.optionalBool())
           .byDefault(false)
-          .defaultText("on in a cluster")
           .since("sluice")
           .invalidConsequence("it is off, unless the file has a cluster block")
           .allowUntrusted()

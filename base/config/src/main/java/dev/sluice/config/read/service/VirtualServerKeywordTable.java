@@ -38,10 +38,7 @@ public final class VirtualServerKeywordTable {
             VirtualServerKeywordTable::openReal,
             (b, child, context) -> b.reals.add(child))
         .allowUntrusted()
-        .meaning(
-            "A backend server. To discover servers, write dns NAME [PORT], srv NAME [PORT]"
-                + " or file PATH [PORT], optionally followed by nameserver ADDRESS [PORT] and"
-                + " interval SECONDS.");
+        .meaning("A backend server of the service, or a source of servers.");
     TABLE
         .add(RealServerKeywords.SERVICE_KEYWORDS)
         .add(CheckTimingKeywords.SERVICE_KEYWORDS)

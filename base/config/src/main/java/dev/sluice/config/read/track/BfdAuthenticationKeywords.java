@@ -49,9 +49,10 @@ final class BfdAuthenticationKeywords {
                   List.of("s3cret 256", "s3cret x")),
               BfdAuthenticationKeywords::password)
           .since("sluice")
+          .withSyntax("PASSWORD [KEY_ID]")
           .secret(Secrecy.VALUE)
           .meaning(
-              "PASSWORD [KEY_ID]; the ID defaults to 1. At most 16 bytes, or 20 with SHA1."
+              "The session's password; the ID defaults to 1. At most 16 bytes, or 20 with SHA1."
                   + " To rotate it, give several lines: the first is sent, and all are accepted.");
 
   private record Key(Authentication.Key key, TextSpan at) {}

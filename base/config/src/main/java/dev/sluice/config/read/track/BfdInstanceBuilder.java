@@ -26,7 +26,8 @@ public final class BfdInstanceBuilder extends TrackerBuilder {
       TABLE
           .value("source_ip", ValueTypes.address())
           .defaultText("the kernel's choice")
-          .meaning("Our address, of the same family.");
+          .meaning(
+              "The source address of the session's packets, of the same family as neighbor_ip.");
 
   private static final Setting<Duration> MIN_RX =
       TABLE

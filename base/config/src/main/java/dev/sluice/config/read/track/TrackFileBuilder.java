@@ -31,7 +31,9 @@ public final class TrackFileBuilder extends TrackerBuilder {
   private static final Setting<Initial> INIT_FILE =
       TABLE
           .value("init_file", ValueTypes.flag(), (b, _, args) -> b.parseInitFile(args))
-          .meaning("[VALUE] [overwrite]: the file is created at the start.");
+          .withSyntax("[VALUE] [overwrite]")
+          .meaning(
+              "Create the file at startup with this number, or 0; overwrite replaces an existing file.");
 
   private record Initial(int value, boolean overwrite) {}
 

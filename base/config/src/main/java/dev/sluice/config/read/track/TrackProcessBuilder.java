@@ -34,7 +34,7 @@ public final class TrackProcessBuilder extends TrackerBuilder {
                           "partial",
                           TrackProcess.Match.PARTIAL)),
                   TrackProcess.Match.EXACT))
-          .defaultText("exact, when parameters are given,")
+          .defaultText("exact, if process has parameters")
           .meaning(
               "partial: the process may have further parameters; initial: the last one may"
                   + " also be longer. Without a value: exactly these parameters, or none.");

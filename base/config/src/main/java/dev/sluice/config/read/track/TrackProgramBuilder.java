@@ -45,14 +45,12 @@ public final class TrackProgramBuilder extends TrackerBuilder {
       TABLE
           .value("port", ValueTypes.integers(1, 65535))
           .since("sluice")
-          .meaning(
-              "Its ports, one or more. Required. If the block has no check, each gets a TCP_CHECK"
-                  + " with half_open; written checks connect to the first.");
+          .meaning("The TCP ports on which the program listens, one or more. Required.");
 
   private static final Setting<InetAddress> PROGRAM_ADDRESS =
       TABLE
           .value("address", ValueTypes.address())
-          .defaultText("the director's in a cluster, else 127.0.0.1")
+          .defaultText("127.0.0.1")
           .since("sluice")
           .meaning("The address that its checks connect to.");
 

@@ -51,13 +51,13 @@ public final class VrrpScriptBuilder extends TrackerBuilder {
       TABLE
           .value("rise", ValueTypes.integer(1, Integer.MAX_VALUE))
           .byDefault(1)
-          .meaning("Consecutive successes until it is up.");
+          .meaning("Consecutive successes after which a failed script counts as up.");
 
   private static final Setting<Integer> FAILURES =
       TABLE
           .value("fall", ValueTypes.integer(1, Integer.MAX_VALUE))
           .byDefault(1)
-          .meaning("Consecutive failures until it is down.");
+          .meaning("Consecutive failures after which the script counts as failed.");
 
   private static final Setting<ScriptUser> RUN_AS =
       TABLE
@@ -67,7 +67,7 @@ public final class VrrpScriptBuilder extends TrackerBuilder {
           .meaning("The user that the command runs as.");
 
   private static final Setting<Boolean> INIT_FAIL =
-      TABLE.flag("init_fail").meaning("Counts as failed until its first success.");
+      TABLE.flag("init_fail").meaning("The script counts as failed until its first success.");
 
   VrrpScriptBuilder(String name, TextSpan at) {
     super(null, name, at);

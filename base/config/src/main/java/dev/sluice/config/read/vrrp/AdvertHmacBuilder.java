@@ -33,28 +33,30 @@ final class AdvertHmacBuilder extends BlockValues {
                   List.of("1 0123456789abcdef0123456789abcdef"),
                   List.of("0 0123456789abcdef0123456789abcdef", "1 short", "1 hex:00")),
               AdvertHmacBuilder::key)
+          .withSyntax("ID TEXT|hex:DIGITS|file:PATH")
           .secret(Secrecy.KEY_MATERIAL)
           .meaning(
-              "ID MATERIAL: plain text, hex:… or file:PATH, 32 to 64 bytes; several for rotation.");
+              "A key of 32 to 64 bytes, with an ID from 1 to 255; may be repeated, to rotate the key.");
 
   static final Setting<Integer> ACTIVE_KEY =
       TABLE
           .value("active_key", ValueTypes.integer(1, 255))
           .byDefault(0)
           .defaultText("")
-          .meaning("The key used for sending.");
+          .meaning("The ID of the key that signs the adverts.");
 
   private static final Setting<Integer> TIME_WINDOW =
       TABLE
           .value("time_window", ValueTypes.integer(1, 300))
-          .defaultText("3 × advert_int, at least 5,")
+          .defaultText("3 × advert_int, at least 5")
           .meaning("Allowed clock difference, in seconds.");
 
   private static final Setting<Boolean> ANTI_REPLAY =
       TABLE
           .value("anti_replay", ValueTypes.oneOf(Map.of("time", true, "monotonic", false)))
           .byDefault(true)
-          .meaning("How replayed adverts are detected.");
+          .meaning(
+              "How replayed adverts are detected: time also rejects those outside time_window, and needs synchronized clocks.");
 
   private static final Setting<Mode> MODE =
       TABLE
@@ -69,7 +71,8 @@ final class AdvertHmacBuilder extends BlockValues {
                       "receive-only",
                       Mode.RECEIVE_ONLY)))
           .byDefault(Mode.ENFORCE)
-          .meaning("What happens with adverts that carry no HMAC.");
+          .meaning(
+              "enforce drops adverts without an HMAC, and permissive accepts them; receive-only also signs no adverts.");
 
   AdvertHmacBuilder(TextSpan at) {
     super(null, at);

@@ -72,7 +72,7 @@ public final class BasicInstanceKeywords {
       KEYWORDS
           .value("version", ValueTypes.integer(2, 3), BasicInstanceKeywords::validateVersion)
           .inherits(VRRP_VERSION)
-          .meaning("VRRP version.");
+          .meaning("The VRRP version of the instance.");
 
   static final Setting<String> VRF =
       KEYWORDS

@@ -82,7 +82,7 @@ final class ElectionKeywords {
       KEYWORDS
           .value("fast_release", ValueTypes.optionalBool())
           .defaultText(
-              "on with exactly one unicast_peer; without a cluster block, off with notify, notify_stop or notify_fault")
+              "on with exactly one unicast_peer, unless there is a notify, notify_stop or notify_fault")
           .since("sluice")
           .meaning(
               "Take over immediately, without skew time, when the MASTER resigns; for pairs."

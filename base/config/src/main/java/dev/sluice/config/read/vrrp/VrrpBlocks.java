@@ -54,7 +54,7 @@ public final class VrrpBlocks {
               return instance;
             },
             (b, child, context) -> {})
-        .meaning("A virtual router.");
+        .meaning("A VRRP virtual router: VIPs that one director holds, and another takes over.");
   }
 
   private static void closeGarpGroup(
