@@ -139,7 +139,7 @@ public final class HostDrainCall {
     for (ServiceChange change : changes) {
       if (change.lastResort() != null) {
         print(
-            "if the other servers fail, %s gets clients again while it passes its checks; 'sluice maintenance real %s' rules that out"
+            "if the other servers fail, %s gets clients again while it passes its checks; 'sluice maintenance server %s' rules that out"
                 .formatted(change.real(), change.real()));
       }
     }
@@ -310,7 +310,7 @@ public final class HostDrainCall {
     for (String server : all) {
       if (own.maybeShared().contains(server)) {
         printError(
-            "the server %s is left unchanged, as other directors may have this address, too; if they do not, run 'sluice %s real %s --wait'"
+            "the server %s is left unchanged, as other directors may have this address, too; if they do not, run 'sluice %s server %s --wait'"
                 .formatted(server, subcommand, server));
       }
     }

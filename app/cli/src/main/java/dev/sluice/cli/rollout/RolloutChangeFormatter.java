@@ -60,7 +60,7 @@ final class RolloutChangeFormatter {
     if (total > 0) {
       remarks.add(
           connections(total)
-              + " would break; to let them end first, use 'sluice drain real ADDRESS'");
+              + " would break; to let them end first, use 'sluice drain server ADDRESS'");
     }
     return new RolloutAnswer.Director(director.name(), changes, remarks, total);
   }

@@ -398,7 +398,7 @@ public final class ServiceStatusFormatter {
     }
     return r.weight() > 0
         ? "serves all clients as the last resort; "
-        : "last resort if the others fail ('sluice maintenance real %s' rules that out); "
+        : "last resort if the others fail ('sluice maintenance server %s' rules that out); "
             .formatted(r.address());
   }
 

@@ -99,7 +99,7 @@ final class WhyRealServerFormatter {
           "    it has drained itself and gets no new clients; %d active and %d inactive connections are left%n"
               .formatted(r.active(), r.inactive()));
       text.append(
-          "    'drain' and 'maint' last until it reports 'ready', and 'down' until 'up'; 'sluice set real %s weight N' overrides its reports%n"
+          "    'drain' and 'maint' last until it reports 'ready', and 'down' until 'up'; 'sluice set server %s weight N' overrides its reports%n"
               .formatted(Addresses.endpoint(r.address(), r.port())));
     } else if (r.drain() != null || draining || r.state() == ServerCondition.MAINTENANCE) {
       DrainedMachine drainedHost = r.drainedMachine();
@@ -108,7 +108,7 @@ final class WhyRealServerFormatter {
                       + " connections are left;")
                   .formatted(r.active(), r.inactive())
               + (drainedHost == null
-                  ? " 'sluice undrain real "
+                  ? " 'sluice undrain server "
                       + Addresses.endpoint(r.address(), r.port())
                       + "' ends that\n"
                   : " to end that, " + drainedHost.remedy() + "\n"));

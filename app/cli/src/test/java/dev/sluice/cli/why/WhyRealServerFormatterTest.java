@@ -108,7 +108,7 @@ class WhyRealServerFormatterTest {
             10.0.0.11:80 of tcp 192.0.2.1:80 is draining, weight 0 of 100
                 source of the weight: AGENT_CHECK 10.0.0.11:5555 reported 'drain'
                 it has drained itself and gets no new clients; 2 active and 1 inactive connections are left
-                'drain' and 'maint' last until it reports 'ready', and 'down' until 'up'; 'sluice set real 10.0.0.11:80 weight N' overrides its reports
+                'drain' and 'maint' last until it reports 'ready', and 'down' until 'up'; 'sluice set server 10.0.0.11:80 weight N' overrides its reports
                 it has no health check, so it is assumed to be up
                 AGENT_CHECK 10.0.0.11:5555  ignored: connection refused (1.25 ms)
                   3 of 40 tries got no valid answer

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Warns about inconsistent names of real servers, with which {@code sluice drain real NAME} would
+ * Warns about inconsistent names of real servers, with which {@code sluice drain server NAME} would
  * drain several hosts, or would miss a host in some of its services.
  */
 final class RealServerNameLint {
@@ -56,7 +56,7 @@ final class RealServerNameLint {
               "%s and %s of virtual_server %s are both named %s"
                   .formatted(
                       Addresses.text(first), Addresses.text(real.address()), b.label(), name),
-              "'sluice drain real " + name + "' drains both",
+              "'sluice drain server " + name + "' drains both",
               "give each machine its own name");
         }
       } else if (names.containsKey(real.address())) {
@@ -66,7 +66,7 @@ final class RealServerNameLint {
             "missing-name",
             "real_server %s has no name in virtual_server %s, but is named %s elsewhere"
                 .formatted(Addresses.text(real.address()), b.label(), elsewhere),
-            "'sluice drain real " + elsewhere + "' does not drain it here",
+            "'sluice drain server " + elsewhere + "' does not drain it here",
             "add 'name " + elsewhere + "' to this real_server");
       }
     }
@@ -83,7 +83,7 @@ final class RealServerNameLint {
             "other-name",
             "real_server %s is named %s in virtual_server %s, but %s elsewhere"
                 .formatted(Addresses.text(real.address()), real.name(), b.label(), elsewhere),
-            "'sluice drain real " + elsewhere + "' does not drain it here",
+            "'sluice drain server " + elsewhere + "' does not drain it here",
             "give the machine one name, unless its ports are drained separately");
       }
     }
