@@ -322,11 +322,51 @@ static __always_inline bool fast_real_uses_lports(__u32 real_idx)
 }
 
 /*
+ * Forwards the SYN of a new connection by direct routing or a tunnel, and sends the peers its sync record unless they
+ * need none. The flow is in conn_request_scratch(). Returns the hook's action, or TO_SLOW_PATH.
+ *
+ * tc clones the segment before it is rewritten, and XDP hands the rewritten segment to tc. So each hook implements only
+ * one of the two calls around the forwarding.
+ */
+static __always_inline int fast_recorded_syn(CTX_TYPE *ctx, __u32 family, __u32 real_idx)
+{
+	struct conn_request *req = conn_request_scratch();
+	struct real *real = TABLE_AT(reals, real_idx);
+	struct next_hop *hop;
+	int has_record, action;
+	void *data;
+
+	if (!req || !real)
+		return TO_SLOW_PATH;
+	hop = real_hop(real);
+	/* The slow path sends a record itself, so a SYN that is known to need that path must not get one here. */
+	if ((hop->flags & CTX_HOP_FLAGS) != HOP_RESOLVED ||
+	    real->flags & (REAL_REMOVED | REAL_BY_ROUTE | REAL_LOST))
+		return TO_SLOW_PATH;
+	has_record = sync_prepare_record(&req->flow, 0);
+	if (has_record)
+		ctx_record_before_rewrite(ctx);
+	data = CTX_DATA(ctx);
+	if (data + (family == FAMILY_IPV6 ? FAST_MIN_FRAME6 : FAST_MIN_FRAME4) > CTX_DATA_END(ctx))
+		return TO_SLOW_PATH;
+	action = fast_forward_request(ctx, data, family, NULL, real_idx);
+	return has_record ? ctx_record_after_rewrite(ctx, hop->ifindex, action) : action;
+}
+
+/* These two functions are global, so that the verifier checks each of them once. */
+__noinline int fast_recorded_syn4(CTX_TYPE *ctx, __u32 real_idx)
+{
+	return fast_recorded_syn(ctx, FAMILY_IPV4, real_idx);
+}
+
+__noinline int fast_recorded_syn6(CTX_TYPE *ctx, __u32 real_idx)
+{
+	return fast_recorded_syn(ctx, FAMILY_IPV6, real_idx);
+}
+
+/*
  * Handles a SYN: looks up its service, schedules a server, creates the connection entry and forwards the packet.
  * Returns the hook's action, TO_SLOW_PATH or TO_FNAT_REQUEST.
- *
- * Only the slow path sends sync records, the datagrams that report a new connection to the peer directors. A SYN that
- * needs one therefore takes the slow path, which finds the entry created here.
  */
 static __always_inline int fast_syn(CTX_TYPE *ctx, void *data, __u32 family)
 {
@@ -349,10 +389,12 @@ static __always_inline int fast_syn(CTX_TYPE *ctx, void *data, __u32 family)
 	if (real_idx && fast_real_uses_lports(real_idx))
 		return family == FAMILY_IPV6 ? fast_fnat_syn6(ctx, data, real_idx)
 					     : fast_fnat_syn4(ctx, data, real_idx);
-	if (!real_idx ||
-	    (sync_records_enabled() && !(real_idx & REAL_IDX_STATELESS) &&
-	     !real_replies_pass_here(real_idx) && !sync_skips_record(service_idx, clock_now())))
+	if (!real_idx)
 		return TO_SLOW_PATH;
+	if (sync_records_enabled() && !(real_idx & REAL_IDX_STATELESS) &&
+	    !real_replies_pass_here(real_idx))
+		return family == FAMILY_IPV6 ? fast_recorded_syn6(ctx, real_idx)
+					     : fast_recorded_syn4(ctx, real_idx);
 	return fast_forward_request(ctx, data, family, NULL, real_idx);
 }
 

@@ -4,14 +4,14 @@
  * connection to a peer director, so that the connection survives a failover before the daemon's next scan of the table
  * (docs/development/records.md).
  *
- * The slow path sends the record just before it forwards the SYN or, with NAT, the SYN-ACK. A BPF program cannot create
- * a packet, but a tc program can clone one:
+ * The record is sent just before the SYN or, with NAT, the SYN-ACK is forwarded. A BPF program cannot create a packet,
+ * but a tc program can clone one:
  *
  * 1. datapath/sync/sync_record.h decides that a record is needed, and leaves the connection's key in the per-CPU
  *    sync_pending_scratch().
  * 2. tc_send_records() marks the segment in skb->cb, and sends one clone per recipient to the loopback device.
  * 3. sluice_record() is attached to the loopback's egress, and runs at once on the same CPU. It recognizes the mark,
- *    overwrites the clone with the record, and has the kernel route it to the peer.
+ *    overwrites the clone with the record, and has the kernel send it to the peer.
  *
  * XDP cannot clone, so it hands such a segment to tc first (include/xdp_to_tc.h). include/record_types.h has the wire
  * format.
@@ -68,6 +68,19 @@ static __always_inline void tc_record_if_needed(struct __sk_buff *skb, bool serv
 {
 	if (sync_records_enabled() && sync_prepare_record_for_packet(server_accepted))
 		tc_send_records(skb, RECORD_CONNECTION);
+}
+
+/* Sends the record in sync_pending_scratch() for the fast path. Invalidates packet pointers. */
+static __always_inline void ctx_record_before_rewrite(struct __sk_buff *skb)
+{
+	tc_send_records(skb, RECORD_CONNECTION);
+}
+
+/* Returns the fast path's action unchanged, because the record has already been sent. */
+static __always_inline int ctx_record_after_rewrite(struct __sk_buff *skb, __u32 ifindex,
+						    int action)
+{
+	return action;
 }
 
 /*
@@ -226,6 +239,20 @@ __noinline int record_shorten(struct record_packet *rpkt)
 }
 
 /*
+ * Returns the sum of the 32-bit words of a range, not yet folded. `bytes` is a constant. For so few words, this takes a
+ * fraction of the instructions of bpf_csum_diff().
+ */
+static __always_inline __u64 record_sum(const void *from, __u32 bytes)
+{
+	__u64 sum = 0;
+
+#pragma unroll
+	for (__u32 i = 0; i < bytes / 4; i++)
+		sum += ((const __u32 *)from)[i];
+	return sum;
+}
+
+/*
  * Writes the IP and UDP headers and their checksums, for a payload of record_bytes bytes. Always returns 0.
  *
  * The clone may have inherited checksum offload from the TCP segment. The device then writes a checksum at the offset
@@ -257,17 +284,17 @@ __noinline int record_write_headers(struct record_packet *rpkt, struct sync_reci
 		rpkt->ip.protocol = IPPROTO_UDP;
 		rpkt->ip.saddr = to->source.word[0];
 		rpkt->ip.daddr = to->address.word[0];
-		rpkt->ip.check =
-			csum_apply_diff(0xffff, (__u32)bpf_csum_diff(NULL, 0, (void *)&rpkt->ip,
-								     sizeof(rpkt->ip), 0));
+		rpkt->ip.check = csum_apply_diff(0xffff, record_sum(&rpkt->ip, sizeof(rpkt->ip)));
 	}
 	sum += csum_address(&to->source) + csum_address(&to->address);
 	rpkt->udp.source = to->port;
 	rpkt->udp.dest = to->port;
 	rpkt->udp.len = bpf_htons(datagram);
 	rpkt->record.offloaded = ~csum_apply_diff(0xffff, sum);
-	sum += (__u32)bpf_csum_diff(NULL, 0, (void *)&rpkt->udp,
-				    sizeof(rpkt->udp) + sizeof(rpkt->record), 0);
+	sum += record_sum(&rpkt->udp, sizeof(rpkt->udp) + sizeof(rpkt->shortened));
+	if (record_bytes > sizeof(rpkt->shortened))
+		sum += record_sum(&rpkt->shortened + 1,
+				  sizeof(rpkt->record) - sizeof(rpkt->shortened));
 	rpkt->udp.check = csum_apply_diff(0xffff, sum) ?: 0xffff;
 	return 0;
 }
@@ -333,9 +360,25 @@ __noinline int record_sign(struct record *record, struct sync_recipient *to)
 }
 
 /*
+ * Has the kernel send the record to its recipient, and returns the tc action. The kernel resolves the next hop. It
+ * looks up a route only if the recipient is behind a router, because that lookup is a sixth of a record's cost.
+ */
+__noinline int record_redirect(struct sync_recipient *to, __u32 is_on_link)
+{
+	struct bpf_redir_neigh next;
+
+	if (!to)
+		return TC_ACT_SHOT;
+	if (!is_on_link)
+		return bpf_redirect_neigh(to->ifindex, NULL, 0, 0);
+	next.nh_family = to->family;
+	__builtin_memcpy(next.ipv6_nh, &to->address, sizeof(next.ipv6_nh));
+	return bpf_redirect_neigh(to->ifindex, &next, sizeof(next), 0);
+}
+
+/*
  * Runs at the loopback's egress. Turns a clone from tc_send_records() into a sync record, and lets all other packets
- * pass. The kernel routes the record and resolves its next hop, so records are sent even while the daemon is not
- * running.
+ * pass. Records are sent even while the daemon is not running.
  */
 SEC("tc")
 int sluice_record(struct __sk_buff *skb)
@@ -363,7 +406,8 @@ int sluice_record(struct __sk_buff *skb)
 					: record_replace_packet(skb, &rpkt, FAMILY_IPV4, bytes)))
 		return TC_ACT_SHOT;
 	skb->mark = 0;
-	return bpf_redirect_neigh(to->ifindex, NULL, 0, 0);
+	return record_redirect(to, sync->on_link >> (CTX_FIELD(skb, cb[CB_RECIPIENT]) &
+						     (MAX_RECIPIENTS - 1)) & 1);
 }
 
 /*

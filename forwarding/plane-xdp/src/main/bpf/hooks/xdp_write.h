@@ -388,4 +388,23 @@ static __always_inline int ctx_redirect(struct xdp_md *ctx, __u32 ifindex)
 	return device ? xdp_forward(device, ifindex) : XDP_DROP;
 }
 
+/* Does nothing, because XDP cannot clone a packet. */
+static __always_inline void ctx_record_before_rewrite(struct xdp_md *ctx)
+{
+}
+
+/*
+ * Hands a segment that the fast path is about to send through the device ifindex to tc, which sends it together with
+ * the record in sync_pending_scratch(). `action` is the fast path's result, and the function returns the final one.
+ */
+static __always_inline int ctx_record_after_rewrite(struct xdp_md *ctx, __u32 ifindex, int action)
+{
+	struct device *device = TABLE_AT(devices, CTX_FIELD(ctx, ingress_ifindex));
+
+	if ((action != XDP_TX && action != XDP_REDIRECT) || !device ||
+	    !(device->flags & DEVICE_SENDER))
+		return action;
+	return xdp_pass_to_tc(ctx, 0, ifindex, 0, 1);
+}
+
 #endif

@@ -42,8 +42,8 @@ struct sync_recipient {
 };
 
 /*
- * The state of connection sync that the programs and the daemon share. The programs write the first cache line, and the
- * daemon writes the rest. A time of 0 means "never".
+ * The state of connection sync that the programs and the daemon share. The programs write the fields before `spare`,
+ * and the daemon writes the rest. A time of 0 means "never".
  */
 struct sync_state {
 	/* The start of the half second in which handshakes are being counted, in jiffies. */
@@ -52,7 +52,9 @@ struct sync_state {
 	__u32 handshakes;
 	/* When a period last had too many handshakes, in jiffies. Records pause for a second after it. */
 	__u32 paused_at;
-	__u32 spare[13];
+	__u32 spare[12];
+	/* Bit i is set if recipient[i] is reached without a router. */
+	__u32 on_link;
 	/* When the daemon last entered a handshake that a peer had reported, in jiffies. */
 	__u32 peer_handshake_at;
 	/* When the daemon last ended connections itself, at the deadline of a drain, in jiffies. */

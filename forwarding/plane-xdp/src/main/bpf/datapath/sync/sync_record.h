@@ -78,27 +78,9 @@ static __always_inline void sync_count_handshake(struct sync_state *sync,
 }
 
 /*
- * Returns whether a SYN needs no record, because its service is not synchronized or records are paused. The fast path
- * asks this, and leaves a SYN that needs a record to the slow path. During a pause the SYN is still counted, so that a
- * continuing flood extends the pause.
- */
-__noinline int sync_skips_record(__u32 service_idx, __u32 now)
-{
-	struct service *service = TABLE_AT(services, service_idx);
-	struct sync_state *sync = sync_state_get();
-	struct pending_record_state *state = sync_pending_scratch();
-
-	if (!service || !sync || !state || READ_ONCE(service->no_sync))
-		return 1;
-	if (!sync_records_paused(sync, now))
-		return 0;
-	sync_count_handshake(sync, state, now);
-	return 1;
-}
-
-/*
  * Counts the flow's handshake. If a record must be sent, stores the flow in sync_pending_scratch() and returns 1.
- * `server_accepted` is set if the server has sent its SYN-ACK.
+ * `server_accepted` is set if the server has sent its SYN-ACK. A handshake is also counted during a pause, so that a
+ * continuing flood extends the pause.
  */
 __noinline int sync_prepare_record(struct flow *flow, __u32 server_accepted)
 {

@@ -1030,6 +1030,7 @@ public final class Layout {
     public static final int PERIOD_START = 0; // __u32
     public static final int HANDSHAKES = 4; // __u32
     public static final int PAUSED_AT = 8; // __u32
+    public static final int ON_LINK = 60; // __u32
     public static final int PEER_HANDSHAKE_AT = 64; // __u32
     public static final int ENDED_AT = 68; // __u32
     public static final int RECIPIENTS = 72; // __u32

@@ -130,12 +130,15 @@ public final class SyncRecordConfigurer implements AutoCloseable {
     writeCookieKeys(current.cookieKeys());
     boolean canSend = current.syncEnabled() && (devices == null || devices.attachSyncRecordHook());
     int count = 0;
+    int onLink = 0;
     for (Recipient recipient : canSend ? current.recipients() : List.<Recipient>of()) {
-      int device = count < Layout.MAX_RECIPIENTS ? outgoingInterface(recipient) : 0;
-      if (device != 0) {
-        writeRecipient(count++, recipient, device);
+      Route route = count < Layout.MAX_RECIPIENTS ? routeTo(recipient) : null;
+      if (route != null && route.outInterface() != 0) {
+        onLink |= route.gateway() == null ? 1 << count : 0;
+        writeRecipient(count++, recipient, route.outInterface());
       }
     }
+    SharedMemory.putInt(syncState, Layout.SyncState.ON_LINK, onLink);
     SharedMemory.putInt(syncState, Layout.SyncState.RECIPIENTS, count);
     SharedMemory.updateBits(
         maps.config,
@@ -149,17 +152,15 @@ public final class SyncRecordConfigurer implements AutoCloseable {
     return count > 0;
   }
 
-  /**
-   * Returns the index of the interface on the route to the recipient, or 0 if there is no route.
-   */
-  private int outgoingInterface(Recipient recipient) {
+  /** Returns the route to the recipient, or null if there is none. */
+  private @Nullable Route routeTo(Recipient recipient) {
     try {
       RtnetlinkClient socket = netlink == null ? RtnetlinkClient.open() : netlink;
       netlink = socket;
-      return socket.routeTo(recipient.address()).map(Route::outInterface).orElse(0);
+      return socket.routeTo(recipient.address()).orElse(null);
     } catch (SyscallException e) {
       LOG.log(System.Logger.Level.DEBUG, "no route for sync datagrams: {0}", e.getMessage());
-      return 0;
+      return null;
     }
   }
 
