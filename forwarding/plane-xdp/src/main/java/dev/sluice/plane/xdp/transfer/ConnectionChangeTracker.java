@@ -98,6 +98,8 @@ final class ConnectionChangeTracker {
    */
   private final SparseLongArray marks;
 
+  private final WayPrefetcher visits;
+
   private int markedLimit;
 
   /** The number of the current or the last scan. */
@@ -178,6 +180,7 @@ final class ConnectionChangeTracker {
     oneSecondJiffies = jiffiesPerSecond;
     capacity = (int) (table.byteSize() / Layout.Conn.SIZE);
     marks = new SparseLongArray(capacity, arena);
+    visits = new WayPrefetcher(table, marks, this::visit);
     revisits = new ConnectionRescanSchedule(QUIET_SECONDS * oneSecondJiffies);
     flags.stop();
     for (ConnectionState state : ConnectionState.values()) {
@@ -321,7 +324,8 @@ final class ConnectionChangeTracker {
       flags.start(QUIET_SECONDS * oneSecondJiffies);
       visitWholeTable();
     } else {
-      flags.drain(this::visit);
+      flags.drain(visits::add);
+      visits.flush();
     }
     for (int way = rulesChanged ? withheld.nextSetBit(0) : -1;
         way >= 0;
@@ -334,7 +338,8 @@ final class ConnectionChangeTracker {
     revisits.advance(
         elapsed,
         turnover * REFRESH_DIVISOR,
-        way -> visit(way, /* changed= */ false, /* copied= */ false));
+        way -> visits.add(way, /* isChanged= */ false, /* isFromPeer= */ false));
+    visits.flush();
     upToDate = true;
     return scan;
   }
@@ -487,6 +492,16 @@ final class ConnectionChangeTracker {
     return changeLogEnd - position > CHANGE_LOG_CAPACITY
         ? -1
         : (int) changeLog.get((int) position & CHANGE_LOG_CAPACITY - 1);
+  }
+
+  /**
+   * Loads the entries and marks of the ways between two positions of the change log into the CPU's
+   * caches.
+   */
+  void prefetchChanges(long from, long to) {
+    for (long position = from; position < to; position++) {
+      visits.prefetch(Math.max(0, wayAt(position)));
+    }
   }
 
   /** Returns one more than the highest way that has ever had a mark. */
