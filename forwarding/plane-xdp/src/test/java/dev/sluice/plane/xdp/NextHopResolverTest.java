@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Assumptions;
@@ -51,6 +52,41 @@ class NextHopResolverTest {
                   assertThat(hops.hop(Rig.ip("10.2.0.1")).viaTc()).isTrue();
                   hops.xdpDevices(Set.of(device));
                   assertThat(hops.hop(Rig.ip("10.2.0.1")).viaTc()).isFalse();
+                }
+                return "";
+              });
+    }
+  }
+
+  @Test
+  void aRenewedLeaseIsNoChangeOfTheNetwork() throws Exception {
+    Assumptions.assumeTrue(Rig.isRoot(), "needs root");
+    Assumptions.assumeTrue(ExternalCommand.find("ip").isPresent(), "needs iproute2");
+    try (Lab lab = Lab.open()) {
+      LabHost host = lab.host("director");
+      // The kernel sends the notifications of IPv4 before the command ends. A host without other
+      // devices sends no further ones.
+      host.ip("link", "set", "lo", "up");
+      Object _ =
+          NetworkNamespace.in(
+              host.namespaceFile(),
+              () -> {
+                var monitor = RtnetlinkMonitor.open(Set.of(RtnetlinkMonitor.Topic.ADDRESSES));
+                try (var hops = new NextHopResolver(RtnetlinkClient.open(), monitor, _ -> {})) {
+                  Predicate<String> isChange =
+                      words -> {
+                        host.ip(("addr " + words).split(" ", -1));
+                        hops.refresh();
+                        return hops.topologyChanged();
+                      };
+                  String vip = " 172.29.97.9/24 dev lo";
+                  assertThat(isChange.test("add" + vip + " valid_lft 60 preferred_lft 60"))
+                      .isTrue();
+                  String renewal = "replace" + vip + " valid_lft 90 preferred_lft 90";
+                  assertThat(isChange.test(renewal)).isFalse();
+                  assertThat(isChange.test("del" + vip)).isTrue();
+                  assertThat(isChange.test(renewal)).isTrue();
+                  assertThat(isChange.test(renewal + " metric 5")).isTrue();
                 }
                 return "";
               });

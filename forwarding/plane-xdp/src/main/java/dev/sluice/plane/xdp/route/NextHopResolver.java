@@ -216,6 +216,10 @@ public final class NextHopResolver implements AutoCloseable {
 
   private final Map<NeighborKey, Neighbour> neighbors = new HashMap<>();
   private final Map<Integer, Link> links = new HashMap<>();
+
+  /** The last notification of each address of this host, without its lifetimes. */
+  private final Map<RtnetlinkEvent.Subject, InterfaceAddress> notifiedAddresses = new HashMap<>();
+
   private final KernelTableMirror<RtnetlinkEvent, List<RtnetlinkEvent>> mirror;
   private final Consumer<InetAddress> hopListener;
   private Runnable linksListener = () -> {};
@@ -794,7 +798,15 @@ public final class NextHopResolver implements AutoCloseable {
           routesDirty = true;
           linksListener.run();
         }
-        case RtnetlinkEvent.AddressAdded _, RtnetlinkEvent.AddressRemoved _ -> routesDirty = true;
+        case RtnetlinkEvent.AddressAdded(InterfaceAddress address) -> {
+          // A master renews the leases of its VIPs every few seconds, which changes no route.
+          InterfaceAddress timeless = address.withLifetime(0, 0);
+          routesDirty |= !timeless.equals(notifiedAddresses.put(notification.subject(), timeless));
+        }
+        case RtnetlinkEvent.AddressRemoved _ -> {
+          notifiedAddresses.remove(notification.subject());
+          routesDirty = true;
+        }
         case RtnetlinkEvent.RouteChanged _,
             RtnetlinkEvent.RouteRemoved _,
             RtnetlinkEvent.RuleChanged _,
@@ -826,6 +838,7 @@ public final class NextHopResolver implements AutoCloseable {
       }
       missed.forEach(this::onNotification);
       if (lost) {
+        notifiedAddresses.clear();
         topologyChanged = true;
         routingListener.run();
         onNotificationsLost();
