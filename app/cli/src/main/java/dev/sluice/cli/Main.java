@@ -144,7 +144,7 @@ public final class Main {
       throw Subcommands.unknown(name);
     }
     Subcommand.Context chosen = selectDaemon(name, pidFile, context);
-    if (name.equals("check") || name.equals("doctor")) {
+    if (name.equals("check") || name.equals("doctor") || name.equals("bug-report")) {
       KeepalivedCompat.assumeName(DaemonSelector.startsAsKeepalived(chosen.untrustedRuntime()));
     }
     if (name.equals("status") && pidFile == null && !context.runtimeExplicit()) {

@@ -29,6 +29,7 @@ class OutputFormatTest {
           "announce-config",
           "kubernetes-config",
           "realserver",
+          "bug-report",
           "help",
           "top");
 

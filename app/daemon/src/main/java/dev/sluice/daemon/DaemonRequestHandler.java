@@ -17,6 +17,8 @@ import dev.sluice.api.request.DaemonApi;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.trace.TraceQuestion;
 import dev.sluice.api.trace.WhichQuestion;
+import dev.sluice.daemon.log.LogLevelOverride;
+import dev.sluice.daemon.log.ProcessReporter;
 import dev.sluice.daemon.loop.CoreThreadBusyException;
 import dev.sluice.daemon.process.RunOptions;
 import dev.sluice.daemon.reload.ClusterAddressWaiter;
@@ -55,6 +57,7 @@ final class DaemonRequestHandler implements DaemonApi {
   private final RuntimeDir runtimeDir;
   private final RollbackHandler rollbackHandler;
   private final RunOptions options;
+  private final LogLevelOverride logLevel;
   private final ClusterAddressWaiter addressWaiter;
   private final ConfigGenerationGuard generationGuard =
       new ConfigGenerationGuard(() -> queryReloader(Reloader::generation));
@@ -80,6 +83,7 @@ final class DaemonRequestHandler implements DaemonApi {
     this.commands = commands;
     this.texts = texts;
     this.options = options;
+    this.logLevel = new LogLevelOverride(options.logLevel());
     this.runtimeDir = options.runtimeDir();
     this.rollbackHandler = new RollbackHandler(this, runtimeDir, options.configFile());
   }
@@ -120,7 +124,11 @@ final class DaemonRequestHandler implements DaemonApi {
   @Override
   public Answer handleLocally(Request request, @Nullable String clientNetns) {
     String waitReason = addressWaiter.reason();
-    if (waitReason != null && !(request instanceof Request.Stop)) {
+    boolean needsNoAddress =
+        request instanceof Request.Stop
+            || request instanceof Request.LogLevel
+            || request instanceof Request.InspectProcess;
+    if (waitReason != null && !needsNoAddress) {
       return Answer.of(new Failure(waitReason));
     }
     // An Order is a command about the daemon itself, such as a reload or a stop. Guarded wraps a
@@ -174,6 +182,12 @@ final class DaemonRequestHandler implements DaemonApi {
       case Request.Stop _ ->
           Answer.of(new StopAnswer(ProcessHandle.current().pid()))
               .followedBy(() -> commands.add(new LifecycleCommand.Stop()));
+      case Request.LogLevel(@Nullable String level, @Nullable Long seconds) ->
+          Answer.of(
+              level == null || seconds == null
+                  ? logLevel.current()
+                  : logLevel.set(level, Duration.ofSeconds(seconds)));
+      case Request.InspectProcess _ -> Answer.of(ProcessReporter.report());
       case Request.Status(@Nullable String name) ->
           withEngine(clientNetns, e -> Answer.of(e.status(name)));
       case Request.Why(String kind, String name) ->

@@ -249,6 +249,9 @@ class SecretsTest {
     searchEverything(director, machine, tokens);
     assertThat(cli(director, "reload", "--force")).contains("changed");
     searchHttp(director, tokens);
+    Path report = folder.resolve("report");
+    assertThat(cli(director, "bug-report", report.toString())).contains("included  status");
+    assertThat(search("bug report", Files.readString(report))).doesNotContain(reader, admin);
 
     director.process().terminate(Lab.AWAIT_TIMEOUT);
     assertThat(search("log", director.process().log())).contains(script + " *** ");

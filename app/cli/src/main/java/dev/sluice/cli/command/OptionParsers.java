@@ -1,5 +1,6 @@
 package dev.sluice.cli.command;
 
+import dev.sluice.api.trace.LogLevelAnswer;
 import dev.sluice.daemon.process.RunOptions.PlaneKind;
 import dev.sluice.linux.SpellingSuggestions;
 import java.lang.System.Logger.Level;
@@ -20,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OptionParsers {
   private static final List<String> XDP_MODES = List.of("auto", "native", "generic", "tc");
-  private static final List<String> LOG_LEVELS = List.of("error", "warning", "info", "debug");
+  private static final List<String> LOG_LEVELS = LogLevelAnswer.LEVELS;
   private static final List<String> PLANES = List.of("auto", "xdp", "ipvs", "none");
 
   private static final Pattern ENDPOINT =

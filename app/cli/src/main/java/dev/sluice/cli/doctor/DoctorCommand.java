@@ -41,6 +41,22 @@ import picocli.CommandLine.ParseResult;
  * table or as JSON.
  */
 public final class DoctorCommand implements Subcommand {
+  private final boolean callsProviders;
+
+  /** Creates the command with all its checks. */
+  public DoctorCommand() {
+    this(true);
+  }
+
+  private DoctorCommand(boolean callsProviders) {
+    this.callsProviders = callsProviders;
+  }
+
+  /** Returns the command without the check that calls the providers of floating addresses. */
+  public static DoctorCommand withoutProviderCalls() {
+    return new DoctorCommand(false);
+  }
+
   @Override
   public void declare(CommandSpec spec) {
     spec.usageMessage()
@@ -124,7 +140,9 @@ public final class DoctorCommand implements Subcommand {
       findings.addAll(
           AdvertFirewallCheck.examine(daemon, configuration, AdvertDroppingChain::read));
       findings.addAll(FullNatCheck.checkLocalAddresses(kernel, configuration));
-      findings.addAll(FloatingIpCheck.examine(configuration));
+      if (callsProviders) {
+        findings.addAll(FloatingIpCheck.examine(configuration));
+      }
       if (runsChecks && configuration != null) {
         findings.addAll(ServerCheckRun.examine(configuration, runsScripts));
       }

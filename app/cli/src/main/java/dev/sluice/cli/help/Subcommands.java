@@ -22,6 +22,8 @@ import dev.sluice.cli.config.KubernetesConfigCommand;
 import dev.sluice.cli.config.ReloadCommand;
 import dev.sluice.cli.config.RollbackCommand;
 import dev.sluice.cli.doctor.DoctorCommand;
+import dev.sluice.cli.evidence.BugReportCommand;
+import dev.sluice.cli.evidence.LogLevelCommand;
 import dev.sluice.cli.handover.SwitchoverCommand;
 import dev.sluice.cli.init.InitCommand;
 import dev.sluice.cli.ipvsadm.IpvsadmHelpCommand;
@@ -75,7 +77,9 @@ public final class Subcommands {
                   new Entry("which", "show which server a client would get, and why"),
                   new Entry("trace", "show packets and what happens to them, live"),
                   new Entry("connection-log", "show new connections, live"),
-                  new Entry("metrics", "print metrics for Prometheus"))),
+                  new Entry("metrics", "print metrics for Prometheus"),
+                  new Entry("log-level", "change the log level for a while"),
+                  new Entry("bug-report", "write a file for a bug report, without secrets"))),
           new Group(
               "Drain and fail over",
               List.of(
@@ -157,6 +161,8 @@ public final class Subcommands {
       case "top" -> new TopCommand();
       case "get" -> new GetCommand();
       case "metrics" -> new MetricsCommand();
+      case "log-level" -> new LogLevelCommand();
+      case "bug-report" -> new BugReportCommand();
       case "drain" -> new DrainCommand();
       case "maintenance" -> new MaintenanceCommand();
       case "undrain" -> new UndrainCommand();

@@ -26,6 +26,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -119,6 +120,15 @@ public final class EventHistory implements JournalEventBus.Reader {
     long nowMicros = clock.millis() * 1_000;
     this.baseId = nowMicros > newest ? nowMicros : newest + ID_SAFETY_GAP;
     this.lastId = baseId;
+  }
+
+  /** Reads the events that are stored in a folder, oldest first, without changing any file. */
+  public static List<Event> readFiles(Path folder) {
+    return Stream.of(EventCategory.values())
+        .map(category -> new EventFile(folder.resolve(category.fileName())))
+        .flatMap(file -> file.readBefore(Long.MAX_VALUE, EventCategory.CAPACITY).stream())
+        .sorted(Comparator.comparingLong(Event::id))
+        .toList();
   }
 
   @Override

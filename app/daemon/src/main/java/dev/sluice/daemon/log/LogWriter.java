@@ -3,6 +3,9 @@ package dev.sluice.daemon.log;
 import dev.sluice.config.TextSanitizer;
 import dev.sluice.linux.thread.StallMonitor;
 import dev.sluice.linux.thread.ThreadSupervisor;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -31,9 +34,18 @@ public final class LogWriter {
    */
   private static final int INFO_CAPACITY = CAPACITY / 4 * 3;
 
+  private static final int RECENT_LINES = 2_000;
+
+  /** Longer lines are cut in the memory of recent lines, so that its size is bounded. */
+  private static final int MAX_RECENT_LINE_CHARS = 4_000;
+
   private static final LogWriter INSTANCE = new LogWriter();
 
   private final BlockingQueue<Item> queue = new LinkedBlockingQueue<>(CAPACITY);
+
+  /** The newest lines, for a bug report. It is its own lock, which no caller of the log takes. */
+  private final ArrayDeque<Line> recent = new ArrayDeque<>();
+
   private final AtomicLong lostCount = new AtomicLong();
   private volatile LogSink sink = new StderrSink(System.getenv("JOURNAL_STREAM") != null);
   private volatile System.Logger.Level threshold = System.Logger.Level.INFO;
@@ -100,6 +112,39 @@ public final class LogWriter {
     }
   }
 
+  /** Returns the newest lines, oldest first, including those that wait for a stalled sink. */
+  List<Line> recentLines() {
+    List<Line> lines;
+    synchronized (recent) {
+      lines = new ArrayList<>(recent);
+    }
+    for (Item item : queue) {
+      if (item instanceof Line line) {
+        lines.add(shortened(line));
+      }
+    }
+    return lines.subList(Math.max(0, lines.size() - RECENT_LINES), lines.size());
+  }
+
+  private void remember(Line line) {
+    synchronized (recent) {
+      if (recent.size() == RECENT_LINES) {
+        recent.removeFirst();
+      }
+      recent.addLast(shortened(line));
+    }
+  }
+
+  private static Line shortened(Line line) {
+    return line.text().length() <= MAX_RECENT_LINE_CHARS
+        ? line
+        : new Line(
+            line.epochMillis(),
+            line.level(),
+            line.name(),
+            line.text().substring(0, MAX_RECENT_LINE_CHARS) + "…");
+  }
+
   private void run() {
     try (var watch = StallMonitor.watch("writing the log", StallMonitor.Kind.IO)) {
       while (true) {
@@ -123,6 +168,7 @@ public final class LogWriter {
   private void write(Line line) {
     long missing = 0;
     try {
+      remember(line);
       sink.write(line);
       missing = queue.size() > CAPACITY / 2 ? 0 : lostCount.getAndSet(0);
       if (missing > 0) {

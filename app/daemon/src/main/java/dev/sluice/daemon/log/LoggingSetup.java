@@ -13,7 +13,7 @@ public final class LoggingSetup {
 
   private LoggingSetup() {}
 
-  /** Sets the log's level and destination for the lifetime of the process. */
+  /** Sets the log's initial level, and its destination for the lifetime of the process. */
   public static void configure(System.Logger.Level level, RunOptions.LogTarget target) {
     var writer = LogWriter.instance();
     writer.threshold(level);

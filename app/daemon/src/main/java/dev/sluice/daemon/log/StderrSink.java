@@ -27,13 +27,18 @@ final class StderrSink implements LogSink {
     if (journald) {
       out.println("<" + LogPriority.of(line.level()) + ">" + line.text());
     } else {
-      Instant time = Instant.ofEpochMilli(line.epochMillis()).truncatedTo(ChronoUnit.MILLIS);
-      String timestamp = time.toString();
-      // Instant omits the fraction of a whole second. Add it, so that the columns stay aligned.
-      if (timestamp.length() == 20) {
-        timestamp = timestamp.substring(0, 19) + ".000Z";
-      }
-      out.println(timestamp + " " + LogPriority.label(line.level()) + " " + line.text());
+      out.println(withTimeAndLevel(line));
     }
+  }
+
+  /** Formats a line for people. */
+  static String withTimeAndLevel(LogWriter.Line line) {
+    Instant time = Instant.ofEpochMilli(line.epochMillis()).truncatedTo(ChronoUnit.MILLIS);
+    String timestamp = time.toString();
+    // Instant omits the fraction of a whole second. Add it, so that the columns stay aligned.
+    if (timestamp.length() == 20) {
+      timestamp = timestamp.substring(0, 19) + ".000Z";
+    }
+    return timestamp + " " + LogPriority.label(line.level()) + " " + line.text();
   }
 }

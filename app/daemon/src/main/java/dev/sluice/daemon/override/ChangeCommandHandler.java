@@ -56,7 +56,14 @@ public final class ChangeCommandHandler {
     var outcome = new CompletableFuture<ServiceChangesAnswer>();
     pendingCommands.put(command.commandId(), outcome);
     try {
-      core.runAndWait(CoreThread.CHANGE_TIMEOUT_MILLIS, () -> director.process(command));
+      core.runAndWait(
+          CoreThread.CHANGE_TIMEOUT_MILLIS,
+          () -> {
+            // A command that has timed out in the queue must not run later.
+            if (pendingCommands.containsKey(command.commandId())) {
+              director.process(command);
+            }
+          });
       ServiceChangesAnswer response = CoreThread.await(outcome, CoreThread.CHANGE_TIMEOUT_MILLIS);
       return response.dryRun() || response.refused() != null
           ? response

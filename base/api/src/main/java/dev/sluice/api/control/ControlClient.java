@@ -7,6 +7,7 @@ import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.control.DaemonSocket.StuckDaemonException;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.request.RequestLine;
+import dev.sluice.api.request.Right;
 import io.avaje.json.JsonIoException;
 import java.io.EOFException;
 import java.io.IOException;
@@ -238,11 +239,8 @@ public final class ControlClient {
         case StuckDaemonException still ->
             new NoDaemonException(
                 still.diagnosis(),
-                request instanceof Request.Order
-                        || request instanceof Request.Change
-                        || request instanceof Request.Switchover
-                        || request instanceof Request.Director
-                    ? ". It will still execute the command then"
+                request.operation().permission() == Right.CHANGE
+                    ? ". The command is cancelled, unless the daemon had begun it before"
                     : "");
         default -> new NoDaemonException(explain(runtime, e), forbidden(e));
       };

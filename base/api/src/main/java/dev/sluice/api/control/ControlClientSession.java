@@ -8,10 +8,10 @@ import dev.sluice.api.request.RequestLine;
 import dev.sluice.api.request.UnknownRequestException;
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
 import java.io.OutputStream;
 import java.io.Reader;
 import java.nio.ByteBuffer;
-import java.nio.channels.Channels;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -73,10 +73,18 @@ final class ControlClientSession {
     try (client;
         var in =
             new BufferedReader(
-                new LineLengthLimiter(Channels.newReader(client, StandardCharsets.UTF_8)))) {
+                new LineLengthLimiter(
+                    new InputStreamReader(
+                        new RequestInputStream(client), StandardCharsets.UTF_8.newDecoder())))) {
       var out = new ResponseOutput();
       String line = readLine(in, out);
       while (line != null) {
+        if (isCancelled(in)) {
+          LOG.log(
+              System.Logger.Level.INFO,
+              "a command is not executed, because it timed out while the daemon was frozen");
+          return;
+        }
         enterPhase(Turn.OURS);
         handleRequest(line, out);
         enterPhase(Turn.ASK);
@@ -105,6 +113,21 @@ final class ControlClientSession {
     } catch (CharacterCodingException _) {
       out.fail("not a request: it is not encoded in UTF-8; this connection has ended");
       return null;
+    }
+  }
+
+  /** Returns whether the client has cancelled the request that was just read. Does not block. */
+  private static boolean isCancelled(BufferedReader in) throws IOException {
+    if (!in.ready()) {
+      return false;
+    }
+    try {
+      in.mark(1);
+      int next = in.read();
+      in.reset();
+      return next == RequestInputStream.CANCEL;
+    } catch (CharacterCodingException _) {
+      return false; // The next call of readLine reports this.
     }
   }
 
@@ -265,6 +288,11 @@ final class ControlClientSession {
         throw new IOException("request longer than " + maxRequestChars + " characters");
       }
       return n;
+    }
+
+    @Override
+    public boolean ready() throws IOException {
+      return in.ready();
     }
 
     @Override

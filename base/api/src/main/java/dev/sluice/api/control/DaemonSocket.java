@@ -5,8 +5,10 @@ import java.io.InputStream;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
+import java.nio.channels.NotYetConnectedException;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -19,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>While the caller is blocked in connect, read or write, a watchdog thread samples the daemon's
  * threads in {@code /proc}. If two consecutive samples show that the process is stuck (see {@link
- * StuckDaemon}), which takes about three seconds, the watchdog closes the channel. The blocked call
- * then throws a {@link StuckDaemonException}.
+ * StuckDaemon}), which takes about three seconds, the watchdog cancels the request and closes the
+ * channel. The blocked call then throws a {@link StuckDaemonException}.
  */
 final class DaemonSocket extends InputStream {
   /**
@@ -104,6 +106,7 @@ final class DaemonSocket extends InputStream {
           if (seen != null && before != null && sequence == last) {
             stuckDaemon = seen.since(before);
             if (stuckDaemon != null) {
+              cancelRequest();
               channel.close();
               return;
             }
@@ -115,6 +118,22 @@ final class DaemonSocket extends InputStream {
         // The watchdog was interrupted or could not close the channel, and has nothing more to do.
       }
     }
+  }
+
+  /**
+   * Keeps the daemon from executing the request when it resumes. The write has its own thread,
+   * because it blocks if the socket's buffer is full. The request is then incomplete anyway.
+   */
+  private void cancelRequest() throws InterruptedException {
+    Runnable write =
+        () -> {
+          try {
+            int _ = channel.write(ByteBuffer.wrap(new byte[] {RequestInputStream.CANCEL}));
+          } catch (IOException | NotYetConnectedException _) {
+            // The daemon has no request to cancel.
+          }
+        };
+    boolean _ = Thread.ofPlatform().daemon().start(write).join(Duration.ofSeconds(1));
   }
 
   /**

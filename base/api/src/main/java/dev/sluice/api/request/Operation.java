@@ -34,7 +34,9 @@ import dev.sluice.api.status.Overview;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.TrafficHistory;
 import dev.sluice.api.status.TrafficReport;
+import dev.sluice.api.trace.LogLevelAnswer;
 import dev.sluice.api.trace.LogLines;
+import dev.sluice.api.trace.ProcessReport;
 import dev.sluice.api.trace.TraceAnswer;
 import dev.sluice.api.trace.WhichAnswer;
 import dev.sluice.api.why.WhyAnswer;
@@ -183,6 +185,8 @@ public enum Operation {
               text("server", "the address or name of a real server"))
           .paged("connections", IpvsTable.Connection.class)),
   CONNECTION_LOG("connection-log", Request.FollowLog.class, LogLines.class, Right.READ),
+  LOG_LEVEL("log-level", Request.LogLevel.class, LogLevelAnswer.class, Right.CHANGE),
+  PROCESS("process", Request.InspectProcess.class, ProcessReport.class, Right.READ_PRIVATE),
   WHICH(
       "which",
       Request.Which.class,

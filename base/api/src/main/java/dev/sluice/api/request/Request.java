@@ -16,6 +16,7 @@ import dev.sluice.api.override.ServiceChanges;
 import dev.sluice.api.rollout.Revision;
 import dev.sluice.api.rollout.VipProbe;
 import dev.sluice.api.status.TrafficReport;
+import dev.sluice.api.trace.LogLevelAnswer;
 import dev.sluice.api.trace.TraceQuestion;
 import dev.sluice.api.trace.WhichQuestion;
 import dev.sluice.api.why.WhyAnswer;
@@ -193,6 +194,30 @@ public sealed interface Request {
       return new Why(kind, in.text("name"));
     }
   }
+
+  /**
+   * Changes the log level for a while, or only queries it.
+   *
+   * @param name one of {@link LogLevelAnswer#LEVELS}, or null to only query
+   * @param seconds how long the level applies; null without a name
+   */
+  record LogLevel(@Nullable String name, @Nullable Long seconds) implements Request {
+    static LogLevel read(RequestFields in) {
+      String name = in.optionalText("name");
+      if (name == null) {
+        return new LogLevel(null, null);
+      }
+      if (!LogLevelAnswer.LEVELS.contains(name)) {
+        throw in.error(RequestErrorMessages.unknown("'name'", name, LogLevelAnswer.LEVELS));
+      }
+      return new LogLevel(
+          name,
+          in.required("seconds", in.optionalNumber("seconds", 1, LogLevelAnswer.MAX_SECONDS)));
+    }
+  }
+
+  /** Requests the recent log and the stacks of the threads, for a bug report. */
+  record InspectProcess() implements Request {}
 
   /** Requests the entries of the connection table. */
   record Connections() implements Request {}

@@ -75,7 +75,7 @@ class StuckDaemonTest {
                   .formatted(pid, pid));
       assertThatThrownBy(() -> Lines.ask(runtime, new Request.Reload(false)))
           .isInstanceOf(NoDaemonException.class)
-          .hasMessageEndingWith("It will still execute the command then");
+          .hasMessageEndingWith("The command is cancelled, unless the daemon had begun it before");
     }
   }
 

@@ -39,6 +39,9 @@ class RequestLineTest {
     var server = new IpvsServer("192.0.2.21", 8080, IpvsServer.Method.TUNNEL, 3, 20, 10, tunnel);
     var sync = new IpvsDaemon(IpvsDaemon.Role.BACKUP, "eth0", 7, 1400, "224.0.0.81", 8848, 2);
     return Stream.of(
+        new Request.LogLevel("debug", 900L),
+        new Request.LogLevel(null, null),
+        new Request.InspectProcess(),
         new Request.Change(
             List.of(
                 IpvsChange.ofService(IpvsChange.Operation.ADD_SERVICE, service),
@@ -143,6 +146,7 @@ class RequestLineTest {
         .contains("status", "why", "overview", "history", "text", "metrics", "exporter-metrics")
         .contains("ipvs-table", "ipvs-templates", "ipvs-connections", "events", "wait")
         .doesNotContain("which", "trace", "configuration", "diff", "diff-peers", "files")
+        .doesNotContain("log-level", "process")
         .doesNotContain("preview", "probe-vips", "revision", "reload", "stop", "ipvs-change");
   }
 
