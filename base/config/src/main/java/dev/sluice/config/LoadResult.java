@@ -68,6 +68,9 @@ public record LoadResult(
   /** The code of a pattern that does not compile: its check fails each time. */
   public static final String INVALID_REGEX = "not-a-regex";
 
+  /** The code of {@code allow} and {@code deny} lists that do not fit into the data plane. */
+  public static final String ACCESS_LISTS_TOO_LONG = "access-lists-too-long";
+
   /** The code of a script that looks for the daemon by a name that it does not have. */
   public static final String OWN_PROCESS = "own-process";
 

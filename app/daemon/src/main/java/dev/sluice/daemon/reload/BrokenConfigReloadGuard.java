@@ -128,7 +128,7 @@ public final class BrokenConfigReloadGuard {
    * an {@code include} that newly finds nothing.
    *
    * <p>The setting {@code allow_empty_reload} permits such removals. It does not permit a service
-   * that the kernel's IPVS cannot serve, or a new invalid regular expression.
+   * that the kernel's IPVS cannot serve, access lists that do not fit, or a new invalid regular expression.
    *
    * @param vrrp whether this daemon runs VRRP instances
    * @param checkers whether this daemon runs services
@@ -143,6 +143,10 @@ public final class BrokenConfigReloadGuard {
       return new Diagnosis(
           locationPrefix(unserved) + unserved.message() + ": nobody would be served",
           unserved.remedy() + "; if that is intended, " + ReloadAnswer.forceCommand(subcommand));
+    }
+    Diagnostic lists = first(newFaults, d -> d.code().equals(LoadResult.ACCESS_LISTS_TOO_LONG));
+    if (lists != null && checkers) {
+      return new Diagnosis(lists.message() + ", so clients would be refused", lists.remedy());
     }
     Diagnostic regex = first(newFaults, d -> d.code().equals(LoadResult.INVALID_REGEX));
     if (regex != null && checkers) {

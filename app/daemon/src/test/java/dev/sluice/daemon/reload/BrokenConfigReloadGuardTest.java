@@ -84,6 +84,22 @@ class BrokenConfigReloadGuardTest {
   }
 
   @Test
+  void allowListsThatDoNotFitTogetherAreRefused() throws IOException {
+    var text = new StringBuilder("allow_address_group clients {\n");
+    for (int i = 0; i < 1024; i++) {
+      text.append("172.16.%d.%d/32\n".formatted(i / 128, i % 128 * 2));
+    }
+    text.append("}\n");
+    String service = SERVICE.replaceFirst("80 \\{", "%d {\nwaddr_group_name clients");
+    for (int port = 1; port <= 64; port++) {
+      text.append(service.formatted(port));
+    }
+    String full = text.toString();
+    assertThat(loss(service.formatted(1).replace("waddr_group_name clients", ""), full)).isNull();
+    assertThat(loss(full, full + service.formatted(65))).contains("66,560 prefixes", "65,536");
+  }
+
+  @Test
   void whatIsReplacedOrLeftInPartIsAccepted() throws IOException {
     assertThat(loss(INSTANCE, SERVICE)).isNull();
     assertThat(loss(INSTANCE + SERVICE, INSTANCE)).isNull();

@@ -72,6 +72,7 @@ public final class ServiceLint {
     config.virtualServers.forEach(this::lintService);
     checkForwardingMethods();
     checkLoopsAndProtocols();
+    AccessListLimit.check(configuration, diagnostics);
     HiddenClientAddressLint.run(config.virtualServers, diagnostics);
     RealServerNameLint.run(config.virtualServers, diagnostics);
   }
