@@ -202,6 +202,11 @@ final class ReloadPreview {
     if (loss != null || !options.vrrp()) {
       return loss;
     }
+    Diagnosis loopback =
+        LoopbackNetworkRule.refusal(running.loaded().configuration(), next.configuration(), subcommand);
+    if (loopback != null) {
+      return loopback;
+    }
     // Skip this check for a rollout (apply --all). That command compares all directors itself, and
     // may be bringing this director back into agreement.
     Diagnosis disagreement =
