@@ -39,9 +39,10 @@ interface GetHandler {
             HealthEndpoint.parseTarget(in.query(), exchange.getLocalAddress().getAddress());
         yield (responder, response) -> responder.health(request, response);
       }
-      case METRICS ->
-          (responder, response) ->
-              responder.metrics(exporterNames || in.flag("exporter_names"), response);
+      case METRICS -> {
+        boolean withExporterNames = in.flag("exporter_names") || exporterNames;
+        yield (responder, response) -> responder.metrics(withExporterNames, response);
+      }
       case STATUS -> DaemonResponder::status;
       case HISTORY -> passThrough(in, new Request.History(in.text("service")));
       case SERVICES -> {

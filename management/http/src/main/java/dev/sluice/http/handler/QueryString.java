@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param repeated the names that occur more than once
  */
 record QueryString(Map<String, String> parameters, List<String> repeated) {
+  private static final Set<String> TRUE = Set.of("", "true", "1", "yes", "on");
   private static final Set<String> FALSE = Set.of("false", "0", "no", "off");
 
   /**
@@ -59,10 +60,18 @@ record QueryString(Map<String, String> parameters, List<String> repeated) {
     }
   }
 
-  /** Returns true if the parameter is present, unless its value is false, 0, no or off. */
+  /**
+   * Returns a boolean parameter. It is false if absent, and true if present without a value.
+   *
+   * @throws IllegalArgumentException if the value is not a usual word for true or false
+   */
   boolean flag(String name) {
-    String value = parameters.get(name);
-    return value != null && !FALSE.contains(value.strip().toLowerCase(Locale.ROOT));
+    String value = parameters.getOrDefault(name, "false").strip().toLowerCase(Locale.ROOT);
+    if (!TRUE.contains(value) && !FALSE.contains(value)) {
+      throw new IllegalArgumentException(
+          "'" + name + "' must be true or false, not " + RequestErrorMessages.quoted(value));
+    }
+    return TRUE.contains(value);
   }
 
   private static String decoded(String text) {

@@ -36,7 +36,7 @@ class PostRequestParserTest {
     "force=, true",
     "force=1, true",
     "force=yes, true",
-    "force=please&, true",
+    "force=On&, true",
     "force=false, false",
     "force=FALSE, false",
     "force=0, false",
@@ -45,6 +45,13 @@ class PostRequestParserTest {
   })
   void aSwitchIsOnUnlessItSaysOtherwise(String query, boolean on) {
     assertThat(request(Operation.RELOAD, query, "")).isEqualTo(new Request.Reload(on));
+  }
+
+  @Test
+  void aMistypedSwitchIsRefused() {
+    assertThatThrownBy(() -> request(Operation.RELOAD, "force=flase", ""))
+        .isInstanceOf(IllegalArgumentException.class)
+        .hasMessage("'force' must be true or false, not 'flase'");
   }
 
   @Test
