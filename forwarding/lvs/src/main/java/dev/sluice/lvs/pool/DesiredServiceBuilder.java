@@ -208,7 +208,7 @@ final class DesiredServiceBuilder {
    * start, so that a tenth of weight 1 can be expressed. It is 1 otherwise, or if a weight would
    * overflow.
    */
-  private static int weightScale(List<PoolMember> members) {
+  static int weightScale(List<PoolMember> members) {
     if (members.stream().noneMatch(PoolMember::isInSlowStart)) {
       return 1;
     }

@@ -418,6 +418,7 @@ public final class ServicePool {
     if (!aligned) {
       table.forEach(r -> byKey.put(r.key(), r));
     }
+    int scale = DesiredServiceBuilder.weightScale(members);
     var reals = new ArrayList<PoolStatus.Real>(members.size());
     for (int i = 0; i < members.size(); i++) {
       PoolMember m = members.get(i);
@@ -428,7 +429,7 @@ public final class ServicePool {
               m.state(),
               m.stateSinceNanos(),
               m.isAlive(),
-              entry == null ? 0 : entry.weight(),
+              entry == null ? 0 : Math.ceilDiv(entry.weight(), scale),
               m.effectiveWeight(),
               m.checkedWeight(),
               ReportedWeightRule.describeWeightSource(m),

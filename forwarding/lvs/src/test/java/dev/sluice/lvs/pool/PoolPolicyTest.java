@@ -48,6 +48,7 @@ class PoolPolicyTest extends PoolFixture {
     now += 5_000_000_000L;
     feed(new PoolInput.Tick());
     assertThat(table()).isEqualTo("1:10 2:15 3:10");
+    assertThat(pool.status().reals()).map(PoolStatus.Real::weight).containsExactly(1, 2, 1);
     now += 5_000_000_000L;
     feed(new PoolInput.Tick());
     assertThat(table()).isEqualTo("1:1 2:3 3:1");
