@@ -18,6 +18,12 @@ final class DirectorAsRealServerLint {
       "use lb_kind DR, with the service's port in each real_server; sluice then prepares the directors"
           + " itself";
 
+  /**
+   * Kubernetes API servers must not get direct routing, with which a node always reaches its own
+   * server, even while that server is down.
+   */
+  private static final int KUBERNETES_API_PORT = 6443;
+
   private final List<Cluster.Director> directors;
   private final DiagnosticCollector diagnostics;
 
@@ -44,6 +50,9 @@ final class DirectorAsRealServerLint {
           "as backup, a director answers clients directly instead of through the master, so its"
               + " connections fail unless you add routes for that",
           REMEDY);
+      return;
+    }
+    if (service.serversAndTemplates().stream().allMatch(r -> r.port() == KUBERNETES_API_PORT)) {
       return;
     }
     findDirectorServingWith(ForwardingMethod.FULLNAT, service)
