@@ -50,7 +50,7 @@ class SiteStatusFormatterTest {
         .containsExactly(
             "  north  SERVING      2 of 2 servers up  n1 (here), n2",
             "  south  UNREACHABLE                     no answer from s1, s2",
-            "  east   BORROWING    0 of 1 server up   e1; clients should use other sites",
+            "  east   BORROWING    0 of 1 server up   e1; also down: clients should use other sites",
             "  west   DRAINED      3 of 3 servers up  w1; no answer from w2; until 'sluice undrain site west'");
   }
 
