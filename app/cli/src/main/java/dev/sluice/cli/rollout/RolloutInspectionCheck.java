@@ -69,10 +69,23 @@ final class RolloutInspectionCheck {
             p -> responses.put(p, directors.request(p.member(), request, Step.Inspected.class)));
     // Files are compared only within a site, as in 'sluice status', because each site may have
     // certificates and lists of its own.
-    Stream<String> differences =
-        sites.groupBySite(List.copyOf(responses.keySet())).stream()
-            .flatMap(site -> differences(site, responses));
-    limited(Stream.concat(differences, stillMissing()).toList()).forEach(notes);
+    List<List<RolloutParticipant>> groups = sites.groupBySite(List.copyOf(responses.keySet()));
+    // An operator must be able to roll back whatever the keys are.
+    Predicate<String> isVrrpKey =
+        path ->
+            goal instanceof RolloutGoal.Apply
+                && inspections.values().stream().anyMatch(i -> i.vrrpKeys().contains(path));
+    blockers.refuseUnlessForced(
+        groups.stream()
+            .flatMap(site -> differences(site, responses, isVrrpKey))
+            .map(text -> "the auth_hmac key " + text + ": with different keys, each director becomes master")
+            .toList(),
+        "give all directors the same key: add --copy FILE for a file below the configuration's folder");
+    Stream<String> warnings =
+        groups.stream()
+            .flatMap(site -> differences(site, responses, isVrrpKey.negate()))
+            .map(text -> "warning: " + text + ", and is not copied");
+    limited(Stream.concat(warnings, stillMissing()).toList()).forEach(notes);
     if (!olderDirectors.isEmpty()) {
       notes.accept(
           String.join(", ", olderDirectors)
@@ -163,7 +176,7 @@ final class RolloutInspectionCheck {
   }
 
   private static Stream<String> differences(
-      List<RolloutParticipant> site, Map<RolloutParticipant, Step.Inspected> responses) {
+      List<RolloutParticipant> site, Map<RolloutParticipant, Step.Inspected> responses, Predicate<String> paths) {
     Map<String, Map<String, List<String>>> versions = new TreeMap<>();
     site.forEach(director ->
         Objects.requireNonNull(responses.get(director))
@@ -174,16 +187,14 @@ final class RolloutInspectionCheck {
                     .computeIfAbsent(fingerprint, _ -> new ArrayList<>())
                     .add(director.name())));
     return versions.entrySet().stream()
-        .filter(file -> file.getValue().size() > 1)
+        .filter(file -> file.getValue().size() > 1 && paths.test(file.getKey()))
         .filter(file -> site.stream().noneMatch(p -> p.copiedPaths().contains(file.getKey())))
         .map(file ->
-            "warning: "
-                + file.getKey()
+file.getKey()
                 + " differs between "
                 + file.getValue().values().stream()
                     .map(names -> String.join(", ", names))
-                    .collect(Collectors.joining(" and "))
-                + ", and is not copied");
+                    .collect(Collectors.joining(" and ")));
   }
 
   private static List<String> limited(List<String> lines) {

@@ -38,7 +38,7 @@ class ReferencedFileDistributionTest extends RolloutRig {
       }
       var reference = new Inspection.Reference(NAME, automatic, i < texts.length, false);
       machines.get(i).inspection =
-          new Inspection(List.of(), List.of(), List.of(), List.of(), List.of(reference));
+          new Inspection(List.of(), List.of(), List.of(), List.of(), List.of(reference), List.of());
     }
   }
 

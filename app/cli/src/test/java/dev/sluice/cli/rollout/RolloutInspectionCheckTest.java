@@ -15,14 +15,14 @@ class RolloutInspectionCheckTest extends RolloutRig {
 
   private static Inspection fault(boolean known, boolean missing) {
     return new Inspection(
-        List.of(new Fault("id", "a fault", known, missing)), List.of(), List.of(), List.of(), null);
+        List.of(new Fault("id", "a fault", known, missing)), List.of(), List.of(), List.of(), null, List.of());
   }
 
   private static Inspection newServer() {
     var use =
         new VipUse(
             WEB, WEB, "192.0.2.10", 80, List.of("192.0.2.23"), false, List.of(), null, null, null);
-    return new Inspection(List.of(), List.of(), List.of(use), List.of(), null);
+    return new Inspection(List.of(), List.of(), List.of(use), List.of(), null, List.of());
   }
 
   @Test
@@ -58,7 +58,7 @@ class RolloutInspectionCheckTest extends RolloutRig {
   void aScriptThatDiffersIsNamedEvenIfNothingChanges() {
     for (FakeMachine machine : machines) {
       machine.inspection =
-          new Inspection(List.of(), List.of(FakeMachine.SCRIPT), List.of(), List.of(), null);
+          new Inspection(List.of(), List.of(FakeMachine.SCRIPT), List.of(), List.of(), null, List.of());
       machine.disk.put(FakeMachine.SCRIPT, "old");
     }
     assertThat(apply(A).result()).isEqualTo(RolloutResult.DONE);
@@ -68,6 +68,20 @@ class RolloutInspectionCheckTest extends RolloutRig {
     assertThat(apply(A).result()).isEqualTo(RolloutResult.DONE);
     assertThat(printed)
         .contains("warning: /script differs between lb1 and lb2, lb3, and is not copied");
+  }
+
+  @Test
+  void differentKeysOfAuthHmacRefuseTheChange() {
+    List<String> keys = List.of("/vrrp.key");
+    for (FakeMachine machine : machines) {
+      machine.inspection = new Inspection(List.of(), keys, List.of(), List.of(), null, keys);
+      machine.disk.put("/vrrp.key", "one");
+    }
+    lb(2).disk.put("/vrrp.key", "other");
+    assertRefused(B, "auth_hmac key /vrrp.key differs between lb1, lb3 and lb2", "--copy FILE");
+
+    lb(2).disk.put("/vrrp.key", "one");
+    assertThat(apply(B).result()).isEqualTo(RolloutResult.DONE);
   }
 
   @Test

@@ -45,12 +45,16 @@ public final class CandidateConfigInspector {
       Path main) {
     List<ReferencedFile> absent = new ArrayList<>();
     List<String> compared = new ArrayList<>();
+    List<String> vrrpKeys = new ArrayList<>();
     for (ReferencedFile file : ReferencedFileCollector.collect(next.configuration())) {
       Optional<Path> path = file.locate();
       if (path.isEmpty()) {
         absent.add(file);
       } else if (ReferencedFile.isComparable(path.get())) {
         compared.add(path.get().toString());
+if (file.kind() == ReferencedFile.Kind.VRRP_KEY) {
+vrrpKeys.add(path.get().toString());
+}
       }
     }
     Set<InetAddress> directors =
@@ -66,7 +70,7 @@ public final class CandidateConfigInspector {
                 NatServerFinder.between(before, after, clients).stream())
             .toList(),
         NewCheckFinder.between(before, after),
-        references(running, next, main));
+        references(running, next, main), vrrpKeys);
   }
 
   private static List<Inspection.Reference> references(

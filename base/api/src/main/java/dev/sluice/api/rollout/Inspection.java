@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  *     name and that must be identical on every director
  * @param references the named files that are below the configuration's folder; null if the daemon
  *     is too old to list them
+ * @param vrrpKeys those of the {@code compared} paths that are keys of {@code auth_hmac}
  */
 @Json
 public record Inspection(
@@ -20,10 +21,12 @@ public record Inspection(
     List<String> compared,
     List<VipUse> vips,
     List<NewCheck> newChecks,
-    @Nullable List<Reference> references) {
+    @Nullable List<Reference> references,
+ List<String> vrrpKeys) {
   public Inspection {
-    // An older daemon or agent does not send this field.
+    // An older daemon or agent does not send these fields.
     newChecks = newChecks == null ? List.of() : newChecks;
+    vrrpKeys = vrrpKeys == null ? List.of() : vrrpKeys;
   }
 
   /**
