@@ -352,6 +352,16 @@ final class SubsystemLifecycle implements ServiceManagerNotifier.SupervisedDaemo
     }
 
     @Override
+    public List<String> describeLostServiceAddresses(LoadResult file) {
+      Configuration next = file.configuration();
+      if (!options.checkers() || next.kubernetes() == null) {
+        return List.of();
+      }
+      ServicePlan plan = configuration.plan(next);
+      return core.call(() -> subsystems.kubernetes.addressLossesUnder(next, plan));
+    }
+
+    @Override
     public LoadResult withPlaneDiagnostics(LoadResult file) {
       return subsystems.planeChoice.withPlaneDiagnostics(file);
     }

@@ -143,6 +143,15 @@ public final class KubernetesService {
         host.interfacesUp());
   }
 
+  /** Returns messages about the Services whose address another configuration does not allow. */
+  public List<String> addressLossesUnder(Configuration configuration, ServicePlan services) {
+    KubernetesPlan last = plan;
+    KubernetesAddressPolicy next = KubernetesAddressPolicy.of(configuration, services.addresses());
+    return last == null || next == null
+        ? List.of()
+        : last.addressLossesUnder(next.withHostNetwork(host.preview(next.settings())));
+  }
+
   /**
    * Returns messages about the Services that lost their address through the last applied
    * configuration.

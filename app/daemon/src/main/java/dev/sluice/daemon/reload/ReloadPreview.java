@@ -199,8 +199,18 @@ final class ReloadPreview {
     }
     String subcommand = candidate != null ? "apply" : "reload";
     Diagnosis loss = findLosses(options, running, next, keyFiles, subcommand);
-    if (loss != null || !options.vrrp()) {
+    if (loss != null) {
       return loss;
+    }
+    List<String> lostAddresses = target.describeLostServiceAddresses(next);
+    if (!lostAddresses.isEmpty()) {
+      return new Diagnosis(
+          String.join("; ", lostAddresses),
+          "keep the address in a pool, or delete the Service first; if the loss is intended, "
+              + ReloadAnswer.forceCommand(subcommand));
+    }
+    if (!options.vrrp()) {
+      return null;
     }
     Diagnosis loopback =
         LoopbackNetworkRule.refusal(running.loaded().configuration(), next.configuration(), subcommand);

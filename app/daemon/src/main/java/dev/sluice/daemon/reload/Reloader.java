@@ -100,6 +100,11 @@ public final class Reloader {
     /** Returns one sentence for each runtime override that would apply to the given file. */
     List<String> describeOverrides(LoadResult file);
 
+    /** Returns sentences about the Kubernetes Services whose address the file does not allow. */
+    default List<String> describeLostServiceAddresses(LoadResult file) {
+      return List.of();
+    }
+
     /** Returns one sentence for each part of the active file that does not run. */
     List<String> describeFaults();
 

@@ -51,6 +51,7 @@ class ReloaderTest {
     private boolean forgets;
     private boolean breaks;
     private boolean refusesAll;
+    private List<String> lostAddresses = List.of();
     private @Nullable LoadResult lastEvaluated;
 
     @Override
@@ -108,6 +109,11 @@ class ReloaderTest {
     }
 
     @Override
+    public List<String> describeLostServiceAddresses(LoadResult other) {
+      return lostAddresses;
+    }
+
+    @Override
     public VrrpSnapshot vrrpSnapshot() {
       return VrrpSnapshot.empty();
     }
@@ -160,6 +166,16 @@ class ReloaderTest {
 
   private ReloadResult apply(int weight) {
     return reloader.startTrial(candidate(service(weight)), MINUTE, false, null);
+  }
+
+  @Test
+  void aFileThatTakesTheAddressOfAKubernetesServiceNeedsForce() throws IOException {
+    engine.lostAddresses = List.of("default/web would lose its address");
+    Files.writeString(file, service(2));
+    assertThat(reloader.reload(false, null).toResponse().toString())
+        .contains("default/web would lose its address", "--force");
+    assertThat(engine.weight()).isEqualTo(1);
+    assertThat(reloader.reload(true, null)).isInstanceOf(ReloadResult.Applied.class);
   }
 
   @Test

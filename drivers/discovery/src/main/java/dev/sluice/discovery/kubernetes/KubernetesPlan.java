@@ -1,5 +1,6 @@
 package dev.sluice.discovery.kubernetes;
 
+import java.util.function.BiFunction;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
 import java.net.InetAddress;
@@ -148,13 +149,24 @@ public final class KubernetesPlan {
    * @param up the interfaces that are up
    */
   public List<String> lossesUnder(@Nullable KubernetesAddressPolicy next, Set<String> up) {
+    return losses((service, address) ->
+        next == null ? "it has no kubernetes block" : loss(service, address, next, up));
+  }
+
+  /** Returns those of the {@link #lossesUnder} whose cause is that the address is not allowed. */
+  public List<String> addressLossesUnder(KubernetesAddressPolicy next) {
+    return losses((service, address) -> {
+      String refusal = service.belongsTo(next.settings()) ? next.refusal(address) : null;
+      return refusal == null ? null : "the address " + refusal;
+    });
+  }
+
+  private List<String> losses(BiFunction<LoadBalancerService, InetAddress, @Nullable String> reasonOf) {
     Map<String, List<String>> byReason = new LinkedHashMap<>();
     for (ServiceAddressAllocation allocation : allocations) {
       for (InetAddress address : allocation.served()) {
         String reason =
-            next == null
-                ? "it has no kubernetes block"
-                : loss(allocation.service(), address, next, up);
+reasonOf.apply(allocation.service(), address);
         if (reason != null) {
           byReason
               .computeIfAbsent(reason, _ -> new ArrayList<>())

@@ -341,6 +341,8 @@ class ServiceAddressAllocatorTest {
         .singleElement()
         .asString()
         .contains("no pool of the director: Service ns/a at 192.0.2.200");
+    assertThat(cluster.plan().addressLossesUnder(scope))
+        .isEqualTo(cluster.plan().lossesUnder(scope, Set.of()));
     assertThat(write(true, Duration.ZERO)).containsExactly("a AddressNotInPool");
     assertThat(cluster.plan(scope).owners())
         .as("its overrides stay")
