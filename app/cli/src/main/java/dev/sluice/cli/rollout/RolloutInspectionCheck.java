@@ -78,7 +78,8 @@ final class RolloutInspectionCheck {
     blockers.refuseUnlessForced(
         groups.stream()
             .flatMap(site -> differences(site, responses, isVrrpKey))
-            .map(text -> "the auth_hmac key " + text + ": with different keys, each director becomes master")
+            .map(text ->
+                "the auth_hmac key " + text + ": with different keys, each director becomes master")
             .toList(),
         "give all directors the same key: add --copy FILE for a file below the configuration's folder");
     Stream<String> warnings =
@@ -176,7 +177,9 @@ final class RolloutInspectionCheck {
   }
 
   private static Stream<String> differences(
-      List<RolloutParticipant> site, Map<RolloutParticipant, Step.Inspected> responses, Predicate<String> paths) {
+      List<RolloutParticipant> site,
+      Map<RolloutParticipant, Step.Inspected> responses,
+      Predicate<String> paths) {
     Map<String, Map<String, List<String>>> versions = new TreeMap<>();
     site.forEach(director ->
         Objects.requireNonNull(responses.get(director))
@@ -190,7 +193,7 @@ final class RolloutInspectionCheck {
         .filter(file -> file.getValue().size() > 1 && paths.test(file.getKey()))
         .filter(file -> site.stream().noneMatch(p -> p.copiedPaths().contains(file.getKey())))
         .map(file ->
-file.getKey()
+            file.getKey()
                 + " differs between "
                 + file.getValue().values().stream()
                     .map(names -> String.join(", ", names))

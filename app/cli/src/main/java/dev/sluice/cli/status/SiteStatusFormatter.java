@@ -57,7 +57,9 @@ final class SiteStatusFormatter {
           case DRAINED -> "until 'sluice undrain site " + site.name() + "'";
           case UNKNOWN -> "its older version of sluice reports no details";
           case BORROWING ->
-              Boolean.FALSE.equals(site.healthy()) ? "also down: clients should use other sites" : "";
+              Boolean.FALSE.equals(site.healthy())
+                  ? "also down: clients should use other sites"
+                  : "";
           default -> Boolean.FALSE.equals(site.healthy()) ? "clients should use other sites" : "";
         };
     return Stream.of(names(site, true), silent.isEmpty() ? "" : "no answer from " + silent, meaning)

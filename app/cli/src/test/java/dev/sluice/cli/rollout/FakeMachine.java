@@ -58,7 +58,8 @@ final class FakeMachine implements RolloutAgentHost {
   List<String> livePeers = List.of();
   List<String> dropped = List.of();
   Links links;
-  Inspection inspection = new Inspection(List.of(), List.of(), List.of(), List.of(), null, List.of());
+  Inspection inspection =
+      new Inspection(List.of(), List.of(), List.of(), List.of(), null, List.of());
   VipProbe.Result probed = VipProbe.Result.ACCEPTED;
   boolean master;
   boolean reachable = true;

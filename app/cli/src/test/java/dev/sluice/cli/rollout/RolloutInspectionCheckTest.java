@@ -15,7 +15,12 @@ class RolloutInspectionCheckTest extends RolloutRig {
 
   private static Inspection fault(boolean known, boolean missing) {
     return new Inspection(
-        List.of(new Fault("id", "a fault", known, missing)), List.of(), List.of(), List.of(), null, List.of());
+        List.of(new Fault("id", "a fault", known, missing)),
+        List.of(),
+        List.of(),
+        List.of(),
+        null,
+        List.of());
   }
 
   private static Inspection newServer() {
@@ -58,7 +63,8 @@ class RolloutInspectionCheckTest extends RolloutRig {
   void aScriptThatDiffersIsNamedEvenIfNothingChanges() {
     for (FakeMachine machine : machines) {
       machine.inspection =
-          new Inspection(List.of(), List.of(FakeMachine.SCRIPT), List.of(), List.of(), null, List.of());
+          new Inspection(
+              List.of(), List.of(FakeMachine.SCRIPT), List.of(), List.of(), null, List.of());
       machine.disk.put(FakeMachine.SCRIPT, "old");
     }
     assertThat(apply(A).result()).isEqualTo(RolloutResult.DONE);

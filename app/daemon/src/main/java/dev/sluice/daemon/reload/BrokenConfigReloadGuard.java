@@ -128,7 +128,8 @@ public final class BrokenConfigReloadGuard {
    * an {@code include} that newly finds nothing.
    *
    * <p>The setting {@code allow_empty_reload} permits such removals. It does not permit a service
-   * that the kernel's IPVS cannot serve, access lists that do not fit, or a new invalid regular expression.
+   * that the kernel's IPVS cannot serve, access lists that do not fit, or a new invalid regular
+   * expression.
    *
    * @param vrrp whether this daemon runs VRRP instances
    * @param checkers whether this daemon runs services

@@ -52,9 +52,9 @@ public final class CandidateConfigInspector {
         absent.add(file);
       } else if (ReferencedFile.isComparable(path.get())) {
         compared.add(path.get().toString());
-if (file.kind() == ReferencedFile.Kind.VRRP_KEY) {
-vrrpKeys.add(path.get().toString());
-}
+        if (file.kind() == ReferencedFile.Kind.VRRP_KEY) {
+          vrrpKeys.add(path.get().toString());
+        }
       }
     }
     Set<InetAddress> directors =
@@ -70,7 +70,8 @@ vrrpKeys.add(path.get().toString());
                 NatServerFinder.between(before, after, clients).stream())
             .toList(),
         NewCheckFinder.between(before, after),
-        references(running, next, main), vrrpKeys);
+        references(running, next, main),
+        vrrpKeys);
   }
 
   private static List<Inspection.Reference> references(

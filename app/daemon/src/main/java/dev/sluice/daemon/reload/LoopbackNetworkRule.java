@@ -40,7 +40,10 @@ final class LoopbackNetworkRule {
           return new Diagnosis(
               "%s/%d on lo makes every address of %s local, so this director could not reach its peer %s"
                   .formatted(text, address.prefixLength(), network, Addresses.text(peer)),
-              "write " + text + "/32; if the network is intended, " + ReloadAnswer.forceCommand(subcommand));
+              "write "
+                  + text
+                  + "/32; if the network is intended, "
+                  + ReloadAnswer.forceCommand(subcommand));
         }
       }
     }
@@ -54,8 +57,13 @@ final class LoopbackNetworkRule {
   private static Stream<VirtualAddress> loopbackAddresses(Configuration configuration) {
     Stream<VirtualAddress> vips =
         configuration.vrrpInstances().stream()
-            .flatMap(i -> Stream.concat(i.held().addresses().stream(), i.held().excludedAddresses().stream()));
+            .flatMap(i ->
+                Stream.concat(
+                    i.held().addresses().stream(), i.held().excludedAddresses().stream()));
     return Stream.concat(configuration.statics().addresses().stream(), vips)
-        .filter(a -> "lo".equals(a.device()) && a.address() instanceof Inet4Address && a.prefixLength() < 32);
+        .filter(a ->
+            "lo".equals(a.device())
+                && a.address() instanceof Inet4Address
+                && a.prefixLength() < 32);
   }
 }

@@ -213,7 +213,8 @@ final class ReloadPreview {
       return null;
     }
     Diagnosis loopback =
-        LoopbackNetworkRule.refusal(running.loaded().configuration(), next.configuration(), subcommand);
+        LoopbackNetworkRule.refusal(
+            running.loaded().configuration(), next.configuration(), subcommand);
     if (loopback != null) {
       return loopback;
     }

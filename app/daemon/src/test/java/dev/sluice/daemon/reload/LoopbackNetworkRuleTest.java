@@ -10,8 +10,6 @@ import org.junit.jupiter.api.Test;
 
 class LoopbackNetworkRuleTest {
   private static final String STATIC = "static_ipaddress {\n%s\n}\n";
-  private static final String VIP =
-      "vrrp_instance web {\nvirtual_router_id 51\nvirtual_ipaddress {\n%s\n}\n}\n";
   private static final String COVERING = "192.0.2.10/24 dev lo";
 
   private static Configuration cluster(String blocks) {
@@ -20,14 +18,17 @@ class LoopbackNetworkRuleTest {
   }
 
   private static String refusal(String running, String next) {
-    return Objects.toString(LoopbackNetworkRule.refusal(cluster(running), cluster(next), "apply"), "");
+    return Objects.toString(
+        LoopbackNetworkRule.refusal(cluster(running), cluster(next), "apply"), "");
   }
 
   @Test
   void aNewNetworkOnLoopbackThatCoversAPeerIsRefused() {
     assertThat(refusal("", STATIC.formatted(COVERING)))
         .contains("192.0.2.10/24 on lo", "peer 192.0.2.12", "write 192.0.2.10/32", "--force");
-    assertThat(refusal("", VIP.formatted(COVERING))).contains("peer 192.0.2.12");
+    String instance =
+        "vrrp_instance web {\nvirtual_router_id 51\nvirtual_ipaddress {\n" + COVERING + "\n}\n}\n";
+    assertThat(refusal("", instance)).contains("peer 192.0.2.12");
   }
 
   @Test

@@ -22,7 +22,7 @@ public record Inspection(
     List<VipUse> vips,
     List<NewCheck> newChecks,
     @Nullable List<Reference> references,
- List<String> vrrpKeys) {
+    List<String> vrrpKeys) {
   public Inspection {
     // An older daemon or agent does not send these fields.
     newChecks = newChecks == null ? List.of() : newChecks;

@@ -1,6 +1,5 @@
 package dev.sluice.discovery.kubernetes;
 
-import java.util.function.BiFunction;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
 import java.net.InetAddress;
@@ -12,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -161,12 +161,12 @@ public final class KubernetesPlan {
     });
   }
 
-  private List<String> losses(BiFunction<LoadBalancerService, InetAddress, @Nullable String> reasonOf) {
+  private List<String> losses(
+      BiFunction<LoadBalancerService, InetAddress, @Nullable String> reasonOf) {
     Map<String, List<String>> byReason = new LinkedHashMap<>();
     for (ServiceAddressAllocation allocation : allocations) {
       for (InetAddress address : allocation.served()) {
-        String reason =
-reasonOf.apply(allocation.service(), address);
+        String reason = reasonOf.apply(allocation.service(), address);
         if (reason != null) {
           byReason
               .computeIfAbsent(reason, _ -> new ArrayList<>())

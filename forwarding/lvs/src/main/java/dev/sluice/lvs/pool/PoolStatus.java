@@ -38,7 +38,8 @@ public record PoolStatus(
   /**
    * The status of one configured real server, alive or not.
    *
-   * @param weight its current weight in the data plane's table, without the factor of a slow start and rounded up, or 0 if it is not in the table
+   * @param weight its current weight in the data plane's table, without the factor of a slow start
+   *     and rounded up, or 0 if it is not in the table
    * @param effectiveWeight the configured weight as adjusted by checks and by the server's own
    *     report
    * @param checkedWeight the same without the server's report; this is what the server adds to the

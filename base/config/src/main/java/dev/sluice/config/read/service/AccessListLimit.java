@@ -22,7 +22,8 @@ final class AccessListLimit {
     for (VirtualServer service : configuration.virtualServers()) {
       var limits = service.limits();
       if (!limits.allow().isEmpty() || !limits.deny().isEmpty()) {
-        prefixes += Stream.concat(limits.allow().stream(), limits.deny().stream()).distinct().count();
+        prefixes +=
+            Stream.concat(limits.allow().stream(), limits.deny().stream()).distinct().count();
       }
     }
     if (prefixes > MAX_PREFIXES) {
