@@ -78,15 +78,15 @@ class RolloutInspectionCheckTest extends RolloutRig {
 
   @Test
   void differentKeysOfAuthHmacRefuseTheChange() {
-    List<String> keys = List.of("/vrrp.key");
+    List<String> keys = List.of(FakeMachine.SCRIPT);
     for (FakeMachine machine : machines) {
       machine.inspection = new Inspection(List.of(), keys, List.of(), List.of(), null, keys);
-      machine.disk.put("/vrrp.key", "one");
+      machine.disk.put(FakeMachine.SCRIPT, "one");
     }
-    lb(2).disk.put("/vrrp.key", "other");
-    assertRefused(B, "auth_hmac key /vrrp.key differs between lb1, lb3 and lb2", "--copy FILE");
+    lb(2).disk.put(FakeMachine.SCRIPT, "other");
+    assertRefused(B, "auth_hmac key /script differs between lb1, lb3 and lb2", "--copy FILE");
 
-    lb(2).disk.put("/vrrp.key", "one");
+    lb(2).disk.put(FakeMachine.SCRIPT, "one");
     assertThat(apply(B).result()).isEqualTo(RolloutResult.DONE);
   }
 
