@@ -93,7 +93,12 @@ final class RecordRig implements AutoCloseable {
   /** Has the records sent to an address of this family. */
   void sendTo(Family peers) {
     String network = peers == Family.IPV4 ? "10.2.0." : "2001:db8:2::";
-    var peer = new Recipient(Rig.ip(network + 29), Rig.ip(network + 254), PORT, channel, 0, KEY);
+    sendTo(network + 29, network + 254);
+  }
+
+  /** Has the records sent to this address, from this address of the director. */
+  void sendTo(String address, String source) {
+    var peer = new Recipient(Rig.ip(address), Rig.ip(source), PORT, channel, 0, KEY);
     master.plane.configureSyncRecords(new PlaneSyncSettings(true, List.of(peer), COOKIE_KEYS));
   }
 

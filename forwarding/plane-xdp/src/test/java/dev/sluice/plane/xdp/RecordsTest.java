@@ -158,6 +158,40 @@ class RecordsTest {
   }
 
   @Test
+  void aPeerBehindARouterGetsItsRecords() {
+    run(r -> {
+      r.apply(table(ForwardingMethod.DR));
+      if (family == Family.IPV4) {
+        r.sendTo("203.0.113.9", "10.2.0.254");
+      } else {
+        r.sendTo("2001:db8:77::9", "2001:db8:2::254");
+      }
+      byte[] _ = r.forward(r.master, r.request(1, SYN, 0));
+      assertThat(r.records()).hasSize(1);
+    });
+  }
+
+  /** With direct routing, a half-close looks like the end of the connection. */
+  @Test
+  void aShortHalfClosedConnectionSurvivesATakeoverAfterItsRecordHasExpired() {
+    run(r -> {
+      r.apply(table(ForwardingMethod.DR));
+      int server = r.send(r.master, r.request(1, SYN, 0)).server();
+      assertThat(r.share()).hasSize(1);
+      byte[] _ = r.forward(r.master, r.request(1, ACK, 501));
+      byte[] _ = r.forward(r.master, r.request(1, Frame.FIN | ACK, 501, DATA));
+      ConnectionStore store = r.master.plane.connectionStore();
+      long _ = store.scan();
+      var _ = r.backup.plane.connectionStore().insert(store.readChanges(0, 0).connections());
+
+      r.backup.plane.setClock(1090);
+      Outcome late = r.send(r.backup, r.request(1, ACK, 900));
+      assertThat(late.forwarded(hook)).isTrue();
+      assertThat(late.server()).isEqualTo(server);
+    });
+  }
+
+  @Test
   void onlyARecordForAnUnusedServerNeedsThePlanesThread() {
     run(r -> {
       r.apply(table(ForwardingMethod.DR));
