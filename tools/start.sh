@@ -99,6 +99,11 @@ start_sluice() {
       # The optimizing compiler costs far more CPU time and memory, and waits ten times as long as usual.
       -XX:Tier4InvocationThreshold=50000 -XX:Tier4MinInvocationThreshold=6000
       -XX:Tier4CompileThreshold=150000 -XX:Tier4BackEdgeThreshold=400000
+      # Only that compiler uses the CPU's instructions for AES-GCM, which make connection sync's TLS ten times cheaper.
+      # A call handles many connections, so these two methods would wait for it for half an hour.
+      -XX:CompileCommand=quiet
+      '-XX:CompileCommand=CompileThresholdScaling,com.sun.crypto.provider.GHASH::update,0.002'
+      '-XX:CompileCommand=CompileThresholdScaling,com.sun.crypto.provider.CounterMode::crypt,0.002'
       # Once a minute, the JVM returns what the compilers have freed in the C library's heap.
       -XX:TrimNativeHeapInterval=60000
       # The libraries for mail and D-Bus are for daemons only: they bring java.desktop and more, which a
