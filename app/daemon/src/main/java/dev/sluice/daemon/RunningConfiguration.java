@@ -5,6 +5,7 @@ import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.script.ScriptUser;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.daemon.loop.CoreThread;
 import dev.sluice.daemon.process.RunOptions;
 import dev.sluice.daemon.reload.ClientLossMonitor;
 import dev.sluice.daemon.reload.KeyFileSnapshot;
@@ -280,6 +281,19 @@ final class RunningConfiguration {
                 subsystems.kubernetes.withClusterServices(next, services),
                 subsystems.director.view().planWithoutOverrides())));
     return lines;
+  }
+
+  /**
+   * Returns messages about the Kubernetes Services whose address another file does not allow. Must
+   * not be called on the core thread.
+   */
+  List<String> lostServiceAddresses(LoadResult file, CoreThread core) {
+    Configuration next = file.configuration();
+    if (next.kubernetes() == null) {
+      return List.of();
+    }
+    ServicePlan services = plan(next);
+    return core.call(() -> subsystems.kubernetes.addressLossesUnder(next, services));
   }
 
   private List<String> previewOverrides(ServicePlan nextPlan) {

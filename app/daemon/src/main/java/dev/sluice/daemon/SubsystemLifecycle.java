@@ -353,12 +353,7 @@ final class SubsystemLifecycle implements ServiceManagerNotifier.SupervisedDaemo
 
     @Override
     public List<String> describeLostServiceAddresses(LoadResult file) {
-      Configuration next = file.configuration();
-      if (!options.checkers() || next.kubernetes() == null) {
-        return List.of();
-      }
-      ServicePlan plan = configuration.plan(next);
-      return core.call(() -> subsystems.kubernetes.addressLossesUnder(next, plan));
+      return options.checkers() ? configuration.lostServiceAddresses(file, core) : List.of();
     }
 
     @Override
