@@ -126,7 +126,7 @@ final class ReportCollector {
     Set<String> texts = new LinkedHashSet<>(installed.values());
     accepted.forEach(files -> texts.addAll(files.values()));
     installed.keySet().forEach(masker::allow);
-    var configMasker = new ConfigMasker(texts, masker, path -> new File(path).exists());
+    var configMasker = new ConfigMasker(texts, masker, this::exists);
     installed.forEach((name, text) ->
         parts.add(ReportPart.of("installed configuration, " + name, configMasker.mask(text))));
     for (var active : accepted.getFirst().entrySet()) {
@@ -136,6 +136,15 @@ final class ReportCollector {
                 "accepted configuration, " + active.getKey(),
                 configMasker.mask(active.getValue())));
       }
+    }
+  }
+
+  /** Tests a path within the time limit, because it may be on a file system that hangs. */
+  private boolean exists(String path) {
+    try {
+      return tasks.await(tasks.start(new File(path)::exists));
+    } catch (NoResultException _) {
+      return false;
     }
   }
 
