@@ -170,7 +170,7 @@ static __always_inline int fast_fnat_request(CTX_TYPE *ctx, void *data, __u32 fa
 	conn_lport = conn_lport_read(stored);
 	/*
 	 * The slow path handles a server that was removed or is out of service (REAL_LOST), and one whose service needs
-	 * an extra test for each packet, such as a route lookup (REAL_BY_ROUTE).
+	 * an extra test for each packet, such as a route lookup or a match rule (REAL_BY_ROUTE).
 	 */
 	if (config.features & NO_FAST_PATH ||
 	    real->flags & (REAL_REMOVED | REAL_BY_ROUTE | REAL_LOST))

@@ -135,11 +135,11 @@ static __noinline int fast_forward_request6(CTX_TYPE *ctx, void *data, struct co
 }
 
 /*
- * Counts and sends a segment after fast_transition() has changed its connection entry. Returns the hook's action. The
- * headers are parsed again, because before Linux 6.9 the stack is too small to keep them in the meantime.
+ * Counts and sends a segment that fast_can_forward() has accepted earlier. Returns the hook's action. The headers are
+ * parsed again, because before Linux 6.9 the stack is too small to keep them in the meantime.
  */
-static __always_inline int fast_send_after_transition(CTX_TYPE *ctx, __u32 family, __u64 real_idx,
-						      struct next_hop *hop, __u32 method)
+static __always_inline int fast_send_checked(CTX_TYPE *ctx, __u32 family, __u64 real_idx,
+					     struct next_hop *hop, __u32 method)
 {
 	void *data = CTX_DATA(ctx), *end = CTX_DATA_END(ctx);
 	struct packet pkt = { .ctx = ctx,
@@ -197,7 +197,7 @@ static __always_inline int fast_transition(CTX_TYPE *ctx, __u32 family)
 		return TO_SLOW_PATH;
 	if (req->should_promote)
 		conn_promote(req);
-	return fast_send_after_transition(ctx, family, MASK_INDEX_reals(meta), hop, method);
+	return fast_send_checked(ctx, family, MASK_INDEX_reals(meta), hop, method);
 }
 
 /* These two functions are global, so that the verifier checks each of them once and not at every call site. */
@@ -330,26 +330,28 @@ static __always_inline bool fast_real_uses_lports(__u32 real_idx)
  */
 static __always_inline int fast_recorded_syn(CTX_TYPE *ctx, __u32 family, __u32 real_idx)
 {
+	void *data = CTX_DATA(ctx), *end = CTX_DATA_END(ctx);
+	struct packet pkt = { .ctx = ctx, .gso_size = ctx_gso_size(ctx) };
 	struct conn_request *req = conn_request_scratch();
-	struct real *real = TABLE_AT(reals, real_idx);
 	struct next_hop *hop;
 	int has_record, action;
-	void *data;
+	__u32 method;
 
-	if (!req || !real)
+	pkt.real = TABLE_AT(reals, real_idx);
+	if (!req || !pkt.real ||
+	    data + (family == FAMILY_IPV6 ? FAST_MIN_FRAME6 : FAST_MIN_FRAME4) > end)
 		return TO_SLOW_PATH;
-	hop = real_hop(real);
-	/* The slow path sends a record itself, so a SYN that is known to need that path must not get one here. */
-	if ((hop->flags & CTX_HOP_FLAGS) != HOP_RESOLVED ||
-	    real->flags & (REAL_REMOVED | REAL_BY_ROUTE | REAL_LOST))
+	fast_parse(&pkt, family, data);
+	pkt.protocol = IPPROTO_TCP;
+	method = READ_ONCE(pkt.real->method);
+	hop = real_hop(pkt.real);
+	/* All checks come before the record, because the slow path would send a second one. */
+	if (!fast_can_forward(&pkt, pkt.real, hop, method))
 		return TO_SLOW_PATH;
 	has_record = sync_prepare_record(&req->flow, 0);
 	if (has_record)
 		ctx_record_before_rewrite(ctx);
-	data = CTX_DATA(ctx);
-	if (data + (family == FAMILY_IPV6 ? FAST_MIN_FRAME6 : FAST_MIN_FRAME4) > CTX_DATA_END(ctx))
-		return TO_SLOW_PATH;
-	action = fast_forward_request(ctx, data, family, NULL, real_idx);
+	action = fast_send_checked(ctx, family, MASK_INDEX_reals(real_idx), hop, method);
 	return has_record ? ctx_record_after_rewrite(ctx, hop->ifindex, action) : action;
 }
 

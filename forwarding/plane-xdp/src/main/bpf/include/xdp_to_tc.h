@@ -2,8 +2,8 @@
 /*
  * xdp_to_tc: the header with which the XDP program hands a packet to the tc program of the same device.
  *
- * XDP cannot clone a packet, queue it, or send it through every kind of device. So the slow path at XDP rewrites the
- * packet as usual, but leaves the sending to tc if the packet:
+ * XDP cannot clone a packet, queue it, or send it through every kind of device. So the XDP programs rewrite the
+ * packet as usual, but leave the sending to tc if the packet:
  *
  * - must be fragmented;
  * - leaves through a device that accepts no frames from XDP;

@@ -13,7 +13,7 @@
  * Both hooks call this file just before they send such a segment. It only decides, and stores the flow in per-CPU
  * memory. hooks/tc_sync_record.h builds and sends the datagrams.
  *
- * in:       the segment in parsed_headers_scratch(), and the flow in conn_request_scratch()
+ * in:       the flow in conn_request_scratch(); on the slow path also the segment in parsed_headers_scratch()
  * out:      the flow in sync_pending_scratch(), for hooks/tc_sync_record.h
  * maps:     recording (struct sync_state, with the records' recipients), due_records (each CPU's pending record) (read,
  *           write), services (read)

@@ -4,6 +4,7 @@ import static dev.sluice.plane.xdp.Frame.ACK;
 import static dev.sluice.plane.xdp.Frame.FIN;
 import static dev.sluice.plane.xdp.Frame.RST;
 import static dev.sluice.plane.xdp.Frame.SYN;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -33,8 +34,10 @@ import dev.sluice.lvs.connection.SyncedConnection;
 import dev.sluice.plane.xdp.PortRig.Family;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
+import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.Verdict;
 import dev.sluice.plane.xdp.options.IpvsSysctls;
+import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,6 +45,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -154,6 +158,23 @@ class RecordsTest {
 
       byte[] _ = r.forward(r.master, r.request(1, SYN, 0));
       assertThat(r.records()).as("of established connections").isEmpty();
+    });
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"DR", "TUN"})
+  void aRecordedSynStaysOnTheFastPath(ForwardingMethod method) {
+    run(r -> {
+      r.apply(table(method));
+      byte[] _ = r.forward(r.master, r.request(1, SYN, 0));
+      assertThat(r.records()).hasSize(1);
+      MemorySegment traffic = r.master.plane.maps().traffic;
+      assertThat(
+              LongStream.range(0, traffic.byteSize() / Layout.Traffic.SIZE)
+                  .map(i ->
+                      traffic.get(JAVA_LONG, i * Layout.Traffic.SIZE + Layout.Traffic.FAST_PACKETS))
+                  .sum())
+          .isEqualTo(1);
     });
   }
 

@@ -134,7 +134,12 @@ public final class SyncRecordConfigurer implements AutoCloseable {
     for (Recipient recipient : canSend ? current.recipients() : List.<Recipient>of()) {
       Route route = count < Layout.MAX_RECIPIENTS ? routeTo(recipient) : null;
       if (route != null && route.outInterface() != 0) {
-        onLink |= route.gateway() == null ? 1 << count : 0;
+        if (route.gateway() == null) {
+          onLink |= 1 << count;
+        } else {
+          // The slot's previous recipient may have been on the link.
+          SharedMemory.updateBits(syncState, Layout.SyncState.ON_LINK, 1 << count, 0);
+        }
         writeRecipient(count++, recipient, route.outInterface());
       }
     }
