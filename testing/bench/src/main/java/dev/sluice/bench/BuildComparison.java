@@ -32,6 +32,9 @@ final class BuildComparison {
 
   private static final int QUICK_ROUNDS = 2;
 
+  /** The benchmark that counts instructions. Its figures repeat, so one run is enough. */
+  private static final String COUNTING = "ipvs";
+
   /** A median with its spread, or a cell that is a number. */
   private static final Pattern FIGURE =
       Pattern.compile(
@@ -56,7 +59,7 @@ final class BuildComparison {
   void measure(String name) {
     List<Map<String, String>> before = new ArrayList<>();
     List<Map<String, String>> after = new ArrayList<>();
-    int rounds = run.fullOrQuick(ROUNDS, QUICK_ROUNDS);
+    int rounds = name.equals(COUNTING) ? 1 : run.fullOrQuick(ROUNDS, QUICK_ROUNDS);
     for (int round = 0; round < rounds; round++) {
       if (round % 2 == 0) {
         before.add(measure(other, name));
@@ -89,18 +92,22 @@ final class BuildComparison {
    */
   private Map<String, String> measure(Path checkout, String name) {
     // These need only a launcher, so they also measure checkouts that do not have them.
-    Path jar = jar(name.startsWith("load-") ? run.root() : checkout);
+    boolean counting = name.equals(COUNTING);
+    Path jar = jar(counting || name.startsWith("load-") ? run.root() : checkout);
     List<String> command =
         new ArrayList<>(
             List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "--enable-native-access=dev.sluice.linux",
-                "-Dsluice.root=" + checkout,
+                "-Dsluice.root=" + (counting ? run.root() : checkout),
                 "--module-path",
                 jar.resolveSibling("module-path") + ":" + jar,
                 "--module",
                 "dev.sluice.bench/dev.sluice.bench.Main",
                 name));
+    if (counting) {
+      command.addAll(List.of("--launcher", checkout.resolve("sluice").toString()));
+    }
     if (!run.only().isEmpty()) {
       command.addAll(List.of("--only", String.join(",", run.only())));
     }

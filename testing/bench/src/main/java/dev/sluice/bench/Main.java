@@ -1,6 +1,7 @@
 package dev.sluice.bench;
 
 import dev.sluice.bench.config.ConfigBench;
+import dev.sluice.bench.ipvs.IpvsBench;
 import dev.sluice.bench.load.ConnectionLogBench;
 import dev.sluice.bench.load.EnduranceBench;
 import dev.sluice.bench.load.PairBench;
@@ -68,6 +69,7 @@ public final class Main {
     ALL.put("plane-traffic", TrafficBench::run);
     ALL.put("plane-connections", TrafficBench::connections);
     ALL.put("plane-crowd", CrowdBench::run);
+    ALL.put("ipvs", IpvsBench::run);
     ALL.put("config", ConfigBench::run);
     ALL.put("start", StartBench::run);
     ALL.put("scale-large", ScaleBench::large);
