@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param repeated the names that occur more than once
  */
 record QueryString(Map<String, String> parameters, List<String> repeated) {
-  private static final Set<String> TRUE = Set.of("", "true", "1", "yes", "on");
+  private static final Set<String> TRUE = Set.of("", "true", "t", "1", "yes", "y", "on");
   private static final Set<String> FALSE = Set.of("false", "0", "no", "off");
 
   /**

@@ -36,6 +36,7 @@ class PostRequestParserTest {
     "force=, true",
     "force=1, true",
     "force=yes, true",
+    "force=y, true",
     "force=On&, true",
     "force=false, false",
     "force=FALSE, false",
