@@ -55,6 +55,8 @@ final class MixedLoad extends Load {
   /** Open connections whose source port a second connection has taken. */
   private final Set<Client> sharing = new HashSet<>();
 
+  private final Set<InetSocketAddress> usedSources = new HashSet<>();
+
   private int iterations;
   private int ports;
 
@@ -95,12 +97,20 @@ final class MixedLoad extends Load {
   private void openFromNewPort(Service service, Kind kind) {
     int client =
         iterations / services.size() / CONNECTIONS_PER_CLIENT + random.nextInt(ACTIVE_CLIENTS);
-    var from = new InetSocketAddress(service.features().family().client(client), nextPort());
+    InetSocketAddress from = withNewPort(service.features().family().client(client));
     add(create(service, kind, Origin.NEW_PORT, from, any(service.entryPorts())));
   }
 
-  private int nextPort() {
-    return FIRST_PORT + ports++ % PORTS;
+  /**
+   * Returns the address with a port that it has never used. The ports begin again after about two
+   * minutes, when an FTP session may still have its first port open.
+   */
+  private InetSocketAddress withNewPort(InetAddress address) {
+    InetSocketAddress from;
+    do {
+      from = new InetSocketAddress(address, FIRST_PORT + ports++ % PORTS);
+    } while (!usedSources.add(from));
+    return from;
   }
 
   private Client create(
@@ -150,7 +160,7 @@ final class MixedLoad extends Load {
       super.onIdle(client);
       return;
     }
-    var from = new InetSocketAddress(client.connection.from().getAddress(), nextPort());
+    InetSocketAddress from = withNewPort(client.connection.from().getAddress());
     Client data = create(service, any(Kind.SHORT), Origin.FTP_DATA, from, any(service.ports()));
     data.lastResponse = client.lastResponse;
     sessions.put(data, client);
