@@ -96,11 +96,16 @@ static __always_inline __u32 nat_reply_port_key(const struct real *real,
 /*
  * Returns the service of an alias, or 0 if the server uses full NAT in that service. Such a server never sees the
  * client's address and port. The client's entry in that service therefore says nothing about a packet between the server
- * and the client, which belongs to a second connection from the same client port.
+ * and the client, which belongs to a second connection from the same client port. A server on this host is the
+ * exception, because it gets plain NAT.
  */
 __noinline int nat_alias_service(__u32 real_idx)
 {
-	return real_is_fnat(real_idx) ? 0 : real_service_idx(real_idx);
+	struct real *real = TABLE_AT(reals, real_idx);
+
+	if (!real || (real_is_fnat(real_idx) && !(real_hop(real)->flags & HOP_LOCAL)))
+		return 0;
+	return real_service_idx(real_idx);
 }
 
 /* Returns whether two indexes in `reals` denote the same NAT server, with the same address, protocol and port. */

@@ -109,7 +109,7 @@ __noinline int collision_entry_wins(struct flow *flow, __u32 real_idx, __u32 cla
 	__u32 meta, last_seen;
 
 	/* With full NAT, the server sees the entry's connection come from a local address, so nothing collides. */
-	if (!flow || real_is_fnat(real_idx))
+	if (!flow || !nat_alias_service(real_idx))
 		return 0;
 	flow_set_service(flow, real_service_idx(real_idx));
 	conn = conn_find(TABLE_MAIN, flow, &meta);
