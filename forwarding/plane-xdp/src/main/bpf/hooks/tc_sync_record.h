@@ -239,8 +239,8 @@ __noinline int record_shorten(struct record_packet *rpkt)
 }
 
 /*
- * Returns the sum of the 32-bit words of a range, not yet folded. `bytes` is a constant. For so few words, this takes a
- * fraction of the instructions of bpf_csum_diff().
+ * Returns the sum of the 32-bit words of a range, not yet folded. `bytes` is a constant. For so few words, unrolled
+ * additions replace a call of bpf_csum_diff().
  */
 static __always_inline __u64 record_sum(const void *from, __u32 bytes)
 {
@@ -361,7 +361,7 @@ __noinline int record_sign(struct record *record, struct sync_recipient *to)
 
 /*
  * Has the kernel send the record to its recipient, and returns the tc action. The kernel resolves the next hop. It
- * looks up a route only if the recipient is behind a router, because that lookup is a sixth of a record's cost.
+ * looks up a route only if the recipient is behind a router. Otherwise the recipient itself is the next hop.
  */
 __noinline int record_redirect(struct sync_recipient *to, __u32 is_on_link)
 {

@@ -214,8 +214,8 @@ public final class ServiceMapWriter {
 
   /**
    * Keeps the service's requests off the fast path if the slow path must decide for each of them
-   * whether the service applies. Its activation may need that, and so does a match rule, which
-   * takes precedence over the service.
+   * whether the service applies. That is so if the decision needs a route lookup or the sender's
+   * MAC address, and if a match rule may take precedence over the service.
    */
   private void choosePath(PlaneService service, Features features, List<MarkRule> rules) {
     boolean covered = rules.stream().anyMatch(rule -> rule.mayCover(service.key));
