@@ -4,9 +4,12 @@ import dev.sluice.config.ConfigText;
 import dev.sluice.config.KeywordDocs;
 import dev.sluice.config.model.script.Secrecy;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -47,6 +50,15 @@ final class ConfigMasker {
   private static final Pattern COMMENT = Pattern.compile("(?:^|\\s)[#!].*");
   private static final Pattern TRAILING_BRACES = Pattern.compile("(?:\\s[{}]){1,8}$");
 
+  /** Matches a number that is long enough to be a PIN or a token. */
+  private static final Pattern LONG_NUMBER = Pattern.compile("\\d{4,}");
+
+  /**
+   * The usual arguments of notify scripts. They are no secrets, and masking them in the log would
+   * hide every failover.
+   */
+  private static final Pattern STATE = Pattern.compile("(?i)master|backup|fault|start|stop|down");
+
   private final Set<String> keywords = new HashSet<>();
   private final Set<String> freeTextKeywords = new HashSet<>();
   private final Set<String> namingKeywords = new HashSet<>(NAMING);
@@ -55,6 +67,10 @@ final class ConfigMasker {
   private final Set<String> listKeywords = new HashSet<>();
 
   private final Set<String> variables = new HashSet<>();
+
+  /** Caches a costly search, because lines repeat within a file and between its revisions. */
+  private final Map<String, Integer> secretStarts = new HashMap<>();
+
   private final TextMasker text;
   private final Predicate<String> isFile;
 
@@ -119,13 +135,12 @@ final class ConfigMasker {
 
   /** Returns the index of the first word that must be masked, or the length of the line. */
   private int harmlessLength(String line) {
-    String declared = ConfigText.withoutSecrets(line);
+    int secretStart = secretStarts.computeIfAbsent(line, ConfigMasker::declaredSecretStart);
     String keyword = "";
     String previous = "";
     for (Matcher found = WORD.matcher(line); found.find(); ) {
       String word = found.group();
-      boolean hasDeclaredSecret = !declared.startsWith(line.substring(0, found.end()));
-      if (hasDeclaredSecret || !isHarmless(word, keyword, previous)) {
+      if (found.end() > secretStart || !isHarmless(word, keyword, previous)) {
         return found.start();
       }
       text.allow(word);
@@ -140,6 +155,12 @@ final class ConfigMasker {
       previous = word;
     }
     return line.length();
+  }
+
+  /** Returns the index of the first secret that a keyword declares, or the length of the line. */
+  private static int declaredSecretStart(String line) {
+    int start = Arrays.mismatch(line.toCharArray(), ConfigText.withoutSecrets(line).toCharArray());
+    return start < 0 ? line.length() : start;
   }
 
   /**
@@ -172,14 +193,22 @@ final class ConfigMasker {
       return true;
     }
     String unquoted = word.replace("\"", "");
-    return text.isHarmless(word) || (unquoted.startsWith("/") && isFile.test(unquoted));
+    // A number in the path of a URL can be a token.
+    int path = word.indexOf('/', word.contains("://") ? word.indexOf("://") + 3 : 0);
+    boolean mayHaveToken = path >= 0 && LONG_NUMBER.matcher(word).find(path);
+    return (!mayHaveToken && text.isHarmless(word))
+        || (unquoted.startsWith("/") && isFile.test(unquoted));
   }
 
-  /** Declares each word of a masked text secret, and also the values in words like {@code a=b}. */
+  /**
+   * Declares each word of a masked text secret, and also the values in words like {@code a=b} and
+   * {@code -p1234}.
+   */
   private void forbid(String hidden) {
+    LONG_NUMBER.matcher(hidden).results().forEach(number -> text.forbid(number.group()));
     for (String separators : List.of("[\\s\"']+", "https?://|[\\s\"'=&?:@,{}\\\\]+")) {
       for (String piece : hidden.split(separators, -1)) {
-        if (!keywords.contains(piece)) {
+        if (!keywords.contains(piece) && !STATE.matcher(piece).matches()) {
           text.forbid(piece);
         }
       }

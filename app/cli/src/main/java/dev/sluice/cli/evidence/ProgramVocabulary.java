@@ -1,16 +1,18 @@
 package dev.sluice.cli.evidence;
 
-import java.io.ByteArrayInputStream;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.constantpool.PoolEntry;
+import java.lang.classfile.constantpool.Utf8Entry;
 import java.lang.module.ModuleReader;
 import java.lang.module.ResolvedModule;
-import java.nio.charset.StandardCharsets;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * The words in the constants of sluice's own classes, which include all of its messages. Such a
@@ -44,6 +46,8 @@ final class ProgramVocabulary {
           "virtualthread",
           "forkjoinpool");
 
+  private static final Pattern WORD = Pattern.compile("[A-Za-z0-9]+");
+
   private ProgramVocabulary() {}
 
   /** Returns the words in lower case. A word is a run of ASCII letters and digits. */
@@ -64,42 +68,16 @@ final class ProgramVocabulary {
     return words;
   }
 
-  /**
-   * Adds the words of a class file's constant pool (The Java Virtual Machine Specification, 4.4).
-   */
-  static void addConstants(byte[] classFile, Set<String> words) throws IOException {
-    var in = new DataInputStream(new ByteArrayInputStream(classFile));
-    in.skipNBytes(8);
-    int count = in.readUnsignedShort();
-    int index = 1;
-    while (index < count) {
-      int tag = in.readUnsignedByte();
-      switch (tag) {
-        case 1 -> addWords(in.readNBytes(in.readUnsignedShort()), words);
-        case 7, 8, 16, 19, 20 -> in.skipNBytes(2);
-        case 15 -> in.skipNBytes(3);
-        case 5, 6 -> in.skipNBytes(8);
-        default -> in.skipNBytes(4);
-      }
-      index += tag == 5 || tag == 6 ? 2 : 1; // A long or a double takes two entries.
-    }
-  }
-
-  private static void addWords(byte[] text, Set<String> words) {
-    int start = 0;
-    for (int i = 0; i <= text.length; i++) {
-      int c = i < text.length ? text[i] : ' ';
-      if (!((c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9'))) {
-        if (i > start) {
-          String word =
-              new String(text, start, i - start, StandardCharsets.ISO_8859_1)
-                  .toLowerCase(Locale.ROOT);
+  private static void addConstants(byte[] classFile, Set<String> words) {
+    for (PoolEntry entry : ClassFile.of().parse(classFile).constantPool()) {
+      if (entry instanceof Utf8Entry text) {
+        for (Matcher found = WORD.matcher(text.stringValue()); found.find(); ) {
+          String word = found.group().toLowerCase(Locale.ROOT);
           // Messages form plurals at run time.
           if (words.add(word)) {
             words.add(word + "s");
           }
         }
-        start = i + 1;
       }
     }
   }

@@ -21,6 +21,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -84,9 +85,10 @@ final class ReportCollector {
     HostEvidence.interfaceNames().forEach(masker::allow);
     masker.allow(runtime.directory() + " " + runtime.state());
     parts.add(ReportPart.of("versions", versions));
-    add("version of the daemon", () -> List.of(tasks.await(process).version()));
     // The configuration comes before all masked text, because it supplies the names and secrets.
+    // It also comes before any wait for the daemon, which could leave no time to test its paths.
     addConfiguration(installed, accepted);
+    add("version of the daemon", () -> List.of(tasks.await(process).version()));
     add("status", () -> masked(firstLines(tasks.await(status))));
     add("doctor, without calls to cloud providers", () -> masked(tasks.await(doctor)));
     add("events", () -> masked(eventLines(events, savedEvents)));
@@ -126,7 +128,9 @@ final class ReportCollector {
     Set<String> texts = new LinkedHashSet<>(installed.values());
     accepted.forEach(files -> texts.addAll(files.values()));
     installed.keySet().forEach(masker::allow);
-    var configMasker = new ConfigMasker(texts, masker, this::exists);
+    Map<String, Boolean> paths = new HashMap<>();
+    var configMasker =
+        new ConfigMasker(texts, masker, path -> paths.computeIfAbsent(path, this::exists));
     installed.forEach((name, text) ->
         parts.add(ReportPart.of("installed configuration, " + name, configMasker.mask(text))));
     for (var active : accepted.getFirst().entrySet()) {

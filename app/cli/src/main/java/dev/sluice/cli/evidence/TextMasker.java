@@ -32,12 +32,15 @@ final class TextMasker {
   /** Matches a stack frame in group 1, or else a word with the punctuation inside it. */
   private static final Pattern FRAME_OR_WORD = Pattern.compile("(" + FRAME + ")|[^\\s'\"(),;]+");
 
-  /** Matches the parts of a word. Group 1 is set if the part's form does not make it harmless. */
+  /**
+   * Matches the parts of a word. Group 1 is set if the part's form does not make it harmless. The
+   * digits are matched possessively, because backtracking through a long number would take minutes.
+   */
   private static final Pattern PART =
       Pattern.compile(
           "(?:\\d{4}-\\d\\d-\\d\\dT[\\d:.]+Z?|"
               + ADDRESS
-              + "|(?:\\d+(?:[num]?s|[mhdk]|[kKMGT]i?B?|B|th)?+){1,3}"
+              + "|(?:\\d++(?:[num]?s|[mhdk]|[kKMGT]i?B?|B|th)?+){1,3}"
               + "|javax?\\.[a-z.]+[A-Z][A-Za-z]+(?:Exception|Error))(?![\\p{L}\\p{N}])"
               + "|([\\p{L}\\p{N}]+)");
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -82,6 +83,39 @@ class MaskingTest {
     String _ = masked("auth_pass 73915\nscript \"/opt/probe --user=monitor\"\n# down");
     assertThat(text.mask("/opt/probe is down: 73915 (monitor) 739150"))
         .isEqualTo("/opt/probe is down: *** (***) 739150");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "path /health/73915",
+        "endpoint http://192.0.2.1:8080/73915/health",
+        "auth_pass 73915#x",
+        "script \"/opt/probe -p73915\""
+      })
+  void aNumberInsideAWordIsMaskedEverywhere(String line) {
+    text.allow("http");
+    assertThat(masked(line)).doesNotContain("73915");
+    assertThat(text.mask("down: 73915")).isEqualTo("down: ***");
+  }
+
+  @Test
+  void aUrlKeepsItsPort() {
+    text.allow("http");
+    assertThat(masked("endpoint http://192.0.2.1:8080/health")).endsWith(":8080/health");
+  }
+
+  @Test
+  void theArgumentOfANotifyScriptDoesNotHideTheStates() {
+    text.allow("master.");
+    assertThat(masked("notify_master \"/opt/probe MASTER\"")).doesNotContain("MASTER");
+    assertThat(text.mask("is MASTER")).isEqualTo("is MASTER");
+  }
+
+  @Test
+  @Timeout(value = 10, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void aLongNumberInTheLogDoesNotHangTheReport() {
+    assertThat(text.mask("7".repeat(40_000) + "x")).isEqualTo("***");
   }
 
   @ParameterizedTest
