@@ -239,11 +239,13 @@ final class RolloutAgent {
   }
 
   private Step.Inspected inspect(String salt) {
-    List<String> files =
-        requireEarlierStep(requireEarlierStep(change).preview.inspection()).compared();
+    var inspection = requireEarlierStep(requireEarlierStep(change).preview.inspection());
     var baseline = new HealthBaseline(host.health(), List.of());
     return new Step.Inspected(
-        SaltedFileDigests.of(host, files, salt), baseline.outages(), baseline.symptoms());
+        SaltedFileDigests.of(host, inspection.compared(), salt),
+        baseline.outages(),
+        baseline.symptoms(),
+        SaltedFileDigests.ofVrrpKeys(host, inspection.vrrpKeys(), salt));
   }
 
   private String keyFile() {

@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -71,20 +72,20 @@ final class RolloutInspectionCheck {
     // certificates and lists of its own.
     List<List<RolloutParticipant>> groups = sites.groupBySite(List.copyOf(responses.keySet()));
     // An operator must be able to roll back whatever the keys are.
-    Predicate<String> isVrrpKey =
-        path ->
-            goal instanceof RolloutGoal.Apply
-                && inspections.values().stream().anyMatch(i -> i.vrrpKeys().contains(path));
-    blockers.refuseUnlessForced(
-        groups.stream()
-            .flatMap(site -> differences(site, responses, isVrrpKey))
-            .map(text ->
-                "the auth_hmac key " + text + ": with different keys, each director becomes master")
-            .toList(),
-        "give all directors the same key: add --copy FILE for a file below the configuration's folder");
+    if (goal instanceof RolloutGoal.Apply) {
+      blockers.refuseUnlessForced(
+          groups.stream()
+              .flatMap(site -> differences(site, responses, Step.Inspected::vrrpKeys))
+              .map(text ->
+                  "the auth_hmac key "
+                      + text
+                      + ": with different keys, each director becomes master")
+              .toList(),
+          "give all directors the same key: add --copy FILE for a file below the configuration's folder");
+    }
     Stream<String> warnings =
         groups.stream()
-            .flatMap(site -> differences(site, responses, isVrrpKey.negate()))
+            .flatMap(site -> differences(site, responses, Step.Inspected::fingerprints))
             .map(text -> "warning: " + text + ", and is not copied");
     limited(Stream.concat(warnings, stillMissing()).toList()).forEach(notes);
     if (!olderDirectors.isEmpty()) {
@@ -179,18 +180,18 @@ final class RolloutInspectionCheck {
   private static Stream<String> differences(
       List<RolloutParticipant> site,
       Map<RolloutParticipant, Step.Inspected> responses,
-      Predicate<String> paths) {
+      Function<Step.Inspected, Map<String, String>> digests) {
     Map<String, Map<String, List<String>>> versions = new TreeMap<>();
     site.forEach(director ->
-        Objects.requireNonNull(responses.get(director))
-            .fingerprints()
+        digests
+            .apply(Objects.requireNonNull(responses.get(director)))
             .forEach((path, fingerprint) ->
                 versions
                     .computeIfAbsent(path, _ -> new LinkedHashMap<>())
                     .computeIfAbsent(fingerprint, _ -> new ArrayList<>())
                     .add(director.name())));
     return versions.entrySet().stream()
-        .filter(file -> file.getValue().size() > 1 && paths.test(file.getKey()))
+        .filter(file -> file.getValue().size() > 1)
         .filter(file -> site.stream().noneMatch(p -> p.copiedPaths().contains(file.getKey())))
         .map(file ->
             file.getKey()

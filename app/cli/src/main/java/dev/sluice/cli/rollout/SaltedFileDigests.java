@@ -1,6 +1,7 @@
 package dev.sluice.cli.rollout;
 
 import dev.sluice.cli.command.CommandException;
+import dev.sluice.config.model.vrrp.HmacAuthentication;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -8,6 +9,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 
 /**
  * Computes salted SHA-256 digests of referenced files, such as certificates, so that {@link
@@ -19,16 +21,26 @@ final class SaltedFileDigests {
 
   /** Returns the digest of each file, by path. Files that cannot be read are omitted. */
   static Map<String, String> of(RolloutAgentHost host, List<String> paths, String salt) {
+    return of(host, paths, salt, UnaryOperator.identity());
+  }
+
+  private static Map<String, String> of(
+      RolloutAgentHost host, List<String> paths, String salt, UnaryOperator<byte[]> part) {
     Map<String, String> all = new TreeMap<>();
     for (String path : paths) {
       try {
-        host.read(path).ifPresent(file -> all.put(path, digest(salt, file.bytes())));
+        host.read(path).ifPresent(file -> all.put(path, digest(salt, part.apply(file.bytes()))));
       } catch (CommandException _) {
         // The agent cannot read the file. The daemon could, and compares the file with its peers
         // itself.
       }
     }
     return all;
+  }
+
+  /** Like {@link #of}, but digests only the {@code auth_hmac} key in each file. */
+  static Map<String, String> ofVrrpKeys(RolloutAgentHost host, List<String> paths, String salt) {
+    return of(host, paths, salt, HmacAuthentication::keyInFile);
   }
 
   private static String digest(String salt, byte[] contents) {

@@ -86,7 +86,8 @@ class RolloutInspectionCheckTest extends RolloutRig {
     lb(2).disk.put(FakeMachine.SCRIPT, "other");
     assertRefused(B, "auth_hmac key /script differs between lb1, lb3 and lb2", "--copy FILE");
 
-    lb(2).disk.put(FakeMachine.SCRIPT, "one");
+    // A line break at the end of the file is no part of the key.
+    lb(2).disk.put(FakeMachine.SCRIPT, "one\n");
     assertThat(apply(B).result()).isEqualTo(RolloutResult.DONE);
   }
 

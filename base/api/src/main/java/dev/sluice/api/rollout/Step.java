@@ -163,9 +163,19 @@ public sealed interface Step {
    * @param fingerprints salted digests of the files in {@link Inspection#compared}, by path
    * @param outages the servers and services that are already down, for {@link Tolerate}
    * @param symptoms the problems that clients already have, also for {@link Tolerate}
+   * @param vrrpKeys salted digests of the keys in the files of {@link Inspection#vrrpKeys}, by path
    */
   @Json
-  record Inspected(Map<String, String> fingerprints, List<String> outages, List<String> symptoms) {}
+  record Inspected(
+      Map<String, String> fingerprints,
+      List<String> outages,
+      List<String> symptoms,
+      Map<String, String> vrrpKeys) {
+    public Inspected {
+      // An older agent does not send this field.
+      vrrpKeys = vrrpKeys == null ? Map.of() : vrrpKeys;
+    }
+  }
 
   /**
    * The connection attempts that one director has counted.

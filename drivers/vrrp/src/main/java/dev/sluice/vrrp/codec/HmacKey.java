@@ -1,5 +1,6 @@
 package dev.sluice.vrrp.codec;
 
+import dev.sluice.config.model.vrrp.HmacAuthentication;
 import dev.sluice.config.pem.KeyFileReader;
 import dev.sluice.config.pem.PemException;
 import dev.sluice.linux.LosslessUtf8;
@@ -63,12 +64,8 @@ public final class HmacKey {
     }
     if (material.startsWith("file:")) {
       try {
-        byte[] bytes = KeyFileReader.read(material.substring(5));
-        int length = bytes.length;
-        while (length > 0 && (bytes[length - 1] == '\n' || bytes[length - 1] == '\r')) {
-          length--;
-        }
-        return new HmacKey(id, Arrays.copyOf(bytes, length));
+        return new HmacKey(
+            id, HmacAuthentication.keyInFile(KeyFileReader.read(material.substring(5))));
       } catch (PemException e) {
         throw new IllegalArgumentException(
             "auth_hmac key " + id + ": cannot read the key: " + e.getMessage(), e);

@@ -1,6 +1,7 @@
 package dev.sluice.config.model.vrrp;
 
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 
 /** {@code auth_hmac}: adverts carry an HMAC-SHA256 trailer (keepalived 2.4). */
@@ -27,5 +28,14 @@ public record HmacAuthentication(
     ENFORCE,
     PERMISSIVE,
     RECEIVE_ONLY
+  }
+
+  /** Returns the key that a key file holds: its bytes without the trailing line breaks. */
+  public static byte[] keyInFile(byte[] file) {
+    int length = file.length;
+    while (length > 0 && (file[length - 1] == '\n' || file[length - 1] == '\r')) {
+      length--;
+    }
+    return Arrays.copyOf(file, length);
   }
 }
