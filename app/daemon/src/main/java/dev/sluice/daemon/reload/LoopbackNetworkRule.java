@@ -62,8 +62,8 @@ final class LoopbackNetworkRule {
                     i.held().addresses().stream(), i.held().excludedAddresses().stream()));
     return Stream.concat(configuration.statics().addresses().stream(), vips)
         .filter(a ->
-            "lo".equals(a.device())
-                && a.address() instanceof Inet4Address
-                && a.prefixLength() < 32);
+            "lo".equals(a.device()) && a.address() instanceof Inet4Address && a.prefixLength() < 32)
+        // Without the prefix route, only the address itself is local.
+        .filter(a -> !a.flags().noPrefixRoute());
   }
 }

@@ -34,6 +34,7 @@ class LoopbackNetworkRuleTest {
   @Test
   void otherAddressesAndANetworkThatAlreadyRunsAreAccepted() {
     assertThat(refusal("", STATIC.formatted("192.0.2.10/32 dev lo"))).isEmpty();
+    assertThat(refusal("", STATIC.formatted(COVERING + " noprefixroute"))).isEmpty();
     assertThat(refusal("", STATIC.formatted("192.0.2.10/24 dev eth0"))).isEmpty();
     assertThat(refusal("", STATIC.formatted("198.51.100.1/24 dev lo"))).isEmpty();
     assertThat(refusal(STATIC.formatted(COVERING), STATIC.formatted(COVERING))).isEmpty();
