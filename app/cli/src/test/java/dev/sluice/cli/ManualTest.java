@@ -178,6 +178,9 @@ class ManualTest {
         .filter(d -> !ABOUT_THIS_MACHINE.contains(d.code()))
         // Each cluster on IPVS gets this note about a default.
         .filter(d -> !d.code().equals("ipvs-redispatch"))
+        // The recipe for Kubernetes API servers explains this note.
+        .filter(
+            d -> !(d.code().equals("director-as-fnat-server") && configuration.contains("6443")))
         .map(d -> d.code() + ": " + d.message())
         .toList();
   }

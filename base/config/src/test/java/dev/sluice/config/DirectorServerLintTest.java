@@ -47,7 +47,9 @@ final class DirectorServerLintTest {
   void fullNatWorksAndGetsOnlyANote() {
     assertThat(remarks("lb_kind FNAT", "192.0.2.12"))
         .singleElement()
-        .satisfies(remark -> assertThat(remark.severity()).isEqualTo(Diagnostic.Severity.INFO));
+        .satisfies(remark -> assertThat(remark.severity()).isEqualTo(Diagnostic.Severity.INFO))
+        .satisfies(remark ->
+            assertThat(remark.remedy()).startsWith("keep full NAT if programs on the directors"));
   }
 
   @Test

@@ -18,12 +18,6 @@ final class DirectorAsRealServerLint {
       "use lb_kind DR, with the service's port in each real_server; sluice then prepares the directors"
           + " itself";
 
-  /**
-   * Kubernetes API servers must not get direct routing, with which a node always reaches its own
-   * server, even while that server is down.
-   */
-  private static final int KUBERNETES_API_PORT = 6443;
-
   private final List<Cluster.Director> directors;
   private final DiagnosticCollector diagnostics;
 
@@ -52,9 +46,6 @@ final class DirectorAsRealServerLint {
           REMEDY);
       return;
     }
-    if (service.serversAndTemplates().stream().allMatch(r -> r.port() == KUBERNETES_API_PORT)) {
-      return;
-    }
     findDirectorServingWith(ForwardingMethod.FULLNAT, service)
         .ifPresent(director ->
             diagnostics.info(
@@ -67,7 +58,8 @@ final class DirectorAsRealServerLint {
                     + " is one of its real servers",
                 "the connections to a director's own server break when the VIP moves to or from"
                     + " that director",
-                "to keep them, " + REMEDY));
+                "keep full NAT if programs on the directors connect to the VIP; otherwise "
+                    + REMEDY));
   }
 
   private Optional<Cluster.Director> findDirectorServingWith(
