@@ -50,6 +50,7 @@ final class ConfigurationPageTest {
             "| [`advert_int`](#advert_int) | vrrp_instance | 1 | 0.25; with version 2, 1 |",
             "| [`track_quorum`](#track_quorum) | vrrp_instance | off | on,",
             "- **Default:** 100\n- **Default with a cluster block:** 150 on the first director, 140 on",
+            "- **Default:** the virtual server's weight, else 1\n",
             "- **Default:** 1; 0 in MISC_CHECK; 3 in DNS_CHECK\n");
   }
 

@@ -83,7 +83,10 @@ public final class KeywordReference {
         Secrecy.NONE);
   }
 
-  /** Returns the table's default, and adds the value if the default names a global keyword. */
+  /**
+   * Returns the table's default, and adds the value if the default names a keyword of an outer
+   * block.
+   */
   private static String plainDefault(Entry entry, KeywordNotes notes, List<Entry> entries) {
     String text = entry.defaultText();
     if (text.equals(CheckTimingKeywords.DEPENDS_ON_CHECK)) {
@@ -96,11 +99,14 @@ public final class KeywordReference {
           ? ""
           : entry.syntax().isEmpty() ? "off" : "none";
     }
-    for (Entry global : entries) {
-      if (global.keyword().equals(text)
-          && global.path().equals(List.of("global_defs"))
-          && !global.defaultText().isEmpty()) {
-        return text + ", else " + plainDefault(global, KeywordNotes.NONE, entries);
+    for (Entry outer : entries) {
+      boolean isNamed =
+          outer.path().equals(List.of("global_defs"))
+              ? text.equals(outer.keyword())
+              : outer.path().equals(List.of("virtual_server"))
+                  && text.equals("the virtual server's " + outer.keyword());
+      if (isNamed && !outer.defaultText().isEmpty()) {
+        return text + ", else " + plainDefault(outer, KeywordNotes.NONE, entries);
       }
     }
     return text;

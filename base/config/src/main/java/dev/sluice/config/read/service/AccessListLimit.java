@@ -13,7 +13,7 @@ import java.util.stream.Stream;
  */
 final class AccessListLimit {
   /** The size of the map {@code access} in the BPF programs, which all services share. */
-  private static final int MAX_PREFIXES = 65_536;
+  static final int MAX_PREFIXES = 65_536;
 
   private AccessListLimit() {}
 
