@@ -186,11 +186,11 @@ final class BlockComparison {
   }
 
   private void compareLists(String at, String keyword, List<?> before, List<?> after) {
-    Map<String, Object> old = indexByName(keyword, before);
-    Map<String, Object> updated = indexByName(keyword, after);
-    old.forEach((name, element) -> {
-      Object other = updated.get(name);
-      String line = label(name.strip(), other == null ? element : other);
+    Map<LineKey, Object> old = indexByName(keyword, before);
+    Map<LineKey, Object> updated = indexByName(keyword, after);
+    old.forEach((key, element) -> {
+      Object other = updated.get(key);
+      String line = label(key.name(), other == null ? element : other);
       if (other == null) {
         found.add(new BlockDifference(at, line, BlockDifference.REMOVED));
       } else if (!element.equals(other)) {
@@ -202,11 +202,11 @@ final class BlockComparison {
       }
     });
     updated.keySet().stream()
-        .filter(name -> !old.containsKey(name))
-        .forEach(name ->
+        .filter(key -> !old.containsKey(key))
+        .forEach(key ->
             found.add(
                 new BlockDifference(
-                    at, label(name.strip(), updated.get(name)), BlockDifference.ADDED)));
+                    at, label(key.name(), updated.get(key)), BlockDifference.ADDED)));
   }
 
   /** The first line of a block with the block's name: {@code real_server web1 (10.0.0.1:80)}. */
@@ -222,13 +222,15 @@ final class BlockComparison {
     return line.substring(0, address) + ObjectNames.label(name, line.substring(address));
   }
 
-  /** Indexes the lines by name. A repeated name gets trailing spaces, to keep the keys unique. */
-  private static Map<String, Object> indexByName(String keyword, List<?> lines) {
-    Map<String, Object> named = new LinkedHashMap<>();
+  /** Identifies a line by its name, and by its position among the lines with that name. */
+  private record LineKey(String name, int occurrence) {}
+
+  private static Map<LineKey, Object> indexByName(String keyword, List<?> lines) {
+    Map<LineKey, Object> named = new LinkedHashMap<>();
     Map<String, Integer> times = new HashMap<>();
     for (Object line : lines) {
       String name = name(keyword, line);
-      named.put(name + " ".repeat(times.merge(name, 1, Integer::sum) - 1), line);
+      named.put(new LineKey(name.strip(), times.merge(name, 1, Integer::sum)), line);
     }
     return named;
   }
