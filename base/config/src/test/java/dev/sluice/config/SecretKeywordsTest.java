@@ -146,6 +146,7 @@ final class SecretKeywordsTest {
     for (String url : List.of("http://squid:3128", "https://[2001:db8::1]:8443/v1")) {
       assertThat(SecretKeywords.mask("proxy", url)).isEqualTo(url);
     }
+    assertThat(SecretKeywords.mask("metadata_endpoint", "http://me:pw@a.test")).isEqualTo("***");
     assertThat(SecretKeywords.mask("weight", "1")).isEqualTo("1");
     assertThat(new Script(List.of("/bin/x", "-p", "1"), null).shown()).isEqualTo("/bin/x *** ***");
   }

@@ -13,6 +13,7 @@ import dev.sluice.config.EchoedSecretMasker;
 import dev.sluice.config.SecretKeywords;
 import dev.sluice.config.model.check.Checker;
 import dev.sluice.config.model.check.WeightReport;
+import dev.sluice.config.model.script.Secrecy;
 import dev.sluice.linux.loop.EventLoop;
 import java.net.URI;
 import org.jspecify.annotations.Nullable;
@@ -94,7 +95,9 @@ final class HttpCheckAttempt extends AbstractCheckAttempt {
         && isRedirect(response)
         && first.ask() != null
         && first.ask().redirects() > 0) {
-      String where = abbreviate(SecretKeywords.mask("path", response.location()));
+      String withoutLogin =
+          response.location().replaceFirst("//[^/?#]*@", "//" + Secrecy.MASK + "@");
+      String where = abbreviate(SecretKeywords.mask("path", withoutLogin));
       if (left == 0) {
         finish(
             failed(

@@ -99,5 +99,9 @@ class HttpCheckAttemptTest {
       assertThat(first(server.port(), "/", ask("GET", List.of(), null, 1)).evidence())
           .isEqualTo("redirected to https://a.test/, which is not this service");
     }
+    try (var server = noting("HTTP/1.1 302 Found~Location: https://me:pw@a.test/~~")) {
+      assertThat(first(server.port(), "/", ask("GET", List.of(), null, 1)).evidence())
+          .startsWith("redirected to https://***@a.test/,");
+    }
   }
 }

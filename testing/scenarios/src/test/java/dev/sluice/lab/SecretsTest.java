@@ -308,7 +308,8 @@ class SecretsTest {
 
   private static List<Row> secretRows() {
     // These hide only values that are errors, which would take the block out.
-    Set<String> onlyErrors = Set.of("token_file", "endpoint", "proxy", "proxy_login_file");
+    Set<String> onlyErrors =
+        Set.of("token_file", "endpoint", "metadata_endpoint", "proxy", "proxy_login_file");
     return KeywordDocs.all().stream()
         .filter(entry -> entry.secrecy() != Secrecy.NONE && !onlyErrors.contains(entry.keyword()))
         .map(entry -> new Row(entry.blockPath(), entry.keyword(), entry.secrecy().part()))

@@ -116,6 +116,7 @@ public final class FloatingAddressBuilder extends BlockValues {
   private static final Setting<URI> METADATA_ENDPOINT =
       declareCritical("metadata_endpoint", FloatingAddressValueTypes.url())
           .defaultText("http://169.254.169.254")
+          .secret(Secrecy.URL_WITH_CREDENTIALS)
           .meaning("Base URL of the metadata service.");
 
   private static final Setting<String> REGION =
