@@ -109,8 +109,10 @@ final class LibBpf {
   @SuppressWarnings("unused") // called from C
   private static int print(int level, MemorySegment format, MemorySegment arguments) {
     try {
-      if (level > 1 && !LOG.isLoggable(System.Logger.Level.DEBUG)) {
-        return 0; // Skip debug output, which is thousands of lines per object.
+      if (level > 1) {
+        // The debug output has thousands of lines per object, which would push sluice's own lines
+        // out of a bug report.
+        return 0;
       }
       Context context = CONTEXT.get();
       try (Arena arena = Arena.ofConfined()) {
@@ -120,7 +122,7 @@ final class LibBpf {
                 context.state, address(line), LINE_BYTES, address(format), address(arguments));
         String text = line.getString(0);
         StringBuilder captured = context.capturedLog;
-        if (captured != null && level <= 1) {
+        if (captured != null) {
           captured.append(text);
         } else {
           LOG.log(
