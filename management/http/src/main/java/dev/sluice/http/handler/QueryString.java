@@ -66,7 +66,9 @@ record QueryString(Map<String, String> parameters, List<String> repeated) {
    * @throws IllegalArgumentException if the value is not a usual word for true or false
    */
   boolean flag(String name) {
-    String value = parameters.getOrDefault(name, "false").strip().toLowerCase(Locale.ROOT);
+    String sent = parameters.getOrDefault(name, "false").toLowerCase(Locale.ROOT);
+    // A value that consists of blanks must not pass as no value, which means true.
+    String value = sent.isBlank() ? sent : sent.strip();
     if (!TRUE.contains(value) && !FALSE.contains(value)) {
       throw new IllegalArgumentException(
           "'" + name + "' must be true or false, not " + RequestErrorMessages.quoted(value));

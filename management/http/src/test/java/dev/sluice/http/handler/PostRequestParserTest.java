@@ -53,6 +53,8 @@ class PostRequestParserTest {
     assertThatThrownBy(() -> request(Operation.RELOAD, "force=flase", ""))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage("'force' must be true or false, not 'flase'");
+    assertThatThrownBy(() -> request(Operation.RELOAD, "force=%20", ""))
+        .hasMessageContaining("must be true or false");
   }
 
   @Test
