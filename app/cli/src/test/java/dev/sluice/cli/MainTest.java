@@ -139,6 +139,7 @@ class MainTest {
         "status extra | status: unexpected 'extra'",
         "status -o yaml | -o 'yaml': expected table, wide or json",
         "check | check: FILE is missing; see",
+        "check --explain vrrp_script weight | check: --explain takes one keyword",
         "check --explain virtual_router_if | there is no keyword 'virtual_router_if'; did you mean"
             + " 'virtual_router_id'?",
         "get | get: missing required parameter: 'OBJECT'",

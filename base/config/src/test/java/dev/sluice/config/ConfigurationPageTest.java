@@ -38,7 +38,8 @@ final class ConfigurationPageTest {
     assertThat(chapter("TCP_CHECK"))
         .contains("takes all", "`half_open`")
         .doesNotContain("`connect_port`");
-    assertThat(chapter("DNS_CHECK")).contains("| [`retry`](#retry) | 0..2147483647 | 3 |");
+    assertThat(chapter("DNS_CHECK"))
+        .contains("| [`retry`](#retry) | 0..2147483647 | the real server's, else 3 |");
     assertThat(chapter("FILE_CHECK")).contains("takes only `alpha`.");
   }
 

@@ -107,6 +107,10 @@ public final class CheckConfigCommand implements Subcommand {
   @Override
   public int run(ParseResult line, Context context) {
     if (line.hasMatchedOption("--explain")) {
+      if (line.hasMatchedPositional(0)) {
+        throw CommandException.usage(
+            "check: --explain takes one keyword, without its block and without a file");
+      }
       return explain(line.matchedOptionValue("--explain", ""), context);
     }
     if (!line.hasMatchedPositional(0)) {

@@ -54,7 +54,8 @@ final class ConfigFileReader {
     if (ControlClient.isService(runtime)) {
       return SystemServiceCheck.file();
     }
-    throw CommandException.failed("no daemon runs, so its file is unknown: name it with -f FILE");
+    throw CommandException.failed(
+        "this user finds no running daemon, so its file is unknown: name it with -f FILE");
   }
 
   private static String read(Path file) {

@@ -10,6 +10,7 @@ import dev.sluice.cli.command.DurationParser;
 import dev.sluice.cli.command.OutputFormat;
 import dev.sluice.cli.command.Subcommand;
 import java.util.List;
+import java.util.Locale;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
@@ -65,14 +66,15 @@ public final class LogLevelCommand implements Subcommand {
   }
 
   private static Request.LogLevel request(ParseResult line) {
-    String level = line.matchedPositionalValue(0, (String) null);
-    if (level == null) {
+    String given = line.matchedPositionalValue(0, (String) null);
+    if (given == null) {
       if (line.hasMatchedOption("--for")) {
         throw CommandException.usage(
             "log-level: --for needs a level, as in 'sluice log-level debug --for 1h'");
       }
       return new Request.LogLevel(null, null);
     }
+    String level = given.toLowerCase(Locale.ROOT);
     if (!LogLevelAnswer.LEVELS.contains(level)) {
       throw CommandException.usage(
           "log-level: '" + level + "' is not a level: expected error, warning, info or debug");

@@ -92,6 +92,9 @@ public final class KeywordReference {
     if (text.equals(CheckTimingKeywords.DEPENDS_ON_CHECK)) {
       return defaultsOfChecks(entry.keyword(), entries);
     }
+    if (CommonCheckKeywords.inCheck(entry) && dependsOnCheck(entry.keyword(), entries)) {
+      return "the real server's, else " + text;
+    }
     if (text.isEmpty()) {
       // A block has no default, unless a cluster adds the block.
       boolean needsNone = notes.example() != null && !entry.syntax().endsWith("{ … }");
@@ -110,6 +113,14 @@ public final class KeywordReference {
       }
     }
     return text;
+  }
+
+  /** Returns whether a check's own default applies only if its service and server set no value. */
+  private static boolean dependsOnCheck(String keyword, List<Entry> entries) {
+    return entries.stream()
+        .anyMatch(e ->
+            e.keyword().equals(keyword)
+                && e.defaultText().equals(CheckTimingKeywords.DEPENDS_ON_CHECK));
   }
 
   /** Returns the default of most checks, followed by the exceptions. */
