@@ -10,12 +10,20 @@ locate_jdk() {
   for home in "${JAVA_HOME:-}" "${built_with:-}"; do
     is_jdk25 "$home" && { export JAVA_HOME=$home; return; }
   done
-  for home in "$(java_on_path)" /usr/lib/jvm/*25* /usr/lib/jvm/* /opt/*jdk*25* /opt/java/* \
-    "${HOME:-/nonexistent}"/.sdkman/candidates/java/25* "$root/.build/jdk"; do
+  while IFS= read -r home; do
     is_jdk25 "$home" && { export JAVA_HOME=$home; return; }
-  done
+  done <<<"$(jdk_places)"
   return 1
 }
+
+# Prints the folders that may hold a JDK, in the order of preference.
+jdk_places() {
+  printf '%s\n' "$(java_on_path)" /usr/lib/jvm/*25* /usr/lib/jvm/* /opt/*jdk*25* /opt/java/* \
+    "${HOME:-/nonexistent}"/.sdkman/candidates/java/25* "$root/.build/jdk"
+}
+
+# Prints the version of the JDK or runtime in this folder, such as 25.0.2.
+java_version_in() { sed -n 's/^JAVA_VERSION="\(.*\)"$/\1/p' "$1/release"; }
 
 find_jdk() { locate_jdk || die "no JDK 25 found: run '$root/dev setup', or install one and set JAVA_HOME to it"; }
 
