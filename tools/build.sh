@@ -100,6 +100,8 @@ build() {
   tracked_sources >"$root/.build/sources"
   # Else a library's old version stays with the new one.
   rm -rf "$root/app/cli/target/modules" "$root"/*/*/target/plugin
+  # These hold the version, and Maven compiles nothing again when only the version has changed.
+  find "$root"/*/*/target/classes/module-info.class ! -newer "$root/pom.xml" -delete 2>/dev/null || true
   SLUICE_BUILD=$kind compile "$log" "${@:2}" || status=$?
   if [ $status != 0 ]; then
     restore_ownership
