@@ -30,4 +30,5 @@ fi
 jdk=$fetched/root/usr/lib/jvm/java-25-openjdk-arm64
 modules=$jdk/jmods:
 libbpf=$fetched/root/usr/lib/aarch64-linux-gnu/libbpf.so.1
-emulator=(qemu-aarch64-static -L "$fetched/root")
+# This processor has no pointer authentication, which Debian's programs use and qemu emulates slowly.
+emulator=(qemu-aarch64-static -cpu cortex-a57 -L "$fetched/root")
