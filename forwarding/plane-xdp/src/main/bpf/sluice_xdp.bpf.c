@@ -456,7 +456,7 @@ int sluice_move(struct xdp_md *ctx)
 SEC("xdp")
 int sluice_inherit(struct xdp_md *ctx)
 {
-	return migrate_conn_batch(ctx);
+	return migrate_conn_batch(CTX_DATA(ctx), CTX_DATA_END(ctx));
 }
 
 /*

@@ -444,63 +444,13 @@ __noinline int migrate_conn(struct migrated_conn *copy)
 }
 
 /*
- * Reads the cache lines that the import of a copy will need. Always returns 0. Importing a copy takes five or more cache
- * misses, which its locked instructions keep from overlapping. The reads for a whole batch do overlap.
+ * Imports up to MIGRATE_CONN_BATCH copies from the array between `next` and `end`. Returns the sum of the results of
+ * migrate_conn().
  */
-__noinline int migrate_prefetch(struct migrated_conn *copy)
+static __always_inline int migrate_conn_batch(struct migrated_conn *next, void *end)
 {
-	struct service *service = copy ? TABLE_AT(services, copy->service_idx) : NULL;
-	struct conn_set *first, *second;
-	struct way_flags *flags;
-	struct flow flow;
-	__u32 set_idx;
-
-	if (!service)
-		return 0;
-	flow_init(&flow, service->family, &copy->client, copy->port, copy->service_idx, 0);
-	set_idx = conn_primary_set(TABLE_MAIN, flow.hash, 0);
-	first = TABLE_AT(conns, set_idx);
-	second = TABLE_AT(conns, conn_primary_set(TABLE_MAIN, flow.hash, 1));
-	if (first && second)
-		(void)(READ_ONCE(first->way[0].key) + READ_ONCE(second->way[0].key));
-	embryo_prefetch(flow.hash);
-	conn_prefetch_lock(&flow);
-	if (migrate_is_handshake(copy))
-		return 0;
-	conn_filter_prefetch(flow.hash, 0);
-	conn_filter_prefetch(flow.hash, 1);
-	flags = TABLE_AT(way_flags, set_idx * WAYS / 64);
-	if (flags)
-		(void)READ_ONCE(flags->changed);
-	return 0;
-}
-
-/* Prefetches for all copies in the packet. It is a global function, so that the verifier checks its loop only once. */
-__noinline int migrate_prefetch_batch(struct xdp_md *ctx)
-{
-	struct migrated_conn *next = CTX_DATA(ctx);
-	void *end = CTX_DATA_END(ctx);
-
-#pragma nounroll
-	for (int i = 0; i < MIGRATE_CONN_BATCH; i++, next++) {
-		struct migrated_conn copy;
-
-		if ((void *)(next + 1) > end)
-			break;
-		copy = *next;
-		migrate_prefetch(&copy);
-	}
-	return 0;
-}
-
-/* Imports up to MIGRATE_CONN_BATCH copies from the packet. Returns the sum of the results of migrate_conn(). */
-static __always_inline int migrate_conn_batch(struct xdp_md *ctx)
-{
-	struct migrated_conn *next = CTX_DATA(ctx);
-	void *end = CTX_DATA_END(ctx);
 	int i, sum = 0;
 
-	migrate_prefetch_batch(ctx);
 #pragma nounroll
 	for (i = 0; i < MIGRATE_CONN_BATCH; i++, next++) {
 		struct migrated_conn copy;

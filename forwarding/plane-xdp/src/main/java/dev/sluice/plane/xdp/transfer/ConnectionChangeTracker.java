@@ -98,8 +98,6 @@ final class ConnectionChangeTracker {
    */
   private final SparseLongArray marks;
 
-  private final WayPrefetcher visits;
-
   private int markedLimit;
 
   /** The number of the current or the last scan. */
@@ -180,7 +178,6 @@ final class ConnectionChangeTracker {
     oneSecondJiffies = jiffiesPerSecond;
     capacity = (int) (table.byteSize() / Layout.Conn.SIZE);
     marks = new SparseLongArray(capacity, arena);
-    visits = new WayPrefetcher(table, marks, this::visit);
     revisits = new ConnectionRescanSchedule(QUIET_SECONDS * oneSecondJiffies);
     flags.stop();
     for (ConnectionState state : ConnectionState.values()) {
@@ -324,8 +321,7 @@ final class ConnectionChangeTracker {
       flags.start(QUIET_SECONDS * oneSecondJiffies);
       visitWholeTable();
     } else {
-      flags.drain(visits::add);
-      visits.flush();
+      flags.drain(this::visit);
     }
     for (int way = rulesChanged ? withheld.nextSetBit(0) : -1;
         way >= 0;
@@ -338,8 +334,7 @@ final class ConnectionChangeTracker {
     revisits.advance(
         elapsed,
         turnover * REFRESH_DIVISOR,
-        way -> visits.add(way, /* isChanged= */ false, /* isFromPeer= */ false));
-    visits.flush();
+        way -> visit(way, /* changed= */ false, /* copied= */ false));
     upToDate = true;
     return scan;
   }
@@ -492,16 +487,6 @@ final class ConnectionChangeTracker {
     return changeLogEnd - position > CHANGE_LOG_CAPACITY
         ? -1
         : (int) changeLog.get((int) position & CHANGE_LOG_CAPACITY - 1);
-  }
-
-  /**
-   * Loads the entries and marks of the ways between two positions of the change log into the CPU's
-   * caches.
-   */
-  void prefetchChanges(long from, long to) {
-    for (long position = from; position < to; position++) {
-      visits.prefetch(Math.max(0, wayAt(position)));
-    }
   }
 
   /** Returns one more than the highest way that has ever had a mark. */

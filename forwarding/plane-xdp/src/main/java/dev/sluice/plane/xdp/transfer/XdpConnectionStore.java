@@ -418,13 +418,7 @@ public final class XdpConnectionStore implements ConnectionStore {
         changeTracker.changeLogEnd()
             - Integer.toUnsignedLong((int) (changeTracker.changeLogEnd() - from));
     long end = position + (from >>> Integer.SIZE);
-    for (long prefetchedTo = position;
-        position < end && page.connections.size() < MAX_PAGE_CONNECTIONS;
-        position++) {
-      if (position == prefetchedTo) {
-        prefetchedTo = Math.min(end, position + WayPrefetcher.BATCH_WAYS);
-        changeTracker.prefetchChanges(position, prefetchedTo);
-      }
+    for (; position < end && page.connections.size() < MAX_PAGE_CONNECTIONS; position++) {
       int way = changeTracker.wayAt(position);
       if (way < 0) {
         return readTable(
