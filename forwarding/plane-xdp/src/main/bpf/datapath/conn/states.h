@@ -269,6 +269,12 @@ static __always_inline void conn_update_state(struct conn *conn, __u32 meta, __u
 		if (state == next)
 			next = state_confirmed(next);
 	}
+	/*
+	 * In a handover, the packet may belong to the client's next connection, which began at the other director. If it
+	 * refreshed the ended entry, that entry would seem newer than the copy of the next connection.
+	 */
+	if (state == ST_TIME_WAIT && next == state && config.knobs & KNOB_AWAITING_SYNC)
+		return;
 	if (next != state)
 		conn_set_state(conn, meta, next);
 	if (last_seen != now)

@@ -19,7 +19,7 @@
  * A record has these states and transitions:
  *
  *   any                 -> UNANSWERED  the SYN is sent to a server
- *   UNANSWERED          -> REFUSED     that server refuses, and the refusal is withheld from the client
+ *   any                 -> REFUSED     that server refuses, and the refusal is withheld from the client
  *   UNANSWERED, REFUSED -> ANSWERED    the first SYN-ACK arrives, from any server that was tried
  *
  * A record is changed only under its flow's lock. Each flow hashes to two slots, and gets no record while other

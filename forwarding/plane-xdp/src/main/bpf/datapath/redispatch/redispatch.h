@@ -35,6 +35,7 @@
 
 #include "handshake.h"
 #include "../conn/conn_open.h"
+#include "../fnat/lport_assign.h"
 #include "handshake_stats.h"
 #include "../packet/trace.h"
 
@@ -176,6 +177,32 @@ enum syn_action {
 };
 
 /*
+ * Returns whether an operator has drained the server, so that it is running but gets no new connections. The result is
+ * false for a drained server that may be switched off, which the daemon also marks as paused.
+ */
+static __always_inline bool real_is_drained(const struct real *real)
+{
+	return (real->flags & (REAL_REMOVED | REAL_LOST | REAL_DRAINED | REAL_DRAIN_EXPIRED)) ==
+		       (REAL_LOST | REAL_DRAINED) &&
+	       !real->paused;
+}
+
+/*
+ * Returns whether a SYN that may be a duplicate must neither reach nor leave this server.
+ *
+ * That applies to a server that an operator or a failing health check has paused. It also applies to a drained server
+ * of a multiport service whose replies bypass the director. The SYN may be the retransmission of a second connection
+ * that shared the entry, and the client may accept that server's SYN-ACK at any moment.
+ */
+static __always_inline bool real_withholds_duplicates(const struct real *real)
+{
+	if (real_is_drained(real))
+		return real->method != METHOD_NAT &&
+		       svc_is_multiport(TABLE_AT(services, real->service_idx));
+	return real->flags & REAL_DRAINED && !real_is_down(real);
+}
+
+/*
  * Returns the enum syn_action for a SYN whose entry is closing or closed. The SYN usually opens a new connection from
  * the same client port. But it may be a delayed duplicate, and the entry's connection may be half closed and still
  * carry data.
@@ -193,25 +220,18 @@ __noinline int redispatch_classify_reuse(struct conn_request *req, struct conn *
 	maybe_duplicate =
 		conn_state(req->meta) != ST_TIME_WAIT && (!hs || hs->syn_seq == req->syn_seq) &&
 		(__s32)(req->flow.now - READ_ONCE(conn->last_seen)) < (__s32)SYN_DUPLICATE_WINDOW;
-	/* the server is paused, either by an operator or by a failing health check */
-	if (maybe_duplicate && real->flags & REAL_DRAINED && !real_is_down(real))
+	if (maybe_duplicate && real_withholds_duplicates(real))
 		return SYN_DROP;
 	if (!conn_is_usable(conn, req->meta, EV_SYN, req->flow.now))
 		return SYN_ORDINARY;
 	if (real_is_paused_or_down(real))
 		return SYN_RESCHEDULE;
-	return maybe_duplicate ? SYN_MAYBE_DUPLICATE : SYN_NEW_HANDSHAKE;
-}
-
-/*
- * Returns whether an operator has drained the server, so that it is running but gets no new connections. The result is
- * false for a drained server that may be switched off, which the daemon also marks as paused.
- */
-static __always_inline bool real_is_drained(const struct real *real)
-{
-	return (real->flags & (REAL_REMOVED | REAL_LOST | REAL_DRAINED | REAL_DRAIN_EXPIRED)) ==
-		       (REAL_LOST | REAL_DRAINED) &&
-	       !real->paused;
+	/*
+	 * After a reset, a refusal may move the entry. A client sends a reset and then its SYN again if the server still
+	 * remembers the previous connection from that port.
+	 */
+	return maybe_duplicate && conn_state(req->meta) != ST_CLOSE ? SYN_MAYBE_DUPLICATE
+								    : SYN_NEW_HANDSHAKE;
 }
 
 /*

@@ -254,9 +254,9 @@ static __always_inline bool redispatch_handle_refusal(struct conn_request *req,
 			     config.timeout[ST_SYN_RECV] / 2)
 		return false;
 	req->retry_now = handshake_stats_on_refusal(real_idx, req->flow.now);
-	/* the client may still receive the earlier SYN-ACK, so the entry must not move */
+	/* The client may still receive the earlier SYN-ACK. Only its next SYN shows that it has not. */
 	if (hs->progress.state == HANDSHAKE_ANSWERED)
-		return false;
+		req->retry_now = 0;
 	if (!real_is_paused_or_down(real) || persist_keeps_ftp_sessions(real_idx)) {
 		if (redispatch_refusal_too_soon(hs, real_idx, req->flow.now)) {
 			req->retry_now = 0;

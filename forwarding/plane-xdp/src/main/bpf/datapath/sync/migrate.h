@@ -129,21 +129,46 @@ static __always_inline bool migrate_is_just_opened(enum conn_table table, __u32 
 }
 
 /*
- * Deletes the flow's entry from this table if the copy is newer, where the copy may appear older by up to `tolerance`
- * jiffies. Returns true if the table has no entry for the flow afterward, and false if the entry stays.
+ * Returns by how many jiffies the copy may appear older than the entry and still replace it. A negative result means
+ * that the copy must be that much newer. `other_port` is set if the copy has a local port that the entry does not have.
+ *
+ * - In a handover, the end of another connection must be 100 ms newer than a live entry. A client can reuse its port
+ *   within one round trip, which is less than the error of a timestamp on a busy host.
+ * - A closing entry needs no older copy. That copy may be of the client's previous connection, and would keep this
+ *   director from reporting the end of the later one.
+ */
+static __always_inline __s32 migrate_tolerance(enum conn_table table, __u32 meta,
+					       const struct migrated_conn *copy, bool other_port)
+{
+	bool other_conn = other_port || (meta & REAL_MASK) != copy->real_idx;
+	bool active = state_is_active(conn_state(meta));
+
+	if (!migrate_is_from_peer(copy))
+		return 0;
+	if (state_is_template(copy->state))
+		return config.half_second;
+	if (config.knobs & KNOB_AWAITING_SYNC && copy->kind == MIGRATED_FROM_PEER && other_conn &&
+	    active && !state_is_active(copy->state))
+		return -(config.half_second / 5);
+	return other_conn || !active || migrate_is_just_opened(table, meta)
+		       ? migrate_other_conn_tolerance(copy)
+		       : config.half_second;
+}
+
+/*
+ * Deletes the flow's entry from this table if the copy is newer, within migrate_tolerance(). Returns true if the table
+ * has no entry for the flow afterward, and false if the entry stays.
  */
 static __always_inline bool migrate_delete_older(enum conn_table table, struct flow *flow,
-						 const struct migrated_conn *copy, __u32 tolerance)
+						 const struct migrated_conn *copy, bool other_port)
 {
 	__u32 meta;
 	struct conn *conn = conn_find(table, flow, &meta);
 
 	if (!conn)
 		return true;
-	if (tolerance && !state_is_template(copy->state) &&
-	    ((meta & REAL_MASK) != copy->real_idx || migrate_is_just_opened(table, meta)))
-		tolerance = migrate_other_conn_tolerance(copy);
-	if ((__s32)(flow->last_seen + tolerance - READ_ONCE(conn->last_seen)) <= 0 &&
+	if ((__s32)(flow->last_seen - READ_ONCE(conn->last_seen)) <=
+		    -migrate_tolerance(table, meta, copy, other_port) &&
 	    !migrate_is_orphan(conn, meta, flow->now))
 		return false;
 	conn_delete(conn, flow->key);
@@ -371,17 +396,14 @@ __noinline int migrate_delete_previous_conn(struct flow *flow, __u32 real_idx, _
 static __always_inline int
 migrate_insert_if_newer(struct flow *flow, const struct migrated_conn *copy, bool other_port)
 {
-	__u32 tolerance = !migrate_is_from_peer(copy) ? 0
-			  : other_port		      ? migrate_other_conn_tolerance(copy)
-						      : config.half_second;
 	int result;
 
 	if (copy->kind == MIGRATED_RECORDED && !state_is_template(copy->state))
 		migrate_delete_previous_conn(flow, copy->real_idx, other_port);
 	if (migrate_is_handshake(copy) && migrate_is_redundant(flow, copy))
 		return INSERT_OK;
-	if (!migrate_delete_older(TABLE_MAIN, flow, copy, tolerance) ||
-	    !migrate_delete_older(TABLE_EMBRYONIC, flow, copy, tolerance))
+	if (!migrate_delete_older(TABLE_MAIN, flow, copy, other_port) ||
+	    !migrate_delete_older(TABLE_EMBRYONIC, flow, copy, other_port))
 		return INSERT_OK;
 	result = migrate_insert(flow, copy);
 	if (result != INSERT_FAILED && config.features & FEATURE_FNAT)

@@ -962,6 +962,80 @@ class RecordsTest {
     });
   }
 
+  /** The master's daemon was frozen, and reports the first connection's end only now. */
+  @Test
+  void theEndOfAConnectionDoesNotKeepTheEndOfTheNextOneFromBeingSent() {
+    run(r -> {
+      List<Real> one = List.of(server(11, ForwardingMethod.NAT, ClientAddress.HIDDEN));
+      r.apply(table("rr", Persistence.NONE, Features.NONE, one));
+      Segment first = open(r, r.master, 1).syn();
+      byte[] _ = r.forward(r.master, r.request(1, ACK, 501));
+      close(r, r.master, first, 501);
+      var _ = r.records();
+      r.master.plane.setClock(1000.3);
+      r.backup.plane.setClock(1000.3);
+      Segment second = open(r, r.backup, 1).syn();
+      byte[] _ = r.forward(r.backup, r.request(1, ACK, 501));
+      ConnectionStore store = r.backup.plane.connectionStore();
+      long sent = store.scan();
+      close(r, r.backup, second, 501);
+      long _ = store.scan();
+
+      copyTable(r);
+
+      long _ = store.scan();
+      assertThat(store.readChanges(sent, 0).connections())
+          .extracting(SyncedConnection::state)
+          .containsOnly(ConnectionState.TIME_WAIT);
+    });
+  }
+
+  /** On a busy host, the copy's time can be wrong by more than the pause between the two. */
+  @Test
+  void theEndOfAConnectionDoesNotReplaceTheNextOneThatFollowsAtOnce() {
+    run(r -> {
+      r.apply(table(ForwardingMethod.FULLNAT));
+      Segment first = open(r, r.master, 1).syn();
+      byte[] _ = r.forward(r.master, r.request(1, ACK, 501));
+      close(r, r.master, first, 501);
+      var _ = r.records();
+      r.backup.plane.awaitConnections(true);
+      Opened _ = open(r, r.backup, 2);
+      Opened _ = open(r, r.backup, 1);
+      Segment data = r.request(1, ACK, 501, DATA);
+      byte[] before = r.forward(r.backup, data);
+
+      copyTable(r);
+
+      assertThat(r.forward(r.backup, data)).isEqualTo(before);
+    });
+  }
+
+  /** The next connection's record is lost, and its data reaches the new master before its copy. */
+  @Test
+  void anEndedEntryIsNotRenewedByTheNextConnectionInAHandover() {
+    run(r -> {
+      r.apply(table(ForwardingMethod.FULLNAT));
+      Segment first = open(r, r.master, 1).syn();
+      byte[] _ = r.forward(r.master, r.request(1, ACK, 501));
+      close(r, r.master, first, 501);
+      copyTable(r);
+      r.master.plane.setClock(1000.1);
+      Opened _ = open(r, r.master, 1);
+      Segment data = r.request(1, ACK, 501, DATA);
+      byte[] expected = r.forward(r.master, data);
+      var _ = r.records();
+      r.master.plane.setClock(1000.2);
+      r.backup.plane.setClock(1000.2);
+      r.backup.plane.awaitConnections(true);
+      var _ = r.send(r.backup, data);
+
+      copyTable(r);
+
+      assertThat(r.forward(r.backup, data)).isEqualTo(expected);
+    });
+  }
+
   /** The master was paused, and its client has used the port again at the same server. */
   @Test
   void aClosedEntryIsNotRenewedByTheRepliesOfAnAwaitedConnection() {

@@ -419,10 +419,71 @@ class RedispatchTest {
                 r.rig.plane.maps().map("handshakes").mmap().fill((byte) 0);
               }
               r.pass(1);
-              assertThat(r.forward(refusal(r.forward(syn))).flags()).isEqualTo(REFUSED);
+              Segment passed = r.send(refusal(r.forward(syn)));
+              assertThat(passed == null).as("withheld").isEqualTo(!forgotten);
               assertThat(r.serverOf(ack)).isEqualTo(server(sent));
             }
           }
+        });
+  }
+
+  @Test
+  void aClientWhoseSynAckWasLostLeavesAServerThatHasDiedSince() {
+    with(
+        TRANSLATING,
+        r -> {
+          r.serve(3);
+          Segment first = r.forward(r.syn(1000));
+          r.forward(acceptance(first));
+          r.pass(1);
+          assertThat(r.send(refusal(r.forward(r.syn(1000))))).isNull();
+          r.pass(1);
+          Segment next = r.forward(r.syn(1000));
+          assertThat(server(next)).isNotEqualTo(server(first));
+          assertConnects(r, next);
+        });
+  }
+
+  /** The server has the port's previous connection in TIME_WAIT, and no longer listens. */
+  @Test
+  void aClientThatResetsItsOwnAttemptLeavesAServerThatRefuses() {
+    with(
+        TRANSLATING,
+        r -> {
+          r.serve(3);
+          Segment syn = r.syn(1000);
+          Segment first = r.forward(syn);
+          var _ = r.send(first.answer(SERVER_FIRST, first.sequence() - 5000, Frame.ACK));
+          r.forward(syn.next(FIRST - 5000, 0, Frame.RST));
+          Segment next = r.forward(refusal(r.forward(syn)));
+          assertThat(server(next)).isNotEqualTo(server(first));
+          assertConnects(r, next);
+        });
+  }
+
+  /** The server's SYN-ACK to port 81 was lost, and both ends repeat their segments at once. */
+  @Test
+  void aDrainedServerKeepsASecondConnectionAfterTheFirstHasClosedTheirEntry() {
+    PortRig.run(
+        Objects.requireNonNull(net),
+        hook,
+        family,
+        ports -> {
+          var r = new RedispatchRig(ports, hook, family, DR, 0);
+          r.persistent();
+          r.serve(3);
+          Segment first = r.syn(1000, 80);
+          Segment second = r.syn(1000, 81);
+          int server = r.serverOf(first);
+          r.serverOf(first.next(FIRST + 1, 1, Frame.ACK));
+          r.lose(server, Exclusion.DRAINED);
+          assertThat(r.serverOf(second)).isEqualTo(server);
+          r.serverOf(first.next(FIRST + 1, 1, Frame.FIN | Frame.ACK));
+          r.pass(1);
+          assertThat(r.serverOf(second)).isZero();
+          assertThat(r.serverOf(second.next(FIRST + 1, 1, Frame.ACK, DATA))).isEqualTo(server);
+          r.pass(3);
+          assertThat(r.serverOf(r.syn(1000, 82))).isNotIn(0, server);
         });
   }
 
