@@ -17,7 +17,6 @@ import java.util.stream.Stream;
  */
 enum KnownCase {
   CONNECTION_OF_A_DEAD_SERVER,
-  REFUSAL_ON_A_REUSED_PORT,
   CLIENT_LEAVES_A_DEAD_SERVER,
   CLIENT_LEAVES_A_DRAINED_SERVER,
   DATAGRAM_IN_PACKET_LOSS,
@@ -49,12 +48,7 @@ enum KnownCase {
       return ofLostDatagram(service, failure.sinceNanos(), timeline);
     }
     if (failure.outcome() == Outcome.REFUSED) {
-      boolean dead =
-          outages(service, failure.openedNanos(), failure.failedNanos(), timeline)
-              .findAny()
-              .isPresent();
-      return when(
-          dead && failure.connection().origin() == Origin.REUSED_PORT, REFUSAL_ON_A_REUSED_PORT);
+      return Optional.empty();
     }
     boolean died =
         outages(service, failure.openedNanos() - TRANSIT_NANOS, failure.failedNanos(), timeline)

@@ -120,10 +120,8 @@ final class SeriesRun {
     awaitRequests();
     if (step.loss()) {
       applier.endLoss();
-      // The loss must not reach into the next event. If that event kills a server whose SYN-ACK was
-      // lost, the client is refused, as the manual says.
-      awaitOutcomes(System.nanoTime());
-    } else if (classifier.findings.isEmpty()) {
+    }
+    if (classifier.findings.isEmpty()) {
       // The next event must not rescue a request that hangs. A run that has failed need not wait.
       awaitOutcomes(applied);
     }
