@@ -350,8 +350,8 @@ static __always_inline bool redispatch_skip_colliding(struct conn_request *req, 
 }
 
 /*
- * Deletes the flow's handshake record, so that it cannot move the entry. A record in the state ANSWERED can no longer
- * cause a move, and is kept.
+ * Deletes the flow's handshake record, so that it cannot move the entry. A record in the state ANSWERED is kept,
+ * because it moves the entry only if the client repeats its SYN once more after a refusal.
  */
 static __always_inline void handshake_drop_unanswered(struct conn_request *req)
 {
