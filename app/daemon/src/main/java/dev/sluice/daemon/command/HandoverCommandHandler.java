@@ -75,7 +75,10 @@ public final class HandoverCommandHandler {
               command,
               stranded,
               () -> {
-                director.post(new DirectorInput.CommandReceived(commandId, command));
+                // A command that has timed out in the queue must not run later.
+                director.postIf(
+                    () -> pendingCommands.containsKey(commandId),
+                    new DirectorInput.CommandReceived(commandId, command));
                 return CoreThread.await(outcome, CoreThread.CHANGE_TIMEOUT_MILLIS);
               });
       String storageWarning = awaitStorage(command);

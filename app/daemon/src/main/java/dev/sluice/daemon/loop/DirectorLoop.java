@@ -17,6 +17,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -48,7 +49,7 @@ public final class DirectorLoop {
   private final Director director;
   private final ScheduledExecutorService core;
   private final Function<DirectorEffect, @Nullable DirectorInput> effectExecutor;
-  private final Queue<Supplier<DirectorInput>> inputs = new ConcurrentLinkedQueue<>();
+  private final Queue<Supplier<@Nullable DirectorInput>> inputs = new ConcurrentLinkedQueue<>();
   private final Queue<DirectorInput> checkResults = new ConcurrentLinkedQueue<>();
   private final TaskCoalescer iterations;
 
@@ -86,6 +87,15 @@ public final class DirectorLoop {
   /** Queues an input for the director. May be called on any thread. */
   public void post(DirectorInput input) {
     inputs.add(() -> input);
+    iterations.requestRun();
+  }
+
+  /**
+   * Queues an input that is dropped unless it is still wanted when the director is about to receive
+   * it. May be called on any thread.
+   */
+  public void postIf(BooleanSupplier stillWanted, DirectorInput input) {
+    inputs.add(() -> stillWanted.getAsBoolean() ? input : null);
     iterations.requestRun();
   }
 
@@ -241,11 +251,14 @@ public final class DirectorLoop {
 
   /** Passes all queued inputs to the director, and returns its next round of effects. */
   private List<DirectorEffect> nextRound() {
-    for (Supplier<DirectorInput> input = inputs.poll(); input != null; input = inputs.poll()) {
+    for (var queued = inputs.poll(); queued != null; queued = inputs.poll()) {
       // Read the clock before the state. A state may contain ages, and pairing them with a later
       // timestamp would make the events appear more recent than they are.
       ClockReading now = now();
-      director.on(input.get(), now);
+      DirectorInput input = queued.get();
+      if (input != null) {
+        director.on(input, now);
+      }
     }
     List<DirectorEffect> round = director.reconcile(now());
     return round;

@@ -27,6 +27,7 @@ import java.util.Set;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -187,5 +188,18 @@ class DirectorLoopTest {
 
   private int down() {
     return (int) loop.view().pools().stream().filter(pool -> !pool.status().quorumUp()).count();
+  }
+
+  @Test
+  void anInputThatIsNoLongerWantedIsDropped() {
+    var wanted = new AtomicBoolean(true);
+    loop.postIf(wanted::get, configured(instance(100)));
+    wanted.set(false);
+    runCore();
+    assertThat(effects).isEmpty();
+
+    loop.postIf(() -> true, configured(instance(100)));
+    runCore();
+    assertThat(effects).hasAtLeastOneElementOfType(DirectorEffect.ConfigureVrrp.class);
   }
 }
