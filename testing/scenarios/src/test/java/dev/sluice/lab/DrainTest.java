@@ -68,6 +68,22 @@ class DrainTest {
       director.awaitReal(real, "draining");
       download.awaitMore(Lab.AWAIT_TIMEOUT);
 
+      LabProcess waiting =
+          net.director.start(
+              "drain",
+              List.of(
+                  Requirements.launcher().toString(),
+                  "drain",
+                  "real",
+                  real,
+                  "--wait",
+                  "--runtime-dir",
+                  director.runtimeDirectory().toString()));
+      waiting.awaitLog("connection", Lab.AWAIT_TIMEOUT);
+      waiting.terminate(Lab.AWAIT_TIMEOUT);
+      assertThat(waiting.log())
+          .contains("interrupted", "'sluice undrain real " + real + "' undoes it");
+
       ExternalCommand.Result late =
           director.runCommand(
               "drain", "real", real, "--deadline", "2s", "--then", "reset", "--wait");

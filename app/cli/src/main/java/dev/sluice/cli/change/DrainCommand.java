@@ -10,6 +10,7 @@ import dev.sluice.api.status.StatusReport;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonClient;
 import dev.sluice.cli.command.DurationParser;
+import dev.sluice.cli.command.InterruptionNotice;
 import dev.sluice.cli.command.Subcommand;
 import dev.sluice.cli.handover.DirectorDrainCall;
 import dev.sluice.cli.handover.RestartDrainCall;
@@ -105,6 +106,11 @@ public final class DrainCommand implements Subcommand {
 
   @Override
   public int run(ParseResult line, Context context) {
+    String inverse = "undrain " + ServiceChangeCall.objectArguments(line);
+    return InterruptionNotice.unlessDryRun(line, context, inverse, () -> drain(line, context));
+  }
+
+  private static int drain(ParseResult line, Context context) {
     String deadline = line.matchedOptionValue("--deadline", (String) null);
     Long nanos = deadline == null ? null : DurationParser.nanos("drain: --deadline", deadline);
     boolean waits = line.hasMatchedOption("--wait");

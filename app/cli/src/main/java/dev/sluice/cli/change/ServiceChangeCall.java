@@ -48,6 +48,14 @@ public final class ServiceChangeCall {
     this.line = line;
   }
 
+  /** Returns the arguments with which another command names the same object. */
+  static String objectArguments(ParseResult line) {
+    String service = line.matchedOptionValue("--service", (String) null);
+    return (line.matchedPositionalValue(0, "") + " " + line.matchedPositionalValue(1, "")).strip()
+        + (service == null ? "" : " --service " + service)
+        + (line.hasMatchedOption(LOCAL) ? " " + LOCAL : "");
+  }
+
   /** Declares KIND, NAME and the common options. */
   static void declare(CommandSpec spec, String... description) {
     declareOptions(spec, description);

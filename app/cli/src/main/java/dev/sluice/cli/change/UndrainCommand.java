@@ -5,6 +5,7 @@ import dev.sluice.api.maintenance.ServerWait;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DurationParser;
+import dev.sluice.cli.command.InterruptionNotice;
 import dev.sluice.cli.command.Subcommand;
 import dev.sluice.cli.handover.DirectorDrainCall;
 import java.time.Duration;
@@ -55,6 +56,11 @@ public final class UndrainCommand implements Subcommand {
 
   @Override
   public int run(ParseResult line, Context context) {
+    String inverse = "drain " + ServiceChangeCall.objectArguments(line);
+    return InterruptionNotice.unlessDryRun(line, context, inverse, () -> undrain(line, context));
+  }
+
+  private static int undrain(ParseResult line, Context context) {
     if (HostDrainCall.isRequested(line)) {
       return new HostDrainCall("undrain", line, context).undrain(deadlineNanos(line));
     }

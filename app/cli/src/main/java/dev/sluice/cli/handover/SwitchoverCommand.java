@@ -7,6 +7,7 @@ import dev.sluice.api.maintenance.SwitchoverOrder;
 import dev.sluice.api.request.Request;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonClient;
+import dev.sluice.cli.command.InterruptionNotice;
 import dev.sluice.cli.command.OutputFormat;
 import dev.sluice.cli.command.Subcommand;
 import java.util.List;
@@ -79,6 +80,14 @@ public final class SwitchoverCommand implements Subcommand {
 
   @Override
   public int run(ParseResult line, Context context) {
+    String inverse =
+        "switchover "
+            + line.matchedPositionalValue(0, "")
+            + (line.hasMatchedOption("--back") ? "" : " --back");
+    return InterruptionNotice.unlessDryRun(line, context, inverse, () -> switchOver(line, context));
+  }
+
+  private static int switchOver(ParseResult line, Context context) {
     String instance = line.matchedPositionalValue(0, "");
     @Nullable String to = line.matchedOptionValue("--to", null);
     boolean back = line.hasMatchedOption("--back");
