@@ -37,6 +37,8 @@ import dev.sluice.linux.process.Umask;
 import dev.sluice.linux.state.StateFile;
 import dev.sluice.lvs.pool.ServicePool;
 import dev.sluice.report.source.Version;
+import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.vrrp.VrrpSnapshot;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -48,6 +50,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -359,6 +362,14 @@ final class SubsystemLifecycle implements ServiceManagerNotifier.SupervisedDaemo
     @Override
     public LoadResult withPlaneDiagnostics(LoadResult file) {
       return subsystems.planeChoice.withPlaneDiagnostics(file);
+    }
+
+    @Override
+    public List<DirectorSummary> peerSummaries() {
+      SyncSnapshot snapshot = subsystems.sync.snapshot();
+      return snapshot == null
+          ? List.of()
+          : snapshot.peers().stream().flatMap(peer -> Stream.ofNullable(peer.summary())).toList();
     }
 
     @Override

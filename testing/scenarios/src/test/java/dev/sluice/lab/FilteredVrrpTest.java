@@ -58,6 +58,14 @@ class FilteredVrrpTest {
     assertThat(refused.status()).isNotZero();
     assertThat(refused.out() + refused.err()).contains("changes the sync port");
     lb2.configure(file);
+    lab.await(
+        "the notice on lb1",
+        () -> lb1.runCommand("status", "--json").out().contains("adverts_filtered"));
+    lb1.configure(file + "connection_sync {\n  key " + key + "\n  port 8850\n}\n");
+    refused = lb1.runCommand("reload");
+    assertThat(refused.out() + refused.err())
+        .contains("lb2 gets this master's adverts only as copies");
+    lb1.configure(file);
     lb2.host().exec("nft", "delete table inet f");
     problems.awaitEnded(notice);
 

@@ -15,12 +15,15 @@ import dev.sluice.daemon.reload.Reloader.ConfigSnapshot;
 import dev.sluice.daemon.reload.Reloader.Target;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.vrrp.VrrpSnapshot;
+import dev.sluice.vrrp.VrrpState;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -229,6 +232,15 @@ final class ReloadPreview {
       return disagreement;
     }
     Diagnosis filtered = FilteredVrrpRule.refusal(copyPorts(), next.configuration(), subcommand);
+    if (filtered == null) {
+      filtered =
+          FilteredVrrpRule.refusalOnMaster(
+              running.loaded().configuration(),
+              masters(),
+              target.peerSummaries(),
+              next.configuration(),
+              subcommand);
+    }
     if (filtered != null) {
       return filtered;
     }
@@ -291,6 +303,13 @@ final class ReloadPreview {
       }
     }
     return ports;
+  }
+
+  private Set<String> masters() {
+    return target.vrrpSnapshot().instances().stream()
+        .filter(instance -> instance.state() == VrrpState.MASTER)
+        .map(VrrpSnapshot.Instance::name)
+        .collect(Collectors.toSet());
   }
 
   /** Returns the number of diagnostics that have at least the given severity. */

@@ -17,6 +17,7 @@ import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.ExceptionMessages;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.lvs.PlaneException;
+import dev.sluice.sync.DirectorSummary;
 import dev.sluice.vrrp.VrrpSnapshot;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -109,6 +110,11 @@ public final class Reloader {
     List<String> describeFaults();
 
     VrrpSnapshot vrrpSnapshot();
+
+    /** Returns the summaries of the connected peers. */
+    default List<DirectorSummary> peerSummaries() {
+      return List.of();
+    }
 
     /** Called when the daemon's own file has become active, as opposed to a file on trial. */
     default void onInstalled() {}
