@@ -54,6 +54,7 @@ record DirectorProblemCollector(DirectorComponents parts) {
             parts.drainStatus().problems(),
             parts.drift().problems(),
             parts.drift().files().problems(),
+            parts.drift().floating().problems(),
             parts.revisions().problems(),
             parts.maglevSync().problems())
         .flatMap(List::stream)

@@ -45,7 +45,7 @@ final class DirectorSummaryBuilder {
             peerRequestIds.isEmpty() ? List.of() : parts.healthReporter().report()),
         parts.handover().notice(),
         parts.serverDrains().usageReport(),
-        parts.drainStatus().buildReport(),
+        parts.drainStatus().buildReport(parts.handover().isLeaving()),
         new PeerReport(
             problems.version(),
             problems.sentences(),
@@ -56,7 +56,8 @@ final class DirectorSummaryBuilder {
             stopping ? null : parts.kubernetes().report(),
             parts.drift().files().digests(),
             parts.revisions().publishedRevision(),
-            parts.localServers().serverAddresses()),
+            parts.localServers().serverAddresses(),
+            parts.drift().floating().addresses()),
         parts.sharedOverrides().published());
   }
 
@@ -79,7 +80,8 @@ final class DirectorSummaryBuilder {
             router.priority(),
             router.addresses(),
             router.fullPriority(),
-            router.impairment())
+            router.impairment(),
+            router.listsAllAddresses())
         : router;
   }
 }

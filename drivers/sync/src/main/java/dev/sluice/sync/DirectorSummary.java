@@ -59,7 +59,10 @@ public record DirectorSummary(
   public static final int MAX_TABLES = 1 << 14;
 
   /** The maximum number of VIPs that are listed for one VRRP instance. */
-  public static final int MAX_ADDRESSES = 8;
+  public static final int MAX_ADDRESSES = 255;
+
+  /** The number of VIPs after which older releases cut the list off, without saying so. */
+  public static final int OLD_MAX_ADDRESSES = 8;
 
   public DirectorSummary {
     routers = List.copyOf(routers);
@@ -175,11 +178,12 @@ public record DirectorSummary(
    *
    * @param id the virtual_router_id
    * @param priority the effective priority
-   * @param addresses the first few VIPs of the instance, sorted by their bytes
+   * @param addresses the advertised VIPs of the instance, sorted by their bytes
    * @param fullPriority the priority while no tracker reduces it; 0 if the director does not report
    *     it
    * @param impairment the worst fault that affects the instance; none if the director does not
    *     report it
+   * @param listsAllAddresses whether {@code addresses} is known not to be cut off
    */
   public record Router(
       int id,
@@ -187,9 +191,22 @@ public record DirectorSummary(
       int priority,
       List<InetAddress> addresses,
       int fullPriority,
-      Impairment impairment) {
+      Impairment impairment,
+      boolean listsAllAddresses) {
     public Router {
       addresses = List.copyOf(addresses);
+      listsAllAddresses |= addresses.size() < OLD_MAX_ADDRESSES;
+    }
+
+    /** Creates an instance whose list of addresses may be cut off, if it is long. */
+    public Router(
+        int id,
+        State state,
+        int priority,
+        List<InetAddress> addresses,
+        int fullPriority,
+        Impairment impairment) {
+      this(id, state, priority, addresses, fullPriority, impairment, false);
     }
 
     /** Creates an instance without an impairment. */
@@ -200,7 +217,7 @@ public record DirectorSummary(
 
     /** Returns a copy with another impairment. */
     public Router with(Impairment other) {
-      return new Router(id, state, priority, addresses, fullPriority, other);
+      return new Router(id, state, priority, addresses, fullPriority, other, listsAllAddresses);
     }
 
     /** Creates an instance as an older release reports it, without the full priority. */

@@ -18,18 +18,31 @@ import org.jspecify.annotations.Nullable;
  * @param clients the clients that remain while the site is drained; null if the site is not drained
  * @param site the state of the site; null if the director has no site, or runs a version of sluice
  *     that does not report the state
+ * @param leaving whether the director is evaluating or carrying out a switchover or a drain, or
+ *     waits for a successor; false from a release that does not report this
  */
 public record DrainStatus(
     boolean drained,
     List<Net> networks,
     boolean inSiteNetwork,
     @Nullable Clients clients,
-    @Nullable SiteState site) {
+    @Nullable SiteState site,
+    boolean leaving) {
   /** The maximum number of networks that are sent. */
   public static final int MAX_NETWORKS = 256;
 
   public DrainStatus {
     networks = List.copyOf(networks);
+  }
+
+  /** Creates the status of a director that gives no VIP away. */
+  public DrainStatus(
+      boolean drained,
+      List<Net> networks,
+      boolean inSiteNetwork,
+      @Nullable Clients clients,
+      @Nullable SiteState site) {
+    this(drained, networks, inSiteNetwork, clients, site, false);
   }
 
   /** The client traffic that still arrives at a director of a drained site. */

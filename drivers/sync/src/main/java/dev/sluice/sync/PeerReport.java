@@ -26,6 +26,8 @@ import org.jspecify.annotations.Nullable;
  *     or its release has no revisions
  * @param serverAddresses the addresses under which the director is also a real server with direct
  *     routing
+ * @param floatingAddresses the addresses of its {@code floating_address} blocks; null if its
+ *     release does not report them
  */
 public record PeerReport(
     String version,
@@ -37,7 +39,8 @@ public record PeerReport(
     @Nullable Kubernetes kubernetes,
     Map<Long, Long> files,
     @Nullable FileRevision revision,
-    Set<InetAddress> serverAddresses) {
+    Set<InetAddress> serverAddresses,
+    @Nullable Set<InetAddress> floatingAddresses) {
   /** The maximum number of files that are compared. */
   public static final int MAX_FILES = 1_000;
 
@@ -55,6 +58,33 @@ public record PeerReport(
     problems = List.copyOf(problems);
     files = Map.copyOf(files);
     serverAddresses = Set.copyOf(serverAddresses);
+    floatingAddresses = floatingAddresses == null ? null : Set.copyOf(floatingAddresses);
+  }
+
+  /** Creates a report that says nothing about floating addresses. */
+  public PeerReport(
+      String version,
+      List<String> trouble,
+      int troubleCount,
+      List<ProblemLine> problems,
+      @Nullable ServiceDigests services,
+      @Nullable Quorums quorums,
+      @Nullable Kubernetes kubernetes,
+      Map<Long, Long> files,
+      @Nullable FileRevision revision,
+      Set<InetAddress> serverAddresses) {
+    this(
+        version,
+        trouble,
+        troubleCount,
+        problems,
+        services,
+        quorums,
+        kubernetes,
+        files,
+        revision,
+        serverAddresses,
+        null);
   }
 
   /** Creates the report of a director that is no real server. */

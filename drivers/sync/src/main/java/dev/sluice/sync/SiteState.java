@@ -12,6 +12,8 @@ package dev.sluice.sync;
  * @param healthy whether the site wants clients on at least one of its VIPs
  * @param serversUp how many of the {@code servers} take clients in all of their services
  * @param servers the number of distinct addresses among the site's own servers
+ * @param hasUnhealthyVip whether the site wants no clients on at least one of its VIPs; false from
+ *     a release that does not report this
  */
 public record SiteState(
     boolean hasClients,
@@ -19,4 +21,16 @@ public record SiteState(
     boolean borrows,
     boolean healthy,
     int serversUp,
-    int servers) {}
+    int servers,
+    boolean hasUnhealthyVip) {
+  /** Creates the state as an older release reports it. */
+  public SiteState(
+      boolean hasClients,
+      boolean standby,
+      boolean borrows,
+      boolean healthy,
+      int serversUp,
+      int servers) {
+    this(hasClients, standby, borrows, healthy, serversUp, servers, false);
+  }
+}

@@ -217,6 +217,10 @@ public enum ProblemCode {
       WARNING,
       "A script, certificate, key, token or server list that the configuration names has other contents on a peer, or is missing on one. 'sluice edit' and 'sluice apply --all' replace such a file only with --copy FILE. Directors of one site with a cluster block compare them by keyed digests, except compiled programs. A differing credential is only a notice.",
       "copy the right file to the other directors; if each needs its own, give each another path on an @NAME line"),
+  PEER_LACKS_FLOATING_ADDRESS(
+      WARNING,
+      "A peer runs the VRRP instance of a floating address, but has no floating_address block for it, so the address would not follow a failover.",
+      "add the block to the peer's configuration, and reload there"),
   PEER_TABLES_DIFFER(
       WARNING,
       "A peer's maglev table sends clients to other servers.",

@@ -9,7 +9,7 @@ import java.util.Arrays;
 /**
  * Converts the state of a local VRRP instance into the {@link Router} entry that this director
  * publishes to its peers. An instance may have a different name on each director, so the entry
- * identifies it by its virtual router ID and its first addresses in sorted order.
+ * identifies it by its virtual router ID and its addresses in sorted order.
  */
 public final class VrrpInstanceSummarizer {
   private VrrpInstanceSummarizer() {}
@@ -26,7 +26,10 @@ public final class VrrpInstanceSummarizer {
         instance.addresses().stream()
             .sorted((a, b) -> Arrays.compareUnsigned(a.getAddress(), b.getAddress()))
             .limit(DirectorSummary.MAX_ADDRESSES)
-            .toList());
+            .toList(),
+        /* fullPriority= */ 0,
+        DirectorSummary.Impairment.NONE,
+        instance.addresses().size() < DirectorSummary.MAX_ADDRESSES);
   }
 
   private static DirectorSummary.State state(VrrpState state) {

@@ -31,15 +31,20 @@ public record LocalDrainStatus(
     SiteHealth site,
     SiteDrainMonitor clients,
     PeerTracker peers) {
-  /** Returns the current drain status for the peers. */
-  public DrainStatus buildReport() {
+  /**
+   * Returns the current drain status for the peers.
+   *
+   * @param leaving whether this director is giving VIPs away
+   */
+  public DrainStatus buildReport(boolean leaving) {
     Site localSite = drains.site();
     return new DrainStatus(
         drainedSince() != null,
         localSite == null ? List.of() : localSite.tiers().networks(),
         site.isInSiteNetwork(),
         clients.report(),
-        site.state());
+        site.state(),
+        leaving);
   }
 
   /**

@@ -66,6 +66,7 @@ public final class DriftDetector {
   private final LocalServiceDigests local;
   private final CrossSiteDrainComparer crossSiteDrains;
   private final FileDriftDetector files = new FileDriftDetector();
+  private final FloatingAddressDriftDetector floating = new FloatingAddressDriftDetector();
   private final EffectOutbox out;
 
   private @Nullable String site;
@@ -92,9 +93,15 @@ public final class DriftDetector {
     this.out = out;
   }
 
-  /** Reads this director's site from the running configuration. */
+  /** Reads this director's site and floating addresses from the running configuration. */
   public void configure(Configuration configuration) {
     site = configuration.site() == null ? null : configuration.site().name();
+    floating.configure(configuration);
+  }
+
+  /** Returns the comparison of the {@code floating_address} blocks. */
+  public FloatingAddressDriftDetector floating() {
+    return floating;
   }
 
   /** Makes the next {@link #reconcile} run a comparison. Called once a second. */
@@ -115,7 +122,9 @@ public final class DriftDetector {
     boolean ticked = tickPending;
     tickPending = false;
     if (ticked) {
-      files.compare(peers.all().stream().filter(this::isOfThisSite).toList(), now);
+      List<Peer> sitePeers = peers.all().stream().filter(this::isOfThisSite).toList();
+      files.compare(sitePeers, now);
+      floating.compare(sitePeers, now);
     }
     if (!hasServices || peers.all().stream().allMatch(peer -> report(peer) == null)) {
       publishedDigests = null;

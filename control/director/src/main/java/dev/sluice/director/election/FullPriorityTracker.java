@@ -60,6 +60,8 @@ final class FullPriorityTracker {
         summary.state(),
         summary.priority(),
         summary.addresses(),
-        entry == null ? 0 : entry.fullPriority);
+        entry == null ? 0 : entry.fullPriority,
+        summary.impairment(),
+        summary.listsAllAddresses());
   }
 }

@@ -83,6 +83,7 @@ public final class Handover {
   private final StepDownPolicy stepDown;
   private final AutomaticUndrain automaticUndrain;
   private final DrainKeeper drainKeeper;
+  private final ConcurrentHandoverRule concurrent;
   private final FloatingIpHandoverRules floating;
 
   /** The rules for handing the VIPs over before the daemon stops. */
@@ -146,6 +147,7 @@ public final class Handover {
     this.stepDown = new StepDownPolicy(context);
     this.automaticUndrain = new AutomaticUndrain(context);
     this.drainKeeper = new DrainKeeper(context);
+    this.concurrent = new ConcurrentHandoverRule(context);
     this.floating = floating;
     this.stop = stop;
     this.lastRequestId = seed;
@@ -284,7 +286,12 @@ public final class Handover {
   private @Nullable HandoverStage applyDecision(
       HandoverDecision decision, Evaluating evaluating, ClockReading now) {
     return switch (decision) {
-      case HandoverDecision.Proceed(HandoverPlan plan) -> startPlan(plan, now);
+      case HandoverDecision.Proceed(HandoverPlan plan) -> {
+        HandoverDecision refusal = concurrent.refusal(operatorCommand(), plan);
+        yield refusal == null
+            ? startPlan(plan, now)
+            : applyDecision(new HandoverDecision.Wait(refusal), evaluating, now);
+      }
       case HandoverDecision.Finish(HandoverCommand.Outcome outcome) -> {
         if (isAutomaticUndrain()) {
           automaticUndrain.onRefused(outcome, now);
@@ -300,6 +307,7 @@ public final class Handover {
 
   private HandoverStage startPlan(HandoverPlan plan, ClockReading now) {
     automaticUndrain.onHandoverStarted(command);
+    concurrent.onHandoverStarted();
     notices.onHandoverStarted(command == null ? null : command.command(), plan);
     context.instances().setPlannedMove(notices.plannedMove(List.of()));
     return plan.preparation() instanceof PreparePeers
@@ -335,7 +343,9 @@ public final class Handover {
     if (!ready && now.nanos() < flushing.deadline()) {
       return flushing;
     }
-    return context.needsReevaluation(plan) ? requestHealthReports(now) : moveInstances(plan, now);
+    return context.needsReevaluation(plan) || concurrent.hasCrossed(operatorCommand(), plan)
+        ? requestHealthReports(now)
+        : moveInstances(plan, now);
   }
 
   private HandoverStage moveInstances(HandoverPlan plan, ClockReading now) {
@@ -489,6 +499,10 @@ public final class Handover {
     return null;
   }
 
+  private @Nullable HandoverCommand operatorCommand() {
+    return command != null && isFromOperator() ? command.command() : null;
+  }
+
   private boolean isFromOperator() {
     return command != null
         && !isAutomaticUndrain()
@@ -520,6 +534,15 @@ public final class Handover {
     return lingering && command != null && stage instanceof Evaluating
         ? HandoverCauseTracker.earlyNotice(command.command(), context.instances().all())
         : notices.notice();
+  }
+
+  /**
+   * Returns whether the peers' switchovers and drains must wait for this director. While Emptying,
+   * they need not, because its summary already shows the drain.
+   */
+  public boolean isLeaving() {
+    HandoverCommand running = stage instanceof Emptying ? null : operatorCommand();
+    return context.isResigning() || (running != null && running.movesAway());
   }
 
   /** Returns whether a handover is in any of its stages. */

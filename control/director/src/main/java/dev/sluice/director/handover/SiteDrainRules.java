@@ -79,8 +79,9 @@ record SiteDrainRules(
           blocked.stream().map(address -> withLikelyCause(address, topology)).toList();
       return new HandoverDecision.Wait(DrainDecisionFactory.refuseAddresses(explained));
     }
+    boolean byDns = addresses.isEmpty() && context.announcedAddresses().isEmpty();
     VipMoveBlockers blockers =
-        addresses.isEmpty() && context.announcedAddresses().isEmpty()
+        byDns
             ? dnsFailoverBlockers(topology)
             : blockersOfAllPairs(
                 topology,
@@ -90,7 +91,8 @@ record SiteDrainRules(
     String impact =
         blockers.appendWarningsTo(
             HandoverMessages.join(
-                syncWarning(topology),
+                HandoverMessages.join(
+                    syncWarning(topology), byDns ? unhealthyVipWarning(topology) : null),
                 context.announcesFullNatService() ? FULL_NAT_WARNING : null));
     HandoverDecision accepted =
         command.dryRun()
@@ -120,18 +122,39 @@ record SiteDrainRules(
   }
 
   /**
+   * Returns a warning if another site serves only some of its VIPs, and otherwise null. That is no
+   * refusal, because only the name servers know which VIPs replace those of the drained site.
+   */
+  private @Nullable String unhealthyVipWarning(SiteTopology topology) {
+    List<String> directors =
+        topology.otherDirectors().stream()
+            .filter(director -> servesHealthyVip(director).orElse(false))
+            .filter(
+                director -> siteStateOf(director).filter(SiteState::hasUnhealthyVip).isPresent())
+            .map(Director::name)
+            .toList();
+    return directors.isEmpty()
+        ? null
+        : "not all VIPs are healthy on "
+            + HandoverMessages.abbreviate(directors, ", ")
+            + ", so clients fail if the name servers need one of those: 'sluice status' there names them";
+  }
+
+  /**
    * Returns whether a director owns a healthy VIP of its site, or empty if it does not report that.
    */
   private Optional<Boolean> servesHealthyVip(Director director) {
-    Optional<SiteState> state =
-        switch (nodeOf(director)) {
-          case ComparedDirector.Local _ -> Optional.ofNullable(context.siteHealth().state());
-          case ComparedDirector.Remote(Peer peer) ->
-              Optional.ofNullable(peer.summary())
-                  .map(DirectorSummary::drainStatus)
-                  .map(DrainStatus::site);
-        };
-    return state.map(siteState -> siteState.hasClients() && siteState.healthy());
+    return siteStateOf(director).map(state -> state.hasClients() && state.healthy());
+  }
+
+  private Optional<SiteState> siteStateOf(Director director) {
+    return switch (nodeOf(director)) {
+      case ComparedDirector.Local _ -> Optional.ofNullable(context.siteHealth().state());
+      case ComparedDirector.Remote(Peer peer) ->
+          Optional.ofNullable(peer.summary())
+              .map(DirectorSummary::drainStatus)
+              .map(DrainStatus::site);
+    };
   }
 
   /**

@@ -103,11 +103,10 @@ record VrrpFailoverGroup(List<Instance> members) {
     List<DirectorSummary.Router> peerRouters = peer.routers();
     Set<InetAddress> missing = new HashSet<>();
     for (Instance member : members) {
-      // A peer reports at most MAX_ADDRESSES addresses for an instance. A list of that length may
-      // be truncated, and so does not prove that an address is missing.
+      // A list that may be cut off does not prove that an address is missing.
       if (peerRouters.stream()
           .filter(VrrpInstanceSummarizer.of(member)::isSameVirtualRouter)
-          .anyMatch(router -> router.addresses().size() < DirectorSummary.MAX_ADDRESSES)) {
+          .anyMatch(DirectorSummary.Router::listsAllAddresses)) {
         missing.addAll(member.addresses());
       }
     }

@@ -40,6 +40,24 @@ public sealed interface HandoverCommand {
     public static final Failed DAEMON_STOPPING = new Failed(new Failure("the daemon is stopping"));
   }
 
+  /** Returns whether the command moves VIPs away, unlike a dry run or the end of a drain. */
+  default boolean movesAway() {
+    return switch (this) {
+      case Switchover it -> !it.request().back() && !it.dryRun();
+      case DrainDirector it -> !it.request().back() && !it.request().dryRun();
+      case DrainSite it -> !it.request().back() && !it.request().dryRun();
+    };
+  }
+
+  /** Returns whether the command has {@code --force}. */
+  default boolean isForced() {
+    return switch (this) {
+      case Switchover it -> it.request().force();
+      case DrainDirector it -> it.request().force();
+      case DrainSite it -> it.request().force();
+    };
+  }
+
   /** Returns whether the response waits until the other directors have the clients. */
   default boolean waitsForClients() {
     return switch (this) {

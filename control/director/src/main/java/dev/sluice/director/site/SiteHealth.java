@@ -132,7 +132,8 @@ public final class SiteHealth {
                         && !readiness.holdsOf(s.key()).contains(ReadinessHold.QUORUM)),
             isHealthy(),
             (int) servers.values().stream().filter(up -> up).count(),
-            servers.size());
+            servers.size(),
+            !addressHealth.stream().allMatch(SiteReport.Address::healthy));
   }
 
   /**
@@ -262,7 +263,8 @@ public final class SiteHealth {
             state.borrows(),
             false,
             state.serversUp(),
-            state.servers());
+            state.servers(),
+            state.hasUnhealthyVip());
   }
 
   /**

@@ -14,9 +14,14 @@ import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.maintenance.SwitchoverAnswer;
 import dev.sluice.director.port.HandoverCommand;
 import dev.sluice.sim.cluster.SimulatedHost;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.RepetitionInfo;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code drain director}: all addresses go to the other one, or none does. */
 class DirectorDrainTest {
@@ -222,5 +227,60 @@ class DirectorDrainTest {
     pair.a.powerOn();
     pair.a.start();
     pair.stays("a does not preempt", 40, () -> !pair.a.holds(WEB));
+  }
+
+  /** The second command begins at each stage of the first, on the master or on the backup. */
+  @ParameterizedTest
+  @ValueSource(strings = {"master and backup", "two masters", "no services", "routes", "sites"})
+  void ofTwoDrainsAtOnceAtMostOneSucceeds(String setup) {
+    String routes = SYNC + SERVICE + SiteDrainTest.ANNOUNCE;
+    List<String> files =
+        switch (setup) {
+          case "master and backup" -> List.of(onlyWeb(150), onlyWeb(100));
+          case "two masters" -> List.of(onlyWeb(150) + mail(100), onlyWeb(100) + mail(150));
+          case "no services" -> List.of(SYNC + web(100, ""), SYNC + web(150, ""));
+          case "routes" -> List.of(routes, routes);
+          default -> List.of(SiteDrainTest.NORTH + routes, SiteDrainTest.SOUTH + routes);
+        };
+    for (int millis : new int[] {0, 1, 2, 5, 20, 100, 500}) {
+      var pair = new ScriptedPair(millis, files.getFirst(), files.getLast()).start();
+      List<DirectorAnswer> answers = new ArrayList<>();
+      for (SimulatedHost host : List.of(pair.a, pair.b)) {
+        host.submitCommand(
+            setup.equals("sites")
+                ? new HandoverCommand.DrainSite(host == pair.a ? "north" : "south", DRAIN)
+                : new HandoverCommand.DrainDirector(DRAIN),
+            outcome -> answers.add(((HandoverCommand.Drained) outcome).response()));
+        pair.millis(millis);
+      }
+      pair.await("both answers", () -> answers.size() == 2);
+      assertThat(answers)
+          .as("%d ms apart", millis)
+          .map(DirectorAnswer::result)
+          .contains(MoveResult.REFUSED)
+          .isSubsetOf(MoveResult.REFUSED, MoveResult.DONE);
+    }
+  }
+
+  @RepeatedTest(2)
+  void aPeerThatLacksOneOfManyVipsIsNoSuccessor(RepetitionInfo run) {
+    int shared = run.getCurrentRepetition() == 1 ? 8 : 40;
+    String others =
+        IntStream.range(1, shared)
+            .mapToObj(i -> "10.98.0." + (100 + i) + "/24\n")
+            .collect(Collectors.joining());
+    String service = SYNC + SERVICE.replace("10.98.0.100", "10.98.0.200");
+    String lacking = web(100, "").replace("/24\n", "/24\n" + others);
+    String complete = lacking.replace(".100/24\n", ".100/24\n10.98.0.200/24\n");
+    var pair =
+        new ScriptedPair(
+                1, service + complete.replace("priority 100", "priority 150"), service + lacking)
+            .start();
+    assertThat(pair.order(pair.a, DRAIN).moves().getFirst().reason())
+        .contains("lacks the address of 10.98.0.200:80");
+
+    pair.b.reload(ScriptedPair.setup(service + complete));
+    pair.pass(5);
+    assertThat(pair.order(pair.a, DRAIN).result()).isEqualTo(MoveResult.DONE);
   }
 }

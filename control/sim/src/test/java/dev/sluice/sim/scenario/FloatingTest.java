@@ -15,9 +15,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.testing.ProblemLifecycle;
 import dev.sluice.sim.cluster.SimulatedHost;
 import dev.sluice.vrrp.VrrpState;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -54,6 +57,21 @@ class FloatingTest {
     assertThat(master.vrrp(WEB).kind()).isEqualTo(VrrpState.MASTER);
     assertThat(pair.provider().holder()).isEqualTo(master);
     assertThat(pair.holders(WEB)).containsExactly(master);
+  }
+
+  @Test
+  void aPeerWithoutTheBlockIsReportedUntilItHasIt() {
+    pair = new ScriptedPair(1, web(150, "") + SYNC + BLOCK, web(100, "") + SYNC).start();
+    var life =
+        ProblemLifecycle.raised(
+            ProblemCode.PEER_LACKS_FLOATING_ADDRESS,
+            Objects.requireNonNull(pair.a.view())::problems);
+    assertThat(life.problem().summary())
+        .isEqualTo("b (10.98.0.2) has no floating_address block for 10.98.0.100");
+
+    pair.b.reload(ScriptedPair.setup(web(100, "") + SYNC + BLOCK));
+    pair.pass(3);
+    life.assertEnded();
   }
 
   private long termsOfA() {

@@ -13,16 +13,18 @@ import dev.sluice.api.problem.Problem;
 import dev.sluice.director.DirectorView;
 import dev.sluice.director.port.HandoverCommand;
 import dev.sluice.sim.cluster.SimulatedHost;
+import java.net.InetAddress;
 import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.RepetitionInfo;
+import org.junit.jupiter.api.Test;
 
 /** {@code drain site} with two sites of one director each: a is north, and b is south. */
 class SiteDrainTest {
-  private static final String NORTH = site("north", 1);
-  private static final String SOUTH = site("south", 2);
-  private static final String ANNOUNCE =
+  static final String NORTH = site("north", 1);
+  static final String SOUTH = site("south", 2);
+  static final String ANNOUNCE =
       "announce {\nvirtual_ipaddress {\n10.98.0.100\n}\nrouting_daemon bird\nhold_up 1\n}\n";
 
   /** A site has one director and one server. */
@@ -161,5 +163,25 @@ class SiteDrainTest {
     assertThat(pair.change(pair.a, ServiceChange.of(Operation.DRAIN, null, "10.98.0.12"), false))
         .hasSize(1);
     assertThat(ScriptedPair.weights(pair.b)).isEqualTo(Map.of(11, 1, 12, 0));
+  }
+
+  @Test
+  void aDrainByDnsWarnsIfOnlySomeVipsOfTheOtherSiteAreHealthy() {
+    String unchecked = SERVICE.replace("10.98.0.100", "10.98.0.101") + ScriptedPair.mail(100);
+    String checked =
+        SERVICE.replace("12 80 {", "12 80 {\nTCP_CHECK {\n}").replace("rr", "rr\ndelay_loop 1");
+    var pair =
+        new ScriptedPair(
+                1, SYNC + NORTH + SERVICE + web(150, ""), SYNC + SOUTH + checked + unchecked)
+            .start();
+    var dryRun =
+        new HandoverCommand.DrainSite("north", new DirectorOrder(false, false, false, true));
+    assertThat(pair.order(pair.a, dryRun).connections()).isNull();
+
+    pair.refusing.add(InetAddress.ofLiteral("10.98.0.12"));
+    pair.pass(15);
+    var answer = pair.order(pair.a, dryRun);
+    assertThat(answer.result()).as(answer.reason()).isEqualTo(MoveResult.POSSIBLE);
+    assertThat(answer.connections()).contains("not all VIPs are healthy on 10.98.0.2");
   }
 }

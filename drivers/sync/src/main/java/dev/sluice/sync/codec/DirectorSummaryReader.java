@@ -161,12 +161,17 @@ final class DirectorSummaryReader {
     State state = FrameFormat.decodeState(body.get() & 0xff);
     int priority = body.get() & 0xff;
     int fullPriority = 0;
+    boolean listsAllAddresses = false;
     Impairment impairment = Impairment.NONE;
     List<InetAddress> addresses = new ArrayList<>();
     while (body.hasRemaining()) {
       int length = body.get() & 0xff;
       if (length > body.remaining()) {
         throw new ProtocolException("it sent an address that is cut off");
+      }
+      if (length == 0) {
+        listsAllAddresses = true;
+        continue;
       }
       if (length == 1) {
         fullPriority = body.get() & 0xff;
@@ -184,7 +189,8 @@ final class DirectorSummaryReader {
       }
     }
     if (state != null) {
-      routers.add(new Router(id, state, priority, addresses, fullPriority, impairment));
+      routers.add(
+          new Router(id, state, priority, addresses, fullPriority, impairment, listsAllAddresses));
     }
   }
 

@@ -32,20 +32,22 @@ final class DrainStatusFrames {
 
   private static final int STATUS_BYTES = 6;
 
-  /** This flag and the next two belong to the first byte of a {@link #STATUS} frame. */
+  /** This flag and the next three belong to the first byte of a {@link #STATUS} frame. */
   private static final int DRAINED = 1;
 
   private static final int IN_SITE_NETWORK = 2;
   private static final int HAS_CLIENT_COUNTS = 4;
+  private static final int LEAVING = 8;
 
   private static final int SITE_BYTES = 9;
 
-  /** This flag and the next three belong to the {@link SiteState} in a {@link #STATUS} frame. */
+  /** This flag and the next four belong to the {@link SiteState} in a {@link #STATUS} frame. */
   private static final int HAS_CLIENTS = 1;
 
   private static final int STANDBY = 2;
   private static final int BORROWS = 4;
   private static final int HEALTHY = 8;
+  private static final int HAS_UNHEALTHY_VIP = 16;
 
   private static final List<DrainedServerUsage.Traffic> TRAFFIC =
       List.of(DrainedServerUsage.Traffic.values());
@@ -65,7 +67,8 @@ final class DrainStatusFrames {
     int flags =
         (status.drained() ? DRAINED : 0)
             | (status.inSiteNetwork() ? IN_SITE_NETWORK : 0)
-            | (clients == null ? 0 : HAS_CLIENT_COUNTS);
+            | (clients == null ? 0 : HAS_CLIENT_COUNTS)
+            | (status.leaving() ? LEAVING : 0);
     SiteState site = status.site();
     ByteBuffer body =
         out.beginFrame(STATUS, STATUS_BYTES + (site == null ? 0 : SITE_BYTES))
@@ -81,7 +84,8 @@ final class DrainStatusFrames {
     return (site.hasClients() ? HAS_CLIENTS : 0)
         | (site.standby() ? STANDBY : 0)
         | (site.borrows() ? BORROWS : 0)
-        | (site.healthy() ? HEALTHY : 0);
+        | (site.healthy() ? HEALTHY : 0)
+        | (site.hasUnhealthyVip() ? HAS_UNHEALTHY_VIP : 0);
   }
 
   private static SiteState readSiteState(ByteBuffer body) {
@@ -92,7 +96,8 @@ final class DrainStatusFrames {
         (flags & BORROWS) != 0,
         (flags & HEALTHY) != 0,
         Math.max(0, body.getInt()),
-        Math.max(0, body.getInt()));
+        Math.max(0, body.getInt()),
+        (flags & HAS_UNHEALTHY_VIP) != 0);
   }
 
   /** Reads a frame. A traffic state that only a later release knows is treated as active. */
@@ -119,7 +124,8 @@ final class DrainStatusFrames {
             networks,
             (flags & IN_SITE_NETWORK) != 0,
             (flags & HAS_CLIENT_COUNTS) == 0 ? null : clients,
-            body.remaining() < SITE_BYTES ? null : readSiteState(body));
+            body.remaining() < SITE_BYTES ? null : readSiteState(body),
+            (flags & LEAVING) != 0);
   }
 
   /** Returns the decoded status, or null if the peer's release sends none. */

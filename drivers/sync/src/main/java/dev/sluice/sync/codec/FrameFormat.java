@@ -85,7 +85,8 @@ final class FrameFormat {
   /**
    * A VRRP instance: its ID, state and priority (8 bits each), then its addresses, each preceded by
    * its length (8 bits). An "address" of one byte is the full priority, and one of two bytes is the
-   * impairment. Older releases skip both.
+   * impairment. An empty one says that a list of eight or more addresses is not cut off. Older
+   * releases skip all three.
    */
   static final int ROUTER = 12;
 

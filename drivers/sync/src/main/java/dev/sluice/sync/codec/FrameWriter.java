@@ -188,14 +188,24 @@ public final class FrameWriter {
               .toList();
       int length = addresses.stream().mapToInt(address -> 1 + address.length).sum();
       boolean impaired = router.impairment() != DirectorSummary.Impairment.NONE;
+      boolean marksEnd =
+          router.listsAllAddresses() && addresses.size() >= DirectorSummary.OLD_MAX_ADDRESSES;
       ByteBuffer frame =
           beginFrame(
                   FrameFormat.ROUTER,
-                  3 + length + (impaired ? 3 : 0) + (router.fullPriority() == 0 ? 0 : 2))
+                  3
+                      + length
+                      + (marksEnd ? 1 : 0)
+                      + (impaired ? 3 : 0)
+                      + (router.fullPriority() == 0 ? 0 : 2))
               .put((byte) router.id())
               .put((byte) FrameFormat.encode(router.state()))
               .put((byte) router.priority());
       addresses.forEach(address -> frame.put((byte) address.length).put(address));
+      if (marksEnd) {
+        // Older releases skip an address of length 0, as they skip the two fields below.
+        frame.put((byte) 0);
+      }
       if (router.fullPriority() != 0) {
         frame.put((byte) 1).put((byte) router.fullPriority());
       }

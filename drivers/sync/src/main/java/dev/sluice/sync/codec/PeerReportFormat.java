@@ -67,6 +67,11 @@ final class PeerReportFormat {
 
   static final int MAX_REVISION_CHARS = 512;
 
+  /** All floating addresses, each preceded by its length (8 bits). The list may be empty. */
+  static final int FLOATING_ADDRESSES = 58;
+
+  static final int MAX_FLOATING_ADDRESSES = 1_000;
+
   /** An address under which the director is also a real server. */
   static final int SERVER_ADDRESS = 59;
 
@@ -83,6 +88,7 @@ final class PeerReportFormat {
         || type == KUBERNETES
         || type == PROBLEM
         || type == REVISION
+        || type == FLOATING_ADDRESSES
         || type == SERVER_ADDRESS
         || type == FILE;
   }

@@ -45,6 +45,7 @@ final class PeerReportReader {
   private final Set<String> servicesWithoutQuorum = new HashSet<>();
   private final Set<InetAddress> ineligibleAddresses = new HashSet<>();
   private final Set<InetAddress> serverAddresses = new HashSet<>();
+  private @Nullable Set<InetAddress> floatingAddresses;
   private PeerReport.@Nullable Kubernetes kubernetes;
   private PeerReport.@Nullable FileRevision revision;
 
@@ -95,6 +96,7 @@ final class PeerReportReader {
               new PeerReport.FileRevision(
                   readPrefixedToken(type, body),
                   FrameReader.readSanitizedLine(body, PeerReportFormat.MAX_REVISION_CHARS));
+      case PeerReportFormat.FLOATING_ADDRESSES -> floatingAddresses = readAddresses(type, body);
       case PeerReportFormat.QUORUM_MISSING -> servicesWithoutQuorum.add(readToken(body));
       case PeerReportFormat.KUBERNETES ->
           kubernetes =
@@ -113,6 +115,20 @@ final class PeerReportReader {
         }
       }
     }
+  }
+
+  private static Set<InetAddress> readAddresses(int type, ByteBuffer body)
+      throws ProtocolException {
+    Set<InetAddress> addresses = new HashSet<>();
+    while (body.hasRemaining()) {
+      int length = body.get() & 0xff;
+      InetAddress address =
+          FrameReader.readAddress(FrameReader.requireBytes(type, body, length), length);
+      if (address != null) {
+        addresses.add(address);
+      }
+    }
+    return addresses;
   }
 
   private static int maxFrames(int type) {
@@ -181,6 +197,7 @@ final class PeerReportReader {
         kubernetes,
         files,
         revision,
-        serverAddresses);
+        serverAddresses,
+        floatingAddresses);
   }
 }

@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -59,6 +60,15 @@ final class PeerReportWriter {
     }
     for (InetAddress address : report.serverAddresses()) {
       writeFrame(PeerReportFormat.SERVER_ADDRESS, address.getAddress(), out);
+    }
+    Set<InetAddress> floating = report.floatingAddresses();
+    if (floating != null && floating.size() <= PeerReportFormat.MAX_FLOATING_ADDRESSES) {
+      List<byte[]> addresses = floating.stream().map(InetAddress::getAddress).toList();
+      ByteBuffer frame =
+          out.beginFrame(
+              PeerReportFormat.FLOATING_ADDRESSES,
+              addresses.stream().mapToInt(address -> 1 + address.length).sum());
+      addresses.forEach(address -> frame.put((byte) address.length).put(address));
     }
     PeerReport.FileRevision revision = report.revision();
     if (revision != null) {

@@ -10,8 +10,10 @@ import dev.sluice.sync.ConnectionAttemptCounts;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.DirectorSummary.Router;
 import dev.sluice.sync.DirectorSummary.State;
+import dev.sluice.sync.DrainStatus;
 import dev.sluice.sync.HandoverNotice;
 import dev.sluice.sync.SiteDrainCommands;
+import dev.sluice.sync.SiteState;
 import dev.sluice.sync.SyncSnapshot.Gap;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -21,6 +23,7 @@ import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.ProtocolException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -214,6 +217,47 @@ class CodecTest {
         "00000005 0b 00 0001 61" + "00000007 0c 33 02 96 02 0002",
         new SyncMessage.Summary(new DirectorSummary("a", false, false, List.of(web))));
     same("00000009 47 0000000000000102", new SyncMessage.WallClock(258));
+  }
+
+  @Test
+  void aRunningDrainAndAnUnhealthyVipRoundTrip() throws IOException {
+    var site = new SiteState(true, false, false, true, 1, 2, true);
+    var status = new DrainStatus(false, List.of(), false, null, site, true);
+    same(
+        "00000010 2a 08 00 00000000 19 00000001 00000002" + "00000005 0b 00 0000 61",
+        new SyncMessage.Summary(
+            new DirectorSummary(
+                "a",
+                false,
+                false,
+                List.of(),
+                Set.of(),
+                null,
+                null,
+                SiteDrainCommands.NONE,
+                null,
+                null,
+                null,
+                status,
+                null,
+                null)));
+  }
+
+  @Test
+  void onlyAMarkProvesThatEightAddressesAreAll() throws IOException {
+    var eight = Collections.nCopies(8, address("192.0.2.100"));
+    for (boolean marked : new boolean[] {false, true}) {
+      var web =
+          new Router(51, State.MASTER, 150, eight, 0, DirectorSummary.Impairment.NONE, marked);
+      assertThat(web.listsAllAddresses()).isEqualTo(marked);
+      same(
+          "00000005 0b 00 0001 61"
+              + (marked ? "0000002d" : "0000002c")
+              + "0c 33 02 96"
+              + "04 c0000264".repeat(8)
+              + (marked ? "00" : ""),
+          new SyncMessage.Summary(new DirectorSummary("a", false, false, List.of(web))));
+    }
   }
 
   /** Frames that the first releases skip. */

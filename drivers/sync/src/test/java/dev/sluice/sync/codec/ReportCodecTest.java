@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ProtocolException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
@@ -81,6 +82,20 @@ class ReportCodecTest {
             new PeerReport(
                 "1", List.of(), 0, List.of(), null, null, null, Map.of(), null, servers));
     assertThat(read(CodecTest.written(sent))).containsExactly(sent);
+  }
+
+  @Test
+  void anEmptyListOfFloatingAddressesDiffersFromNoReport() throws Exception {
+    Set<InetAddress> two =
+        Set.of(InetAddress.ofLiteral("192.0.2.10"), InetAddress.ofLiteral("2001:db8::10"));
+    for (Set<InetAddress> floating : Arrays.<Set<InetAddress>>asList(null, Set.of(), two)) {
+      var sent =
+          summary(
+              new PeerReport(
+                  "1", List.of(), 0, List.of(), null, null, null, Map.of(), null, Set.of(),
+                  floating));
+      assertThat(read(CodecTest.written(sent))).containsExactly(sent);
+    }
   }
 
   private static PeerReport report(Random random, int settings) {

@@ -47,11 +47,7 @@ final class HandoverCommandLog extends AbstractChecker implements SimulationWatc
     }
 
     boolean isForced() {
-      return switch (command) {
-        case HandoverCommand.Switchover it -> it.request().force();
-        case HandoverCommand.DrainDirector it -> it.request().force();
-        case HandoverCommand.DrainSite it -> it.request().force();
-      };
+      return command.isForced();
     }
 
     boolean isBack() {
@@ -97,6 +93,11 @@ final class HandoverCommandLog extends AbstractChecker implements SimulationWatc
     } else if (!issued.isBack() && issued.refused) {
       coverage.recordReached(RunCoverage.CoveragePoint.HANDOVER_REFUSED);
     }
+  }
+
+  /** Returns all commands so far that were not refused. */
+  List<IssuedCommand> notRefused() {
+    return all.stream().filter(issued -> !issued.refused).toList();
   }
 
   /** Returns the command with this sequence number. */

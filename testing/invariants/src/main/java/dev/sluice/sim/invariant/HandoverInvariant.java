@@ -14,6 +14,7 @@ import dev.sluice.vrrp.machine.InstanceState;
 import dev.sluice.vrrp.machine.VrrpAction;
 import java.net.InetAddress;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Predicate;
@@ -65,6 +66,27 @@ final class HandoverInvariant extends AbstractChecker implements SimulationWatch
   @Override
   public void routesChanged(SimulatedHost host) {
     routeChanged[host.index()] = world.now();
+  }
+
+  /** Both directors of a healthy pair must not be drained, or their operators switch both off. */
+  @Override
+  public void commandCompleted(SimulatedHost host, int number, HandoverCommand.Outcome outcome) {
+    List<HandoverCommandLog.IssuedCommand> accepted = commands.notRefused();
+    if (layout.directors() == 2
+        && layout.has(ClusterLayout.Option.CONNECTION_SYNC)
+        && accepted.stream().map(issued -> issued.host).distinct().count() == 2
+        && accepted.stream().allMatch(this::isCompletedPlainDrain)
+        && !scenario.any(0, world.now(), fault -> !fault.kind().isHandover())) {
+      throw new Violation(Invariant.HANDOVER, "the drains of both directors have succeeded");
+    }
+  }
+
+  private boolean isCompletedPlainDrain(HandoverCommandLog.IssuedCommand issued) {
+    return issued.command instanceof HandoverCommand.DrainDirector
+        && issued.command.movesAway()
+        && issued.done
+        && !issued.isForced()
+        && issued.at > firstServed;
   }
 
   /** The operator is about to switch a drained director off. */
