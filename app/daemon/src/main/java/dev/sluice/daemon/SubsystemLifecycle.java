@@ -37,7 +37,6 @@ import dev.sluice.linux.process.Umask;
 import dev.sluice.linux.state.StateFile;
 import dev.sluice.lvs.pool.ServicePool;
 import dev.sluice.report.source.Version;
-import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.vrrp.VrrpSnapshot;
 import java.nio.file.Path;
@@ -50,7 +49,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -340,10 +338,8 @@ final class SubsystemLifecycle implements ServiceManagerNotifier.SupervisedDaemo
     }
 
     @Override
-    public List<String> describeOverrides(boolean dropObsolete) {
-      return options.checkers()
-          ? core.call(() -> configuration.finishReload(dropObsolete))
-          : List.of();
+    public List<String> describeOverrides(boolean drops) {
+      return options.checkers() ? core.call(() -> configuration.finishReload(drops)) : List.of();
     }
 
     @Override
@@ -365,11 +361,8 @@ final class SubsystemLifecycle implements ServiceManagerNotifier.SupervisedDaemo
     }
 
     @Override
-    public List<DirectorSummary> peerSummaries() {
-      SyncSnapshot snapshot = subsystems.sync.snapshot();
-      return snapshot == null
-          ? List.of()
-          : snapshot.peers().stream().flatMap(peer -> Stream.ofNullable(peer.summary())).toList();
+    public @Nullable SyncSnapshot syncSnapshot() {
+      return subsystems.sync.snapshot();
     }
 
     @Override

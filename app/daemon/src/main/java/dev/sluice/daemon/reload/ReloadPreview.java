@@ -14,6 +14,8 @@ import dev.sluice.daemon.process.RunOptions;
 import dev.sluice.daemon.reload.Reloader.ConfigSnapshot;
 import dev.sluice.daemon.reload.Reloader.Target;
 import dev.sluice.linux.Diagnosis;
+import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.vrrp.VrrpSnapshot;
 import dev.sluice.vrrp.VrrpState;
 import java.nio.file.Files;
@@ -24,6 +26,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -237,7 +240,7 @@ final class ReloadPreview {
           FilteredVrrpRule.refusalOnMaster(
               running.loaded().configuration(),
               masters(),
-              target.peerSummaries(),
+              peerSummaries(),
               next.configuration(),
               subcommand);
     }
@@ -303,6 +306,13 @@ final class ReloadPreview {
       }
     }
     return ports;
+  }
+
+  private List<DirectorSummary> peerSummaries() {
+    SyncSnapshot sync = target.syncSnapshot();
+    return sync == null
+        ? List.of()
+        : sync.peers().stream().flatMap(peer -> Stream.ofNullable(peer.summary())).toList();
   }
 
   private Set<String> masters() {

@@ -17,7 +17,7 @@ import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.ExceptionMessages;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.lvs.PlaneException;
-import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.vrrp.VrrpSnapshot;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -111,9 +111,9 @@ public final class Reloader {
 
     VrrpSnapshot vrrpSnapshot();
 
-    /** Returns the summaries of the connected peers. */
-    default List<DirectorSummary> peerSummaries() {
-      return List.of();
+    /** Returns the state of connection sync, or null if it does not run. */
+    default @Nullable SyncSnapshot syncSnapshot() {
+      return null;
     }
 
     /** Called when the daemon's own file has become active, as opposed to a file on trial. */
