@@ -233,6 +233,18 @@ static __always_inline bool conn_is_stale_closed(struct conn_request *req, struc
 }
 
 /*
+ * Returns whether a SYN must wait for up to a second, because it finds an established entry with a local port during a
+ * handover. The entry's connection may just have ended at the other director. The new connection would inherit its port,
+ * and the copy of that end would then restore the old sequence offsets.
+ */
+static __always_inline bool conn_syn_awaits_end(struct conn_request *req, __u32 meta)
+{
+	return req->event == EV_SYN && config.knobs & KNOB_AWAITING_SYNC && sync_is_enabled() &&
+	       state_is_established(conn_state(meta)) && conn_may_have_lport(meta) &&
+	       sync_wait_track(req->flow.key, req->flow.now, 0);
+}
+
+/*
  * Applies a client's packet to a usable entry that keeps its server. Returns true, or false if the entry may be stale.
  * In that case the entry is unchanged, and the packet must be dropped.
  *
@@ -361,6 +373,8 @@ __noinline int conn_lookup_and_update(struct conn_request *req)
 		    synproxy_should_check_ack(req, conn_state(meta),
 					      req->flow.now - READ_ONCE(conn->last_seen)))
 			return -VERDICT_PROXIED;
+		if (conn_syn_awaits_end(req, meta))
+			return -VERDICT_AWAITED;
 		index = meta & REAL_MASK;
 		real = TABLE_AT(reals, index);
 		if (!real || real->flags & REAL_REMOVED ||

@@ -246,6 +246,14 @@ static __always_inline __u32 conn_next_state(struct conn *conn, __u32 side, __u3
 	return side == SIDE_SERVER || next == ST_SYN_RECV ? state : next;
 }
 
+/* Returns whether the entry's server is reached from a local port, as with full NAT and the SYN proxy. */
+static __always_inline bool conn_may_have_lport(__u32 meta)
+{
+	struct real *real = TABLE_AT(reals, meta);
+
+	return real && real->flags & REAL_FNAT;
+}
+
 /*
  * Updates an entry's state and time for one packet. Flags the entry for connection sync if the state has changed, or if
  * the connection has been idle for long. `has_states` is false for UDP.
@@ -256,6 +264,7 @@ static __always_inline void conn_update_state(struct conn *conn, __u32 meta, __u
 	__u32 state = conn_state(meta);
 	__u32 next = has_states ? conn_next_state(conn, side, state, event) : state;
 	__u32 last_seen = READ_ONCE(conn->last_seen);
+	bool changed;
 
 	/*
 	 * An entry in a …_NEW state is left unchanged for half a second, and is confirmed after that. A server's
@@ -269,17 +278,22 @@ static __always_inline void conn_update_state(struct conn *conn, __u32 meta, __u
 		if (state == next)
 			next = state_confirmed(next);
 	}
+	changed = next != state;
 	/*
-	 * In a handover, the packet may belong to the client's next connection, which began at the other director. If it
-	 * refreshed the ended entry, that entry would seem newer than the copy of the next connection.
+	 * In a handover, the packet may belong to the client's next connection, which began at the other director. The
+	 * peers must hear of its FIN. If it needs its own local port, its copy must remain newer than this entry.
 	 */
-	if (state == ST_TIME_WAIT && next == state && config.knobs & KNOB_AWAITING_SYNC)
-		return;
+	if (unlikely(state == ST_TIME_WAIT) && next == state && config.knobs & KNOB_AWAITING_SYNC) {
+		if (event == EV_FIN)
+			changed = true;
+		else if (conn_may_have_lport(meta))
+			return;
+	}
 	if (next != state)
 		conn_set_state(conn, meta, next);
 	if (last_seen != now)
 		WRITE_ONCE(conn->last_seen, now);
-	if (next != state || sync_was_idle(now - last_seen))
+	if (changed || sync_was_idle(now - last_seen))
 		sync_flag_change(conn, false);
 }
 

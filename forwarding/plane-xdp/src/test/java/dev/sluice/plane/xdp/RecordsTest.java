@@ -7,6 +7,7 @@ import static dev.sluice.plane.xdp.Frame.SYN;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import dev.sluice.config.model.forwarding.ConnectionLimits.SynProxy;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
@@ -1008,6 +1009,50 @@ class RecordsTest {
       copyTable(r);
 
       assertThat(r.forward(r.backup, data)).isEqualTo(before);
+    });
+  }
+
+  /** The VIP has moved, and the end of the first connection is still on its way. */
+  @Test
+  void aSynOnAnEstablishedEntryWaitsForItsEndInAHandover() {
+    run(r -> {
+      List<Real> one = List.of(server(11, ForwardingMethod.FULLNAT, ClientAddress.PROXY_V2));
+      r.apply(table("rr", Persistence.NONE, Features.NONE, one));
+      Opened first = open(r, r.master, 1);
+      byte[] _ = r.forward(r.master, r.request(1, ACK, first.synAck().sequence() + 1));
+      copyTable(r);
+      var _ = r.records();
+      r.backup.plane.awaitConnections(true);
+      Segment again = r.request(1, SYN, 0).next(70_000, 0, SYN);
+
+      assertThat(r.send(r.backup, again).forwarded(hook)).isFalse();
+
+      r.backup.plane.setClock(1001.1);
+      assertThat(r.send(r.backup, again).forwarded(hook)).as("no end has come").isTrue();
+    });
+  }
+
+  /** The new master has taken the second connection's copy for a late one of the first. */
+  @Test
+  void theEndOfTheNextConnectionIsSentThoughItFindsAnEndedEntry() {
+    run(r -> {
+      r.apply(table(ForwardingMethod.NAT));
+      Segment first = open(r, r.master, 1).syn();
+      byte[] _ = r.forward(r.master, r.request(1, ACK, 501));
+      close(r, r.master, first, 501);
+      var _ = r.records();
+      copyTable(r);
+      ConnectionStore store = r.backup.plane.connectionStore();
+      long sent = store.scan();
+      r.backup.plane.setClock(1000.3);
+      r.backup.plane.awaitConnections(true);
+
+      close(r, r.backup, first, 501);
+
+      long _ = store.scan();
+      assertThat(store.readChanges(sent, 0).connections())
+          .extracting(SyncedConnection::state, SyncedConnection::idle)
+          .containsExactly(tuple(ConnectionState.TIME_WAIT, 0));
     });
   }
 
