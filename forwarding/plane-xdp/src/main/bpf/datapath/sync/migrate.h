@@ -129,15 +129,15 @@ static __always_inline bool migrate_is_just_opened(enum conn_table table, __u32 
 }
 
 /*
- * Returns by how many jiffies the copy may appear older than the entry and still replace it. A negative result means
- * that the copy must be that much newer. `other_port` is set if the copy has a local port that the entry does not have.
+ * Returns by how many jiffies the copy may appear older than the entry and still replace it. `other_port` is set if
+ * the copy has a local port that the entry does not have.
  *
- * - In a handover, the end of another connection must be 100 ms newer than a live entry. A client can reuse its port
- *   within one round trip, which is less than the error of a timestamp on a busy host.
+ * - In a handover, the end of another connection must really be newer than a live entry. A client can reuse its port
+ *   within one round trip, which may be less than the usual tolerance.
  * - A closing entry needs no older copy. That copy may be of the client's previous connection, and would keep this
  *   director from reporting the end of the later one.
  */
-static __always_inline __s32 migrate_tolerance(enum conn_table table, __u32 meta,
+static __always_inline __u32 migrate_tolerance(enum conn_table table, __u32 meta,
 					       const struct migrated_conn *copy, bool other_port)
 {
 	bool other_conn = other_port || (meta & REAL_MASK) != copy->real_idx;
@@ -149,7 +149,7 @@ static __always_inline __s32 migrate_tolerance(enum conn_table table, __u32 meta
 		return config.half_second;
 	if (config.knobs & KNOB_AWAITING_SYNC && copy->kind == MIGRATED_FROM_PEER && other_conn &&
 	    active && !state_is_active(copy->state))
-		return -(config.half_second / 5);
+		return 0;
 	return other_conn || !active || migrate_is_just_opened(table, meta)
 		       ? migrate_other_conn_tolerance(copy)
 		       : config.half_second;
@@ -167,8 +167,8 @@ static __always_inline bool migrate_delete_older(enum conn_table table, struct f
 
 	if (!conn)
 		return true;
-	if ((__s32)(flow->last_seen - READ_ONCE(conn->last_seen)) <=
-		    -migrate_tolerance(table, meta, copy, other_port) &&
+	if ((__s32)(flow->last_seen + migrate_tolerance(table, meta, copy, other_port) -
+		    READ_ONCE(conn->last_seen)) <= 0 &&
 	    !migrate_is_orphan(conn, meta, flow->now))
 		return false;
 	conn_delete(conn, flow->key);

@@ -991,7 +991,7 @@ class RecordsTest {
     });
   }
 
-  /** On a busy host, the copy's time can be wrong by more than the pause between the two. */
+  /** The pause between the two is shorter than the resolution of a copy's time. */
   @Test
   void theEndOfAConnectionDoesNotReplaceTheNextOneThatFollowsAtOnce() {
     run(r -> {
