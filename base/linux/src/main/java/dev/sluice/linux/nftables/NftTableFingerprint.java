@@ -1,5 +1,7 @@
 package dev.sluice.linux.nftables;
 
+import dev.sluice.linux.Errno;
+import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.netlink.NetlinkSocket;
 import dev.sluice.linux.netlink.NetlinkWriter;
 import java.nio.ByteBuffer;
@@ -47,7 +49,7 @@ final class NftTableFingerprint {
     byte[] generation =
         socket.find(GETGEN, out -> out.u32(0), GENERATION_ID, attempt(table)).orElse(new byte[0]);
     if (!table.equals(lastTable) || !Arrays.equals(generation, lastGeneration)) {
-      last = read(table);
+      last = readUnlessDeleted(table);
       lastTable = table;
       lastGeneration = generation;
     }
@@ -56,6 +58,18 @@ final class NftTableFingerprint {
 
   private static String attempt(String table) {
     return "read the nftables table inet " + table;
+  }
+
+  /** The table takes several requests to read, and a firewall may delete it between them. */
+  private OptionalLong readUnlessDeleted(String table) {
+    try {
+      return read(table);
+    } catch (SyscallException e) {
+      if (e.is(Errno.ENOENT)) {
+        return OptionalLong.empty();
+      }
+      throw e;
+    }
   }
 
   private OptionalLong read(String table) {
