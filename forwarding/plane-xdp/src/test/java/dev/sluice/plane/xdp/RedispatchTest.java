@@ -282,6 +282,8 @@ class RedispatchTest {
         r -> {
           r.clientAddress = ClientAddress.PROXY_V1;
           r.serve(5);
+          // Random ports of two servers may share a slot, which an abandoned attempt then loses.
+          PortRig.startAtFirstPort(r.rig.plane);
           for (int winner = 0; winner < 3; winner++) {
             List<Segment> sent = new ArrayList<>();
             for (int i = 0; i < 6; i++) {
