@@ -12,7 +12,6 @@ import dev.sluice.sync.PeerReport;
 import dev.sluice.sync.SyncSnapshot;
 import java.util.List;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -117,8 +116,8 @@ final class ProblemMonitor {
       }
       intervalNanos =
           Math.clamp(all.size() * INTERVAL_NANOS_PER_PROBLEM, intervalNanos, MAX_INTERVAL_NANOS);
-    } catch (CoreThreadBusyException | RejectedExecutionException _) {
-      // The daemon is reloading or stopping. The peers keep the last report.
+    } catch (CoreThreadBusyException _) {
+      // The daemon is reloading. The peers keep the last report.
     } finally {
       nextRunNanos = System.nanoTime() + intervalNanos;
       collecting.set(false);

@@ -12,7 +12,6 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.SequencedMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
@@ -77,11 +76,7 @@ public final class DirectorLoop {
   }
 
   private void executeOnCore(Runnable task) {
-    try {
-      core.execute(new FailureLoggingTask("the director", task));
-    } catch (RejectedExecutionException _) {
-      // The daemon is shutting down.
-    }
+    core.execute(new FailureLoggingTask("the director", task));
   }
 
   /** Queues an input for the director. May be called on any thread. */

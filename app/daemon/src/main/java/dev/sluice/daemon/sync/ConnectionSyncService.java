@@ -23,7 +23,6 @@ import java.net.InetAddress;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -152,14 +151,10 @@ public final class ConnectionSyncService implements SyncStateSource, AutoCloseab
 
   private void onTrafficRequested(
       ExecutorService core, Supplier<ConnectionAttemptCounts> localTraffic) {
-    try {
-      core.execute(() -> {
-        traffic.publishCounts(localTraffic.get());
-        wakeLinks();
-      });
-    } catch (RejectedExecutionException _) {
-      // The daemon is stopping. The peer stops waiting when the link closes.
-    }
+    core.execute(() -> {
+      traffic.publishCounts(localTraffic.get());
+      wakeLinks();
+    });
   }
 
   private void wakeLinks() {

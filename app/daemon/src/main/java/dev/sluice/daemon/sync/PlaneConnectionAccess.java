@@ -19,7 +19,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
@@ -150,14 +149,10 @@ final class PlaneConnectionAccess implements ConnectionTableAccess {
   }
 
   private void runOnCore(Consumer<DataPlane> task) {
-    try {
-      // The core thread's executor would drop an exception without a trace.
-      core.execute(
-          new FailureLoggingTask(
-              "connection sync", () -> Optional.ofNullable(plane.get()).ifPresent(task)));
-    } catch (RejectedExecutionException _) {
-      // The daemon is stopping.
-    }
+    // The core thread's executor would drop an exception without a trace.
+    core.execute(
+        new FailureLoggingTask(
+            "connection sync", () -> Optional.ofNullable(plane.get()).ifPresent(task)));
   }
 
   @Override
@@ -229,8 +224,6 @@ final class PlaneConnectionAccess implements ConnectionTableAccess {
                     : missingServers.insert(peer, aged, now, store::insert);
               })
           .get();
-    } catch (RejectedExecutionException e) {
-      return null; // The daemon is stopping.
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return null;
@@ -262,20 +255,16 @@ final class PlaneConnectionAccess implements ConnectionTableAccess {
     }
     long arrived = clock.getAsLong();
     waitingRecords.addAndGet(remaining.size());
-    try {
-      core.execute(
-          new FailureLoggingTask(
-              "entering records",
-              () -> {
-                waitingRecords.addAndGet(-remaining.size());
-                ConnectionStore store = store();
-                if (store != null) {
-                  var _ = store.insert(addIdleTime(remaining, clock.getAsLong() - arrived));
-                }
-              }));
-    } catch (RejectedExecutionException _) {
-      // The daemon is stopping.
-    }
+    core.execute(
+        new FailureLoggingTask(
+            "entering records",
+            () -> {
+              waitingRecords.addAndGet(-remaining.size());
+              ConnectionStore store = store();
+              if (store != null) {
+                var _ = store.insert(addIdleTime(remaining, clock.getAsLong() - arrived));
+              }
+            }));
   }
 
   /**

@@ -9,6 +9,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * A single-threaded scheduled executor that the {@link StallMonitor} watches. It is late while a
  * task runs, and while a task that is due has not started.
+ *
+ * <p>A task that arrives after the shutdown is dropped, like one that was still queued then. The
+ * daemon does not wait for all of its threads when it stops, so any of them may still hand in a
+ * result.
  */
 public class WatchedScheduler extends ScheduledThreadPoolExecutor {
   private final StallMonitor.Watch watch;
@@ -16,7 +20,7 @@ public class WatchedScheduler extends ScheduledThreadPoolExecutor {
   /** Creates an executor whose thread starts with the first task. */
   @SuppressWarnings("this-escape") // The watch reads only the queue, which exists by then.
   public WatchedScheduler(String work, StallMonitor.Kind kind, ThreadFactory threads) {
-    super(1, threads);
+    super(1, threads, new DiscardPolicy());
     watch =
         StallMonitor.watch(
             work,

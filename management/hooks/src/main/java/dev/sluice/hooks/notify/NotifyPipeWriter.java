@@ -20,7 +20,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.Set;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -236,21 +235,17 @@ final class NotifyPipeWriter implements AutoCloseable {
   }
 
   private void schedule(Runnable task, long millis) {
-    try {
-      var _ =
-          timers.schedule(
-              () -> {
-                synchronized (this) {
-                  if (!closed) {
-                    task.run();
-                  }
+    var _ =
+        timers.schedule(
+            () -> {
+              synchronized (this) {
+                if (!closed) {
+                  task.run();
                 }
-              },
-              millis,
-              TimeUnit.MILLISECONDS);
-    } catch (RejectedExecutionException e) {
-      closed = true; // The executor has shut down, because the daemon is stopping.
-    }
+              }
+            },
+            millis,
+            TimeUnit.MILLISECONDS);
   }
 
   private void startReader() {

@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
@@ -155,13 +154,9 @@ public final class TrackScriptScheduler {
     }
 
     private void schedule() {
-      try {
-        var _ =
-            timers.schedule(
-                this::onTimer, Math.max(0, nextRunNanos - System.nanoTime()), TimeUnit.NANOSECONDS);
-      } catch (RejectedExecutionException e) {
-        stopped = true; // The executor has shut down, because the daemon is stopping.
-      }
+      var _ =
+          timers.schedule(
+              this::onTimer, Math.max(0, nextRunNanos - System.nanoTime()), TimeUnit.NANOSECONDS);
     }
 
     private synchronized void onTimer() {
