@@ -1,6 +1,7 @@
 package dev.sluice.cli.command;
 
 import java.util.function.IntSupplier;
+import java.util.function.Supplier;
 import picocli.CommandLine.ParseResult;
 
 /** Tells the operator what goes on in the daemon when Ctrl-C or SIGTERM ends a command. */
@@ -8,15 +9,15 @@ public final class InterruptionNotice {
   private InterruptionNotice() {}
 
   /** Runs the command, and prints the message if a signal ends the process meanwhile. */
-  private static int during(Subcommand.Context context, String message, IntSupplier command) {
-    var hook = new Thread(() -> context.terminal().printError(message));
+  public static <T> T during(Terminal terminal, Supplier<String> message, Supplier<T> command) {
+    var hook = new Thread(() -> terminal.printError(message.get()));
     try {
       Runtime.getRuntime().addShutdownHook(hook);
     } catch (IllegalStateException _) {
       throw CommandException.failed("interrupted; nothing was changed");
     }
     try {
-      return command.getAsInt();
+      return command.get();
     } finally {
       try {
         Runtime.getRuntime().removeShutdownHook(hook);
@@ -39,6 +40,6 @@ public final class InterruptionNotice {
             + "' undoes it";
     return line.hasMatchedOption("--dry-run")
         ? command.getAsInt()
-        : during(context, message, command);
+        : during(context.terminal(), () -> message, command::getAsInt);
   }
 }

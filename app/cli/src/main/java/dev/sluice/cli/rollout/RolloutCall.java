@@ -8,6 +8,7 @@ import dev.sluice.api.rollout.RolloutResult;
 import dev.sluice.api.rollout.Step;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DurationParser;
+import dev.sluice.cli.command.InterruptionNotice;
 import dev.sluice.cli.command.OutputFormat;
 import dev.sluice.cli.command.ProcessCommandLine;
 import dev.sluice.cli.command.Subcommand;
@@ -286,7 +287,11 @@ public record RolloutCall(ParseResult line, Subcommand.Context context) {
             options,
             out::println,
             terminal.err()::println);
-    RolloutAnswer outcome = runReportingSignals(rollout, terminal, complete);
+    // An interruption needs no undoing, because the agents revert their trials when this process
+    // ends.
+    RolloutAnswer outcome =
+        InterruptionNotice.during(
+            terminal, () -> complete.apply(rollout.interruptionMessage()), rollout::run);
     String summary = complete.apply(summary(goal, outcome, rollout.stepBeforeRepeating()));
     if (json) {
       terminal.out().println(ApiJson.toJson(outcome));
@@ -339,25 +344,6 @@ public record RolloutCall(ParseResult line, Subcommand.Context context) {
         (ssh == null ? "" : " --ssh=\"" + ssh.replaceAll("[\"$`\\\\]", "\\\\$0") + "\"")
             + (sudo ? " --sudo" : "");
     return ADVISED_COMMAND.matcher(text).replaceAll("$0" + Matcher.quoteReplacement(options));
-  }
-
-  /**
-   * Runs the rollout with a shutdown hook that reports an interruption. The hook need not undo
-   * anything, because the agents revert their trials when this process ends.
-   */
-  private RolloutAnswer runReportingSignals(
-      RolloutCoordinator rollout, Terminal terminal, UnaryOperator<String> complete) {
-    var hook = new Thread(() -> terminal.printError(complete.apply(rollout.interruptionMessage())));
-    Runtime.getRuntime().addShutdownHook(hook);
-    try {
-      return rollout.run();
-    } finally {
-      try {
-        Runtime.getRuntime().removeShutdownHook(hook);
-      } catch (IllegalStateException _) {
-        // A signal has already started the hook.
-      }
-    }
   }
 
   private String summary(RolloutGoal goal, RolloutAnswer outcome, String firstStep) {
