@@ -35,16 +35,6 @@ public record DrainStatus(
     networks = List.copyOf(networks);
   }
 
-  /** Creates the status of a director that gives no VIP away. */
-  public DrainStatus(
-      boolean drained,
-      List<Net> networks,
-      boolean inSiteNetwork,
-      @Nullable Clients clients,
-      @Nullable SiteState site) {
-    this(drained, networks, inSiteNetwork, clients, site, false);
-  }
-
   /** The client traffic that still arrives at a director of a drained site. */
   public record Clients(DrainedServerUsage.Traffic traffic, int connections) {}
 }

@@ -61,33 +61,7 @@ public record PeerReport(
     floatingAddresses = floatingAddresses == null ? null : Set.copyOf(floatingAddresses);
   }
 
-  /** Creates a report that says nothing about floating addresses. */
-  public PeerReport(
-      String version,
-      List<String> trouble,
-      int troubleCount,
-      List<ProblemLine> problems,
-      @Nullable ServiceDigests services,
-      @Nullable Quorums quorums,
-      @Nullable Kubernetes kubernetes,
-      Map<Long, Long> files,
-      @Nullable FileRevision revision,
-      Set<InetAddress> serverAddresses) {
-    this(
-        version,
-        trouble,
-        troubleCount,
-        problems,
-        services,
-        quorums,
-        kubernetes,
-        files,
-        revision,
-        serverAddresses,
-        null);
-  }
-
-  /** Creates the report of a director that is no real server. */
+  /** Creates a report that names no server addresses and says nothing about floating addresses. */
   public PeerReport(
       String version,
       List<String> trouble,
@@ -108,7 +82,8 @@ public record PeerReport(
         kubernetes,
         files,
         revision,
-        Set.of());
+        Set.of(),
+        null);
   }
 
   /** Creates a report without problem codes, Kubernetes state, file digests or revision. */

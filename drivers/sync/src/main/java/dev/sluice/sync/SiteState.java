@@ -22,15 +22,4 @@ public record SiteState(
     boolean healthy,
     int serversUp,
     int servers,
-    boolean hasUnhealthyVip) {
-  /** Creates the state as an older release reports it. */
-  public SiteState(
-      boolean hasClients,
-      boolean standby,
-      boolean borrows,
-      boolean healthy,
-      int serversUp,
-      int servers) {
-    this(hasClients, standby, borrows, healthy, serversUp, servers, false);
-  }
-}
+    boolean hasUnhealthyVip) {}

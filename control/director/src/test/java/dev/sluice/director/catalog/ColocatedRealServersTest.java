@@ -132,7 +132,17 @@ class ColocatedRealServersTest {
     InetAddress peer = InetAddress.ofLiteral("192.0.2.32");
     var report =
         new PeerReport(
-            "1", List.of(), 0, List.of(), null, null, null, Map.of(), null, Set.of(TWO.address()));
+            "1",
+            List.of(),
+            0,
+            List.of(),
+            null,
+            null,
+            null,
+            Map.of(),
+            null,
+            Set.of(TWO.address()),
+            null);
     DirectorSummary own = director.last(DirectorEffect.PublishSummary.class).summary();
     assertThat(own.report().serverAddresses()).containsExactly(ONE.address());
     var summary =

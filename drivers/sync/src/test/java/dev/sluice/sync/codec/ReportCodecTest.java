@@ -80,7 +80,7 @@ class ReportCodecTest {
     var sent =
         summary(
             new PeerReport(
-                "1", List.of(), 0, List.of(), null, null, null, Map.of(), null, servers));
+                "1", List.of(), 0, List.of(), null, null, null, Map.of(), null, servers, null));
     assertThat(read(CodecTest.written(sent))).containsExactly(sent);
   }
 

@@ -73,17 +73,28 @@ class ServerUsageFramesTest {
             new Net(InetAddress.ofLiteral("2001:db8::1"), 128));
     for (DrainStatus standing :
         List.of(
-            new DrainStatus(true, List.of(), false, null, null),
+            new DrainStatus(true, List.of(), false, null, null, false),
             new DrainStatus(
-                false, List.of(), true, null, new SiteState(true, false, true, false, 1, 70_000)),
+                false,
+                List.of(),
+                true,
+                null,
+                new SiteState(true, false, true, false, 1, 70_000, false),
+                false),
             new DrainStatus(
-                false, List.of(), true, null, new SiteState(true, true, false, false, 0, 0)),
+                false,
+                List.of(),
+                true,
+                null,
+                new SiteState(true, true, false, false, 0, 0, false),
+                false),
             new DrainStatus(
                 false,
                 networks,
                 true,
                 new DrainStatus.Clients(DrainedServerUsage.Traffic.IDLE, 9),
-                new SiteState(false, false, false, true, 2, 2)))) {
+                new SiteState(false, false, false, true, 2, 2, true),
+                true))) {
       assertThat(sent(out -> DrainStatusFrames.write(standing, out)).drainStatus())
           .isEqualTo(standing);
     }
