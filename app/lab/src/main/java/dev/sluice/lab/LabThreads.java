@@ -5,6 +5,8 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.channels.ClosedByInterruptException;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.util.ArrayDeque;
@@ -99,11 +101,20 @@ public final class LabThreads {
     }
   }
 
+  /**
+   * Accepts connections until the thread is interrupted. A blocking accept would not do: if the
+   * interrupt arrives together with a connection, the JDK throws without closing that connection,
+   * and its client waits for ever.
+   */
   private void accept(ServerSocketChannel listener, ConnectionHandler service) throws IOException {
-    try (listener) {
-      while (true) {
+    try (listener;
+        Selector selector = Selector.open()) {
+      listener.configureBlocking(false).register(selector, SelectionKey.OP_ACCEPT);
+      while (!Thread.currentThread().isInterrupted()) {
         SocketChannel client = listener.accept();
-        if (!start(() -> serve(client.socket(), service))) {
+        if (client == null) {
+          int _ = selector.select(_ -> {});
+        } else if (!start(() -> serve(client.socket(), service))) {
           client.close();
         }
       }

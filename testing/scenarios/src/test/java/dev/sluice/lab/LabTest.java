@@ -37,6 +37,26 @@ class LabTest {
   }
 
   @Test
+  @Tag("rest")
+  void aKilledServerLeavesNoClientWaiting(Lab lab) {
+    VirtualSwitch segment = lab.segment("lan");
+    LabHost client = segment.join(lab.host("client"), "10.77.0.9/24");
+    LabHost web = segment.join(lab.host("web01"), "10.77.0.1/24");
+    // The clients keep the server so busy that some kills meet it while it accepts a connection.
+    var plan = new HttpTrafficProbe.Plan("10.77.0.1", 80, "/", 1, 5_000, 0);
+    HttpTrafficProbe probe = HttpTrafficProbe.start(client, plan);
+    for (int round = 0; round < 200; round++) {
+      LabThreads server = LabWebServer.start(web, 80, 0);
+      probe.awaitResponses(3, Lab.AWAIT_TIMEOUT);
+      server.kill();
+    }
+
+    assertThat(probe.awaitOutcomes(Lab.AWAIT_TIMEOUT))
+        .filteredOn(sample -> sample.detail().startsWith(HttpProbeRequester.TIMEOUT))
+        .isEmpty();
+  }
+
+  @Test
   void aHiddenVipIsServedButNotAnswered(Lab lab) {
     VirtualSwitch segment = lab.segment("lan");
     LabHost client = segment.join(lab.host("client"), "10.77.0.9/24");
