@@ -117,7 +117,7 @@ final class ProblemMonitor {
       intervalNanos =
           Math.clamp(all.size() * INTERVAL_NANOS_PER_PROBLEM, intervalNanos, MAX_INTERVAL_NANOS);
     } catch (CoreThreadBusyException _) {
-      // The daemon is reloading. The peers keep the last report.
+      // The daemon is reloading, stalled or stopping. The peers keep the last report.
     } finally {
       nextRunNanos = System.nanoTime() + intervalNanos;
       collecting.set(false);

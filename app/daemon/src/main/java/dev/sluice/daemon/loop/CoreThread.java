@@ -3,6 +3,7 @@ package dev.sluice.daemon.loop;
 import dev.sluice.report.source.CoreExecutor;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
@@ -97,7 +98,8 @@ public final class CoreThread implements CoreExecutor {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException("interrupted", e);
-    } catch (TimeoutException e) {
+    } catch (TimeoutException | CancellationException e) {
+      // The executor cancels a task that arrives during its shutdown.
       throw new CoreThreadBusyException(e);
     }
   }

@@ -261,7 +261,7 @@ public final class DirectorLoop {
 
   /** Sets the timer to a {@code System.nanoTime()} deadline, unless it already fires by then. */
   private void scheduleTimer(long deadline) {
-    if (deadline >= timerDeadlineNanos || core.isShutdown()) {
+    if (deadline >= timerDeadlineNanos) {
       return;
     }
     if (timer != null) {

@@ -64,7 +64,9 @@ public final class StrandedConnectionResetter implements ConnectionResetter {
           0,
           TimeUnit.SECONDS,
           new LinkedBlockingQueue<>(),
-          Thread.ofPlatform().name("connection-reset").daemon().factory());
+          Thread.ofPlatform().name("connection-reset").daemon().factory(),
+          // The director can still apply a service table after VRRP has stopped.
+          new ThreadPoolExecutor.DiscardPolicy());
 
   /**
    * The number of connections that resets have found on each VIP since the last call of {@link

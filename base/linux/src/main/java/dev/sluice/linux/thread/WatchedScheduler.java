@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
  * A single-threaded scheduled executor that the {@link StallMonitor} watches. It is late while a
  * task runs, and while a task that is due has not started.
  *
- * <p>A task that arrives after the shutdown is dropped, like one that was still queued then. The
- * daemon does not wait for all of its threads when it stops, so any of them may still hand in a
- * result.
+ * <p>A task that arrives after the shutdown is dropped, like one that was still queued then, and
+ * its future never completes. The daemon does not wait for all of its threads when it stops, so any
+ * of them may still hand in a result.
  */
 public class WatchedScheduler extends ScheduledThreadPoolExecutor {
   private final StallMonitor.Watch watch;

@@ -107,6 +107,9 @@ public final class ApiRequestHandler {
   }
 
   private static HttpError logFailure(HttpExchange exchange, RuntimeException e) {
+    if (Thread.currentThread().isInterrupted()) {
+      return new HttpError(UNAVAILABLE, "the daemon is closing this listener");
+    }
     LOG.log(
         System.Logger.Level.WARNING,
         "no answer to {0} {1}: {2}",
