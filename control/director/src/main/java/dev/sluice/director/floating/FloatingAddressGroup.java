@@ -14,6 +14,7 @@ import java.net.InetAddress;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -109,12 +110,19 @@ public final class FloatingAddressGroup {
   }
 
   /**
-   * Returns why a peer cannot move these addresses, according to the problems that it reports, or
-   * null if it reports no such problem.
+   * Returns why a peer cannot move these addresses, according to its report, or null if the report
+   * shows no reason.
    */
   public @Nullable String blockerAtPeer(Peer peer) {
     if (reconcilers.isEmpty() || peer.summary() == null || peer.summary().report() == null) {
       return null;
+    }
+    Set<InetAddress> configured = peer.summary().report().floatingAddresses();
+    for (FloatingAddressReconciler reconciler : reconcilers) {
+      InetAddress address = reconciler.settings().address();
+      if (configured != null && !configured.contains(address)) {
+        return peer.label() + " has no floating_address block for " + Addresses.text(address);
+      }
     }
     return peer.summary().report().problems().stream()
         .filter(line -> line.code().equals(ProblemCode.FLOATING_API_FAILED.wireName()))

@@ -173,10 +173,10 @@ sealed interface SuccessorChoice {
               + " leave the addresses to any router that responds",
           /* mayClear= */ false);
     }
-    // A peer that reports MASTER may have become BACKUP a moment ago. It would then take part in
-    // the election, and could take over ahead of the predicted successor.
+    // A peer that reports MASTER may have become BACKUP a moment ago, and would then take part in
+    // the election.
     for (Candidate candidate : candidates) {
-      if (candidates.size() > 1 && candidate.isMaster(leaving)) {
+      if (candidate.isMaster(leaving)) {
         return new Refusal(candidate.name() + " " + candidate.blocker(), /* mayClear= */ true);
       }
     }

@@ -70,7 +70,10 @@ class SuccessorChoiceTest {
   void oneThatIsNotReadyIsAReasonToStay() {
     refused(choose(null), "no other director is known here");
     refused(choose(null, peer(2, State.FAULT, 100, Stage.IN_STEP)), "is in FAULT");
-    refused(choose(null, peer(2, State.MASTER, 100, Stage.IN_STEP)), "is MASTER, too");
+    assertThat(choose(null, peer(2, State.MASTER, 100, Stage.IN_STEP)))
+        .as("the summary of a master that has just handed over is about to change")
+        .isEqualTo(
+            new Refusal("lb2.example (192.0.2.2) is MASTER, too: 'sluice status' says why", true));
     refused(choose(null, peer(2, Stage.APART, null)), "192.0.2.2 does not answer at TCP port 8849");
     refused(choose(null, peer(2, Stage.IN_STEP, null)), "upgrade its sluice, or use --force");
     var other = new Router(52, State.BACKUP, 100, List.of(VIP));

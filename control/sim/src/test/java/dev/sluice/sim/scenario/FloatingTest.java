@@ -60,7 +60,7 @@ class FloatingTest {
   }
 
   @Test
-  void aPeerWithoutTheBlockIsReportedUntilItHasIt() {
+  void aPeerWithoutTheBlockIsReportedAndNoSuccessorUntilItHasIt() {
     pair = new ScriptedPair(1, web(150, "") + SYNC + BLOCK, web(100, "") + SYNC).start();
     var life =
         ProblemLifecycle.raised(
@@ -68,10 +68,17 @@ class FloatingTest {
             Objects.requireNonNull(pair.a.view())::problems);
     assertThat(life.problem().summary())
         .isEqualTo("b (10.98.0.2) has no floating_address block for 10.98.0.100");
+    var drain = new DirectorOrder(false, false, true, false);
+    assertThat(pair.order(pair.a, drain).moves().getFirst().reason())
+        .contains("has no floating_address block");
+    assertAt(pair.a);
 
     pair.b.reload(ScriptedPair.setup(web(100, "") + SYNC + BLOCK));
     pair.pass(3);
     life.assertEnded();
+    pair.pass(30);
+    assertThat(pair.order(pair.a, drain).result()).isEqualTo(MoveResult.DONE);
+    assertThat(pair.provider().holder()).isEqualTo(pair.b);
   }
 
   private long termsOfA() {
