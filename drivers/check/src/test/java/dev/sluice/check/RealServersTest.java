@@ -195,7 +195,7 @@ class RealServersTest {
     try {
       run("chown", "postgres", data.toString());
       String[] as = {"setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups"};
-      String bin = initdb.getParent() + "/";
+      String bin = initdb.toRealPath().getParent() + "/";
       run(as[0], as[1], as[2], as[3], bin + "initdb", "-D", data.toString(), "-A", "trust", "-N");
       int port = Checks.reservePort();
       Process p =
@@ -250,7 +250,7 @@ class RealServersTest {
   @Test
   void postgresThatRequiresTlsAndACertificate() throws Exception {
     needsRoot();
-    String bin = RequiredProgram.find("initdb", "postgresql").getParent() + "/";
+    String bin = RequiredProgram.find("initdb", "postgresql").toRealPath().getParent() + "/";
     Path data = Files.createTempDirectory("slc-pg");
     try {
       run("chown", "postgres", data.toString());

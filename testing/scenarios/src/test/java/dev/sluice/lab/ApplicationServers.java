@@ -250,8 +250,9 @@ final class ApplicationServers implements AutoCloseable {
     return all;
   }
 
-  private static Path postgresPrograms() {
+  /** The initdb on the PATH may be a link, in a folder that lacks the other programs. */
+  private static Path postgresPrograms() throws IOException {
     Requirements.tool("psql", "postgresql");
-    return RequiredProgram.find("initdb", "postgresql").getParent();
+    return RequiredProgram.find("initdb", "postgresql").toRealPath().getParent();
   }
 }
