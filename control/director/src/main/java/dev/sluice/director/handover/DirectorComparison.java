@@ -78,7 +78,9 @@ record DirectorComparison(List<SuccessorShortcoming> differences, Set<Kind> gain
           new SuccessorShortcoming(Kind.CONNECTIONS, to.name() + " " + to.syncShortfall()));
     }
     if (to.election().floatingBlocker() != null) {
-      differences.add(new SuccessorShortcoming(Kind.FLOATING, to.election().floatingBlocker()));
+      String remedy = "; 'sluice status' says what to do";
+      differences.add(
+          new SuccessorShortcoming(Kind.FLOATING, to.election().floatingBlocker(), remedy));
     }
     String program = to.election().failedProgram();
     if (program != null && from.election().failedProgram() == null) {
