@@ -401,6 +401,7 @@ export type Plane = {
   local_ports: Array<LocalPorts> | null;
   reason: string | null;
   untold: number | null;
+  table_pending: boolean | null;
 };
 
 export type Problem = {

@@ -297,6 +297,11 @@ public final class DirectorView {
     return parts.services().table();
   }
 
+  /** Returns whether the data plane has yet to get the table for the current pools. */
+  public boolean isTablePending() {
+    return parts.services().isTablePending();
+  }
+
   /** Returns the result of applying the last change of services to the data plane. */
   public ServiceTableApplyResult tableResult() {
     return parts.services().result();

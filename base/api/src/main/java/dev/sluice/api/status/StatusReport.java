@@ -554,6 +554,9 @@ public record StatusReport(
    * @param untold the number of packets that lost data or options, or were dropped, so that the
    *     client address which is passed to the server stays correct; null if there is no data plane,
    *     or if the daemon is older
+   * @param tablePending whether the data plane has yet to get the reported services and servers,
+   *     because it is being loaded or because its next update waits for a backoff; null if the
+   *     daemon is older
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Plane(
@@ -567,7 +570,8 @@ public record StatusReport(
       boolean failed,
       @Nullable List<LocalPorts> localPorts,
       @Nullable String reason,
-      @Nullable Long untold) {}
+      @Nullable Long untold,
+      @Nullable Boolean tablePending) {}
 
   /**
    * The usage of the source ports from which this director connects to one server with {@code

@@ -409,6 +409,15 @@ public final class ServiceReconciler {
   // --- queries ---
 
   /**
+   * Returns whether the data plane has yet to get the table for the current pools. A table that it
+   * has refused is a fault of the {@link PlaneState} instead.
+   */
+  public boolean isTablePending() {
+    return loader.isFirstLoadPending()
+        || (loader.isOpen() && (tableDirty || seenTableVersion != catalog.tableVersion()));
+  }
+
+  /**
    * Returns a counter that increases whenever the pools, the table, the data plane or the addresses
    * change. Other parts use it to invalidate their caches.
    */

@@ -20,6 +20,7 @@ import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.pool.ServicePool;
 import dev.sluice.vrrp.VrrpState;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
@@ -38,6 +39,25 @@ class ServiceReconcilerTest {
       text.append(service("198.51.100." + i, "", ONE));
     }
     return text.toString();
+  }
+
+  @Test
+  void theTableIsPendingWhileThePlaneLoadsAndDuringABackoff() {
+    var director = new TestDirector();
+    director.opensPlane = false;
+    director.tableTime = Duration.ofSeconds(1);
+    director.configure(service());
+    assertThat(director.view().isTablePending()).isTrue();
+    director.give(new DirectorInput.PlaneOpened(false));
+    assertThat(director.view().isTablePending()).isFalse();
+
+    ServiceTable before = director.view().activeTable();
+    director.check(false, ONE);
+    assertThat(director.view().activeTable()).isEqualTo(before);
+    assertThat(director.view().isTablePending()).isTrue();
+    director.pass(3_000);
+    assertThat(director.view().activeTable()).isNotEqualTo(before);
+    assertThat(director.view().isTablePending()).isFalse();
   }
 
   /** A table of very many services takes longer than VRRP needs for an instance. */

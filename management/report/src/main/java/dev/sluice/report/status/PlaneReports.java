@@ -24,12 +24,14 @@ final class PlaneReports {
    * @param note why the plane does not forward, or its fault; null if there is nothing to say
    * @param reason why this type of plane was chosen
    * @param failed whether the plane should forward more than it does
+   * @param tablePending whether the plane has yet to get the current service table
    */
   static StatusReport.Plane of(
       @Nullable DataPlane plane,
       @Nullable String note,
       @Nullable String reason,
       boolean failed,
+      boolean tablePending,
       List<StatusReport.LocalPorts> localPorts) {
     if (plane == null) {
       return new StatusReport.Plane(
@@ -43,7 +45,8 @@ final class PlaneReports {
           failed,
           /* localPorts= */ null,
           /* reason= */ null,
-          /* untold= */ null);
+          /* untold= */ null,
+          tablePending);
     }
     DataPlane.Status status = plane.status();
     DataPlane.TableUse use = plane.tableUse();
@@ -64,6 +67,7 @@ final class PlaneReports {
         failed,
         localPorts.isEmpty() ? null : localPorts,
         reason,
-        status.sanitizedPackets());
+        status.sanitizedPackets(),
+        tablePending);
   }
 }

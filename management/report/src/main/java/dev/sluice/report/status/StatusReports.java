@@ -138,6 +138,7 @@ public final class StatusReports {
             planeNote,
             planeReason,
             planeFault() != null,
+            services.view().isTablePending(),
             services.watch().localPorts().reports()),
         BfdReports.of(sessions),
         StatusReport.warningsOf(problems),
