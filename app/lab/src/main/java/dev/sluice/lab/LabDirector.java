@@ -286,21 +286,37 @@ public final class LabDirector {
     host.lab().await(this + " to be MASTER", () -> isMaster(instance, vip));
   }
 
-  /** Waits until {@link #realState} reports this state for a real server. */
+  /**
+   * Waits until the data plane has the current table. The status can show a change before clients
+   * notice it: the data plane may still be loading, or its next update may wait for a backoff.
+   */
+  public void awaitTable() {
+    host.lab()
+        .await(
+            "the data plane of " + this + " to have the current table",
+            () -> {
+              LenientJson plane = query("status").get("plane");
+              return plane.present() && !plane.get("table_pending").text().equals("true");
+            });
+  }
+
+  /** Waits until {@link #realState} reports this state, and the data plane follows it. */
   public void awaitReal(String address, String state) {
     Await.until(
         address + " to be " + state + " at " + this,
         Lab.AWAIT_TIMEOUT,
         () -> realState(address).equals(state),
         () -> query("status") + "\n" + host.lab().logs(40));
+    awaitTable();
   }
 
-  /** Waits until a real server has this state in all its services, not only in the first. */
+  /** Waits as {@link #awaitReal} does, but for all services of the server, not only the first. */
   public void awaitRealEverywhere(String address, String state) {
     host.lab()
         .await(
             address + " to be " + state + " in all services of " + this,
             () -> realStates(address).distinct().toList().equals(List.of(state)));
+    awaitTable();
   }
 
   /**

@@ -5,13 +5,14 @@ import dev.sluice.lab.LabDirector;
 import dev.sluice.lab.LabHost;
 import dev.sluice.lab.VirtualSwitch;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntFunction;
 
 /**
- * A lab fixture for tests and benchmarks: two directors and a client, each in its own network
- * namespace, on the segment 10.98.0.0/24. The {@code await} methods block the calling thread, and
- * expect a VRRP instance called web that has {@link #VIP}.
+ * The way to build a pair in tests and benchmarks: two directors and a client, each in its own
+ * network namespace, on one segment. The {@code await} methods block the calling thread, and expect
+ * a VRRP instance called web that has the layout's VIP.
  */
 public class DirectorPair {
   public static final String A = "10.98.0.1";
@@ -23,6 +24,24 @@ public class DirectorPair {
 
   private static final int PRIORITY_OF_A = 150;
   private static final int PRIORITY_OF_B = 100;
+
+  /** A director's host name, and its address on the segment. */
+  public record Member(String name, String address) {}
+
+  /** The addresses of a pair, all in one /24. */
+  public record Layout(Member a, Member b, String client, String vip) {
+    /** The layout of this class's constants. */
+    public static final Layout DEFAULT =
+        new Layout(new Member("a", A), new Member("b", B), "10.98.0.9", VIP);
+
+    /** The layout that the README and the manual print. */
+    public static final Layout MANUAL =
+        new Layout(
+            new Member("lb1", "192.0.2.11"),
+            new Member("lb2", "192.0.2.12"),
+            "192.0.2.9",
+            "192.0.2.10");
+  }
 
   public final Lab lab;
   public final VirtualSwitch lan;
@@ -39,13 +58,22 @@ public class DirectorPair {
    */
   public final Path key;
 
-  /** Both directors run this program. They have empty files, and are not started. */
+  private final Layout layout;
+  private final List<String> serverAddresses = new ArrayList<>();
+
+  /** A pair with the default layout. */
   public DirectorPair(Lab lab, LabDirector.Program program) {
+    this(lab, program, Layout.DEFAULT);
+  }
+
+  /** Both directors run this program. They have empty files, and are not started. */
+  public DirectorPair(Lab lab, LabDirector.Program program, Layout layout) {
     this.lab = lab;
+    this.layout = layout;
     lan = lab.segment("lan");
-    client = lan.join(lab.host("client"), "10.98.0.9/24");
-    a = LabDirector.of(lan.join(lab.host("a"), A + "/24"), program, "");
-    b = LabDirector.of(lan.join(lab.host("b"), B + "/24"), program, "");
+    client = join("client", layout.client());
+    a = LabDirector.of(join(layout.a().name(), layout.a().address()), program, "");
+    b = LabDirector.of(join(layout.b().name(), layout.b().address()), program, "");
     key = lab.folder("key").resolve("sync.key");
   }
 
@@ -55,9 +83,14 @@ public class DirectorPair {
     return "unicast_src_ip %s\nunicast_peer {\n%s\n}".formatted(isA ? A : B, isA ? B : A);
   }
 
-  /** Adds a host that accepts {@link #VIP} by direct routing. */
+  private LabHost join(String name, String address) {
+    return lan.join(lab.host(name), address + "/24");
+  }
+
+  /** Adds a host that accepts the VIP by direct routing. */
   public final LabHost server(String name, String address) {
-    return lan.join(lab.host(name), address + "/24").hideVip(VIP);
+    serverAddresses.add(address);
+    return join(name, address).hideVip(layout.vip());
   }
 
   /** {@link #a}, then {@link #b}. */
@@ -71,10 +104,23 @@ public class DirectorPair {
     b.configure(file.apply(PRIORITY_OF_B));
   }
 
+  /** Starts both directors, and waits until {@link #awaitReady the pair is ready}. */
+  public DirectorPair start() {
+    a.start();
+    b.start();
+    awaitReady();
+    return this;
+  }
+
+  /** Waits until a is the only master, b could take over, and each {@link #server} is up. */
+  public final void awaitReady() {
+    awaitInSync(serverAddresses.toArray(String[]::new));
+  }
+
   /** Waits until a is master, and b does not have the address. */
   public final void awaitOnlyMaster() {
-    a.awaitMaster("web", VIP);
-    lab.await("b to release the address", () -> !b.holds(VIP));
+    a.awaitMaster("web", layout.vip());
+    lab.await("b to release the address", () -> !b.holds(layout.vip()));
   }
 
   /** Waits until a is the only master, and both have the other's connections and these servers. */
@@ -82,6 +128,7 @@ public class DirectorPair {
     awaitOnlyMaster();
     for (LabDirector director : both()) {
       director.awaitInSync();
+      director.awaitTable();
       for (String server : checkedServers) {
         director.awaitRealEverywhere(server, "up");
       }

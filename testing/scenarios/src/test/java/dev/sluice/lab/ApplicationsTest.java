@@ -91,11 +91,6 @@ class ApplicationsTest {
       servers.startDatabases();
       victims = Stream.of(Service.values()).map(s -> servers.get(s.victim)).distinct().toList();
       awaitPair(lb1, lb2);
-      // After a slow update of the data plane, the next update waits for a backoff. The status can
-      // therefore show a server as up a moment before the server gets clients.
-      lab.await(
-          "the VIP to accept connections to the database",
-          () -> !clients.logInWithoutPassword("sluice").contains("Connection refused"));
       assertThat(clients.logInWithoutPassword("sluice"))
           .as("the checks' user needs a password through the VIP")
           .contains("no password supplied");

@@ -27,17 +27,10 @@ final class SyncedPair extends DirectorPair {
     return ConfigBlocks.service(vip, "DR", "TCP_CHECK {\nconnect_timeout 3\nretry 0\n}", SERVERS);
   }
 
-  /** Starts both directors, and waits until a is master and b could take over. */
-  SyncedPair start() {
-    a.start();
-    b.start();
-    awaitReady();
+  @Override
+  public SyncedPair start() {
+    super.start();
     return this;
-  }
-
-  /** Waits until a alone has the address, and both know all servers and connections. */
-  void awaitReady() {
-    awaitInSync(SERVERS);
   }
 
   /** Whether a new connection to an address is served. */
