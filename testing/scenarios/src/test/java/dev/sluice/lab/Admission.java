@@ -1,61 +1,60 @@
 package dev.sluice.lab;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.time.Duration;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.Lock;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.Set;
+import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.extension.TestInstanceFactoryContext;
+import org.junit.jupiter.api.extension.TestInstancePreConstructCallback;
 
 /**
- * Decides when the next scenario may begin. Scenarios alternate between starting daemons, which
- * takes a processor, and waiting for timers. Three always run. Further ones, up to the number in
- * junit-platform.properties, begin only while a processor is idle.
+ * Lets a scenario begin when its weight fits beside those that run. The weight follows from the
+ * scenario's tags. Nothing depends on the machine's speed or load, so a scenario has as much
+ * company in every run.
+ *
+ * <p>The wait comes before JUnit creates the test's instance, so it does not count as the test's
+ * time. A class with one instance for all its cases is admitted once.
  */
-final class Admission {
-  private static final int ALWAYS = 3;
-  private static final Duration WINDOW = Duration.ofMillis(400);
-  private static final double IDLE_PROCESSORS = 0.8;
+@SuppressWarnings("exports") // a test class in an exported package: nobody sees it
+public abstract class Admission implements TestInstancePreConstructCallback {
+  /** Stands for two processors. */
+  private static final int CAPACITY = 8;
 
-  /** The unit of /proc/stat, USER_HZ. */
-  private static final long MILLIS_PER_TICK = 10;
+  /** A guest kernel keeps one processor busy. */
+  private static final int WITH_GUEST = 4;
 
-  private static final AtomicInteger RUNNING = new AtomicInteger();
+  /** The kernel's verifier triples the CPU time of a daemon's start. */
+  private static final int WITH_EBPF = 2;
 
-  /** Fair, so that scenarios begin in their order, and one at a time. */
-  private static final Lock NEXT = new ReentrantLock(true);
+  private static final int OTHER = 1;
 
-  private Admission() {}
+  /** Fair, so that light scenarios do not keep a heavy one waiting. */
+  private static final Semaphore FREE = new Semaphore(CAPACITY, true);
 
-  /** Waits until a scenario may begin. It counts as running until JUnit closes its context. */
-  static void enter(ExtensionContext scenario) throws InterruptedException {
-    Await.enableThrottling();
-    NEXT.lockInterruptibly();
-    try {
-      boolean idle = false;
-      while (RUNNING.get() >= ALWAYS && !idle) {
-        long before = idleMillis();
-        Thread.sleep(WINDOW);
-        idle = idleMillis() - before >= IDLE_PROCESSORS * WINDOW.toMillis();
-      }
-      RUNNING.incrementAndGet();
-      AutoCloseable leave = RUNNING::decrementAndGet;
-      scenario.getStore(ExtensionContext.Namespace.create(Admission.class)).put(scenario, leave);
-    } finally {
-      NEXT.unlock();
-    }
+  /** Only the lab's own extensions admit scenarios. */
+  Admission() {}
+
+  @Override
+  public final ExtensionContextScope getTestInstantiationExtensionContextScope(
+      ExtensionContext root) {
+    return ExtensionContextScope.TEST_METHOD;
   }
 
-  /** The idle time of all processors, and that of the niced static checks: proc_stat(5). */
-  private static long idleMillis() {
-    try {
-      String[] total = Files.readAllLines(Path.of("/proc/stat")).getFirst().split(" +", -1);
-      return (Long.parseLong(total[2]) + Long.parseLong(total[4])) * MILLIS_PER_TICK;
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+  @Override
+  public void preConstructTestInstance(
+      TestInstanceFactoryContext factory, ExtensionContext scenario) throws InterruptedException {
+    Await.enableThrottling();
+    Set<String> tags = scenario.getTags();
+    hold(
+        FREE,
+        tags.contains("ipvs") ? WITH_GUEST : tags.contains("xdp") ? WITH_EBPF : OTHER,
+        scenario);
+  }
+
+  /** Takes permits until JUnit closes the scenario's context. */
+  static void hold(Semaphore semaphore, int permits, ExtensionContext scenario)
+      throws InterruptedException {
+    semaphore.acquire(permits);
+    AutoCloseable release = () -> semaphore.release(permits);
+    scenario.getStore(ExtensionContext.Namespace.create(Admission.class)).put(semaphore, release);
   }
 }

@@ -15,8 +15,6 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /**
  * {@code umask}, the files of reloads, and the flushes: sluice and the distribution's keepalived
@@ -26,7 +24,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Tag("ipvs")
 @Tag("keepalived")
 @Tag("rest")
-@Execution(ExecutionMode.SAME_THREAD)
 @ExtendWith(InKernelWithIpvs.class)
 class GlobalKeywordsBesideKeepalivedTest {
   private static final String CONFIGURED = "10.97.0.100:80";

@@ -5,23 +5,23 @@ import dev.sluice.scenarios.JavaProgram;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.InvocationInterceptor;
 import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 import org.junit.jupiter.api.extension.ReflectiveInvocationContext;
+import org.junit.jupiter.api.extension.TestInstanceFactoryContext;
 
 /**
  * Runs the test methods of a class inside a {@link GuestKernel}, each with a {@link Lab} of its own
- * there; they may use all that any scenario does but XDP. One guest serves the class, so its tests
- * must not run side by side.
+ * there; they may use all that any scenario does but XDP. One guest serves all classes, one test at
+ * a time.
  */
-final class InKernelWithIpvs
-    implements BeforeEachCallback, ParameterResolver, InvocationInterceptor {
+final class InKernelWithIpvs extends Admission implements ParameterResolver, InvocationInterceptor {
   private static final ExtensionContext.Namespace STORE =
       ExtensionContext.Namespace.create(InKernelWithIpvs.class);
 
@@ -33,7 +33,9 @@ final class InKernelWithIpvs
 
   private static final int MEGABYTES = 2048;
 
-  /** The guest of a class, and where its files lie. */
+  private static final Semaphore CONSOLE = new Semaphore(1, true);
+
+  /** The guest, and the lab that has its files. */
   private static final class Guest implements AutoCloseable {
     private final Lab lab = Lab.open();
     private @Nullable GuestKernel kernel;
@@ -58,8 +60,11 @@ final class InKernelWithIpvs
   }
 
   @Override
-  public void beforeEach(ExtensionContext context) throws InterruptedException {
-    Admission.enter(context);
+  public void preConstructTestInstance(
+      TestInstanceFactoryContext factory, ExtensionContext scenario) throws InterruptedException {
+    // First the guest, so that a test that waits for it keeps no other scenario out.
+    hold(CONSOLE, 1, scenario);
+    super.preConstructTestInstance(factory, scenario);
   }
 
   @Override
@@ -84,8 +89,7 @@ final class InKernelWithIpvs
     GuestKernel.missingPrerequisite().ifPresent(reason -> Assumptions.abort("needs " + reason));
     Guest guest =
         context
-            .getParent()
-            .orElseThrow()
+            .getRoot()
             .getStore(STORE)
             .computeIfAbsent(Guest.class, _ -> new Guest(), Guest.class);
     List<String> command =

@@ -11,13 +11,10 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** The daemon forwards by a kernel's IPVS. One story, as each start of a program is dear there. */
 @Tag("netns")
 @Tag("ipvs")
-@Execution(ExecutionMode.SAME_THREAD)
 @ExtendWith(InKernelWithIpvs.class)
 @Order(1)
 @Tag("rest")

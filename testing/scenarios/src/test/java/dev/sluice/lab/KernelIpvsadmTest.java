@@ -15,14 +15,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Our ipvsadm on a kernel's IPVS, beside the real one. */
 @Tag("netns")
 @Tag("ipvs")
 @Tag("long")
-@Execution(ExecutionMode.SAME_THREAD)
 @ExtendWith(InKernelWithIpvs.class)
 class KernelIpvsadmTest {
   private static final String VIP = "10.98.0.100";

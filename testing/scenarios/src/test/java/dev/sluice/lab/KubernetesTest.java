@@ -27,7 +27,6 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -36,8 +35,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /**
@@ -47,7 +45,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Tag("netns")
 @Tag("xdp")
 @Isolated("a control plane takes both processors")
-@Execution(ExecutionMode.SAME_THREAD)
+@ExtendWith(LabExtension.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("rest")
@@ -60,7 +58,6 @@ class KubernetesTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
   private Lab lab;
-  private LoggedExceptions exceptions;
   private LabKubernetesCluster cluster;
   private KubernetesAdminClient api;
   private LabDirector first;
@@ -68,15 +65,12 @@ class KubernetesTest {
   private SimulatedKubernetesPod web1;
 
   @BeforeAll
-  void start() {
-    Requirements.root();
+  void start(Lab shared) {
     Path launcher = Requirements.launcher();
     Assumptions.assumeTrue(
         LabKubernetesCluster.programs(launcher).isPresent(),
         LabKubernetesCluster.MISSING_PROGRAMS_MESSAGE);
-    lab = Lab.open();
-    exceptions = new LoggedExceptions(lab);
-    lab.commandRunner(InProcessVerbs::run);
+    lab = shared;
     cluster = new LabKubernetesCluster(lab, launcher);
     api = cluster.api();
     cluster.client().address("eth0", OTHER_CLIENT + "/24");
@@ -98,14 +92,6 @@ class KubernetesTest {
     web1 = cluster.pod("web1", 1, "web");
     SimulatedKubernetesPod _ = cluster.pod("web2", 2, "web");
     first.awaitMaster("cluster", LabKubernetesCluster.VIP);
-  }
-
-  @AfterAll
-  void stop() {
-    if (lab != null) {
-      lab.close();
-      exceptions.assertNone();
-    }
   }
 
   @Test

@@ -1,8 +1,9 @@
 package dev.sluice.lab;
 
+import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
-import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.extension.LifecycleMethodExecutionExceptionHandler;
 import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
@@ -12,12 +13,16 @@ import org.opentest4j.TestAbortedException;
 /**
  * Gives each test its own {@link Lab}, takes it down afterwards, and shows the logs of its
  * processes when it failed. A test also fails if a process has logged an exception.
+ *
+ * <p>The cases of a class share one lab, and run one after the other, if the class has {@code
+ * TestInstance(PER_CLASS)} and takes the lab in a {@code BeforeAll} method.
  */
 @SuppressWarnings("exports") // a test class in an exported package: nobody sees it
-public final class LabExtension
-    implements BeforeEachCallback,
-        ParameterResolver,
+public final class LabExtension extends Admission
+    implements ParameterResolver,
         AfterEachCallback,
+        AfterAllCallback,
+        LifecycleMethodExecutionExceptionHandler,
         TestExecutionExceptionHandler {
   private static final ExtensionContext.Namespace STORE =
       ExtensionContext.Namespace.create(LabExtension.class);
@@ -25,11 +30,6 @@ public final class LabExtension
 
   /** Called by JUnit. */
   public LabExtension() {}
-
-  @Override
-  public void beforeEach(ExtensionContext context) throws InterruptedException {
-    Admission.enter(context);
-  }
 
   @Override
   public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
@@ -69,7 +69,23 @@ public final class LabExtension
   }
 
   @Override
+  public void handleBeforeAllMethodExecutionException(ExtensionContext context, Throwable problem)
+      throws Throwable {
+    handleTestExecutionException(context, problem);
+  }
+
+  @Override
   public void afterEach(ExtensionContext context) {
+    closeLab(context);
+  }
+
+  @Override
+  public void afterAll(ExtensionContext context) {
+    closeLab(context);
+  }
+
+  /** A store removes only its own values, so the end of a case leaves the lab of its class. */
+  private static void closeLab(ExtensionContext context) {
     Lab lab = context.getStore(STORE).remove("lab", Lab.class);
     if (lab != null) {
       lab.close();

@@ -18,14 +18,11 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Which plane a daemon takes on a kernel with IPVS, and what it says of it. */
 @Tag("netns")
 @Tag("ipvs")
 @Tag("long")
-@Execution(ExecutionMode.SAME_THREAD)
 @ExtendWith(InKernelWithIpvs.class)
 class PlaneChoiceTest {
   private static final String VIP = "10.98.1.100";

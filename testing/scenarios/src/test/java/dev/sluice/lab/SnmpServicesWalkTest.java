@@ -10,6 +10,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The tables of virtual and real servers, beside those of a keepalived that has IPVS. */
 @Tag("netns")
+@Tag("ipvs")
 @Tag("keepalived")
 @Tag("long")
 @ExtendWith(InKernelWithIpvs.class)
