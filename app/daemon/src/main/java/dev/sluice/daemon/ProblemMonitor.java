@@ -5,6 +5,7 @@ import dev.sluice.api.problem.ProblemListSorter;
 import dev.sluice.daemon.loop.CoreThreadBusyException;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.port.DirectorInput;
+import dev.sluice.linux.thread.BackgroundPoll;
 import dev.sluice.report.history.ProblemHistory;
 import dev.sluice.report.source.SyncStateSource;
 import dev.sluice.report.source.Version;
@@ -12,7 +13,6 @@ import dev.sluice.sync.PeerReport;
 import dev.sluice.sync.SyncSnapshot;
 import java.util.List;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -40,11 +40,7 @@ final class ProblemMonitor {
   private final ProblemHistory history;
   private final Consumer<JournalEvent> journal;
   private final Consumer<DirectorInput> director;
-  private final Executor executor;
-  private final AtomicBoolean collecting = new AtomicBoolean();
-
-  private volatile long nextRunNanos = System.nanoTime() + MIN_INTERVAL_NANOS;
-  private volatile boolean stopped;
+  private final BackgroundPoll poll;
   private volatile DirectorInput.@Nullable LocalProblems lastPosted;
 
   /**
@@ -65,19 +61,13 @@ final class ProblemMonitor {
     this.history = history;
     this.journal = journal;
     this.director = director;
-    this.executor = executor;
+    this.poll = new BackgroundPoll("collecting the problems", executor, 0);
+    poll.dueAt(System.nanoTime() + MIN_INTERVAL_NANOS);
   }
 
   /** Starts a collection if the interval has elapsed and none is running. Called once a second. */
   void tick() {
-    if (System.nanoTime() - nextRunNanos >= 0 && collecting.compareAndSet(false, true)) {
-      try {
-        executor.execute(this::collect);
-      } catch (RuntimeException | Error e) {
-        collecting.set(false); // No thread has started, so the next tick must try again.
-        throw e;
-      }
-    }
+    poll.startIfDue(System.nanoTime(), this::collect);
   }
 
   /**
@@ -85,7 +75,7 @@ final class ProblemMonitor {
    * otherwise appear to be fixed.
    */
   void stop() {
-    stopped = true;
+    poll.stop();
   }
 
   private boolean hasReportingPeer() {
@@ -99,7 +89,7 @@ final class ProblemMonitor {
     long intervalNanos = MIN_INTERVAL_NANOS;
     try {
       List<Problem> all = List.copyOf(problems.get());
-      if (stopped) {
+      if (poll.isStopped()) {
         return;
       }
       history.advance(all).forEach(journal);
@@ -119,8 +109,7 @@ final class ProblemMonitor {
     } catch (CoreThreadBusyException _) {
       // The daemon is reloading, stalled or stopping. The peers keep the last report.
     } finally {
-      nextRunNanos = System.nanoTime() + intervalNanos;
-      collecting.set(false);
+      poll.dueAt(System.nanoTime() + intervalNanos);
     }
   }
 }

@@ -183,6 +183,11 @@ final class SubsystemLifecycle implements ServiceManagerNotifier.SupervisedDaemo
     var _ =
         subsystems.timers.scheduleWithFixedDelay(
             new FailureLoggingTask("looking for stalls", findStalls), 5, 5, TimeUnit.SECONDS);
+    var referencedFiles =
+        new ReferencedFileMonitor(
+            configuration::get,
+            subsystems.director::post,
+            StateFile.thread("reading the files that the configuration names"));
     core.scheduleEverySecond(
         List.of(
             findStalls,
@@ -208,11 +213,7 @@ final class SubsystemLifecycle implements ServiceManagerNotifier.SupervisedDaemo
             reloader::tick,
             missingScripts::tick,
             subsystems.lossMonitor::tick,
-            new ReferencedFileMonitor(
-                    configuration::get,
-                    subsystems.director::post,
-                    StateFile.thread("reading the files that the configuration names"))
-                ::tick,
+            () -> referencedFiles.tick(System.nanoTime()),
             requestHandler::tick,
             () -> subsystems.traffic.tick(subsystems.plane.get(), Instant.now()),
             () -> subsystems.overviewRows.tick(subsystems.plane.get()),

@@ -7,6 +7,7 @@ import dev.sluice.api.rollout.Readers;
 import dev.sluice.api.rollout.StoredRevision;
 import dev.sluice.config.LoadResult;
 import dev.sluice.linux.FileError;
+import dev.sluice.linux.thread.BackgroundPoll;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,7 +18,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
@@ -33,7 +33,7 @@ final class AcceptedConfigRecorder {
 
   private final AcceptedConfigStore store;
   private final Executor disk;
-  private CompletableFuture<Void> retry = CompletableFuture.completedFuture(null);
+  private final BackgroundPoll retry;
 
   /** The newest files if writing them failed. Only the disk executor sets this field. */
   private volatile @Nullable Accepted unwritten;
@@ -48,6 +48,7 @@ final class AcceptedConfigRecorder {
   AcceptedConfigRecorder(RuntimeDir directories, Executor disk) {
     this.store = new AcceptedConfigStore(directories);
     this.disk = disk;
+    this.retry = new BackgroundPoll("storing the accepted configuration", disk, 0);
   }
 
   /** Returns the checksums of the loaded files, by their {@link FileText#name}. */
@@ -102,16 +103,10 @@ final class AcceptedConfigRecorder {
 
   /** Retries a failed write, since a full disk may have space again. Called once a second. */
   void tick() {
-    if (unwritten != null && retry.isDone()) {
-      retry =
-          CompletableFuture.runAsync(
-              () -> {
-                Accepted accepted = unwritten;
-                if (accepted != null) {
-                  write(accepted, true);
-                }
-              },
-              disk);
+    if (unwritten != null) {
+      retry.startIfDue(
+          System.nanoTime(),
+          () -> Optional.ofNullable(unwritten).ifPresent(accepted -> write(accepted, true)));
     }
   }
 

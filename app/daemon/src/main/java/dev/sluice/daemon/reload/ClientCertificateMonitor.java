@@ -8,11 +8,11 @@ import dev.sluice.config.model.check.ClientCertificate;
 import dev.sluice.config.pem.PemException;
 import dev.sluice.config.pem.PemFileVersions;
 import dev.sluice.config.pem.TlsIdentity;
+import dev.sluice.linux.thread.BackgroundPoll;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,28 +23,21 @@ import org.jspecify.annotations.Nullable;
  * executor.
  */
 public final class ClientCertificateMonitor {
-  private final Executor disk;
-  private final AtomicBoolean polling = new AtomicBoolean();
+  private final BackgroundPoll poll;
   private volatile @Nullable Sample last;
 
   private record Sample(
       KeyFileSnapshot since, PemFileVersions files, @Nullable X509Certificate certificate) {}
 
   public ClientCertificateMonitor(Executor disk) {
-    this.disk = disk;
+    this.poll = new BackgroundPoll("reading the client certificate", disk, 0);
   }
 
   /** Starts a poll unless one is running. Called once a second. */
   public void tick(Configuration running, KeyFileSnapshot applied) {
     ClientCertificate ssl = running.lvs().clientCertificate();
-    if (ssl != null && ssl.certificate() != null && polling.compareAndSet(false, true)) {
-      disk.execute(() -> {
-        try {
-          poll(ssl, applied);
-        } finally {
-          polling.set(false);
-        }
-      });
+    if (ssl != null && ssl.certificate() != null) {
+      poll.startIfDue(System.nanoTime(), () -> poll(ssl, applied));
     }
   }
 

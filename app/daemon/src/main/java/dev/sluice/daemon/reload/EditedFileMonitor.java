@@ -5,12 +5,11 @@ import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
 import dev.sluice.config.ConfigFile;
-import dev.sluice.daemon.loop.FailureLoggingTask;
+import dev.sluice.linux.thread.BackgroundPoll;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
@@ -23,13 +22,11 @@ import org.jspecify.annotations.Nullable;
  * seconds. The results may be read on any thread.
  */
 public final class EditedFileMonitor {
-  private static final int POLL_INTERVAL_TICKS = 2;
+  private static final long POLL_INTERVAL_NANOS = 2_000_000_000L;
 
   private final @Nullable ConfigFile source;
-  private final Executor disk;
+  private final BackgroundPoll poll;
   private final RolloutWarningMonitor rolloutWarning;
-  private CompletableFuture<Void> polling = CompletableFuture.completedFuture(null);
-  private int ticks;
   private volatile @Nullable Sample lastSample;
 
   /**
@@ -51,14 +48,13 @@ public final class EditedFileMonitor {
   public EditedFileMonitor(@Nullable ConfigFile source, RuntimeDir runtime, Executor disk) {
     this.rolloutWarning = new RolloutWarningMonitor(runtime.rolloutWarning());
     this.source = source;
-    this.disk = disk;
+    this.poll = new BackgroundPoll("polling files", disk, POLL_INTERVAL_NANOS);
   }
 
   /** Starts a poll if the interval has elapsed and none is running. Called once a second. */
   public void tick() {
-    if (source != null && ticks++ % POLL_INTERVAL_TICKS == 0 && polling.isDone()) {
-      polling =
-          CompletableFuture.runAsync(new FailureLoggingTask("polling files", () -> poll()), disk);
+    if (source != null) {
+      poll.startIfDue(System.nanoTime(), this::poll);
     }
   }
 

@@ -2,13 +2,13 @@ package dev.sluice.daemon.reload;
 
 import dev.sluice.config.ConfigFile;
 import dev.sluice.config.LoadResult;
+import dev.sluice.linux.thread.BackgroundPoll;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -26,8 +26,7 @@ public final class MissingScriptMonitor {
   private final Supplier<@Nullable LoadResult> running;
   private final @Nullable ConfigFile source;
   private final Runnable readAgain;
-  private final Executor disk;
-  private final AtomicBoolean polling = new AtomicBoolean();
+  private final BackgroundPoll poll;
 
   /** The executable scripts at the last poll. Confined to the disk executor. */
   private Map<Path, Object> previous = Map.of();
@@ -48,7 +47,7 @@ public final class MissingScriptMonitor {
     this.source = source;
     this.running = running;
     this.readAgain = readAgain;
-    this.disk = disk;
+    this.poll = new BackgroundPoll("looking for missing scripts", disk, 0);
   }
 
   /** Starts a poll if a script is missing and no poll is running. Called once a second. */
@@ -62,14 +61,8 @@ public final class MissingScriptMonitor {
             .flatMap(d -> LoadResult.missingProgram(d).stream())
             .distinct()
             .toList();
-    if (!missing.isEmpty() && polling.compareAndSet(false, true)) {
-      disk.execute(() -> {
-        try {
-          poll(missing);
-        } finally {
-          polling.set(false);
-        }
-      });
+    if (!missing.isEmpty()) {
+      poll.startIfDue(System.nanoTime(), () -> poll(missing));
     }
   }
 

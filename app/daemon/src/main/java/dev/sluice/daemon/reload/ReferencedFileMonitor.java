@@ -1,9 +1,9 @@
 package dev.sluice.daemon.reload;
 
 import dev.sluice.config.model.Configuration;
-import dev.sluice.daemon.loop.FailureLoggingTask;
 import dev.sluice.director.port.DirectorInput;
 import dev.sluice.director.port.DirectorInput.LocalFiles;
+import dev.sluice.linux.thread.BackgroundPoll;
 import dev.sluice.sync.PeerReport;
 import dev.sluice.sync.key.ClusterKeys;
 import dev.sluice.sync.key.KeyFileException;
@@ -16,7 +16,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -32,13 +31,11 @@ import org.jspecify.annotations.Nullable;
  * seconds. A file is read again only if its metadata has changed.
  */
 public final class ReferencedFileMonitor {
-  private static final int POLL_INTERVAL_TICKS = 2;
+  private static final long POLL_INTERVAL_NANOS = 2_000_000_000L;
 
   private final Supplier<Configuration> running;
   private final Consumer<DirectorInput> director;
-  private final Executor disk;
-  private CompletableFuture<Void> polling = CompletableFuture.completedFuture(null);
-  private int ticks;
+  private final BackgroundPoll poll;
 
   // The following fields are confined to the disk executor.
   private @Nullable Configuration listedConfiguration;
@@ -65,18 +62,13 @@ public final class ReferencedFileMonitor {
       Supplier<Configuration> running, Consumer<DirectorInput> director, Executor disk) {
     this.running = running;
     this.director = director;
-    this.disk = disk;
+    this.poll = new BackgroundPoll("polling files", disk, POLL_INTERVAL_NANOS);
   }
 
   /** Starts a poll if the interval has elapsed and none is running. Called once a second. */
-  public void tick() {
-    if (ticks++ % POLL_INTERVAL_TICKS == 0 && polling.isDone()) {
-      Configuration configuration = running.get();
-      polling =
-          CompletableFuture.runAsync(
-              new FailureLoggingTask("polling files", () -> publish(computeDigests(configuration))),
-              disk);
-    }
+  public void tick(long nowNanos) {
+    Configuration configuration = running.get();
+    poll.startIfDue(nowNanos, () -> publish(computeDigests(configuration)));
   }
 
   private void publish(List<LocalFiles.File> next) {

@@ -21,6 +21,7 @@ class ReferencedFileMonitorTest {
   @TempDir Path folder;
 
   private final List<LocalFiles.File> published = new ArrayList<>();
+  private long now;
 
   private ReferencedFileMonitor watch(Path key, Path list) {
     String text =
@@ -44,8 +45,8 @@ class ReferencedFileMonitorTest {
   }
 
   private long poll(ReferencedFileMonitor watch) {
-    watch.tick();
-    watch.tick();
+    now += 2_000_000_000L;
+    watch.tick(now);
     return published.getLast().digest();
   }
 

@@ -11,6 +11,7 @@ import dev.sluice.linux.netlink.InterfaceTopology;
 import dev.sluice.linux.netlink.Link;
 import dev.sluice.linux.netlink.Route;
 import dev.sluice.linux.netlink.RtnetlinkClient;
+import dev.sluice.linux.thread.BackgroundPoll;
 import dev.sluice.lvs.symptom.Symptom;
 import dev.sluice.vrrp.VrrpCounter;
 import dev.sluice.vrrp.VrrpEvent;
@@ -70,23 +71,23 @@ public final class SplitBrainWatch {
    */
   private static final long SETTLE_NANOS = 8 * SECOND;
 
+  private static final CheckResult NO_RESULT = new CheckResult(Map.of(), Map.of());
+
   private final Supplier<VrrpSnapshot> vrrp;
   private final Consumer<Consumer<VrrpSnapshot>> afterEvents;
   private final ServiceDiagnostics services;
   private final Executor core;
   private final Consumer<JournalEvent> journal;
+  private final BackgroundPoll checks = BackgroundPoll.onNewThreads("sluice-rivals", 0);
 
   /** Other masters that keep sending adverts although they lose, by the name of our instance. */
   private final Map<String, Conflict> conflicts = new HashMap<>();
 
-  private CheckResult lastCheck = new CheckResult(Map.of(), Map.of());
+  private CheckResult lastCheck = NO_RESULT;
   private CheckResult previousCheck = lastCheck;
-  private long nextCheckNanos = System.nanoTime();
 
   /** The number of checks that still follow at the short interval, whatever they find. */
   private int quickChecksLeft;
-
-  private boolean checking;
 
   /**
    * The reported split brains. The key is the VIP, which stays the same when an instance is
@@ -160,14 +161,14 @@ public final class SplitBrainWatch {
 
   private void checkSoon() {
     quickChecksLeft = 3; // one check may be running already, and a new cause must be seen twice
-    nextCheckNanos = System.nanoTime() + SHORT_INTERVAL_NANOS;
+    checks.dueAt(System.nanoTime() + SHORT_INTERVAL_NANOS);
   }
 
   /** Begins a check when one is due; called once a second. */
   public void tick() {
-    if (!checking && System.nanoTime() - nextCheckNanos >= 0) {
-      var _ = Thread.ofPlatform().name("sluice-rivals").daemon().start(this::runCheck);
-      checking = true;
+    long now = System.nanoTime();
+    if (checks.isDue(now)) {
+      checks.start(now, this::runCheck, NO_RESULT, core, this::onCheckDone);
     }
     if (!conflicts.isEmpty()
         || !lastCheck.causes.isEmpty()
@@ -293,7 +294,7 @@ public final class SplitBrainWatch {
 
   // --- the check, on a thread of its own ---
 
-  private void runCheck() {
+  private CheckResult runCheck() {
     Map<String, Instant> masterSince = new HashMap<>();
     Map<String, SplitBrainCause> seen = Map.of();
     try {
@@ -303,14 +304,11 @@ public final class SplitBrainWatch {
       seen = captureCauses(masters);
     } catch (RuntimeException e) {
       LOG.log(System.Logger.Level.DEBUG, "cannot listen for other masters: {0}", e.getMessage());
-    } finally {
-      var now = new CheckResult(masterSince, seen);
-      core.execute(() -> onCheckDone(now));
     }
+    return new CheckResult(masterSince, seen);
   }
 
   void onCheckDone(CheckResult result) {
-    checking = false;
     previousCheck = lastCheck;
     lastCheck = result;
     quickChecksLeft = Math.max(0, quickChecksLeft - 1);
@@ -319,7 +317,7 @@ public final class SplitBrainWatch {
             && result.causes.isEmpty()
             && active.isEmpty()
             && services.claims().isEmpty();
-    nextCheckNanos = System.nanoTime() + (healthy ? INTERVAL_NANOS : SHORT_INTERVAL_NANOS);
+    checks.dueAt(System.nanoTime() + (healthy ? INTERVAL_NANOS : SHORT_INTERVAL_NANOS));
   }
 
   private Map<String, SplitBrainCause> captureCauses(List<VrrpSnapshot.Instance> masters) {

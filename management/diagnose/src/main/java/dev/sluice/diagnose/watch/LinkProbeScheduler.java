@@ -1,15 +1,16 @@
 package dev.sluice.diagnose.watch;
 
 import dev.sluice.diagnose.symptom.LinkFaultProbe;
+import dev.sluice.linux.thread.BackgroundPoll;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.symptom.Symptom;
 import java.net.InetAddress;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Schedules the {@link LinkFaultProbe}, which finds forwarding loops and duplicate addresses. A
@@ -30,12 +31,10 @@ final class LinkProbeScheduler {
   private final Consumer<LinkFaultProbe.Result> listener;
   private final Consumer<InetAddress> freed;
   private final LinkFaultProbe probe = new LinkFaultProbe();
+  private final BackgroundPoll poll = BackgroundPoll.onNewThreads("sluice-links", PERIOD_NANOS);
   private LinkFaultProbe.Request lastRequest =
       new LinkFaultProbe.Request(Set.of(), Set.of(), Set.of());
   private ServiceTable lastTable = ServiceTable.empty();
-  private long lastProbeNanos;
-  private long period = PERIOD_NANOS;
-  private boolean probing;
 
   /** The VIPs that other hosts claimed in the last probe. */
   private Set<InetAddress> claimedVips = Set.of();
@@ -67,10 +66,10 @@ final class LinkProbeScheduler {
   @SuppressWarnings("ReferenceEquality") // comparing ten thousand servers would take longer
   void tick(ServiceTable table, Set<InetAddress> routers, long now) {
     Set<InetAddress> held = heldAddresses.get();
-    boolean due = now - lastProbeNanos >= period;
+    boolean due = poll.isDue(now);
     // A new router may just have taken an address of ours.
     boolean hasNewRouter = !lastRequest.routers().containsAll(routers);
-    if (probing
+    if (!poll.isIdle()
         || (!due && !hasNewRouter && table == lastTable && held.equals(lastRequest.vips()))) {
       return;
     }
@@ -82,38 +81,32 @@ final class LinkProbeScheduler {
     if (!due && request.equals(lastRequest)) {
       return;
     }
-    lastProbeNanos = now;
     lastRequest = request;
-    var _ = Thread.ofPlatform().name("sluice-links").daemon().start(() -> probe(request));
-    probing = true;
+    poll.start(now, () -> probe(request), Optional.empty(), core, this::onProbeDone);
   }
 
-  private void probe(LinkFaultProbe.Request request) {
-    LinkFaultProbe.Result result = null;
+  private Optional<LinkFaultProbe.Result> probe(LinkFaultProbe.Request request) {
     try {
-      result = probe.probe(request);
+      return Optional.of(probe.probe(request));
     } catch (RuntimeException e) {
       LOG.log(System.Logger.Level.DEBUG, "cannot probe the links: {0}", e.getMessage());
-    } finally {
-      // Report back after an error too, or no further probe would ever start.
-      LinkFaultProbe.Result seen = result;
-      core.execute(() -> onProbeDone(seen));
+      return Optional.empty();
     }
   }
 
-  private void onProbeDone(LinkFaultProbe.@Nullable Result seen) {
-    probing = false;
-    if (seen == null) {
+  private void onProbeDone(Optional<LinkFaultProbe.Result> result) {
+    if (result.isEmpty()) {
       return; // a probe that failed does not show that a fault is over
     }
+    LinkFaultProbe.Result seen = result.get();
     if (!heldAddresses.get().containsAll(lastRequest.vips())) {
       return; // an address has moved during the probe, so its new master may have answered
     }
     // An answer may get lost, so the end of a claim is checked again soon.
-    period =
+    poll.setInterval(
         claimedVips.isEmpty() && seen.taken().isEmpty() && seen.returning().isEmpty()
             ? PERIOD_NANOS
-            : SHORT_PERIOD_NANOS;
+            : SHORT_PERIOD_NANOS);
     Set<InetAddress> before = claimedVips;
     claimedVips = seen.taken().stream().map(Symptom.AddressTaken::vip).collect(Collectors.toSet());
     before.stream().filter(vip -> !claimedVips.contains(vip)).forEach(freed);

@@ -15,6 +15,7 @@ import dev.sluice.diagnose.symptom.TunnelProbe.Target;
 import dev.sluice.director.DirectorView;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.SyscallException;
+import dev.sluice.linux.thread.BackgroundPoll;
 import dev.sluice.lvs.pool.PoolStatus;
 import dev.sluice.lvs.pool.ServicePool;
 import java.io.IOException;
@@ -31,7 +32,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Executor;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -60,44 +60,30 @@ final class ReserveTunnelWatch {
   private static final int MAX_TARGETS_PER_ROUND = 128;
   private static final int MAX_NAMED_SERVERS = 3;
 
-  /** Starts a round of probes, and later passes the results to the consumer on the core thread. */
-  interface Prober {
-    void start(List<Target> targets, Consumer<Map<Target, Direct>> results);
-  }
-
   private record Failure(Direct result, int rounds) {}
 
-  private final Prober prober;
+  private final BackgroundPoll poll;
+  private final Executor core;
+  private final Function<List<Target>, Map<Target, Direct>> probe;
   private final Map<Target, Failure> failures = new HashMap<>();
   private Set<Target> targets = Set.of();
   private boolean hasNewTargets;
-  private boolean probing;
-  private long lastRoundNanos;
 
-  ReserveTunnelWatch(Prober prober) {
-    this.prober = prober;
+  ReserveTunnelWatch(
+      BackgroundPoll poll, Executor core, Function<List<Target>, Map<Target, Direct>> probe) {
+    this.poll = poll;
+    this.core = core;
+    this.probe = probe;
   }
 
-  /** Returns a prober that sends real packets from a background thread. */
-  static Prober liveProber(DirectorView view, Executor core) {
-    return (targets, consumer) -> {
-      Set<InetAddress> vips = view.virtualAddresses();
-      var _ =
-          Thread.ofPlatform()
-              .name("sluice-tunnels")
-              .daemon()
-              .start(() -> {
-                Map<Target, Direct> results = new HashMap<>();
-                try {
-                  results.putAll(TunnelProbe.probe(targets, vips));
-                } catch (IOException | SyscallException e) {
-                  LOG.log(
-                      System.Logger.Level.DEBUG, "cannot probe the tunnels: {0}", e.getMessage());
-                } finally {
-                  core.execute(() -> consumer.accept(results));
-                }
-              });
-    };
+  /** Sends real packets, and blocks until the servers have answered or timed out. */
+  static Map<Target, Direct> liveProbe(List<Target> targets, Set<InetAddress> vips) {
+    try {
+      return TunnelProbe.probe(targets, vips);
+    } catch (IOException | SyscallException e) {
+      LOG.log(System.Logger.Level.DEBUG, "cannot probe the tunnels: {0}", e.getMessage());
+      return Map.of();
+    }
   }
 
   /**
@@ -145,8 +131,8 @@ final class ReserveTunnelWatch {
 
   /** Starts a round of probes if one is due. */
   void tick(long now) {
-    long interval = failures.isEmpty() && !hasNewTargets ? INTERVAL_NANOS : RETRY_NANOS;
-    if (probing || targets.isEmpty() || (lastRoundNanos != 0 && now - lastRoundNanos < interval)) {
+    poll.setInterval(failures.isEmpty() && !hasNewTargets ? INTERVAL_NANOS : RETRY_NANOS);
+    if (targets.isEmpty() || !poll.isDue(now)) {
       return;
     }
     List<Target> round = new ArrayList<>(targets);
@@ -160,19 +146,11 @@ final class ReserveTunnelWatch {
     for (int i = 0; i < round.size() && chosen.size() < MAX_TARGETS_PER_ROUND; i++) {
       chosen.add(round.get(i));
     }
-    probing = true;
     hasNewTargets = false;
-    lastRoundNanos = now;
-    try {
-      prober.start(List.copyOf(chosen), this::onResults);
-    } catch (RuntimeException | Error e) {
-      probing = false; // No thread has started, so no results will come.
-      throw e;
-    }
+    poll.start(now, () -> probe.apply(List.copyOf(chosen)), Map.of(), core, this::onResults);
   }
 
   private void onResults(Map<Target, Direct> results) {
-    probing = false;
     results.forEach((target, result) -> {
       if (result == Direct.ANSWERS || !targets.contains(target)) {
         failures.remove(target);

@@ -2,6 +2,7 @@ package dev.sluice.diagnose.watch;
 
 import dev.sluice.diagnose.symptom.FailingServerProbe.Target;
 import dev.sluice.diagnose.symptom.ServerProbeResult;
+import dev.sluice.linux.thread.BackgroundPoll;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -41,7 +42,7 @@ final class ServerProbeScheduler {
   private final Executor core;
   private final Function<Collection<Target>, Map<Target, ServerProbeResult>> probe;
   private final Map<Target, State> states = new HashMap<>();
-  private boolean probing;
+  private final BackgroundPoll poll = BackgroundPoll.onNewThreads("sluice-servers", 0);
 
   /**
    * The state of one server's probes.
@@ -76,7 +77,7 @@ final class ServerProbeScheduler {
   void tick(long now) {
     states.values().removeIf(s -> now - s.lastAsked >= PERIOD_NANOS);
     List<Target> due = new ArrayList<>();
-    if (!probing) {
+    if (poll.isIdle()) {
       states.forEach((target, s) -> {
         long period =
             s.reply == ServerProbeResult.Direct.REFUSES ? REFUSING_PERIOD_NANOS : PERIOD_NANOS;
@@ -87,24 +88,22 @@ final class ServerProbeScheduler {
     }
     if (!due.isEmpty()) {
       due.forEach(a -> states.computeIfPresent(a, (_, s) -> withResult(s, null, now)));
-      var _ = Thread.ofPlatform().name("sluice-servers").daemon().start(() -> probe(due, now));
-      probing = true;
+      Map<Target, ServerProbeResult> none = Map.of();
+      poll.start(now, () -> probe(due), none, core, replies -> onResults(replies, now));
     }
   }
 
-  private void probe(List<Target> due, long now) {
-    Map<Target, ServerProbeResult> replies = Map.of();
+  private Map<Target, ServerProbeResult> probe(List<Target> due) {
     try {
-      replies = probe.apply(due);
+      return probe.apply(due);
     } catch (RuntimeException e) {
       LOG.log(System.Logger.Level.DEBUG, "cannot probe servers: {0}", e.getMessage());
-    } finally {
-      Map<Target, ServerProbeResult> seen = replies;
-      core.execute(() -> {
-        probing = false;
-        seen.forEach((a, reply) -> states.computeIfPresent(a, (_, s) -> withResult(s, reply, now)));
-      });
+      return Map.of();
     }
+  }
+
+  private void onResults(Map<Target, ServerProbeResult> replies, long now) {
+    replies.forEach((a, reply) -> states.computeIfPresent(a, (_, s) -> withResult(s, reply, now)));
   }
 
   /**

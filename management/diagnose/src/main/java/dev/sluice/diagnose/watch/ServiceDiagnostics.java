@@ -10,12 +10,14 @@ import dev.sluice.diagnose.symptom.FailingServerProbe;
 import dev.sluice.diagnose.symptom.FormerMasterLease;
 import dev.sluice.diagnose.symptom.LinkFaultProbe;
 import dev.sluice.diagnose.symptom.SymptomServerFacts;
+import dev.sluice.diagnose.symptom.VirtualMacProbe;
 import dev.sluice.director.DirectorView;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.plan.ServiceNameLookup;
 import dev.sluice.director.port.DirectorInput;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Diagnosis;
+import dev.sluice.linux.thread.BackgroundPoll;
 import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.PlaneWarning;
 import dev.sluice.lvs.ServiceTable;
@@ -71,7 +73,7 @@ public final class ServiceDiagnostics {
    */
   private LinkFaultProbe.@Nullable Result undecided;
 
-  /** The VIPs of all services; volatile because the thread that probes servers reads them. */
+  /** The VIPs of all services; volatile because the threads that probe servers read them. */
   private volatile Set<InetAddress> vips = Set.of();
 
   /**
@@ -105,9 +107,15 @@ public final class ServiceDiagnostics {
     this.clients = new ClientProblemTracker(view, traffic, journal);
     this.replies = new MissingReplyWatch(view, traffic);
     this.failedShares = new FailedShareWatch(view, traffic, clientNetwork);
-    this.virtualMacs = new VirtualMacWatch(VirtualMacWatch.liveProber(core));
+    this.virtualMacs =
+        new VirtualMacWatch(
+            BackgroundPoll.onNewThreads("sluice-vmac", 0), core, VirtualMacProbe::probe);
     this.links = new LinkProbeScheduler(core, view::ownedAddresses, this::onLinkProbe, freed);
-    this.tunnels = new ReserveTunnelWatch(ReserveTunnelWatch.liveProber(view, core));
+    this.tunnels =
+        new ReserveTunnelWatch(
+            BackgroundPoll.onNewThreads("sluice-tunnels", 0),
+            core,
+            asked -> ReserveTunnelWatch.liveProbe(asked, vips));
     this.table = new ConnectionTableWatch(journal);
     this.localPorts = new LocalPortShortageWatch(journal);
   }

@@ -6,10 +6,10 @@ import dev.sluice.api.problem.Subject;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.vrrp.VirtualMac;
 import dev.sluice.config.model.vrrp.VrrpInstance;
-import dev.sluice.diagnose.symptom.VirtualMacProbe;
 import dev.sluice.diagnose.symptom.VirtualMacProbe.Result;
 import dev.sluice.diagnose.symptom.VirtualMacProbe.Target;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.thread.BackgroundPoll;
 import dev.sluice.vrrp.VrrpState;
 import dev.sluice.vrrp.VrrpStatus;
 import java.util.Comparator;
@@ -17,8 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
-import java.util.function.BiConsumer;
-import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
@@ -37,9 +36,6 @@ final class VirtualMacWatch {
   /** Fewer failures in a row may be lost packets, or a master that has just resigned. */
   private static final int MIN_FAILURES = 3;
 
-  /** Runs a probe, and passes its result to the callback on the core thread. */
-  interface Prober extends BiConsumer<Target, Consumer<Result>> {}
-
   private static final class State {
     final Target target;
     long dueNanos;
@@ -52,28 +48,15 @@ final class VirtualMacWatch {
     }
   }
 
-  private final Prober prober;
+  private final BackgroundPoll poll;
+  private final Executor core;
+  private final Function<Target, Result> probe;
   private final Map<String, State> states = new LinkedHashMap<>();
-  private boolean probing;
 
-  VirtualMacWatch(Prober prober) {
-    this.prober = prober;
-  }
-
-  static Prober liveProber(Executor core) {
-    return (target, done) ->
-        Thread.ofPlatform()
-            .name("sluice-vmac")
-            .daemon()
-            .start(() -> {
-              Result result = Result.UNKNOWN;
-              try {
-                result = VirtualMacProbe.probe(target);
-              } finally {
-                Result found = result;
-                core.execute(() -> done.accept(found));
-              }
-            });
+  VirtualMacWatch(BackgroundPoll poll, Executor core, Function<Target, Result> probe) {
+    this.poll = poll;
+    this.core = core;
+    this.probe = probe;
   }
 
   /** Returns what to probe for each instance with a macvlan of which this director is a backup. */
@@ -112,20 +95,13 @@ final class VirtualMacWatch {
         states.values().stream()
             .min(Comparator.comparingLong(state -> state.dueNanos - now))
             .orElse(null);
-    if (probing || next == null || next.dueNanos - now > 0) {
-      return;
-    }
-    probing = true;
-    try {
-      prober.accept(next.target, result -> onResult(next, result, now));
-    } catch (RuntimeException | Error e) {
-      probing = false; // No thread has started, so the next tick must try again.
-      throw e;
+    if (next != null && next.dueNanos - now <= 0) {
+      poll.start(
+          now, () -> probe.apply(next.target), Result.UNKNOWN, core, r -> onResult(next, r, now));
     }
   }
 
   private void onResult(State state, Result result, long startedNanos) {
-    probing = false;
     boolean failed = result == Result.CANNOT_SEND || result == Result.CANNOT_RECEIVE;
     if (failed) {
       state.failures++;

@@ -9,6 +9,7 @@ import dev.sluice.api.testing.ProblemLifecycle;
 import dev.sluice.config.model.forwarding.Tunnel;
 import dev.sluice.diagnose.symptom.ServerProbeResult.Direct;
 import dev.sluice.diagnose.symptom.TunnelProbe.Target;
+import dev.sluice.linux.thread.BackgroundPoll;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -25,13 +26,22 @@ class ReserveTunnelWatchTest {
           new InetSocketAddress(InetAddress.ofLiteral("198.51.100.10"), 80));
 
   private Direct reply = Direct.ANSWERS;
+  private boolean outOfThreads;
   private int rounds;
   private long now;
   private final ReserveTunnelWatch watch =
-      new ReserveTunnelWatch((_, results) -> {
-        rounds++;
-        results.accept(Map.of(SERVER, reply));
-      });
+      new ReserveTunnelWatch(
+          new BackgroundPoll("a test", this::execute, 0),
+          Runnable::run,
+          _ -> Map.of(SERVER, reply));
+
+  private void execute(Runnable round) {
+    if (outOfThreads) {
+      throw new OutOfMemoryError("unable to create native thread");
+    }
+    rounds++;
+    round.run();
+  }
 
   private List<String> problemsAfter(int seconds) {
     for (int i = 0; i < seconds; i++) {
@@ -82,15 +92,11 @@ class ReserveTunnelWatchTest {
 
   @Test
   void probesGoOnAfterOneRoundCouldNotStart() {
-    var starved =
-        new ReserveTunnelWatch((_, _) -> {
-          if (++rounds == 1) {
-            throw new OutOfMemoryError("unable to create native thread");
-          }
-        });
-    starved.setTargets(Set.of(SERVER));
-    assertThatThrownBy(() -> starved.tick(1)).isInstanceOf(OutOfMemoryError.class);
-    starved.tick(60_000_000_000L);
-    assertThat(rounds).isEqualTo(2);
+    watch.setTargets(Set.of(SERVER));
+    outOfThreads = true;
+    assertThatThrownBy(() -> watch.tick(1)).isInstanceOf(OutOfMemoryError.class);
+    outOfThreads = false;
+    watch.tick(60_000_000_000L);
+    assertThat(rounds).isOne();
   }
 }

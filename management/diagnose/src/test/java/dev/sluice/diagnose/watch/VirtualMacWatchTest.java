@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.diagnose.symptom.VirtualMacProbe.Result;
 import dev.sluice.diagnose.symptom.VirtualMacProbe.Target;
+import dev.sluice.linux.thread.BackgroundPoll;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -19,10 +20,13 @@ class VirtualMacWatchTest {
   private int probes;
   private long now;
   private final VirtualMacWatch watch =
-      new VirtualMacWatch((_, done) -> {
-        probes++;
-        done.accept(result);
-      });
+      new VirtualMacWatch(
+          new BackgroundPoll("a test", Runnable::run, 0),
+          Runnable::run,
+          _ -> {
+            probes++;
+            return result;
+          });
 
   private void probe(Result next) {
     result = next;

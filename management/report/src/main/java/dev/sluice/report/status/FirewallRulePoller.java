@@ -10,11 +10,11 @@ import dev.sluice.diagnose.host.LiveHostNetworkState;
 import dev.sluice.director.DirectorView;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.linux.SyscallException;
+import dev.sluice.linux.thread.BackgroundPoll;
 import dev.sluice.lvs.DataPlane.FirewallNat;
 import dev.sluice.lvs.ServiceTable;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Reads the host's firewall, so that {@code sluice status} can report the rules that services
@@ -24,10 +24,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 public final class FirewallRulePoller {
   private static final long MINUTE_NANOS = 60_000_000_000L;
 
-  private final AtomicBoolean polling = new AtomicBoolean();
+  private final BackgroundPoll poll = BackgroundPoll.onNewThreads("sluice-firewall", MINUTE_NANOS);
   private volatile List<Problem> problems = List.of();
   private volatile FirewallNat translation = FirewallNat.NONE;
-  private long lastPollNanos = System.nanoTime() - MINUTE_NANOS;
 
   public FirewallRulePoller() {}
 
@@ -39,15 +38,10 @@ public final class FirewallRulePoller {
    */
   public void tick(Configuration configuration, DirectorView view, boolean behindFirewall) {
     long now = System.nanoTime();
-    if (!behindFirewall && now - lastPollNanos >= MINUTE_NANOS && !polling.getAndSet(true)) {
-      lastPollNanos = now;
+    if (!behindFirewall && poll.isDue(now)) {
       ServicePlan plan = view.plan();
       List<ServiceTable.Service> byHand = List.copyOf(view.manualServices());
-      var _ =
-          Thread.ofPlatform()
-              .name("sluice-firewall")
-              .daemon()
-              .start(() -> poll(configuration, plan, byHand));
+      poll.startIfDue(now, () -> poll(configuration, plan, byHand));
     }
   }
 
@@ -75,14 +69,12 @@ public final class FirewallRulePoller {
       }
     } catch (SyscallException _) {
       // The interfaces could not be listed, so the last result stays until the next poll.
-    } finally {
-      polling.set(false);
     }
   }
 
   /** Makes the next {@link #tick} poll the rules. */
   public void pollSoon() {
-    lastPollNanos = System.nanoTime() - MINUTE_NANOS;
+    poll.dueAt(System.nanoTime());
   }
 
   /** Returns which kinds of NAT the firewall did at the last poll. Any thread may call it. */
