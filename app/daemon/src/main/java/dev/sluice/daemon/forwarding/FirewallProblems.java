@@ -1,4 +1,4 @@
-package dev.sluice.report.status;
+package dev.sluice.daemon.forwarding;
 
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
