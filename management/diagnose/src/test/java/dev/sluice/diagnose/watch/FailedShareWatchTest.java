@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
 import dev.sluice.director.plan.HostAddresses;
 import dev.sluice.director.testing.TestDirector;
 import dev.sluice.lvs.ConnectionAttempts;
@@ -29,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.IntFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -178,5 +180,22 @@ class FailedShareWatchTest {
     } else {
       assertThat(problems().getFirst().sentence()).contains(expected);
     }
+  }
+
+  @Test
+  void onlyAWorseFailureOfTheSameServiceReplacesIt() {
+    start("DR");
+    pass(25, 3, Clients.RETRY, n -> "198.18." + n % 200 + ".1", _ -> TWO);
+    assertThat(replacingCodes(director.view().names().subject(WEB)))
+        .containsExactlyInAnyOrder(
+            ProblemCode.CLIENTS_UNANSWERED,
+            ProblemCode.SERVER_LOOPS,
+            ProblemCode.LOCAL_PORTS_EXHAUSTED);
+    assertThat(replacingCodes(Subject.of(Subject.Kind.SERVICE, "192.0.2.11:80/tcp"))).isEmpty();
+  }
+
+  private Stream<ProblemCode> replacingCodes(Subject subject) {
+    return Stream.of(ProblemCode.values())
+        .filter(code -> watch.problems(List.of(code.of(subject, ""))).isEmpty());
   }
 }

@@ -206,6 +206,21 @@ class PacketDropWatchTest {
   }
 
   @Test
+  void aProblemOfAGatewayOrOfLocalPortsReplacesItInEveryService() {
+    Problem gateway =
+        ProblemCode.GATEWAY_UNREACHABLE.of(Subject.of(Subject.Kind.SETTING, "::/0"), "");
+    Problem ports =
+        ProblemCode.LOCAL_PORTS_LOW.of(Subject.of(Subject.Kind.SERVER, "192.0.2.21:80/tcp"), "");
+    drop("no_route", 5, 20);
+    assertThat(watch.problems(List.of(gateway))).isEmpty();
+    assertThat(watch.problems(List.of(ports))).hasSize(1);
+    pass(30);
+    drop("no_port", 5, 20);
+    assertThat(watch.problems(List.of(gateway))).hasSize(1);
+    assertThat(watch.problems(List.of(ports))).isEmpty();
+  }
+
+  @Test
   void aBackupHasNoClientsToLose() {
     director.addresses = new HostAddresses(Set.of(), Set.of(), Set.of());
     director.become(VrrpState.BACKUP);

@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
+import dev.sluice.director.event.JournalEvent;
 import dev.sluice.report.log.JournalLogFormatter;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -74,5 +76,72 @@ class ProblemHistoryTest {
     assertThat(events(2, site)).containsExactly("problem peer_down began (warning): south is dark");
     history.hide(Set.of());
     assertThat(events(3)).hasSize(2).allMatch(line -> line.contains("peer_down ended"));
+  }
+
+  /** Returns each pair "A by B" in which A disappears as B begins, and yet does not end. */
+  private static List<String> hiddenPairs(Subject subjectOfCause) {
+    List<String> pairs = new ArrayList<>();
+    for (ProblemCode code : ProblemCode.values()) {
+      for (ProblemCode cause : ProblemCode.values()) {
+        var fresh = new ProblemHistory();
+        var _ = fresh.advance(List.of(code.of(SHOP, "")));
+        List<JournalEvent> events = fresh.advance(List.of(cause.of(subjectOfCause, "")));
+        if (code != cause
+            && events.stream().noneMatch(JournalEvent.ProblemEnded.class::isInstance)) {
+          pairs.add(code.wireName() + " by " + cause.wireName());
+        }
+      }
+    }
+    return pairs;
+  }
+
+  @Test
+  void onlyTheseProblemsAreHiddenByAnotherOfTheSameSubject() {
+    assertThat(hiddenPairs(SHOP))
+        .containsExactlyInAnyOrder(
+            "servers_down by service_down",
+            "servers_down by service_below_quorum",
+            "servers_down by service_fails_open",
+            "service_fails_open by service_down",
+            "service_fails_open by service_below_quorum",
+            "service_below_quorum by service_down",
+            "backup_unfit by peer_down",
+            "backup_unfit by peer_not_in_sync",
+            "peer_services_differ by peer_down",
+            "peer_services_differ by peer_not_in_sync",
+            "peer_tables_differ by peer_down",
+            "peer_tables_differ by peer_not_in_sync",
+            "sync_lagging by peer_down",
+            "sync_lagging by peer_not_in_sync",
+            "sync_no_room by peer_down",
+            "sync_no_room by peer_not_in_sync",
+            "changes_not_shared by peer_down",
+            "changes_not_shared by peer_not_in_sync",
+            "peer_not_in_sync by peer_down",
+            "router_session_down by router_unreachable",
+            "route_not_exported by router_unreachable",
+            "source_ignored by source_failed");
+  }
+
+  @Test
+  void onlyAnUnreachableRoutingDaemonHidesProblemsOfOtherSubjects() {
+    assertThat(hiddenPairs(Subject.DIRECTOR))
+        .containsExactlyInAnyOrder(
+            "router_session_down by router_unreachable",
+            "route_not_exported by router_unreachable");
+  }
+
+  @Test
+  void aHiddenProblemStillHidesItsEffects() {
+    Subject peer = Subject.of(Subject.Kind.PEER, "10.2.0.11");
+    assertThat(events(1, ProblemCode.SYNC_LAGGING.of(peer, "late"))).hasSize(1);
+    history.hide(Set.of(ProblemCode.PEER_DOWN.of(peer, "").key()));
+    assertThat(events(2)).isEmpty();
+  }
+
+  @Test
+  void ofTwoEquallySevereFindingsOfOneProblemTheFirstIsListed() {
+    assertThat(read(1, DOWN, ProblemCode.SERVICE_DOWN.of(SHOP, "timed out")))
+        .containsExactly(DOWN.begunAt(Instant.ofEpochSecond(1)));
   }
 }
