@@ -81,7 +81,8 @@ final class DirectorSummaryBuilder {
             router.addresses(),
             router.fullPriority(),
             router.impairment(),
-            router.listsAllAddresses())
+            router.listsAllAddresses(),
+            router.onlyCopies())
         : router;
   }
 }

@@ -184,6 +184,8 @@ public record DirectorSummary(
    * @param impairment the worst fault that affects the instance; none if the director does not
    *     report it
    * @param listsAllAddresses whether {@code addresses} is known not to be cut off
+   * @param onlyCopies whether the instance receives adverts only as their copies over UDP; null if
+   *     the director's release does not report that
    */
   public record Router(
       int id,
@@ -192,7 +194,8 @@ public record DirectorSummary(
       List<InetAddress> addresses,
       int fullPriority,
       Impairment impairment,
-      boolean listsAllAddresses) {
+      boolean listsAllAddresses,
+      @Nullable Boolean onlyCopies) {
     public Router {
       addresses = List.copyOf(addresses);
       listsAllAddresses |= addresses.size() < OLD_MAX_ADDRESSES;
@@ -206,7 +209,7 @@ public record DirectorSummary(
         List<InetAddress> addresses,
         int fullPriority,
         Impairment impairment) {
-      this(id, state, priority, addresses, fullPriority, impairment, false);
+      this(id, state, priority, addresses, fullPriority, impairment, false, null);
     }
 
     /** Creates an instance without an impairment. */
@@ -217,7 +220,8 @@ public record DirectorSummary(
 
     /** Returns a copy with another impairment. */
     public Router with(Impairment other) {
-      return new Router(id, state, priority, addresses, fullPriority, other, listsAllAddresses);
+      return new Router(
+          id, state, priority, addresses, fullPriority, other, listsAllAddresses, onlyCopies);
     }
 
     /** Creates an instance as an older release reports it, without the full priority. */

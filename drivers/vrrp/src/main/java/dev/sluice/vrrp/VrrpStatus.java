@@ -70,6 +70,7 @@ public record VrrpStatus(
    * @param masterTerms how often the instance has become MASTER or resumed as MASTER; survives a
    *     rename
    * @param recoveries how often the instance has left FAULT
+   * @param onlyCopies whether adverts arrive only as their copies over UDP, as of the last advert
    */
   public record Instance(
       String name,
@@ -86,7 +87,8 @@ public record VrrpStatus(
       @Nullable Instant standbySince,
       boolean resigning,
       long masterTerms,
-      long recoveries) {
+      long recoveries,
+      boolean onlyCopies) {
     public Instance {
       addresses = List.copyOf(addresses);
       excluded = List.copyOf(excluded);

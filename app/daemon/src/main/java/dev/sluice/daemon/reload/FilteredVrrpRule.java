@@ -16,6 +16,7 @@ import dev.sluice.vrrp.copy.AdvertCopySettings;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -53,7 +54,7 @@ final class FilteredVrrpRule {
 
   /**
    * Returns why the file must not run on a master without {@code --force}, or null if it may run.
-   * Only a backup can know that the adverts are filtered, and says so among its reported problems.
+   * Only a backup can know that the adverts are filtered, and says so in its summary.
    *
    * @param masters the names of the instances that are MASTER here
    */
@@ -95,13 +96,21 @@ final class FilteredVrrpRule {
     List<InetAddress> vips =
         instance.held().addresses().stream().map(VirtualAddress::address).toList();
     var local = new Router(instance.virtualRouterId(), State.MASTER, 0, vips);
+    return peer.routers().stream()
+        .filter(router -> router.state() == State.BACKUP && router.isSameVirtualRouter(local))
+        .anyMatch(router ->
+            Objects.requireNonNullElseGet(router.onlyCopies(), () -> reportsFilteredAdverts(peer)));
+  }
+
+  /**
+   * Infers the fact for an older release from its problems. The report has only the worst problems,
+   * so it may lack this one.
+   */
+  private static boolean reportsFilteredAdverts(DirectorSummary peer) {
     PeerReport report = peer.report();
     return report != null
         && PeerProblems.fromReport(report).stream()
-            .anyMatch(line -> line.problem().is(ProblemCode.ADVERTS_FILTERED))
-        && peer.routers().stream()
-            .anyMatch(
-                router -> router.state() == State.BACKUP && router.isSameVirtualRouter(local));
+            .anyMatch(line -> line.problem().is(ProblemCode.ADVERTS_FILTERED));
   }
 
   private static String remedy(String subcommand) {

@@ -29,7 +29,8 @@ public final class VrrpInstanceSummarizer {
             .toList(),
         /* fullPriority= */ 0,
         DirectorSummary.Impairment.NONE,
-        instance.addresses().size() < DirectorSummary.MAX_ADDRESSES);
+        instance.addresses().size() < DirectorSummary.MAX_ADDRESSES,
+        instance.onlyCopies());
   }
 
   private static DirectorSummary.State state(VrrpState state) {

@@ -62,6 +62,7 @@ final class FullPriorityTracker {
         summary.addresses(),
         entry == null ? 0 : entry.fullPriority,
         summary.impairment(),
-        summary.listsAllAddresses());
+        summary.listsAllAddresses(),
+        summary.onlyCopies());
   }
 }

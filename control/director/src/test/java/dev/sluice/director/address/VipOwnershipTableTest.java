@@ -210,7 +210,8 @@ class VipOwnershipTableTest {
         null,
         false,
         0,
-        0);
+        0,
+        false);
   }
 
   @Test

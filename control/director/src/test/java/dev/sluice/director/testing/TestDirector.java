@@ -283,6 +283,11 @@ public final class TestDirector {
     give(vrrp.win());
   }
 
+  /** All VRRP instances receive only the copies of adverts, or no longer do. */
+  public void receiveOnlyCopies(boolean only) {
+    give(vrrp.receiveOnlyCopies(only));
+  }
+
   /** The peers are these from now on. */
   public void hear(Peer... all) {
     peers = List.of(all);

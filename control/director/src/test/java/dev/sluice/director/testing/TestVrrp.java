@@ -21,6 +21,7 @@ final class TestVrrp {
   private long contests;
   private long terms;
   private long recoveries;
+  private boolean onlyCopies;
 
   boolean isMaster() {
     return state == VrrpState.MASTER;
@@ -39,6 +40,11 @@ final class TestVrrp {
         effect.move() == DirectorEffect.MoveInstances.Move.COME_BACK
             && holds.unforwardedAddresses().isEmpty();
     return become(preempts ? VrrpState.MASTER : VrrpState.BACKUP);
+  }
+
+  DirectorInput receiveOnlyCopies(boolean only) {
+    onlyCopies = only;
+    return become(state);
   }
 
   DirectorInput win() {
@@ -70,6 +76,7 @@ final class TestVrrp {
         standsBackSince,
         false,
         terms,
-        recoveries);
+        recoveries,
+        onlyCopies);
   }
 }

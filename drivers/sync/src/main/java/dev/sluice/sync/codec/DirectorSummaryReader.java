@@ -162,6 +162,7 @@ final class DirectorSummaryReader {
     int priority = body.get() & 0xff;
     int fullPriority = 0;
     boolean listsAllAddresses = false;
+    Boolean onlyCopies = null;
     Impairment impairment = Impairment.NONE;
     List<InetAddress> addresses = new ArrayList<>();
     while (body.hasRemaining()) {
@@ -183,6 +184,11 @@ final class DirectorSummaryReader {
         impairment = known.get(Math.min(body.getShort() & 0xffff, known.size() - 1));
         continue;
       }
+      if (length == 3) {
+        int routerFlags = body.getShort() << 8 | (body.get() & 0xff);
+        onlyCopies = (routerFlags & FrameFormat.ONLY_COPIES) != 0;
+        continue;
+      }
       InetAddress address = FrameReader.readAddress(body, length);
       if (address != null) {
         addresses.add(address);
@@ -190,7 +196,15 @@ final class DirectorSummaryReader {
     }
     if (state != null) {
       routers.add(
-          new Router(id, state, priority, addresses, fullPriority, impairment, listsAllAddresses));
+          new Router(
+              id,
+              state,
+              priority,
+              addresses,
+              fullPriority,
+              impairment,
+              listsAllAddresses,
+              onlyCopies));
     }
   }
 

@@ -85,10 +85,14 @@ final class FrameFormat {
   /**
    * A VRRP instance: its ID, state and priority (8 bits each), then its addresses, each preceded by
    * its length (8 bits). An "address" of one byte is the full priority, and one of two bytes is the
-   * impairment. An empty one says that a list of eight or more addresses is not cut off. Older
-   * releases skip all three.
+   * impairment. An empty one says that a list of eight or more addresses is not cut off. One of
+   * three bytes holds flags, and is sent even if none is set, so that its absence identifies an
+   * older release. Older releases skip all four.
    */
   static final int ROUTER = 12;
+
+  /** The flag of a {@link #ROUTER} frame for an instance that receives only copies of adverts. */
+  static final int ONLY_COPIES = 1;
 
   /**
    * An address that the director announces to routers. It belongs to the next {@link #DIRECTOR}.

@@ -188,6 +188,7 @@ public final class FrameWriter {
               .toList();
       int length = addresses.stream().mapToInt(address -> 1 + address.length).sum();
       boolean impaired = router.impairment() != DirectorSummary.Impairment.NONE;
+      Boolean onlyCopies = router.onlyCopies();
       boolean marksEnd =
           router.listsAllAddresses() && addresses.size() >= DirectorSummary.OLD_MAX_ADDRESSES;
       ByteBuffer frame =
@@ -197,13 +198,14 @@ public final class FrameWriter {
                       + length
                       + (marksEnd ? 1 : 0)
                       + (impaired ? 3 : 0)
+                      + (onlyCopies == null ? 0 : 4)
                       + (router.fullPriority() == 0 ? 0 : 2))
               .put((byte) router.id())
               .put((byte) FrameFormat.encode(router.state()))
               .put((byte) router.priority());
       addresses.forEach(address -> frame.put((byte) address.length).put(address));
       if (marksEnd) {
-        // Older releases skip an address of length 0, as they skip the two fields below.
+        // Older releases skip an address of length 0, as they skip the three fields below.
         frame.put((byte) 0);
       }
       if (router.fullPriority() != 0) {
@@ -211,6 +213,12 @@ public final class FrameWriter {
       }
       if (impaired) {
         frame.put((byte) 2).putShort((short) FrameFormat.IMPAIRMENTS.indexOf(router.impairment()));
+      }
+      if (onlyCopies != null) {
+        frame
+            .put((byte) 3)
+            .putShort((short) 0)
+            .put((byte) (onlyCopies ? FrameFormat.ONLY_COPIES : 0));
       }
     }
   }

@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -248,7 +249,7 @@ class CodecTest {
     var eight = Collections.nCopies(8, address("192.0.2.100"));
     for (boolean marked : new boolean[] {false, true}) {
       var web =
-          new Router(51, State.MASTER, 150, eight, 0, DirectorSummary.Impairment.NONE, marked);
+          new Router(51, State.MASTER, 150, eight, 0, DirectorSummary.Impairment.NONE, marked, null);
       assertThat(web.listsAllAddresses()).isEqualTo(marked);
       same(
           "00000005 0b 00 0001 61"
@@ -258,6 +259,30 @@ class CodecTest {
               + (marked ? "00" : ""),
           new SyncMessage.Summary(new DirectorSummary("a", false, false, List.of(web))));
     }
+  }
+
+  /** The field has the form of an address of three bytes, which older releases skip. */
+  @Test
+  void onlyCopiesIsSetOrClearOrAbsentAndDoesNotOutlastItsSummary() throws IOException {
+    String director = "00000005 0b 00 0001 61";
+    same(
+        (director + "00000008 0c 33 01 64 03 000001")
+            + (director + "00000004 0c 33 01 64")
+            + (director + "00000008 0c 33 01 64 03 000000"),
+        backup(true),
+        backup(null),
+        backup(false));
+    assertThat(read(director + "00000008 0c 33 01 64 03 fffffe"))
+        .as("flags of a later release")
+        .containsExactly(backup(false));
+    refused(director + "00000007 0c 33 01 64 03 0000", "an address that is cut off");
+  }
+
+  private static SyncMessage backup(@Nullable Boolean onlyCopies) {
+    var web =
+        new Router(
+            51, State.BACKUP, 100, List.of(), 0, DirectorSummary.Impairment.NONE, true, onlyCopies);
+    return new SyncMessage.Summary(new DirectorSummary("a", false, false, List.of(web)));
   }
 
   /** Frames that the first releases skip. */

@@ -91,6 +91,11 @@ public final class AdvertDeduplicator {
     boolean hasRecentCopy(long nowNanos) {
       return nowNanos - lastCopyAt <= COPY_ONLY_INTERVALS * intervalNanos;
     }
+
+    boolean sendsOnlyCopies(long nowNanos) {
+      return hasRecentCopy(nowNanos)
+          && lastCopyAt - firstCopyAt >= COPY_ONLY_INTERVALS * intervalNanos;
+    }
   }
 
   /** Creates the deduplicator for an instance that has not received any advert. */
@@ -153,14 +158,19 @@ public final class AdvertDeduplicator {
    */
   public List<InetAddress> onlyCopiesFrom(long nowNanos) {
     return senders.entrySet().stream()
-        .filter(entry -> {
-          Sender sender = entry.getValue();
-          return sender.hasRecentCopy(nowNanos)
-              && sender.lastCopyAt - sender.firstCopyAt
-                  >= COPY_ONLY_INTERVALS * sender.intervalNanos;
-        })
+        .filter(entry -> entry.getValue().sendsOnlyCopies(nowNanos))
         .map(Map.Entry::getKey)
         .toList();
+  }
+
+  /** Returns whether {@link #onlyCopiesFrom} has any router. It is cheap enough for each advert. */
+  public boolean hasOnlyCopies(long nowNanos) {
+    for (Sender sender : senders.values()) {
+      if (sender.sendsOnlyCopies(nowNanos)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private Sender getOrAddSender(InetAddress source) {

@@ -395,6 +395,7 @@ final class AdvertCopyTransport {
       copies.lastCopyPeer = peer;
       copies.dropBaseline = receiveBuffer.dropped();
       instance.count(VrrpCounter.COPY_USED);
+      engine.lifecycle.setOnlyCopies(instance, copies.arrivals.hasOnlyCopies(arrivalNanos));
     }
   }
 
@@ -433,6 +434,7 @@ final class AdvertCopyTransport {
       copies.arrivals.onDirect(
           advert.source(), advert.priority(), arrivedNanos, intervalNanos(advert));
     }
+    engine.lifecycle.setOnlyCopies(instance, copies.arrivals.hasOnlyCopies(arrivedNanos));
   }
 
   /**

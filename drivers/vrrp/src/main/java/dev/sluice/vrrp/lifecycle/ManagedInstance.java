@@ -35,6 +35,9 @@ public abstract class ManagedInstance {
   boolean hasSeenPeer;
   @Nullable Instant standbyRequestedAt;
 
+  /** Whether adverts arrive only as their copies over UDP, as of the last advert. */
+  boolean onlyCopies;
+
   /** Whether the instance's adverts are suppressed because it is about to stop. */
   boolean muted;
 

@@ -106,7 +106,7 @@ final class StatusPublisher {
   }
 
   private VrrpStatus.Instance buildRow(ManagedInstance instance) {
-    return instance.facts().status(router, instance.standbyRequestedAt());
+    return instance.facts().status(router, instance.standbyRequestedAt(), instance.onlyCopies);
   }
 
   /** Sends the status if it differs from the last one sent, or if a revision was set since then. */

@@ -333,6 +333,14 @@ public final class VrrpLifecycle<I extends ManagedInstance> {
     dispatcher.status.unrepaired(unrepaired);
   }
 
+  /** Sets {@link VrrpStatus.Instance#onlyCopies} for the following statuses. */
+  public void setOnlyCopies(ManagedInstance instance, boolean onlyCopies) {
+    if (instance.onlyCopies != onlyCopies) {
+      instance.onlyCopies = onlyCopies;
+      dispatcher.status.refresh(instance.name());
+    }
+  }
+
   /** Publishes the status to the listener if it has changed. */
   public void publishStatus() {
     dispatcher.status.publish();

@@ -51,7 +51,8 @@ public record StaticInstanceStatus(
    * @param standbyRequestedAt when an operator last put the instance on standby, so that another
    *     router is master; included only while the standby lasts
    */
-  public VrrpStatus.Instance status(VrrpRouter router, @Nullable Instant standbyRequestedAt) {
+  public VrrpStatus.Instance status(
+      VrrpRouter router, @Nullable Instant standbyRequestedAt, boolean onlyCopies) {
     InstanceState state = router.state(name);
     return new VrrpStatus.Instance(
         name,
@@ -68,7 +69,8 @@ public record StaticInstanceStatus(
         state.isStandby() ? standbyRequestedAt : null,
         state.isResigning(),
         router.masterTerms(name),
-        router.recoveries(name));
+        router.recoveries(name),
+        onlyCopies);
   }
 
   /**

@@ -117,6 +117,10 @@ class CopiesNetnsTest {
       TestNet.await(
           "the notice", () -> !copies(backup).onlyCopiesFrom().isEmpty(), backup::instance);
       assertThat(copies(master).isWorking()).isTrue();
+      TestNet.await(
+          "only copies in the status",
+          () -> backup.status.instances().getFirst().onlyCopies(),
+          () -> backup.status);
 
       nft(backup, "delete table inet f");
       long sentBefore = master.counter(VrrpCounter.ADVERT_SENT);
@@ -125,6 +129,7 @@ class CopiesNetnsTest {
       assertThat(backup.counter(VrrpCounter.ADVERT_RECEIVED) - receivedBefore)
           .isLessThanOrEqualTo(master.counter(VrrpCounter.ADVERT_SENT) - sentBefore + 1);
       assertThat(copies(backup).onlyCopiesFrom()).isEmpty();
+      assertThat(backup.status.instances().getFirst().onlyCopies()).isFalse();
 
       dropVrrp(backup);
       awaitMore(backup, VrrpCounter.COPY_USED, 1);

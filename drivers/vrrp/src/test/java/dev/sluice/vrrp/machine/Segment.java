@@ -165,7 +165,7 @@ final class Segment {
     }
 
     List<VrrpStatus.Instance> status() {
-      return facts.values().stream().map(own -> own.status(router, Instant.EPOCH)).toList();
+      return facts.values().stream().map(own -> own.status(router, Instant.EPOCH, false)).toList();
     }
 
     boolean isMaster() {
