@@ -5,7 +5,6 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.stream.Collectors;
 
@@ -23,10 +22,8 @@ import java.util.stream.Collectors;
  */
 public record TcpAckProbe(InetSocketAddress local, InetSocketAddress peer) {
   private static final System.Logger LOG = System.getLogger(TcpAckProbe.class.getName());
-  private static final int TCP = 6;
-  private static final int HEADER_BYTES = 20;
-  private static final int CHECKSUM_AT = 16;
   private static final int ACK = 0x10;
+  private static final int WINDOW = 0xffff;
 
   /** Sends each probe once. Probes whose source address is not on this host are skipped. */
   public static void send(List<TcpAckProbe> probes) {
@@ -48,46 +45,20 @@ public record TcpAckProbe(InetSocketAddress local, InetSocketAddress peer) {
   }
 
   private static void send(InetAddress from, List<TcpAckProbe> probes, boolean transparent) {
-    try (var socket = RawIpSocket.open(RawIpSocket.Family.of(from), TCP);
+    try (var socket = RawIpSocket.open(RawIpSocket.Family.of(from), ProbePackets.TCP);
         Arena arena = Arena.ofConfined()) {
       if (transparent) {
         socket.setTransparent(true);
       }
       socket.bind(from);
-      MemorySegment packet = arena.allocate(HEADER_BYTES);
+      MemorySegment packet = arena.allocate(ProbePackets.TCP_BYTES);
       for (TcpAckProbe probe : probes) {
-        packet.copyFrom(MemorySegment.ofArray(probe.segment()));
-        int _ = socket.send(packet, HEADER_BYTES, probe.peer.getAddress());
+        byte[] segment = ProbePackets.tcp(probe.local, probe.peer, 0, ACK, WINDOW);
+        packet.copyFrom(MemorySegment.ofArray(segment));
+        int _ = socket.send(packet, segment.length, probe.peer.getAddress());
       }
     } catch (SyscallException e) {
       LOG.log(System.Logger.Level.DEBUG, "idle connections were not probed", e);
     }
-  }
-
-  private byte[] segment() {
-    ByteBuffer header =
-        ByteBuffer.allocate(HEADER_BYTES)
-            .putShort((short) local.getPort())
-            .putShort((short) peer.getPort())
-            .putLong(0) // sequence and acknowledgment number
-            .put((byte) ((HEADER_BYTES / 4) << 4))
-            .put((byte) ACK)
-            .putShort((short) -1);
-    int sum =
-        TCP
-            + HEADER_BYTES
-            + sum(local.getAddress().getAddress())
-            + sum(peer.getAddress().getAddress())
-            + sum(header.array());
-    sum = (sum & 0xffff) + (sum >>> 16);
-    return header.putShort(CHECKSUM_AT, (short) ~(sum + (sum >>> 16))).array();
-  }
-
-  private static int sum(byte[] bytes) {
-    int sum = 0;
-    for (int i = 0; i < bytes.length; i += 2) {
-      sum += (bytes[i] & 0xff) << 8 | (bytes[i + 1] & 0xff);
-    }
-    return sum;
   }
 }

@@ -1,7 +1,7 @@
 package dev.sluice.vrrp.codec;
 
-import static dev.sluice.vrrp.codec.InternetChecksum.INT;
-import static dev.sluice.vrrp.codec.InternetChecksum.LONG;
+import static dev.sluice.linux.socket.InternetChecksum.INT;
+import static dev.sluice.linux.socket.InternetChecksum.LONG;
 
 import java.lang.foreign.MemorySegment;
 import java.net.Inet4Address;

@@ -1,11 +1,12 @@
 package dev.sluice.vrrp.codec;
 
-import static dev.sluice.vrrp.codec.InternetChecksum.INT;
-import static dev.sluice.vrrp.codec.InternetChecksum.LONG;
-import static dev.sluice.vrrp.codec.InternetChecksum.SHORT;
+import static dev.sluice.linux.socket.InternetChecksum.INT;
+import static dev.sluice.linux.socket.InternetChecksum.LONG;
+import static dev.sluice.linux.socket.InternetChecksum.SHORT;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.socket.InternetChecksum;
 import java.lang.foreign.MemorySegment;
 import java.net.InetAddress;
 
@@ -117,7 +118,7 @@ public final class AdvertEncoder {
     InetAddress source = envelope.source();
     InetAddress destination = envelope.destination();
     if (!envelope.ipv4()) {
-      return InternetChecksum.pseudoHeader6(
+      return ipv6PseudoHeader(
           AddressBits.high(source),
           AddressBits.low(source),
           AddressBits.high(destination),
@@ -130,10 +131,10 @@ public final class AdvertEncoder {
     return switch (envelope.checksum()) {
       case PLAIN -> 0;
       case PSEUDO_HEADER ->
-          InternetChecksum.pseudoHeader(
+          ipv4PseudoHeader(
               Ipv4AddressBits.toInt(source), Ipv4AddressBits.toInt(destination), messageLength);
       case PSEUDO_HEADER_OF_GROUP ->
-          InternetChecksum.pseudoHeader(
+          ipv4PseudoHeader(
               Ipv4AddressBits.toInt(source),
               Ipv4AddressBits.toInt(envelope.group()),
               messageLength);
@@ -217,5 +218,31 @@ public final class AdvertEncoder {
             case AdvertAuthentication.SimplePassword(long octets) -> octets;
           });
     }
+  }
+
+  /** Returns the unfolded sum of the IPv4 pseudo header of RFC 5798 5.2.8. */
+  static long ipv4PseudoHeader(int source, int destination, int length) {
+    return (source >>> 16)
+        + (source & 0xffff)
+        + (destination >>> 16)
+        + (destination & 0xffff)
+        + Advert.IP_PROTOCOL
+        + (long) length;
+  }
+
+  /** Returns the unfolded sum of the IPv6 pseudo header of RFC 8200 8.1 for a VRRP message. */
+  static long ipv6PseudoHeader(
+      long sourceHigh, long sourceLow, long destinationHigh, long destinationLow, int length) {
+    return sumOfWords(sourceHigh)
+        + sumOfWords(sourceLow)
+        + sumOfWords(destinationHigh)
+        + sumOfWords(destinationLow)
+        + Advert.IP_PROTOCOL
+        + (long) length;
+  }
+
+  /** Returns the sum of the four 16-bit words of a long. */
+  private static long sumOfWords(long bits) {
+    return (bits >>> 48) + (bits >>> 32 & 0xffff) + (bits >>> 16 & 0xffff) + (bits & 0xffff);
   }
 }

@@ -1,7 +1,7 @@
 package dev.sluice.vrrp.codec;
 
+import static dev.sluice.linux.socket.InternetChecksum.INT;
 import static dev.sluice.vrrp.codec.AdvertEncoder.IP_HEADER;
-import static dev.sluice.vrrp.codec.InternetChecksum.INT;
 
 import dev.sluice.linux.Addresses;
 import dev.sluice.vrrp.VrrpCounter;

@@ -1,8 +1,9 @@
 package dev.sluice.vrrp.codec;
 
-import static dev.sluice.vrrp.codec.InternetChecksum.SHORT;
+import static dev.sluice.linux.socket.InternetChecksum.SHORT;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 
+import dev.sluice.linux.socket.InternetChecksum;
 import dev.sluice.vrrp.codec.AdvertEncoder.Envelope;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;

@@ -1,12 +1,13 @@
 package dev.sluice.vrrp.codec;
 
+import static dev.sluice.linux.socket.InternetChecksum.INT;
+import static dev.sluice.linux.socket.InternetChecksum.LONG;
 import static dev.sluice.vrrp.codec.AdvertEncoder.IP_HEADER;
 import static dev.sluice.vrrp.codec.AdvertEncoder.VRRP_HEADER;
-import static dev.sluice.vrrp.codec.InternetChecksum.INT;
-import static dev.sluice.vrrp.codec.InternetChecksum.LONG;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 
 import dev.sluice.config.model.vrrp.UnicastPeer;
+import dev.sluice.linux.socket.InternetChecksum;
 import dev.sluice.vrrp.VrrpCounter;
 import org.jspecify.annotations.Nullable;
 
@@ -309,7 +310,7 @@ public final class AdvertValidator {
       style = ChecksumStyle.PSEUDO_HEADER;
       return isValidChecksum(
               InternetChecksum.sum(advert.packet, advert.messageOffset, coveredBytes)
-                  + InternetChecksum.pseudoHeader6(
+                  + AdvertEncoder.ipv6PseudoHeader(
                       advert.sourceHigh,
                       advert.sourceLow,
                       advert.destinationHigh,
@@ -364,10 +365,10 @@ public final class AdvertValidator {
     return switch (checksumStyle) {
       case PLAIN -> 0;
       case PSEUDO_HEADER ->
-          InternetChecksum.pseudoHeader(
+          AdvertEncoder.ipv4PseudoHeader(
               (int) advert.sourceLow, (int) advert.destinationLow, messageLength);
       case PSEUDO_HEADER_OF_GROUP ->
-          InternetChecksum.pseudoHeader(
+          AdvertEncoder.ipv4PseudoHeader(
               (int) advert.sourceLow, (int) expected.groupLow, messageLength);
     };
   }

@@ -1,7 +1,7 @@
 package dev.sluice.vrrp.codec;
 
-import static dev.sluice.vrrp.codec.InternetChecksum.INT;
-import static dev.sluice.vrrp.codec.InternetChecksum.SHORT;
+import static dev.sluice.linux.socket.InternetChecksum.INT;
+import static dev.sluice.linux.socket.InternetChecksum.SHORT;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 
 import java.lang.foreign.MemorySegment;

@@ -1,6 +1,6 @@
 package dev.sluice.vrrp.codec;
 
-import static dev.sluice.vrrp.codec.InternetChecksum.INT;
+import static dev.sluice.linux.socket.InternetChecksum.INT;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 
 import dev.sluice.linux.LosslessUtf8;

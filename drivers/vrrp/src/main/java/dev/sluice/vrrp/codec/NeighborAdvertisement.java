@@ -1,10 +1,11 @@
 package dev.sluice.vrrp.codec;
 
-import static dev.sluice.vrrp.codec.InternetChecksum.INT;
-import static dev.sluice.vrrp.codec.InternetChecksum.LONG;
-import static dev.sluice.vrrp.codec.InternetChecksum.SHORT;
+import static dev.sluice.linux.socket.InternetChecksum.INT;
+import static dev.sluice.linux.socket.InternetChecksum.LONG;
+import static dev.sluice.linux.socket.InternetChecksum.SHORT;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 
+import dev.sluice.linux.socket.InternetChecksum;
 import java.lang.foreign.MemorySegment;
 import java.net.Inet6Address;
 

@@ -3,6 +3,7 @@ package dev.sluice.vrrp.codec;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.vrrp.UnicastPeer;
+import dev.sluice.linux.socket.InternetChecksum;
 import dev.sluice.vrrp.VrrpCounter;
 import java.lang.foreign.MemorySegment;
 import java.net.Inet4Address;
@@ -81,7 +82,7 @@ class AdvertDecoderTest {
     long sum = InternetChecksum.sum(s, 20, length);
     if (version == 3) {
       sum +=
-          InternetChecksum.pseudoHeader(
+          AdvertEncoder.ipv4PseudoHeader(
               Ipv4AddressBits.toInt(SENDER), Ipv4AddressBits.toInt(GROUP), length);
     }
     int checksum = InternetChecksum.fold(sum);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.config.model.vrrp.UnicastPeer;
+import dev.sluice.linux.socket.InternetChecksum;
 import dev.sluice.vrrp.VrrpCounter;
 import dev.sluice.vrrp.codec.AdvertEncoder.Envelope;
 import java.lang.foreign.MemorySegment;
@@ -201,7 +202,7 @@ class AuthenticatedAdvertTest {
       assertThat(packet.get(InternetChecksum.SHORT, 2)).isEqualTo((short) length);
       long sum =
           InternetChecksum.sum(packet, 20, 12)
-              + InternetChecksum.pseudoHeader(
+              + AdvertEncoder.ipv4PseudoHeader(
                   Ipv4AddressBits.toInt(SENDER), Ipv4AddressBits.toInt(GROUP), 12);
       assertThat(InternetChecksum.fold(sum)).isZero();
     }

@@ -5,6 +5,7 @@ import dev.sluice.linux.MacAddress;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.netlink.Link;
 import dev.sluice.linux.socket.PacketSocket;
+import dev.sluice.linux.socket.ProbePackets;
 import dev.sluice.linux.socket.RawIpSocket;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -28,8 +29,6 @@ import org.jspecify.annotations.Nullable;
 final class AddressClaimProbe {
   private static final long TIMEOUT_NANOS = 400_000_000L;
   private static final long POLL_NANOS = 5_000_000L;
-  private static final int ICMPV6 = 58;
-  private static final int NDP_HOP_LIMIT = 255;
 
   private AddressClaimProbe() {}
 
@@ -69,11 +68,11 @@ final class AddressClaimProbe {
         soliciting != null && addresses.stream().anyMatch(Inet6Address.class::isInstance);
     try (var arena = Arena.ofConfined();
         var arp = PacketSocket.listen(link.index(), AddressProbeCodec.ARP);
-        var ndp = ipv6 ? RawIpSocket.open(RawIpSocket.Family.IPV6, ICMPV6) : null) {
+        var ndp = ipv6 ? RawIpSocket.open(RawIpSocket.Family.IPV6, ProbePackets.ICMPV6) : null) {
       if (ndp != null && solicitor != null) {
         ndp.bindDevice(solicitor.link().name());
         ndp.bind(solicitor.address());
-        ndp.setMulticastTtl(NDP_HOP_LIMIT);
+        ndp.setMulticastTtl(AddressProbeCodec.NDP_HOP_LIMIT);
         ndp.setMulticastLoop(false);
       }
       MemorySegment frame = arena.allocate(2048, 8);
@@ -81,7 +80,7 @@ final class AddressClaimProbe {
         if (address instanceof Inet4Address ipv4) {
           int length = AddressProbeCodec.writeArp(from, ipv4, frame);
           if (only != null) {
-            ForwardingLoopProbe.put(frame, 0, only.bytes());
+            AddressProbeCodec.put(frame, 0, only.bytes());
           }
           int _ = arp.send(link.index(), frame, length);
         } else if (only != null && solicitor != null && soliciting != null) {

@@ -3,6 +3,7 @@ package dev.sluice.diagnose.symptom;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 
 import dev.sluice.linux.MacAddress;
+import dev.sluice.linux.socket.ProbePackets;
 import java.lang.foreign.MemorySegment;
 import java.net.Inet4Address;
 import java.net.InetAddress;
@@ -19,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class AddressProbeCodec {
   static final int ARP = 0x0806;
+  static final int NDP_HOP_LIMIT = 255;
   private static final int ARP_BYTES = 42;
   private static final int NDP_BYTES = 32;
 
@@ -58,16 +60,10 @@ final class AddressProbeCodec {
   /** Writes the whole frame of a solicitation for one MAC address; returns its length in bytes. */
   static int writeUnicastSolicitation(
       MacAddress from, InetAddress source, MacAddress to, InetAddress about, MemorySegment out) {
-    int icmp = 14 + 40;
-    int length = writeSolicitation(from, about, out.asSlice(icmp));
-    put(out, 0, to.bytes());
-    put(out, 6, from.bytes());
-    // EtherType IPv6, version 6, the payload's length, ICMPv6, hop limit 255.
-    put(out, 12, new byte[] {(byte) 0x86, (byte) 0xdd, 0x60, 0, 0, 0, 0, NDP_BYTES, 58, -1});
-    put(out, 22, source.getAddress());
-    put(out, 38, about.getAddress());
-    ForwardingLoopProbe.checksum(out, icmp + 2, 22, 32 + length, length + 58);
-    return icmp + length;
+    byte[] message = new byte[NDP_BYTES];
+    int _ = writeSolicitation(from, about, MemorySegment.ofArray(message));
+    return ProbePackets.frame(
+        from, to, ProbePackets.icmp(source, about, NDP_HOP_LIMIT, message), out);
   }
 
   /** The solicited-node multicast group of an IPv6 address, ff02::1:ffXX:XXXX. */
@@ -114,7 +110,7 @@ final class AddressProbeCodec {
     return MacAddress.of(frame.asSlice(at, 6).toArray(JAVA_BYTE));
   }
 
-  private static void put(MemorySegment out, int at, byte[] bytes) {
+  static void put(MemorySegment out, int at, byte[] bytes) {
     MemorySegment.copy(bytes, 0, out, JAVA_BYTE, at, bytes.length);
   }
 }

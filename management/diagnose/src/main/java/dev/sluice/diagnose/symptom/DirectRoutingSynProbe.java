@@ -1,14 +1,17 @@
 package dev.sluice.diagnose.symptom;
 
+import static dev.sluice.linux.socket.ProbePackets.ETHERNET_BYTES;
+import static dev.sluice.linux.socket.ProbePackets.TCP;
+import static dev.sluice.linux.socket.ProbePackets.TCP_BYTES;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 
 import dev.sluice.diagnose.symptom.ServerProbeResult.Direct;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.MacAddress;
 import dev.sluice.linux.socket.PacketSocket;
+import dev.sluice.linux.socket.ProbePackets;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
-import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Collection;
@@ -38,9 +41,7 @@ final class DirectRoutingSynProbe {
   private static final long MIN_WAIT_NANOS = 300_000_000L;
   private static final long POLL_NANOS = 5_000_000L;
   private static final byte DEFAULT_TTL = 64;
-  static final int ETHERNET = 14;
-  private static final int TCP_BYTES = 20;
-  private static final byte TCP = 6;
+  private static final int WINDOW = 0x4000;
   static final int SYN = 2;
   static final int RST = 4;
   private static final int ACK = 16;
@@ -89,7 +90,7 @@ final class DirectRoutingSynProbe {
     Map<FailingServerProbe.Target, Direct> replies = new HashMap<>();
     requests.forEach(q -> replies.put(q.target, Direct.SILENT));
     try (var arena = Arena.ofConfined();
-        var socket = PacketSocket.listen(0, ipv4 ? 0x0800 : 0x86dd)) {
+        var socket = PacketSocket.listen(0, ProbePackets.etherType(ipv4))) {
       MemorySegment frame = arena.allocate(2048, 8);
       for (Request q : requests) {
         int _ =
@@ -158,63 +159,20 @@ final class DirectRoutingSynProbe {
   static int write(Request q, int sequence, int flags, MemorySegment out) {
     var source = new InetSocketAddress(q.path.from(), q.ourPort);
     var vip = new InetSocketAddress(q.path.about().vip(), q.port);
-    int length = write(source, vip, DEFAULT_TTL, sequence, flags, out);
-    ForwardingLoopProbe.put(out, 0, q.path.to().bytes());
-    ForwardingLoopProbe.put(out, 6, q.path.source().bytes());
-    return length;
+    byte[] packet = packet(source, vip, DEFAULT_TTL, sequence, flags);
+    return ProbePackets.frame(q.path.source(), q.path.to(), packet, out);
   }
 
-  /**
-   * Writes a TCP segment without data and leaves the MAC addresses zero. Returns the frame's
-   * length.
-   */
-  static int write(
-      InetSocketAddress source,
-      InetSocketAddress destination,
-      byte ttl,
-      int sequence,
-      int flags,
-      MemorySegment out) {
-    boolean ipv4 = source.getAddress() instanceof Inet4Address;
-    int tcp = ETHERNET + (ipv4 ? 20 : 40);
-    out.asSlice(0, tcp + TCP_BYTES).fill((byte) 0);
-    byte[] from = source.getAddress().getAddress();
-    byte[] to = destination.getAddress().getAddress();
-    if (ipv4) {
-      ForwardingLoopProbe.put(
-          out, 12, new byte[] {8, 0, 0x45, 0, 0, 20 + TCP_BYTES, 0, 0, 0x40, 0, ttl, TCP});
-      ForwardingLoopProbe.put(out, 26, from);
-      ForwardingLoopProbe.put(out, 30, to);
-      ForwardingLoopProbe.checksum(out, 24, ETHERNET, 20, 0);
-    } else {
-      ForwardingLoopProbe.put(
-          out, 12, new byte[] {(byte) 0x86, (byte) 0xdd, 0x60, 0, 0, 0, 0, TCP_BYTES, TCP, ttl});
-      ForwardingLoopProbe.put(out, 22, from);
-      ForwardingLoopProbe.put(out, 38, to);
-    }
-    ForwardingLoopProbe.put(
-        out,
-        tcp,
-        new byte[] {
-          (byte) (source.getPort() >>> 8),
-          (byte) source.getPort(),
-          (byte) (destination.getPort() >>> 8),
-          (byte) destination.getPort(),
-          0,
-          0,
-          0,
-          (byte) sequence
-        });
-    ForwardingLoopProbe.put(out, tcp + 12, new byte[] {0x50, (byte) flags, 0x40, 0});
-    int addresses = tcp - 2 * from.length;
-    ForwardingLoopProbe.checksum(
-        out, tcp + 16, addresses, 2 * from.length + TCP_BYTES, TCP_BYTES + TCP);
-    return tcp + TCP_BYTES;
+  /** Returns the IP packet of a TCP segment without data. */
+  static byte[] packet(
+      InetSocketAddress from, InetSocketAddress to, int ttl, int sequence, int flags) {
+    byte[] segment = ProbePackets.tcp(from, to, sequence, flags, WINDOW);
+    return ProbePackets.ip(from.getAddress(), to.getAddress(), ttl, TCP, segment);
   }
 
   /** Decodes a frame. Returns null unless it is a TCP segment with ACK or RST set. */
   static @Nullable Segment read(MemorySegment frame, int length, boolean ipv4) {
-    int tcp = ETHERNET + (ipv4 ? (frame.get(JAVA_BYTE, ETHERNET) & 15) * 4 : 40);
+    int tcp = ETHERNET_BYTES + (ipv4 ? (frame.get(JAVA_BYTE, ETHERNET_BYTES) & 15) * 4 : 40);
     if (length < tcp + TCP_BYTES || frame.get(JAVA_BYTE, ipv4 ? 23 : 20) != TCP) {
       return null;
     }

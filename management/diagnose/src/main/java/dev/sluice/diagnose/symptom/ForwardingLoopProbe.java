@@ -5,10 +5,13 @@ import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import dev.sluice.diagnose.symptom.LinkFaultProbe.DirectServer;
 import dev.sluice.linux.MacAddress;
 import dev.sluice.linux.socket.PacketSocket;
+import dev.sluice.linux.socket.ProbePackets;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.net.Inet4Address;
 import java.net.InetAddress;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -29,7 +32,6 @@ import java.util.concurrent.locks.LockSupport;
 final class ForwardingLoopProbe {
   private static final long TIMEOUT_NANOS = 300_000_000L;
   private static final long POLL_NANOS = 5_000_000L;
-  private static final int ETHERNET = 14;
   private static final int TOKEN_BYTES = 8;
   private static final int ICMP_BYTES = 8 + TOKEN_BYTES;
   private static final byte TTL = 2;
@@ -59,7 +61,7 @@ final class ForwardingLoopProbe {
     boolean ipv4 = paths.stream().anyMatch(q -> q.from instanceof Inet4Address);
     // Frames that the plane forwards at tc or XDP do not arrive here.
     try (var arena = Arena.ofConfined();
-        var socket = PacketSocket.listen(0, ipv4 ? 0x0800 : 0x86dd)) {
+        var socket = PacketSocket.listen(0, ProbePackets.etherType(ipv4))) {
       MemorySegment frame = arena.allocate(2048, 8);
       var sent = new HashMap<Long, DirectServer>();
       for (FramePath q : paths) {
@@ -89,33 +91,10 @@ final class ForwardingLoopProbe {
    * Writes the probe, an ICMP echo reply that carries the token, and returns the frame's length.
    */
   static int write(FramePath q, long token, MemorySegment out) {
-    boolean ipv4 = q.from instanceof Inet4Address;
-    int icmp = ETHERNET + (ipv4 ? 20 : 40);
-    out.asSlice(0, icmp + ICMP_BYTES).fill((byte) 0);
-    put(out, 0, q.to.bytes());
-    put(out, 6, q.source.bytes());
-    byte[] from = q.from.getAddress();
-    byte[] to = q.about.vip().getAddress();
-    if (ipv4) {
-      put(out, 12, new byte[] {8, 0, 0x45, 0, 0, 20 + ICMP_BYTES, 0, 0, 0x40, 0, TTL, 1});
-      put(out, 26, from);
-      put(out, 30, to);
-      checksum(out, 24, ETHERNET, 20, 0);
-    } else {
-      put(out, 12, new byte[] {(byte) 0x86, (byte) 0xdd, 0x60, 0, 0, 0, 0, ICMP_BYTES, 58, TTL});
-      put(out, 22, from);
-      put(out, 38, to);
-      out.set(JAVA_BYTE, icmp, ECHO_REPLY_6);
-    }
-    for (int i = 0; i < TOKEN_BYTES; i++) {
-      out.set(JAVA_BYTE, icmp + 8 + i, (byte) (token >>> (8 * i)));
-    }
-    if (ipv4) {
-      checksum(out, icmp + 2, icmp, ICMP_BYTES, 0);
-    } else {
-      checksum(out, icmp + 2, 22, 32 + ICMP_BYTES, ICMP_BYTES + 58);
-    }
-    return icmp + ICMP_BYTES;
+    ByteBuffer message = ByteBuffer.allocate(ICMP_BYTES).order(ByteOrder.LITTLE_ENDIAN);
+    message.put(0, q.from instanceof Inet4Address ? ECHO_REPLY : ECHO_REPLY_6).putLong(8, token);
+    byte[] packet = ProbePackets.icmp(q.from, q.about.vip(), TTL, message.array());
+    return ProbePackets.frame(q.source, q.to, packet, out);
   }
 
   /**
@@ -123,7 +102,7 @@ final class ForwardingLoopProbe {
    * a probe, or if its unchanged TTL shows that a switch reflected it.
    */
   static long token(MemorySegment frame, int length, boolean ipv4) {
-    int icmp = ETHERNET + (ipv4 ? 20 : 40);
+    int icmp = ProbePackets.ETHERNET_BYTES + (ipv4 ? 20 : 40);
     if (length < icmp + ICMP_BYTES
         || frame.get(JAVA_BYTE, icmp) != (ipv4 ? ECHO_REPLY : ECHO_REPLY_6)) {
       return 0;
@@ -131,25 +110,6 @@ final class ForwardingLoopProbe {
     if (frame.get(JAVA_BYTE, ipv4 ? 22 : 21) >= TTL) {
       return 0;
     }
-    long token = 0;
-    for (int i = 0; i < TOKEN_BYTES; i++) {
-      token |= (frame.get(JAVA_BYTE, icmp + 8 + i) & 0xffL) << (8 * i);
-    }
-    return token;
-  }
-
-  /** Writes the checksum of RFC 1071 over an even number of bytes. */
-  static void checksum(MemorySegment s, int at, int from, int length, long sum) {
-    for (int i = from; i < from + length; i += 2) {
-      sum += (s.get(JAVA_BYTE, i) & 0xff) << 8 | (s.get(JAVA_BYTE, i + 1) & 0xff);
-    }
-    while (sum >>> 16 != 0) {
-      sum = (sum & 0xffff) + (sum >>> 16);
-    }
-    put(s, at, new byte[] {(byte) (~sum >>> 8), (byte) ~sum});
-  }
-
-  static void put(MemorySegment out, int at, byte[] bytes) {
-    MemorySegment.copy(bytes, 0, out, JAVA_BYTE, at, bytes.length);
+    return frame.asByteBuffer().order(ByteOrder.LITTLE_ENDIAN).getLong(icmp + 8);
   }
 }

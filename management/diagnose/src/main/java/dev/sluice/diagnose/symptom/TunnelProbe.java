@@ -1,6 +1,6 @@
 package dev.sluice.diagnose.symptom;
 
-import static dev.sluice.diagnose.symptom.DirectRoutingSynProbe.ETHERNET;
+import static dev.sluice.linux.socket.ProbePackets.ETHERNET_BYTES;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 
 import dev.sluice.config.model.forwarding.Tunnel;
@@ -9,6 +9,7 @@ import dev.sluice.linux.netlink.Route;
 import dev.sluice.linux.netlink.RtnetlinkClient;
 import dev.sluice.linux.netlink.VrfRouteLookup;
 import dev.sluice.linux.socket.PacketSocket;
+import dev.sluice.linux.socket.ProbePackets;
 import dev.sluice.linux.socket.RawIpSocket;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -53,8 +54,7 @@ public final class TunnelProbe {
   private static final int PROTOCOL_IPV4 = 4;
   private static final int PROTOCOL_IPV6 = 41;
   private static final int PROTOCOL_GRE = 47;
-  private static final int ETHER_TYPE_IPV4 = 0x0800;
-  private static final int ETHER_TYPE_IPV6 = 0x86dd;
+  private static final int MAX_HEADER_BYTES = 8;
   private static final int GRE_HAS_CHECKSUM = 0x8000;
 
   /** A server behind a tunnel, and the service that it must accept; both are of one IP version. */
@@ -121,8 +121,9 @@ public final class TunnelProbe {
       Map<Target, Direct> results)
       throws IOException {
     try (var arena = Arena.ofConfined();
-        var socket = PacketSocket.listen(0, ipv4 ? ETHER_TYPE_IPV4 : ETHER_TYPE_IPV6)) {
+        var socket = PacketSocket.listen(0, ProbePackets.etherType(ipv4))) {
       MemorySegment buffer = arena.allocate(2048, 8);
+      MemorySegment frame = buffer.asSlice(ETHERNET_BYTES);
       for (int attempt = 0; attempt < attempts && !pending.isEmpty(); attempt++) {
         for (var probe : pending.entrySet()) {
           send(
@@ -133,15 +134,15 @@ public final class TunnelProbe {
         }
         long deadline = System.nanoTime() + TIMEOUT_NANOS;
         while (!pending.isEmpty() && System.nanoTime() - deadline < 0) {
-          int length = socket.receive(buffer.asSlice(ETHERNET));
+          int length = socket.receive(frame);
           if (length <= 0) {
             LockSupport.parkNanos(POLL_NANOS);
             continue;
           }
-          onReply(
-              DirectRoutingSynProbe.read(buffer.asSlice(ETHERNET), length, ipv4), pending, results);
+          onReply(DirectRoutingSynProbe.read(frame, length, ipv4), pending, results);
           // A device such as WireGuard's delivers the packet without an Ethernet header.
-          onReply(DirectRoutingSynProbe.read(buffer, ETHERNET + length, ipv4), pending, results);
+          onReply(
+              DirectRoutingSynProbe.read(buffer, ETHERNET_BYTES + length, ipv4), pending, results);
         }
       }
     }
@@ -195,32 +196,26 @@ public final class TunnelProbe {
    * inner IP and TCP headers.
    */
   static byte[] payload(Target target, InetSocketAddress source, int sequence, int flags) {
-    byte[] frame = new byte[128];
-    int length =
-        DirectRoutingSynProbe.write(
-            source, target.service(), INNER_TTL, sequence, flags, MemorySegment.ofArray(frame));
+    byte[] packet =
+        DirectRoutingSynProbe.packet(source, target.service(), INNER_TTL, sequence, flags);
     Tunnel tunnel = target.tunnel();
     boolean greChecksum =
         tunnel.type() == Tunnel.Type.GRE && tunnel.checksum() != Tunnel.Checksum.NONE;
-    ByteBuffer out = ByteBuffer.allocate(frame.length);
+    ByteBuffer out = ByteBuffer.allocate(MAX_HEADER_BYTES + packet.length);
     switch (tunnel.type()) {
       case IPIP -> {}
       case GUE -> out.putShort((short) innerProtocol(target)).putShort((short) 0);
       case GRE -> {
         out.putShort((short) (greChecksum ? GRE_HAS_CHECKSUM : 0));
-        out.putShort((short) (target.ipv4() ? ETHER_TYPE_IPV4 : ETHER_TYPE_IPV6));
+        out.putShort((short) ProbePackets.etherType(target.ipv4()));
       }
     }
     if (greChecksum) {
       out.putInt(0);
     }
-    out.put(frame, ETHERNET, length - ETHERNET);
+    out.put(packet);
     byte[] payload = Arrays.copyOf(out.array(), out.position());
-    if (greChecksum) {
-      ForwardingLoopProbe.checksum(
-          MemorySegment.ofArray(payload), 4, 0, payload.length, 0); // RFC 2784, 2.5
-    }
-    return payload;
+    return greChecksum ? ProbePackets.setChecksum(payload, 4, 0) : payload; // RFC 2784, 2.5
   }
 
   private static int innerProtocol(Target target) {
